@@ -15,8 +15,8 @@ inline crypto::Key key_of(uint8_t number) { return crypto::public_key({number});
 
 struct SecureCluster {
   explicit SecureCluster(uint8_t number = 100)
-      : foundation(Foundation::make({number, 1}, {number, 2}, "ROOT", kRootSecret).value()),
-        state(founded(foundation, Mode::kRequire, {})) {}
+      : foundation(BootstrapSecrets::make({number, 1}, {number, 2}, "ROOT", kRootSecret).value()),
+        state(bootstrap_state(foundation, Mode::kRequire, {})) {}
 
   // Issues credentials for key `number` under the newest authority, without adding them to `state`.
   ServerCredentials certify(uint8_t number, Role role) const {
@@ -44,7 +44,7 @@ struct SecureCluster {
     return Trust::of_server(certify(1, Role::kMetadata))->identify(&peer).role;
   }
 
-  Foundation foundation;
+  BootstrapSecrets foundation;
   State state;
 };
 

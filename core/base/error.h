@@ -24,11 +24,11 @@ namespace dogfs {
 struct Error {
   Code code;
   std::string message;
-  Reason reason = Reason::kNone;
+  ErrorReason reason = ErrorReason::kNone;
   uint32_t group = 0;  // the metadata group, for the reasons that name a group
 
   bool is(Code c) const { return code == c; }
-  bool is(Reason r) const { return reason == r; }
+  bool is(ErrorReason r) const { return reason == r; }
   // The same error seen from one caller further up: "open /a: no such file".
   Error in(std::string_view context) const;
   // The same message and reason under another code.
@@ -74,7 +74,7 @@ template <class... Args>
 }
 
 template <class... Args>
-[[gnu::cold, gnu::noinline]] std::unexpected<Error> fail(Code code, Reason reason,
+[[gnu::cold, gnu::noinline]] std::unexpected<Error> fail(Code code, ErrorReason reason,
                                                          fmt::format_string<Args...> text,
                                                          Args&&... args) {
   return format_failure(code, {code, {}, reason}, text, fmt::make_format_args(args...));

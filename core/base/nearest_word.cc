@@ -4,7 +4,7 @@
 
 namespace dogfs {
 
-size_t word_distance(std::string_view a, std::string_view b) {
+size_t edit_distance(std::string_view a, std::string_view b) {
   // Rows of the usual table (optimal string alignment); `before` is two above `now`.
   std::vector<size_t> before(b.size() + 1);
   std::vector<size_t> above(b.size() + 1);
@@ -30,7 +30,7 @@ std::string nearest_word(std::string_view typed, const std::vector<std::string>&
   for (const auto& word : words) {
     // A prefix of a long word counts as a near match of that word.
     const bool begun = typed.size() >= 3 && word.starts_with(typed);
-    const size_t distance = begun ? 1 : word_distance(typed, word);
+    const size_t distance = begun ? 1 : edit_distance(typed, word);
     if (distance >= least || distance >= std::max(typed.size(), word.size())) continue;
     nearest = word;
     least = distance;

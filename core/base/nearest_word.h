@@ -10,7 +10,7 @@ namespace dogfs {
 
 // The edit distance: the number of insertions, deletions, substitutions and swaps of adjacent
 // letters that turn `a` into `b`.
-size_t word_distance(std::string_view a, std::string_view b);
+size_t edit_distance(std::string_view a, std::string_view b);
 
 // Returns an empty string if no word is close to `typed`.
 std::string nearest_word(std::string_view typed, const std::vector<std::string>& words);

@@ -1,6 +1,6 @@
 #pragma once
-// Reason: the cause of an error, where a caller must tell apart errors of the same Code. Programs
-// decide by code and reason, never by the message (README.md).
+// ErrorReason: the cause of an error, where a caller must tell apart errors of the same Code.
+// Programs decide by code and reason, never by the message (README.md).
 //
 // The numbers are sent and stored, so they never change. A reader keeps a number that it does not
 // know, and then acts on the code alone.
@@ -9,7 +9,7 @@
 
 namespace dogfs {
 
-enum class Reason : uint8_t {
+enum class ErrorReason : uint8_t {
   kNone = 0,
 
   // Servers and metadata groups.
@@ -37,5 +37,7 @@ enum class Reason : uint8_t {
   // Tree snapshots.
   kNoSnapshot = 110,  // the snapshot is missing, and not only a path in it
 };
+
+using Reason = ErrorReason;  // the released name
 
 }  // namespace dogfs

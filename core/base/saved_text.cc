@@ -17,7 +17,7 @@ struct WideEncoding {
   size_t unit_bytes = 0;
   bool big_endian = false;
 
-  uint32_t unit_at(std::string_view bytes, size_t offset) const {
+  uint32_t code_unit_at(std::string_view bytes, size_t offset) const {
     uint32_t unit = 0;
     for (size_t i = 0; i < unit_bytes; ++i)
       unit =
@@ -30,7 +30,7 @@ struct WideEncoding {
 std::optional<WideEncoding> wide_encoding_of(std::string_view bytes) {
   for (const WideEncoding encoding : {WideEncoding{4, false}, {4, true}, {2, false}, {2, true}}) {
     if (bytes.size() < encoding.unit_bytes) continue;
-    const uint32_t first = encoding.unit_at(bytes, 0);
+    const uint32_t first = encoding.code_unit_at(bytes, 0);
     if (first == 0xfeff || (first > 0 && first < 0x80)) return encoding;
   }
   return std::nullopt;
@@ -64,8 +64,9 @@ Result<std::string> decode_wide_text(std::string_view bytes, WideEncoding encodi
   if (bytes.size() % step != 0 || has_ascii_run(bytes)) return damaged();
   std::string text;
   for (size_t offset = 0; offset < bytes.size(); offset += step) {
-    uint32_t point = encoding.unit_at(bytes, offset);
-    const uint32_t next = offset + step < bytes.size() ? encoding.unit_at(bytes, offset + step) : 0;
+    uint32_t point = encoding.code_unit_at(bytes, offset);
+    const uint32_t next =
+        offset + step < bytes.size() ? encoding.code_unit_at(bytes, offset + step) : 0;
     if (point >= 0xd800 && point < 0xdc00 && next >= 0xdc00 && next < 0xe000) {
       point = 0x10000 + ((point - 0xd800) << 10) + (next - 0xdc00);  // a surrogate pair
       offset += step;
@@ -127,9 +128,9 @@ std::string_view without_padding(std::string_view text) {
   return text;
 }
 
-Result<std::vector<SavedLine>> saved_lines(std::string_view bytes) {
+Result<std::vector<NumberedLine>> parse_text_lines(std::string_view bytes) {
   TRY(text, decode_saved_text(bytes));
-  std::vector<SavedLine> lines;
+  std::vector<NumberedLine> lines;
   size_t number = 0;
   for (const auto part : std::views::split(text, '\n')) {
     ++number;
@@ -146,7 +147,7 @@ std::string_view without_comment(std::string_view line) {
   return without_padding(line);
 }
 
-std::string_view saved_value(std::string_view line) {
+std::string_view trim_secret_value(std::string_view line) {
   line = without_padding(line);
   const auto ends_at = [line](size_t end) {
     return end >= line.size() ||
@@ -159,17 +160,17 @@ std::string_view saved_value(std::string_view line) {
   return ends_at(end) ? line.substr(0, end) : line;
 }
 
-Result<std::string> saved_secret(std::string_view bytes) {
+Result<std::string> parse_secret_text(std::string_view bytes) {
   TRY(text, decode_saved_text(bytes));
   // A single line is the secret even if it begins with "#".
   if (const std::string_view whole = without_padding(text);
       !whole.contains('\n') && !whole.starts_with("# "))
-    return std::string(saved_value(whole));
-  TRY(lines, saved_lines(text));
+    return std::string(trim_secret_value(whole));
+  TRY(lines, parse_text_lines(text));
   if (lines.size() > 1)
     return fail(Code::kInvalid, "lines {} and {} both hold a value; keep only the secret",
                 lines[0].number, lines[1].number);
-  return lines.empty() ? std::string() : std::string(saved_value(lines.front().text));
+  return lines.empty() ? std::string() : std::string(trim_secret_value(lines.front().text));
 }
 
 Result<std::string> saved_json(std::string_view bytes) {

@@ -18,20 +18,20 @@ Result<std::string> decode_saved_text(std::string_view bytes);
 // Strips blanks, line ends, no-break spaces and byte order marks at either end.
 std::string_view without_padding(std::string_view text);
 
-struct SavedLine {
+struct NumberedLine {
   size_t number = 0;  // from 1 up
   std::string text;   // without padding
 };
 // Decodes the bytes, and leaves out empty lines and lines that hold only a comment.
-Result<std::vector<SavedLine>> saved_lines(std::string_view bytes);
+Result<std::vector<NumberedLine>> parse_text_lines(std::string_view bytes);
 
 // Strips a trailing comment, which follows a blank and begins with "#", "; " or "// ".
 std::string_view without_comment(std::string_view line);
 // Strips the quotes and the trailing comment of a secret. A secret may contain comment characters,
 // so a comment is recognised only after a single word or a closing quote.
-std::string_view saved_value(std::string_view line);
+std::string_view trim_secret_value(std::string_view line);
 // Returns the only value in the text, or "" if there is none. Any other text gives kInvalid.
-Result<std::string> saved_secret(std::string_view bytes);
+Result<std::string> parse_secret_text(std::string_view bytes);
 
 // Decodes JSON, and blanks out "#", "//" and "/* */" comments. Positions are preserved.
 Result<std::string> saved_json(std::string_view bytes);

@@ -11,9 +11,9 @@ namespace dogfs {
 // "1 block", "2 blocks". `plural` is for nouns that do not just take an s: "copy", "copies".
 std::string counted(uint64_t count, std::string_view singular, std::string_view plural = {});
 
-// The form of a verb or pronoun that agrees with a count: agreeing(count, "is", "are").
-inline std::string_view agreeing(uint64_t count, std::string_view singular,
-                                 std::string_view plural) {
+// The form of a verb or pronoun that agrees with a count: singular_or_plural(count, "is", "are").
+inline std::string_view singular_or_plural(uint64_t count, std::string_view singular,
+                                           std::string_view plural) {
   return count == 1 ? singular : plural;
 }
 

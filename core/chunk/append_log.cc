@@ -159,7 +159,7 @@ Task<Result<void>> AppendLog::write_batch() {
   constexpr uint64_t kLookEveryBytes = 256 * limits::kKiB;
   if (!sealing_ && (end_ + at) / kLookEveryBytes != end_ / kLookEveryBytes) {
     const auto space = co_await env_.disk().space();
-    if (space) CO_TRY_VOID(check_reserve(*space, at, RoomUse::kNewData));
+    if (space) CO_TRY_VOID(check_reserve(*space, at, SpaceUse::kNewData));
   }
   CO_TRY_VOID(co_await file_->write_durably(end_, std::move(batch).freeze()));
   end_ += at;

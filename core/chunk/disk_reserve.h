@@ -12,17 +12,18 @@
 
 namespace dogfs::chunk {
 
-using placement::RoomUse;
+using placement::SpaceUse;
 
-inline uint64_t free_on(const Space& disk, RoomUse use) {
+inline uint64_t free_bytes_on(const Space& disk, SpaceUse use) {
   if (MUTANT("M4200", "new data takes the reserve of a disk")) return disk.free_bytes;
-  if (MUTANT("M4201", "the rewriter may not use the reserve")) use = RoomUse::kNewData;
-  return disk.free_bytes - std::min(disk.free_bytes, placement::kept_from(use, disk.total_bytes));
+  if (MUTANT("M4201", "the rewriter may not use the reserve")) use = SpaceUse::kNewData;
+  return disk.free_bytes -
+         std::min(disk.free_bytes, placement::reserved_bytes_for(use, disk.total_bytes));
 }
 
 // Fails with kNoSpace unless the disk has `bytes` free for this kind of use.
-inline Result<void> check_reserve(const Space& disk, uint64_t bytes, RoomUse use) {
-  const uint64_t free = free_on(disk, use);
+inline Result<void> check_reserve(const Space& disk, uint64_t bytes, SpaceUse use) {
+  const uint64_t free = free_bytes_on(disk, use);
   if (free >= std::max<uint64_t>(bytes, 1)) return {};
   return fail(Code::kNoSpace, "{} bytes are free beside the disk's reserve, and {} are needed",
               free, bytes);

@@ -425,7 +425,7 @@ Task<std::vector<Disks::Status>> Disks::status() {
       status.foreign_files = directory->store->foreign_count();
     }
     status.unmounted = directory->unmounted;
-    status.no_room = directory->no_room();
+    status.no_room = directory->no_space_reason();
     if (!status.no_room.empty()) status.space.free_bytes = 0;
     all.push_back(std::move(status));
   }
@@ -451,11 +451,11 @@ Duration Disks::take_longest_wait(size_t index) {
 }
 
 // 0 for those that have no room, or are slow to answer while others are not.
-std::vector<uint64_t> Disks::weigh(uint64_t bytes, RoomUse use) const {
+std::vector<uint64_t> Disks::weigh(uint64_t bytes, SpaceUse use) const {
   std::vector<uint64_t> all;
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
-    const uint64_t free = has_room(all.size()) ? free_on(directory->space, use) : 0;
+    const uint64_t free = has_room(all.size()) ? free_bytes_on(directory->space, use) : 0;
     const bool fits = !directory->failed() && !draining(all.size()) && free >= bytes;
     all.push_back(fits ? free / kWeightUnit + 1 : 0);
     const bool slow = directory->slow || directory->use->guard.owes_answer(kSlowAfter);
@@ -464,7 +464,7 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes, RoomUse use) const {
   return std::ranges::max(prompt) > 0 ? prompt : all;
 }
 
-Result<size_t> Disks::choose(uint64_t bytes, RoomUse use) {
+Result<size_t> Disks::choose(uint64_t bytes, SpaceUse use) {
   TRY_VOID(check_any_left());
   const std::vector<uint64_t> weights = weigh(bytes, use);
   const uint64_t sum = std::accumulate(weights.begin(), weights.end(), uint64_t{0});
@@ -487,7 +487,7 @@ std::vector<Store*> Disks::holders(const ShardName& name) const {
 
 Task<Result<std::unique_ptr<ShardWriter>>> Disks::begin(ShardName name, StripeShape shape,
                                                         uint64_t expected_bytes, ShardOrigin origin,
-                                                        RoomUse use) {
+                                                        SpaceUse use) {
   if (!newest_format_ && origin.placement <= kFirstPlacement) origin = {};
   for (const auto& directory : directories_)
     if (!directory->failed() && directory->store->superseded(name))

@@ -11,7 +11,7 @@
 // disk does not give, it cannot be written to for a few seconds, or when it gives no answer for
 // half a minute. Its space does not count from then on, and the other disks go on. It stays out
 // until its owner takes it back (disks_return.cc). What is not found may lie there, or in a missing
-// directory: it is not gone. A disk that works and takes no shard is full (disks_room.cc).
+// directory: it is not gone. A disk that works and takes no shard is full (disks_space.cc).
 //
 // Promises are those of Store (store.h), for the disks that have not failed.
 
@@ -85,7 +85,7 @@ class Disks {
   // As Store: on a disk that choose() gives, or where this very shard is already.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin = {},
-                                                   RoomUse use = RoomUse::kNewData);
+                                                   SpaceUse use = SpaceUse::kNewData);
   // kIo for a shard that is not found and may be in a directory that is away.
   Task<Result<Buffer>> read(ShardName name, uint64_t offset, size_t length,
                             std::optional<uint32_t> checksum = {});
@@ -137,7 +137,7 @@ class Disks {
   bool has_room(size_t index) const;
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace
   // when none has room; kIo when all have failed.
-  Result<size_t> choose(uint64_t bytes, RoomUse use = RoomUse::kNewData);
+  Result<size_t> choose(uint64_t bytes, SpaceUse use = SpaceUse::kNewData);
 
   struct Status {
     std::string name;
@@ -195,7 +195,7 @@ class Disks {
   void warn_of_shared_disks() const;
   static void divide_shared_space(std::vector<Status>& all);
   void tell_of_change() const;
-  std::vector<uint64_t> weigh(uint64_t bytes, RoomUse use) const;
+  std::vector<uint64_t> weigh(uint64_t bytes, SpaceUse use) const;
   std::vector<Store*> holders(const ShardName& name) const;
   template <class T, class Act>
   Task<Result<T>> patiently(Act act);

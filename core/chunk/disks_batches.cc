@@ -1,7 +1,7 @@
 // Disks: drives the batches of each store.
 #include "core/chunk/disks.h"
 #include "core/chunk/disks_directory.h"
-#include "core/env/complaint.h"
+#include "core/env/repeated_warning.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -13,7 +13,7 @@ constexpr Duration kTendBatchesAgainAfter = 10s;
 
 Task<> Disks::tend_batches(Directory& directory) {
   co_await batches_allowed_.wait();
-  Complaint complaint(env_);
+  RepeatedWarning complaint(env_);
   for (;;) {
     Store* const current = store(directory.number);
     if (current != nullptr) {

@@ -51,13 +51,13 @@ struct Disks::Directory {
 
   bool failed() const { return !failure.empty(); }
   // Returns why the directory accepts no shards regardless of free bytes, or "" if it does.
-  std::string no_room() const;
+  std::string no_space_reason() const;
   // Calls Store::begin, and records the request and whether the disk refused it.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName shard, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin,
-                                                   RoomUse purpose);
+                                                   SpaceUse purpose);
   // Probes for free space by repeating the refused allocation with a temporary file.
-  Task<Result<void>> try_room(uint64_t bytes);
+  Task<Result<void>> probe_free_space(uint64_t bytes);
 
   const DataDirectory place;
   const uint64_t number;

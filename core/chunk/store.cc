@@ -237,7 +237,7 @@ Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape,
 
 Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeShape shape,
                                                         uint64_t expected_bytes, ShardOrigin origin,
-                                                        RoomUse use) {
+                                                        SpaceUse use) {
   if (shards_.contains(name)) {
     const auto present = co_await stat(name);
     if (present) origin.placement = std::max(origin.placement, present->placement);

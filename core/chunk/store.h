@@ -61,7 +61,7 @@ class Store {
   // two placements.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin = {},
-                                                   RoomUse use = RoomUse::kNewData);
+                                                   SpaceUse use = SpaceUse::kNewData);
 
   // `length` bytes at `offset`, every touched cell verified. kNotFound, kCorrupt naming the cell,
   // kInvalid beyond the end, kTooLarge above kShardReadBytesMax, kUnsupported, kIo. With

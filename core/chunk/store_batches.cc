@@ -21,7 +21,7 @@ constexpr size_t kLargeBatchShards = kBatchShardsMax / 2;
 constexpr size_t kBatchRenamesAtOnce = 4;
 constexpr size_t kEntriesComparedAtOnce = 20'000;
 
-Result<void> unless_missing(Result<void> result) {
+Result<void> ignore_not_found(Result<void> result) {
   return !result && result.error().is(Code::kNotFound) ? Result<void>() : std::move(result);
 }
 
@@ -219,9 +219,9 @@ Task<Result<void>> Store::dissolve(BatchNumber batch) {
 // The batch's shards have durably left before its directory is removed. Foreign files keep it.
 Task<Result<void>> Store::remove_batch(BatchNumber batch) {
   Disk& disk = env_.disk();
-  CO_TRY_VOID(unless_missing(co_await disk.remove(path(batch, kBatchIndexFile))));
-  CO_TRY_VOID(unless_missing(co_await disk.sync_directory(directory_of(batch))));
-  const auto removed = unless_missing(co_await disk.remove(directory_of(batch)));
+  CO_TRY_VOID(ignore_not_found(co_await disk.remove(path(batch, kBatchIndexFile))));
+  CO_TRY_VOID(ignore_not_found(co_await disk.sync_directory(directory_of(batch))));
+  const auto removed = ignore_not_found(co_await disk.remove(directory_of(batch)));
   if (!removed && !removed.error().is(Code::kExists)) co_return removed;
   batches_.erase(batch);
   co_return Result<void>();
@@ -293,7 +293,8 @@ Task<Result<void>> Store::move_file(ShardName name, BatchNumber to) {
     moved = co_await env_.disk().rename(path(from, file_name(name)), path(to, file_name(name)));
     if (moved || !moved.error().is(Code::kNotFound)) break;
   }
-  if (to == kNoBatch) moved = unless_missing(std::move(moved));  // the file is about to be replaced
+  if (to == kNoBatch)
+    moved = ignore_not_found(std::move(moved));  // the file is about to be replaced
   if (moved) {
     leave_places(name);
     enter(name, to);

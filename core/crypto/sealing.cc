@@ -71,8 +71,8 @@ Key key_of_seal(const Key& shared, const Key& sender, const Key& recipient) {
 
 }  // namespace
 
-std::optional<std::string> seal_for(const Key& recipient, const Key& ephemeral,
-                                    std::string_view bound, std::string_view secret) {
+std::optional<std::string> encrypt_for_recipient(const Key& recipient, const Key& ephemeral,
+                                                 std::string_view bound, std::string_view secret) {
   const auto shared = agreed_secret(ephemeral, recipient);
   if (!shared) return std::nullopt;
   const Key sender = public_key(ephemeral);

@@ -13,8 +13,8 @@ namespace dogfs::crypto {
 
 // `ephemeral` comes from Env::secret_key(). `bound` is authenticated and not stored. Returns
 // nothing if `recipient` is not a usable key.
-std::optional<std::string> seal_for(const Key& recipient, const Key& ephemeral,
-                                    std::string_view bound, std::string_view secret);
+std::optional<std::string> encrypt_for_recipient(const Key& recipient, const Key& ephemeral,
+                                                 std::string_view bound, std::string_view secret);
 // Returns nothing if the recipient or `bound` is wrong, or if the bytes were altered.
 std::optional<std::string> unseal(const Key& seed, std::string_view bound, std::string_view sealed);
 

@@ -17,14 +17,14 @@ bool is_given_up(const metadata::RingKey& row) {
          row.wrapped.starts_with(kGivenUpMark);
 }
 
-metadata::RingKey given_up(metadata::RingKey row, uint64_t master) {
+metadata::RingKey abandoned_key_row(metadata::RingKey row, uint64_t master) {
   if (!is_given_up(row))
     row.wrapped = Encoder().raw(kGivenUpMark).u64(row.master).raw(row.wrapped).bytes();
   row.master = master;
   return row;
 }
 
-metadata::RingKey before_giving_up(metadata::RingKey row) {
+metadata::RingKey row_before_abandonment(metadata::RingKey row) {
   if (!is_given_up(row)) return row;
   row.master = Decoder(std::string_view(row.wrapped).substr(kGivenUpMark.size())).u64();
   row.wrapped.erase(0, kGivenUpHeadBytes);

@@ -10,8 +10,8 @@ namespace dogfs::encryption {
 
 bool is_given_up(const metadata::RingKey& row);
 // Marks the key as abandoned, in a ring whose master key is `master`. It may be marked already.
-metadata::RingKey given_up(metadata::RingKey row, uint64_t master);
-// Undoes given_up(). Returns the row unchanged if its key was not abandoned.
-metadata::RingKey before_giving_up(metadata::RingKey row);
+metadata::RingKey abandoned_key_row(metadata::RingKey row, uint64_t master);
+// Undoes abandoned_key_row(). Returns the row unchanged if its key was not abandoned.
+metadata::RingKey row_before_abandonment(metadata::RingKey row);
 
 }  // namespace dogfs::encryption

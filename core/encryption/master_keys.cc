@@ -31,7 +31,7 @@ std::optional<std::string> key_from_base64(std::string_view text) {
   return bytes;
 }
 
-std::string bound_to(const metadata::RingKey& row) {
+std::string associated_data_of(const metadata::RingKey& row) {
   return fmt::format("dogfs ring key {} {}", row.id, row.name);
 }
 
@@ -48,9 +48,10 @@ uint64_t fingerprint_of(const crypto::Key& key) {
 
 Result<MasterKeys> MasterKeys::parse(std::string_view text) {
   MasterKeys out;
-  TRY(lines, saved_lines(text));
+  TRY(lines, parse_text_lines(text));
   for (const auto& [number, whole] : lines) {
-    const std::string_view line = saved_value(std::string_view(whole).substr(0, whole.find('#')));
+    const std::string_view line =
+        trim_secret_value(std::string_view(whole).substr(0, whole.find('#')));
     const auto bytes = line.ends_with('=') ? key_from_base64(line) : crypto::from_hex(line);
     const auto key = crypto::key_from(bytes.value_or(""));
     if (!key)
@@ -88,14 +89,15 @@ void MasterKeys::wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t m
   std::copy_n(random.begin(), nonce.size(), nonce.begin());
   row.fingerprint = fingerprint_of(key);
   row.master = master;
-  row.wrapped = crypto::wrap(wrapping_key(*wrapper), nonce, bound_to(row), crypto::view(key));
+  row.wrapped =
+      crypto::wrap(wrapping_key(*wrapper), nonce, associated_data_of(row), crypto::view(key));
 }
 
 Result<crypto::Key> MasterKeys::unwrap(const metadata::RingKey& row) const {
   const auto master = std::ranges::find(keys_, row.master, fingerprint_of);
   if (master == keys_.end())
     return fail(Code::kNotFound, "master key {:016x} is missing", row.master);
-  const auto bytes = crypto::unwrap(wrapping_key(*master), bound_to(row), row.wrapped);
+  const auto bytes = crypto::unwrap(wrapping_key(*master), associated_data_of(row), row.wrapped);
   const auto key = crypto::key_from(bytes.value_or(""));
   if (key && fingerprint_of(*key) == row.fingerprint) return *key;
   return fail(Code::kCorrupt, "key {} of the ring is damaged", row.id);

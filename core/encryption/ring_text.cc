@@ -43,7 +43,7 @@ std::string ring_text(const std::vector<metadata::RingKey>& ring) {
 
 Result<std::vector<metadata::RingKey>> parse_ring_text(std::string_view text) {
   std::vector<metadata::RingKey> ring;
-  TRY(lines, saved_lines(text));
+  TRY(lines, parse_text_lines(text));
   for (const auto& [number, line] : lines) {
     if (!line.starts_with(kRingLineStart)) continue;
     auto key = parse_ring_line(without_comment(line));

@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 12> kMonths = {"Jan", "Feb", "Mar", "Apr"
                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 constexpr std::array<std::string_view, 7> kDays = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
 
-struct Time {
+struct CalendarTime {
   int year = 0;
   unsigned month = 0;  // from 1
   unsigned day = 0;
@@ -28,7 +28,7 @@ struct Time {
   int second = 0;
 };
 
-Time time_of(int64_t since_epoch) {
+CalendarTime time_of(int64_t since_epoch) {
   const sys_seconds at{seconds(since_epoch)};
   const auto day = std::chrono::floor<days>(at);
   const std::chrono::year_month_day date{day};
@@ -41,7 +41,7 @@ Time time_of(int64_t since_epoch) {
           .second = static_cast<int>(clock.seconds().count())};
 }
 
-std::optional<int64_t> seconds_of(const Time& time) {
+std::optional<int64_t> seconds_of(const CalendarTime& time) {
   const std::chrono::year_month_day date{
       std::chrono::year(time.year), std::chrono::month(time.month), std::chrono::day(time.day)};
   // A leap second is written as the 60th.
@@ -51,9 +51,9 @@ std::optional<int64_t> seconds_of(const Time& time) {
 }
 
 // Parses text by a pattern: 'Y', 'M', 'D', 'h', 'm' and 's' match a digit, the rest is literal.
-std::optional<Time> match(std::string_view text, std::string_view pattern) {
+std::optional<CalendarTime> parse_by_pattern(std::string_view text, std::string_view pattern) {
   if (text.size() != pattern.size()) return std::nullopt;
-  Time out;
+  CalendarTime out;
   for (size_t i = 0; i < text.size(); ++i) {
     const int digit = text[i] - '0';
     const auto take = [&](auto& into) {
@@ -80,7 +80,7 @@ std::optional<Time> match(std::string_view text, std::string_view pattern) {
 }  // namespace
 
 std::string http_date(int64_t since_epoch) {
-  const Time t = time_of(since_epoch);
+  const CalendarTime t = time_of(since_epoch);
   const std::chrono::weekday day{std::chrono::floor<days>(sys_seconds(seconds(since_epoch)))};
   return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", kDays[day.c_encoding()], t.day,
                      kMonths[t.month - 1], t.year, t.hour, t.minute, t.second);
@@ -101,14 +101,14 @@ std::optional<int64_t> parse_http_date(std::string_view text) {
   while (month <= kMonths.size() && kMonths[month - 1] != text.substr(kMonthAt, 3)) ++month;
   if (month > kMonths.size()) return std::nullopt;
   const std::string digits = fmt::format("{}{}", text.substr(5, 2), text.substr(12, 13));
-  auto time = match(digits, "DDYYYY hh:mm:ss");
+  auto time = parse_by_pattern(digits, "DDYYYY hh:mm:ss");
   if (!time) return std::nullopt;
   time->month = month;
   return seconds_of(*time);
 }
 
 std::string iso_date(int64_t since_epoch, int milliseconds) {
-  const Time t = time_of(since_epoch);
+  const CalendarTime t = time_of(since_epoch);
   return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", t.year, t.month, t.day, t.hour,
                      t.minute, t.second, milliseconds);
 }
@@ -121,18 +121,18 @@ std::optional<int64_t> parse_iso_date(std::string_view text) {
   if (!fraction.empty() &&
       (fraction[0] != '.' || fraction.find_first_not_of("0123456789", 1) != fraction.npos))
     return std::nullopt;
-  const auto time = match(text.substr(0, kPattern.size()), kPattern);
+  const auto time = parse_by_pattern(text.substr(0, kPattern.size()), kPattern);
   return time ? seconds_of(*time) : std::nullopt;
 }
 
 std::string compact_date(int64_t since_epoch) {
-  const Time t = time_of(since_epoch);
+  const CalendarTime t = time_of(since_epoch);
   return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", t.year, t.month, t.day, t.hour, t.minute,
                      t.second);
 }
 
 std::optional<int64_t> parse_compact_date(std::string_view text) {
-  const auto time = match(text, "YYYYMMDDThhmmssZ");
+  const auto time = parse_by_pattern(text, "YYYYMMDDThhmmssZ");
   return time ? seconds_of(*time) : std::nullopt;
 }
 

@@ -7,9 +7,9 @@
 namespace dogfs::http {
 namespace {
 
-bool is_same_tag(std::string_view given, std::string_view tag, Comparison comparison) {
+bool is_same_tag(std::string_view given, std::string_view tag, EtagComparison comparison) {
   if (given.starts_with("W/")) {
-    if (comparison == Comparison::kStrong) return false;
+    if (comparison == EtagComparison::kStrong) return false;
     given.remove_prefix(2);
   }
   // S3 clients may omit the quotes.
@@ -20,13 +20,14 @@ bool is_same_tag(std::string_view given, std::string_view tag, Comparison compar
 
 }  // namespace
 
-bool names_tag(std::string_view list, std::string_view tag, Comparison comparison) {
+bool etag_list_matches(std::string_view list, std::string_view tag, EtagComparison comparison) {
   return std::ranges::any_of(list_items(list), [&](std::string_view item) {
     return item == "*" || is_same_tag(item, tag, comparison);
   });
 }
 
-Verdict judge_read(const Headers& headers, const Validators& there, std::string_view prefix) {
+PreconditionResult evaluate_read_preconditions(const Headers& headers, const CacheValidators& there,
+                                               std::string_view prefix) {
   const auto find = [&](std::string_view name) {
     std::string key(prefix);
     return headers.find(key += name);
@@ -36,21 +37,22 @@ Verdict judge_read(const Headers& headers, const Validators& there, std::string_
     return text ? parse_http_date(*text) : std::nullopt;
   };
   if (const auto match = find("if-match")) {
-    if (!names_tag(*match, there.tag, Comparison::kStrong)) return Verdict::kPreconditionFailed;
+    if (!etag_list_matches(*match, there.tag, EtagComparison::kStrong))
+      return PreconditionResult::kPreconditionFailed;
   } else if (const auto since = date("if-unmodified-since")) {
-    if (there.modified > *since) return Verdict::kPreconditionFailed;
+    if (there.modified > *since) return PreconditionResult::kPreconditionFailed;
   }
   if (const auto none = find("if-none-match")) {
-    if (names_tag(*none, there.tag)) return Verdict::kNotModified;
+    if (etag_list_matches(*none, there.tag)) return PreconditionResult::kNotModified;
   } else if (const auto since = date("if-modified-since")) {
-    if (there.modified <= *since) return Verdict::kNotModified;
+    if (there.modified <= *since) return PreconditionResult::kNotModified;
   }
-  return Verdict::kGoOn;
+  return PreconditionResult::kGoOn;
 }
 
-RangeAnswer requested_range(const Headers& headers, const Validators& there, uint64_t size) {
+RangeAnswer requested_range(const Headers& headers, const CacheValidators& there, uint64_t size) {
   const auto known = headers.find("if-range");
-  if (known && !is_same_tag(trimmed(*known), there.tag, Comparison::kStrong) &&
+  if (known && !is_same_tag(trimmed(*known), there.tag, EtagComparison::kStrong) &&
       parse_http_date(*known) != there.modified)
     return {};
   return parse_range(headers.get("range"), size);

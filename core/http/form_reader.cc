@@ -32,7 +32,7 @@ std::string take_value(std::string_view& text) {
 }
 
 // Browsers write a quote, and the end of a line, as %22, %0D and %0A.
-std::string unescaped(std::string_view text) {
+std::string unescape_form_value(std::string_view text) {
   constexpr std::pair<std::string_view, char> kEscaped[] = {
       {"%22", '"'}, {"%0D", '\r'}, {"%0A", '\n'}};
   std::string out;
@@ -77,9 +77,9 @@ std::optional<FormPart> read_disposition(std::string_view value) {
   std::optional<std::string> extended;
   read_parameters(value, [&](const std::string& key, const std::string& text) {
     if (key == "name")
-      name = unescaped(text);
+      name = unescape_form_value(text);
     else if (key == "filename")
-      filename = unescaped(text);
+      filename = unescape_form_value(text);
     else if (key == "filename*")
       extended = extended_value(text);
   });

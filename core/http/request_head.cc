@@ -8,10 +8,10 @@
 namespace dogfs::http {
 namespace {
 
-using Checked = std::expected<void, Refusal>;
+using CheckedHead = std::expected<void, HeadRefusal>;
 
-std::unexpected<Refusal> refuse_head(std::string reason, int status = 400) {
-  return std::unexpected(Refusal{.status = status, .reason = std::move(reason)});
+std::unexpected<HeadRefusal> refuse_head(std::string reason, int status = 400) {
+  return std::unexpected(HeadRefusal{.status = status, .reason = std::move(reason)});
 }
 
 // Repeated If-Modified-Since and If-Unmodified-Since are joined, and then ignored as invalid dates
@@ -28,7 +28,7 @@ bool is_singleton(std::string_view name) {
   return std::ranges::none_of(kAmazonLists, [&](auto list) { return name.starts_with(list); });
 }
 
-Checked join_lines(const Headers& lines, Headers& out) {
+CheckedHead join_lines(const Headers& lines, Headers& out) {
   std::vector<Header> joined;
   std::map<std::string_view, size_t> places;
   for (const Header& line : lines) {
@@ -56,7 +56,7 @@ bool is_authority(std::string_view text) {
 }
 
 // RFC 9112, 3.2.
-Checked read_target(const RawHead& raw, RequestHead& head) {
+CheckedHead read_target(const RawHead& raw, RequestHead& head) {
   if (!raw.http_1_0 && !head.headers.has("host"))
     return refuse_head("An HTTP/1.1 request needs a Host header");
   if (!is_authority(head.headers.get("host")))
@@ -80,7 +80,7 @@ Checked read_target(const RawHead& raw, RequestHead& head) {
 }
 
 // RFC 9112, 6.1 and 6.3.
-Checked read_framing(const RawHead& raw, RequestHead& head) {
+CheckedHead read_framing(const RawHead& raw, RequestHead& head) {
   const auto header = head.headers.find("transfer-encoding");
   if (!header) return {};
   if (raw.http_1_0) return refuse_head("HTTP/1.0 has no Transfer-Encoding; send Content-Length");
@@ -98,9 +98,9 @@ Checked read_framing(const RawHead& raw, RequestHead& head) {
 }  // namespace
 
 // Other expectations than 100-continue are ignored (RFC 9110, 10.1.1, allows that).
-std::expected<RequestHead, Refusal> check_head(const RawHead& raw) {
+std::expected<RequestHead, HeadRefusal> check_head(const RawHead& raw) {
   RequestHead head;
-  Checked checked = join_lines(raw.lines, head.headers);
+  CheckedHead checked = join_lines(raw.lines, head.headers);
   if (checked) checked = read_target(raw, head);
   if (checked) checked = read_framing(raw, head);
   if (!checked) return std::unexpected(checked.error());

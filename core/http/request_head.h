@@ -28,11 +28,11 @@ struct RequestHead {
   bool expects_continue = false;
 };
 
-struct Refusal {
+struct HeadRefusal {
   int status = 400;
   std::string reason;
 };
 
-std::expected<RequestHead, Refusal> check_head(const RawHead& raw);
+std::expected<RequestHead, HeadRefusal> check_head(const RawHead& raw);
 
 }  // namespace dogfs::http

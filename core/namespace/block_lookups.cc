@@ -12,10 +12,10 @@
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/posix/data_ranges.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
-#include "core/namespace/rules/posix/stretches.h"
-#include "core/namespace/rules/rewriting/recall.h"
+#include "core/namespace/rules/rewriting/inline_recall.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -98,23 +98,26 @@ void add_pieces(const Tables& tables, const FileRow& row, FileRange range, FileL
   size_t weight = 0;
   size_t content = 0;
   uint64_t end = range.offset;
-  visit_stretches(tables, out.file, row, range, [&](FileHandle, uint64_t offset, Stretch stretch) {
-    const bool is_cut = weight + stretch.weight() > kWeightMax;
-    if (content > kContentMax || (is_cut && weight > 0)) return false;
-    if (is_cut) {
-      const uint64_t skipped = range.offset - offset;
-      stretch = stretch.part(skipped, stretch.length() - skipped);
-      offset = range.offset;
-      stretch.shorten_to_weight(kWeightMax);
-    }
-    weight += stretch.weight();
-    content += stretch.content.size();
-    end = offset + stretch.length();
-    for (const Extent& extent : stretch.extents) out.blocks.push_back(located(tables, extent));
-    out.pieces.push_back({offset, stretch.length(), std::move(stretch.content),
-                          static_cast<uint32_t>(stretch.extents.size()), stretch.piece.sealed});
-    return !is_cut;
-  });
+  visit_data_ranges(
+      tables, out.file, row, range, [&](FileHandle, uint64_t offset, DataRange data_range) {
+        const bool is_cut = weight + data_range.weight() > kWeightMax;
+        if (content > kContentMax || (is_cut && weight > 0)) return false;
+        if (is_cut) {
+          const uint64_t skipped = range.offset - offset;
+          data_range = data_range.part(skipped, data_range.length() - skipped);
+          offset = range.offset;
+          data_range.shorten_to_weight(kWeightMax);
+        }
+        weight += data_range.weight();
+        content += data_range.content.size();
+        end = offset + data_range.length();
+        for (const Extent& extent : data_range.extents)
+          out.blocks.push_back(located(tables, extent));
+        out.pieces.push_back({offset, data_range.length(), std::move(data_range.content),
+                              static_cast<uint32_t>(data_range.extents.size()),
+                              data_range.piece.sealed});
+        return !is_cut;
+      });
   out.more = end < std::min(range.end(), out.length);
   if (!row.segments.empty()) out.segments = {{row.segments.front()}};
 }
@@ -130,7 +133,7 @@ Result<> check_known_to_reader(const FileRow& row, bool knows_pieces) {
 // counted (kCutsVersion), the id is derived from the location of the bytes before `end`.
 uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row, uint64_t end) {
   if (tables.settings().settings.cluster_version >= kCutsVersion)
-    return contents_at(file, row.cuts);
+    return content_id_at(file, row.cuts);
   Digest digest;
   if (!row.content.empty()) digest.add(std::string_view(row.content));
   for (const Extent& extent : row.extents) {
@@ -157,7 +160,7 @@ Result<FileLocation> StateMachine::locate(std::string_view path, Range range,
   TRY(target, resolve(*tables_, path, asker));
   if (!target.entry) return fail(Code::kNotFound, "there is no file {}", shown(path));
   if (target.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+    return fail(Code::kPrecondition, ErrorReason::kIsDirectory, "{} is a directory, not a file",
                 shown(path));
   }
   follow_link(*tables_, target);
@@ -183,7 +186,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
   if (!row->pieces.empty()) {
     FileLocation out{.file = file,
                      .cell_bytes = cell_bytes_of(*tables_, row->cell_bytes),
-                     .contents = contents_at(file.file, row->cuts)};
+                     .contents = content_id_at(file.file, row->cuts)};
     const uint64_t offset = std::min(range.offset, limits::kFileBytesMax);
     add_pieces(*tables_, *row, {offset, std::min(range.length, limits::kFileBytesMax)}, out);
     return out;

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "core/namespace/partition/alone.h"
-#include "core/namespace/partition/distribution.h"
+#include "core/namespace/partition/distributed_writes.h"
 #include "core/namespace/partition/group_import.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/partition/steps.h"
@@ -43,18 +43,18 @@ Response execute_unless_limit_changes(Tables& tables, const Tables& own, const E
   return response;
 }
 
-struct Rehearsal {
+struct DryRunResult {
   Response response;
   uint64_t order = 0;
   uint64_t clock = 0;
-  Distribution writes;
+  DistributedWrites writes;
   std::vector<ReadSet>* needed = nullptr;
 };
 
-std::optional<Hindrance> run_jointly(const Tables& tables, EntryContext entry,
-                                     const Command& command, const Transaction& transaction,
-                                     Rehearsal& out) {
-  const Sources sources(tables, transaction.read_sets);
+std::optional<Conflict> run_jointly(const Tables& tables, EntryContext entry,
+                                    const Command& command, const Transaction& transaction,
+                                    DryRunResult& out) {
+  const RowSources sources(tables, transaction.read_sets);
   // Stamps take the latest clock of all participants, so that nothing expires early in any group.
   const uint64_t own_clock = tables.settings().trash_clock;
   const bool counts_time = is_one_of<AdvanceTrash>(command.operation);
@@ -64,10 +64,10 @@ std::optional<Hindrance> run_jointly(const Tables& tables, EntryContext entry,
   out.clock = sources.latest_clock();
   entry.index = transaction.index;
   out.order = entry.order = std::max(entry.order, sources.latest_order() + 1);
-  return hindrance_of([&] {
+  return catch_conflict([&] {
     require_readable(tables, key::settings());
     out.response = execute_unless_limit_changes(view.tables(), tables, entry, command);
-    out.writes = distribute(view);
+    out.writes = distribute_writes(view);
     if (out.needed != nullptr) *out.needed = sources.used();
   });
 }
@@ -79,7 +79,7 @@ Result<> check_read_sets(const Transaction& transaction) {
 }
 
 // Dequeues a counted block, as no local row may have changed. It stays if queued for another file.
-void forget_counted_cut(Tables& tables, const Operation& operation) {
+void forget_counted_truncation(Tables& tables, const Operation& operation) {
   const auto* counted = std::get_if<CountLiveBytes>(&operation);
   if (counted == nullptr) return;
   const RewriteIndex::Queue& cuts = tables.local().rewrites().queue(RewriteReason::kCut);
@@ -92,10 +92,10 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
   TRY(transaction, unpack<Transaction>(command.transaction));
   if (transaction.referral) return *transaction.referral;
   TRY_VOID(check_read_sets(transaction));
-  Rehearsal done;
-  if (const auto hindrance = run_jointly(tables, entry, command, transaction, done))
-    return Unfinished{hindrance->locked};
-  for (Outcome& outcome : done.writes.others) {
+  DryRunResult done;
+  if (const auto conflict = run_jointly(tables, entry, command, transaction, done))
+    return Unfinished{conflict->locked};
+  for (CommittedWrites& outcome : done.writes.others) {
     outcome.order = done.order;
     if (pack(outcome).size() > kOutcomeBytesMax)
       return fail(Code::kTooLarge,
@@ -103,7 +103,7 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
                   operation_name(command.operation));
   }
   tables.store().install(done.writes.own);
-  if (done.response) forget_counted_cut(tables, command.operation);
+  if (done.response) forget_counted_truncation(tables, command.operation);
   raise_order(tables, entry.index, done.order);
   if (shares_work(tables)) raise_stamp_clock(tables, done.clock);
   if (!done.writes.others.empty())
@@ -131,30 +131,31 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
   if (!command.transaction.empty()) return decide(tables, entry, command);
 
   Response response;
-  const auto hindrance = write_alone(
+  const auto conflict = write_alone(
       tables, [&] { response = execute_unless_limit_changes(tables, tables, entry, command); });
-  if (!hindrance) return response;
-  if (hindrance->elsewhere && command.route && command.route->referrals < Route::kReferralsMax)
-    return *hindrance->elsewhere;
-  return Unfinished{hindrance->locked};
+  if (!conflict) return response;
+  if (conflict->elsewhere && command.route && command.route->referrals < Route::kReferralsMax)
+    return *conflict->elsewhere;
+  return Unfinished{conflict->locked};
 }
 
-std::optional<Hindrance> rehearse(const StateMachine& machine, const Command& command,
-                                  const Transaction& transaction, std::vector<ReadSet>* needed) {
+std::optional<Conflict> dry_run_command(const StateMachine& machine, const Command& command,
+                                        const Transaction& transaction,
+                                        std::vector<ReadSet>* needed) {
   EntryContext entry = context_of(machine.applied().next(), command);
   entry.order = entry.index.value + machine.tables().local().group().order_offset;
-  Rehearsal rehearsal;
+  DryRunResult rehearsal;
   rehearsal.needed = needed;
   return run_jointly(machine.tables(), entry, command, transaction, rehearsal);
 }
 
-std::optional<Hindrance> read_jointly(const Tables& tables, const std::vector<ReadSet>& read_sets,
-                                      const std::function<void(const StateMachine&)>& read,
-                                      Moment moment) {
-  const Sources sources(tables, read_sets, moment);
+std::optional<Conflict> read_jointly(const Tables& tables, const std::vector<ReadSet>& read_sets,
+                                     const std::function<void(const StateMachine&)>& read,
+                                     ReadPoint moment) {
+  const RowSources sources(tables, read_sets, moment);
   StateMachine joint(Tables::view_over(tables, tables.settings().trash_clock), LogIndex());
   const JointView view(sources, joint.tables());
-  return hindrance_of([&] {
+  return catch_conflict([&] {
     require_covered(tables, moment);
     read(joint);
   });

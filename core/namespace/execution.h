@@ -22,13 +22,13 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
 
 // A dry run by the leader, before it proposes the command with this transaction. Returns nothing if
 // all needed locks are held; `needed` then gets the part of the read sets that the entry uses.
-std::optional<Hindrance> rehearse(const StateMachine& machine, const Command& command,
-                                  const Transaction& transaction,
-                                  std::vector<ReadSet>* needed = nullptr);
+std::optional<Conflict> dry_run_command(const StateMachine& machine, const Command& command,
+                                        const Transaction& transaction,
+                                        std::vector<ReadSet>* needed = nullptr);
 
 // Runs `read` on a view of this group's rows and the read sets.
-std::optional<Hindrance> read_jointly(const Tables& tables, const std::vector<ReadSet>& read_sets,
-                                      const std::function<void(const StateMachine&)>& read,
-                                      Moment moment = {});
+std::optional<Conflict> read_jointly(const Tables& tables, const std::vector<ReadSet>& read_sets,
+                                     const std::function<void(const StateMachine&)>& read,
+                                     ReadPoint moment = {});
 
 }  // namespace dogfs::metadata

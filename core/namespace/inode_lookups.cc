@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 namespace {
 
 // The inode that an InodeQuery resolves to.
-struct Inspected {
+struct InspectedInode {
   InodeFound answer = {};
   // NOLINTBEGIN(readability-redundant-member-init): a refusal leaves these members out
   InodeId directory = {};  // the inode itself, or the directory of its name
@@ -23,35 +23,37 @@ struct Inspected {
 };
 
 // A group holds the names of all directories above its own. kStale: it was removed.
-Result<Inspected> inspect_directory(const Tables& tables, const Asker* asker,
-                                    const InodeName& name) {
+Result<InspectedInode> inspect_directory(const Tables& tables, const Asker* asker,
+                                         const InodeName& name) {
   const InodeId id = name.file.file;
   tables.times(id);  // sends the query to the directory's own group
   const std::vector<InodeId> above = directories_from(tables, id);
-  if (!tables.directory(id) || above.back() != kRootDirectory) return Inspected{{Obstacle::kStale}};
+  if (!tables.directory(id) || above.back() != kRootDirectory)
+    return InspectedInode{{Obstacle::kStale}};
   std::string path;
   for (size_t i = above.size() - 1; i-- > 0;) {
     const auto last = tables.unguarded().name_of_directory(above[i]);
     if (!last && !tables.local().tree().find(key::directory(above[i])))
       return fail(Code::kUnavailable, "the metadata groups are being split; try again");
-    if (!last) return Inspected{{Obstacle::kStale}};
+    if (!last) return InspectedInode{{Obstacle::kStale}};
     path.append("/").append(*last);
   }
   if (path.empty()) path = "/";
   if (path != name.opening.path && !check_not_in_trash(tables, path))
-    return Inspected{{Obstacle::kStale}};
+    return InspectedInode{{Obstacle::kStale}};
   TRY_VOID(resolve(tables, path, asker));
-  return Inspected{{.status = status_of(tables, id, true), .opening = {std::move(path)}}, id};
+  return InspectedInode{{.status = status_of(tables, id, true), .opening = {std::move(path)}}, id};
 }
 
-Result<Inspected> inspect_file(const Tables& tables, const Asker* asker, const InodeName& name) {
-  using enum FoundFile::Standing;
+Result<InspectedInode> inspect_file(const Tables& tables, const Asker* asker,
+                                    const InodeName& name) {
+  using enum FoundFile::LinkState;
   // A gateway knows a noncurrent version only by its handle.
   if (asker == nullptr && !name.directory && name.opening.path.empty())
     if (auto row = tables.file(name.file); row && row->readable())
-      return Inspected{{.status = status_of(name.file, *row)}, {}, std::move(row)};
+      return InspectedInode{{.status = status_of(name.file, *row)}, {}, std::move(row)};
   TRY(found, find_open_file(tables, asker, name));
-  if (found.standing == kGone) return Inspected{{Obstacle::kStale}};
+  if (found.standing == kGone) return InspectedInode{{Obstacle::kStale}};
   InodeFound answer{.status = status_of(name.file, found.row)};
   if (found.standing == kRemoved && found.row.posix.links.empty()) answer.status.links = 0;
   if (found.standing == kMoved) answer.moved_to = found.name.directory;
@@ -59,16 +61,18 @@ Result<Inspected> inspect_file(const Tables& tables, const Asker* asker, const I
   const bool outlives_tree =
       found.standing == kRemoved && !found.name.removed && answer.status.links > 0;
   if (found.standing == kMoved || outlives_tree) answer.moved_name = found.name.name;
-  return Inspected{std::move(answer), found.name.directory, std::move(found.row)};
+  return InspectedInode{std::move(answer), found.name.directory, std::move(found.row)};
 }
 
-Result<Inspected> inspect_name(const Tables& tables, const Asker* asker, const InodeQuery& query) {
+Result<InspectedInode> inspect_name(const Tables& tables, const Asker* asker,
+                                    const InodeQuery& query) {
   TRY(found, find_name(tables, asker, query.path, query.directory));
   const auto& entry = found.place.entry;
-  if (found.obstacle != Obstacle::kNone) return Inspected{{found.obstacle}};
-  if (!entry || in_packs(tables, query.path)) return Inspected{{Obstacle::kMissing}};
+  if (found.obstacle != Obstacle::kNone) return InspectedInode{{found.obstacle}};
+  if (!entry || in_packs(tables, query.path)) return InspectedInode{{Obstacle::kMissing}};
   if (entry->kind == EntryKind::kDirectory)
-    return Inspected{{.status = status_of(tables, entry->id), .opening = {query.path}}, entry->id};
+    return InspectedInode{{.status = status_of(tables, entry->id), .opening = {query.path}},
+                          entry->id};
   FileHandle file = entry->file();
   FileRow row = *tables.file(file);
   if (row.posix.link) {
@@ -77,10 +81,10 @@ Result<Inspected> inspect_name(const Tables& tables, const Asker* asker, const I
   }
   InodeStatus status = status_of(file, row);
   status.links = std::max(status.links, 1U);  // found by a path into the trash
-  return Inspected{{.status = std::move(status)}, found.place.parent(), std::move(row)};
+  return InspectedInode{{.status = std::move(status)}, found.place.parent(), std::move(row)};
 }
 
-void add_room(const Tables& tables, InodeId directory, InodeFound& answer) {
+void add_quota_headroom(const Tables& tables, InodeId directory, InodeFound& answer) {
   const auto tighten = [](std::optional<QuotaRoom>& room, std::optional<uint64_t> most,
                           uint64_t used) {
     if (!most) return;
@@ -120,7 +124,7 @@ Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* a
     if (query.labels) answer.labels = std::move(attributes.labels);
   }
   answer.layout = write_layout(tables, found.directory, row);
-  if (query.room) add_room(tables, found.directory, answer);
+  if (query.room) add_quota_headroom(tables, found.directory, answer);
   if (query.asker) answer.cluster_version = tables.settings().settings.cluster_version;
   if (query.asker && asker != nullptr) answer.asker = *asker;
   if (row == nullptr) return std::move(answer);

@@ -103,7 +103,7 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
   if (!target.entry || (query.directory && query.directory != target.entry->id))
     return fail(Code::kNotFound, "there is no directory {}", shown(path));
   if (target.entry->kind != EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+    return fail(Code::kPrecondition, ErrorReason::kNotDirectory, "{} is a file, not a directory",
                 shown(path));
   }
   TRY_VOID(check_directory(*tables_, asker, target.entry->id, Access::kRead, path));

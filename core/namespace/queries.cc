@@ -29,7 +29,7 @@ void drop_lost_shards(const Tables& tables, FileLocation& location) {
 }
 
 QueryResponse of_objects(const Tables& tables, const Asker* asker, const auto& query) {
-  TRY_VOID(check_no_asker(asker));
+  TRY_VOID(check_no_posix_caller(asker));
   return answer_query(tables, query);
 }
 

@@ -117,7 +117,7 @@ Response execute_command(Tables& tables, const EntryContext& entry, const Comman
   if (clearance != nullptr && !preconditions_hold(tables, *clearance) &&
       !MUTANT("M220", "a command ignores its precondition"))
     return fail(outdated_preconditions());
-  if (auto fence = fence_of(tables, entry, command.operation)) return *std::move(fence);
+  if (auto fence = fencing_reply(tables, entry, command.operation)) return *std::move(fence);
   NameRecorder names(tables);
   Response response = std::visit(
       [&](const auto& op) { return dogfs::metadata::apply(tables, entry, op); }, command.operation);

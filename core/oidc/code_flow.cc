@@ -22,7 +22,8 @@ std::string scope_text(const ProviderMetadata& provider, const ClientRegistratio
 }
 
 std::string refusal_text(std::string_view error, std::string_view description) {
-  return description.empty() ? cited(error) : cited(error) + ", " + cited(description);
+  return description.empty() ? quoted_for_message(error)
+                             : quoted_for_message(error) + ", " + quoted_for_message(description);
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ Result<std::optional<Url>> endpoint(const nlohmann::json& document, std::string_
 Result<Url> Url::parse(std::string_view text) {
   const auto invalid = [&] {
     return fail(Code::kInvalid, "{} is not a URL such as https://login.example.org/path",
-                cited(text));
+                quoted_for_message(text));
   };
   Url url{.text = std::string(text), .https = text.starts_with("https://")};
   const auto plain = [](char c) { return c > ' ' && c <= '~' && c != '#' && c != '\\'; };
@@ -67,7 +67,7 @@ Result<Url> Url::parse(std::string_view text) {
   if (!split_authority(url)) return invalid();
   if (!url.https && !is_loopback(url.host))
     return fail(Code::kInvalid, "{} must use https; plain http is accepted only for loopback",
-                cited(text));
+                quoted_for_message(text));
   return url;
 }
 
@@ -76,7 +76,7 @@ Result<Url> discovery_url(std::string_view issuer) {
   TRY_VOID(Url::parse(issuer));
   if (issuer.contains('?') || issuer.ends_with(kWellKnown))
     return fail(Code::kInvalid, "{} is not an issuer; give the URL without a query and without {}",
-                cited(issuer), kWellKnown);
+                quoted_for_message(issuer), kWellKnown);
   if (issuer.ends_with('/')) issuer.remove_suffix(1);
   return Url::parse(fmt::format("{}{}", issuer, kWellKnown));
 }
@@ -86,19 +86,19 @@ Result<ProviderMetadata> read_metadata(std::string_view text, std::string_view i
   if (const std::string named = text_member(document, "issuer"); named != issuer)
     return fail(Code::kInvalid,
                 "the provider calls itself {}; --oidc-issuer must be exactly the same",
-                cited(named));
+                quoted_for_message(named));
   TRY(keys, endpoint(document, "jwks_uri", issuer));
   if (!keys) return fail(Code::kInvalid, "the discovery document has no jwks_uri");
   TRY(authorization, endpoint(document, "authorization_endpoint", issuer));
   TRY(token, endpoint(document, "token_endpoint", issuer));
   TRY(user_info, endpoint(document, "userinfo_endpoint", issuer));
-  const auto methods = texts_member(document, "token_endpoint_auth_methods_supported");
+  const auto methods = string_list_member(document, "token_endpoint_auth_methods_supported");
   const auto names_issuer = document.find("authorization_response_iss_parameter_supported");
   return ProviderMetadata{.keys = *std::move(keys),
                           .authorization = std::move(authorization),
                           .token = std::move(token),
                           .user_info = std::move(user_info),
-                          .scopes = texts_member(document, "scopes_supported"),
+                          .scopes = string_list_member(document, "scopes_supported"),
                           .secret_in_body = std::ranges::count(methods, "client_secret_post") > 0 &&
                                             std::ranges::count(methods, "client_secret_basic") == 0,
                           .names_issuer = names_issuer != document.end() && *names_issuer == true};

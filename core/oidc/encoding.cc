@@ -41,7 +41,7 @@ std::string text_member(const nlohmann::json& object, std::string_view name) {
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-std::vector<std::string> texts_member(const nlohmann::json& object, std::string_view name) {
+std::vector<std::string> string_list_member(const nlohmann::json& object, std::string_view name) {
   const auto found = object.find(name);
   if (found == object.end()) return {};
   if (found->is_string()) return {found->get<std::string>()};
@@ -59,7 +59,7 @@ std::string form_text(const http::Query& fields) {
   return out;
 }
 
-std::string cited(std::string_view text) {
+std::string quoted_for_message(std::string_view text) {
   constexpr size_t kCitedBytesMax = 200;
   std::string out = "\"";
   for (const char c : text.substr(0, kCitedBytesMax)) {

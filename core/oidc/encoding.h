@@ -24,11 +24,11 @@ Result<nlohmann::json> read_object(std::string_view text, std::string_view subje
 // Empty if the member is absent or no string.
 std::string text_member(const nlohmann::json& object, std::string_view name);
 // The strings of an array, or a single string.
-std::vector<std::string> texts_member(const nlohmann::json& object, std::string_view name);
+std::vector<std::string> string_list_member(const nlohmann::json& object, std::string_view name);
 
 // application/x-www-form-urlencoded, which is also the query of a URL.
 std::string form_text(const http::Query& fields);
 // Quotes, escapes and shortens untrusted text for use in a message.
-std::string cited(std::string_view text);
+std::string quoted_for_message(std::string_view text);
 
 }  // namespace dogfs::oidc

@@ -34,19 +34,20 @@ Result<void> check_audience(const nlohmann::json& claims, const TokenRules& rule
   const auto trusted = [&](const std::string& party) {
     return party == rules.client_id || std::ranges::count(rules.audiences, party) > 0;
   };
-  const std::vector<std::string> audiences = texts_member(claims, "aud");
+  const std::vector<std::string> audiences = string_list_member(claims, "aud");
   if (audiences.empty() || audiences.size() != claims.at("aud").size())
     return fail(Code::kDenied, "the token names no audience");
   if (const auto other = std::ranges::find_if_not(audiences, trusted); other != audiences.end())
     return fail(Code::kDenied,
                 "the token's audience {} is neither the gateway's client id nor one of its "
                 "--oidc-audiences",
-                cited(*other));
+                quoted_for_message(*other));
   if (rules.nonce && std::ranges::count(audiences, rules.client_id) == 0)
     return fail(Code::kDenied, "the token's audience is not the gateway's client id");
   const std::string party = text_member(claims, "azp");
   if (claims.contains("azp") && (rules.nonce ? party != rules.client_id : !trusted(party)))
-    return fail(Code::kDenied, "the token was issued to another client, {} (azp)", cited(party));
+    return fail(Code::kDenied, "the token was issued to another client, {} (azp)",
+                quoted_for_message(party));
   return {};
 }
 
@@ -81,7 +82,7 @@ bool is_printable(std::string_view text, size_t bytes_max) {
 // Each name on the path may have dots itself, as a URL or a host name has. The longest name that
 // leads to groups counts.
 std::vector<std::string> groups_in(const nlohmann::json& claims, std::string_view path) {
-  if (claims.contains(path)) return texts_member(claims, path);
+  if (claims.contains(path)) return string_list_member(claims, path);
   for (size_t dot = path.rfind('.'); dot != path.npos && dot > 0; dot = path.rfind('.', dot - 1)) {
     const auto inner = claims.find(path.substr(0, dot));
     if (inner == claims.end()) continue;
@@ -124,7 +125,8 @@ Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, i
   TRY(claims, read_part(token.claims, "the token's payload"));
   TRY_VOID(check_kind(token, claims, rules.nonce.has_value()));
   if (const std::string issuer = text_member(claims, "iss"); issuer != rules.issuer)
-    return fail(Code::kDenied, "the token's issuer is {}, not {}", cited(issuer), rules.issuer);
+    return fail(Code::kDenied, "the token's issuer is {}, not {}", quoted_for_message(issuer),
+                rules.issuer);
   if (!MUTANT("M272", "the audience of a provider's token is not checked"))
     TRY_VOID(check_audience(claims, rules));
   TRY_VOID(check_times(claims, now));
@@ -133,11 +135,12 @@ Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, i
   return {};
 }
 
-Result<Person> read_person(std::string_view claims, const ClaimNames& names) {
+Result<SsoIdentity> read_person(std::string_view claims, const ClaimNames& names) {
   TRY(object, read_part(claims, "the provider's description of the person"));
-  Person person{.subject = text_member(object, "sub"),
-                .name = text_member(object, names.name.empty() ? "preferred_username" : names.name),
-                .groups = groups_in(object, names.groups)};
+  SsoIdentity person{
+      .subject = text_member(object, "sub"),
+      .name = text_member(object, names.name.empty() ? "preferred_username" : names.name),
+      .groups = groups_in(object, names.groups)};
   if (!is_printable(person.subject, kSubjectBytesMax))
     return fail(Code::kDenied, "the claim sub must be a text of 1 to {} bytes", kSubjectBytesMax);
   if (person.name.empty() && names.name.empty()) person.name = text_member(object, "email");

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/error.h"
-#include "core/oidc/key_set.h"
+#include "core/oidc/json_web_key_set.h"
 
 namespace dogfs::oidc {
 
@@ -41,13 +41,13 @@ struct ClaimNames {
   std::string groups = "groups";  // a claim, or a path such as realm_access.roles
 };
 
-struct Person {
+struct SsoIdentity {
   std::string subject;  // the provider's permanent id for the person
   std::string name;     // for display only; defaults to the subject
   std::vector<std::string> groups;
 };
 
 // Reads a token's claims or a UserInfo response. kDenied if it has no valid subject.
-Result<Person> read_person(std::string_view claims, const ClaimNames& names);
+Result<SsoIdentity> read_person(std::string_view claims, const ClaimNames& names);
 
 }  // namespace dogfs::oidc

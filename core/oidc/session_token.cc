@@ -50,7 +50,7 @@ std::optional<TemporaryKey> SessionSeal::open(std::string_view token) const {
                       .ends = content->at("ends").get<int64_t>(),
                       .person_id = text_member(*content, "id"),
                       .name = text_member(*content, "name"),
-                      .groups = texts_member(*content, "groups"),
+                      .groups = string_list_member(*content, "groups"),
                       .session_name = text_member(*content, "session"),
                       .policy = text_member(*content, "policy")};
 }

@@ -32,7 +32,7 @@ class FailureDomains {
   // "zone a", "machine 10.0.0.5", or the name of the server.
   const std::string& name(size_t domain) const { return names_.at(domain); }
   // Whether all chunk servers that are not gone run on one machine.
-  bool one_machine() const { return one_machine_; }
+  bool is_single_machine() const { return one_machine_; }
 
  private:
   std::map<NodeId, size_t> domains_;

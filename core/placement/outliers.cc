@@ -76,14 +76,15 @@ Duration Outliers::contrary_for(Record& record, bool contrary) {
   return record.heard - *record.contrary_since;
 }
 
-void Outliers::call_slow(Record& record, Instant now) {
+void Outliers::mark_slow(Record& record, Instant now) {
   const bool relapse = record.released && now - *record.released < kRelapseWithin;
-  record.sound_after = relapse ? std::min(2 * record.sound_after, kSoundAfterMax) : kSoundAfterMin;
+  record.healthy_after =
+      relapse ? std::min(2 * record.healthy_after, kHealthyAfterMax) : kHealthyAfterMin;
   record.slow = true;
   record.contrary_since.reset();
 }
 
-void Outliers::judge(Instant now) {
+void Outliers::update_verdicts(Instant now) {
   const bool comparable = compare_peers(now);
   const bool usual_is_old = !compared_ || now - *compared_ > kUsualHoldsFor;
   auto slow_count = static_cast<size_t>(
@@ -94,15 +95,15 @@ void Outliers::judge(Instant now) {
     const Duration latency = record.latency.value_or(Duration());
     wants_peers_ |= record.slow ? usual_is_old : latency >= kMargin;
     if (record.slow) {
-      const bool sound = contrary_for(record, 2 * latency < limit()) >= record.sound_after ||
-                         record.heard - record.within_limit_since > kSoundAfterMax;
+      const bool sound = contrary_for(record, 2 * latency < limit()) >= record.healthy_after ||
+                         record.heard - record.within_limit_since > kHealthyAfterMax;
       if (!sound || MUTANT("M466", "a server stays marked as slow")) continue;
       record.slow = false;
       record.contrary_since.reset();
       record.released = now;
     } else if (contrary_for(record, comparable && latency >= limit()) >= kSlowAfter &&
                2 * (slow_count + 1) < records_.size()) {
-      call_slow(record, now);
+      mark_slow(record, now);
       ++slow_count;
     }
   }

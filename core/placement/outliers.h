@@ -25,8 +25,8 @@ class Outliers {
   static constexpr uint32_t kReportsMin = 4;
   // A slow subject is healthy again after this time below half of the limit. Each relapse doubles
   // the time. Just below the limit recovery takes the longest time.
-  static constexpr Duration kSoundAfterMin = std::chrono::seconds(5);
-  static constexpr Duration kSoundAfterMax = std::chrono::seconds(60);
+  static constexpr Duration kHealthyAfterMin = std::chrono::seconds(5);
+  static constexpr Duration kHealthyAfterMax = std::chrono::seconds(60);
   // The latency of a measurement that never ends: worse than any other.
   static constexpr Duration kEndless = std::chrono::hours(1);
 
@@ -42,16 +42,18 @@ class Outliers {
 
   void hear(Subject subject, const Report& report, Instant now);
   // Compares the latest reports. Call it more often than reports come.
-  void judge(Instant now);
+  void update_verdicts(Instant now);
   void forget(const std::function<bool(Subject)>& is_gone);
 
   bool slow(Subject subject) const;
   // Whether the subject is slow or about to be marked slow, so that it must keep reporting.
   bool watched(Subject subject) const;
   // Whether measurements of healthy peers are needed to decide about a subject.
-  bool wants_peers() const { return wants_peers_; }
+  bool needs_peer_reports() const { return wants_peers_; }
   // The median latency of the peers when it was last known.
-  std::optional<Duration> usual() const { return compared_ ? std::optional(usual_) : std::nullopt; }
+  std::optional<Duration> median_peer_latency() const {
+    return compared_ ? std::optional(usual_) : std::nullopt;
+  }
 
  private:
   struct Record {
@@ -62,7 +64,7 @@ class Outliers {
     // The first report of an unbroken series that speaks against the present verdict.
     std::optional<Instant> contrary_since;
     uint64_t contrary_report = 0;
-    Duration sound_after = kSoundAfterMin;
+    Duration healthy_after = kHealthyAfterMin;
     std::optional<Instant> released;
     Instant within_limit_since;
   };
@@ -70,7 +72,7 @@ class Outliers {
   Duration limit() const;
   bool compare_peers(Instant now);
   static Duration contrary_for(Record& record, bool contrary);
-  static void call_slow(Record& record, Instant now);
+  static void mark_slow(Record& record, Instant now);
 
   std::map<Subject, Record> records_;
   Duration usual_{};

@@ -13,7 +13,7 @@
 #include "core/base/random.h"
 #include "core/base/words.h"
 #include "core/placement/failure_domains.h"
-#include "core/placement/room.h"
+#include "core/placement/space_level.h"
 
 namespace dogfs::placement {
 namespace {
@@ -22,7 +22,7 @@ struct Candidate {
   NodeId id;
   uint64_t weight = 1;
   size_t zone = 0;  // index into a table of shards per zone
-  Room room = Room::kAmple;
+  SpaceLevel room = SpaceLevel::kAmple;
   size_t machine = 0;  // index into a table of shards per machine
   bool slow = false;
 };
@@ -31,23 +31,23 @@ bool is_shunned(const Node& node) {
   return node.slow != Slowness::kNone && !MUTANT("M465", "slow servers get new shards");
 }
 
-Room room_of(const Node& node, const Choice& choice, Rules rules) {
+SpaceLevel room_of(const Node& node, const Choice& choice, Rules rules) {
   if (rules == Rules::kZonesOnly ||
       (!choice.only_with_room && MUTANT("M164", "full servers get new shards")))
-    return Room::kAmple;
+    return SpaceLevel::kAmple;
   uint64_t used = node.used_bytes;
   if (choice.planned != nullptr)
     if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
       used += more->second;
   if (rules == Rules::kReserve)
-    return room_on(node, choice.shard_bytes, choice.use, used - node.used_bytes);
-  return room_for(choice.shard_bytes, node.capacity_bytes, used);
+    return space_level_on(node, choice.shard_bytes, choice.use, used - node.used_bytes);
+  return space_level_for(choice.shard_bytes, node.capacity_bytes, used);
 }
 
 bool eligible(const Node& node, const Choice& choice, Rules rules) {
   return node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
          std::ranges::find(choice.exclude, node.id) == choice.exclude.end() &&
-         !(choice.only_with_room && room_of(node, choice, rules) == Room::kNone);
+         !(choice.only_with_room && room_of(node, choice, rules) == SpaceLevel::kNone);
 }
 
 // Shards of one block per zone. Shards on excluded servers count: the new ones shun their zones.
@@ -111,7 +111,7 @@ size_t draw(const std::vector<Candidate>& candidates, const ZoneLoad& load, Rand
 
 struct Drawn {
   std::vector<Candidate> servers;
-  uint32_t lack_of_room = 0;  // the sum of their values of Room
+  uint32_t lack_of_room = 0;  // the sum of their values of SpaceLevel
   uint32_t most_in_a_zone = 0;
   uint32_t most_on_a_machine = 0;
 
@@ -207,7 +207,7 @@ std::vector<NodeId> FirstHealthy::choose(const ClusterMap& map, const Choice& ch
   for (const int wanted : {0, 1, 2, 3}) {
     for (const auto& [id, node] : map.nodes()) {
       if (chosen.size() == choice.count) break;
-      const bool is_full = room_of(node, choice, rules_) == Room::kNone;
+      const bool is_full = room_of(node, choice, rules_) == SpaceLevel::kNone;
       const int rank = (is_full ? 2 : 0) + (is_shunned(node) ? 1 : 0);
       if (rank == wanted && eligible(node, choice, rules_)) chosen.push_back(id);
     }

@@ -31,13 +31,13 @@ struct Choice {
   const Planned* planned = nullptr;
   // The map may be out of date, so full servers are still chosen, last. With this they never are.
   bool only_with_room = false;
-  RoomUse use = RoomUse::kNewData;
+  SpaceUse use = SpaceUse::kNewData;
 };
 
 // Which rules a strategy follows. Clusters before version 10 replay their logs with the first.
 enum class Rules : uint8_t {
   kZonesOnly,        // a server without a zone is a zone of its own; a full server counts as any
-  kMachinesAndRoom,  // failure_domains.h, room.h
+  kMachinesAndRoom,  // failure_domains.h, space_level.h
   kReserve,          // also reserve.h; since cluster version 17
 };
 
@@ -77,7 +77,7 @@ struct NewBlock {
   uint64_t seed = 0;
   uint64_t bytes = 0;          // 0: not known
   Planned* planned = nullptr;  // of blocks placed before; the shards of this block are added
-  RoomUse use = RoomUse::kNewData;
+  SpaceUse use = SpaceUse::kNewData;
 };
 
 // The server of each shard of a new block: width() entries, of which the trailing ones are zero

@@ -13,7 +13,7 @@
 namespace dogfs::placement {
 
 // The purpose of a write. The numbers are sent to chunk servers.
-enum class RoomUse : uint8_t {
+enum class SpaceUse : uint8_t {
   kNewData = 0,  // takes none of the reserve
   kRepair = 1,   // may use half of the reserve
   kFreeing = 2,  // may use the whole reserve, because it frees more bytes than it writes
@@ -23,22 +23,22 @@ inline constexpr uint64_t kReservePercent = 5;
 inline constexpr uint64_t kReserveBytesMax = 1024 * limits::kMiB;  // per disk
 
 // The bytes that a write must leave free on `disks` disks with a total of `capacity_bytes`.
-constexpr uint64_t kept_from(RoomUse use, uint64_t capacity_bytes, uint32_t disks = 1) {
-  if (use == RoomUse::kFreeing) return 0;
+constexpr uint64_t reserved_bytes_for(SpaceUse use, uint64_t capacity_bytes, uint32_t disks = 1) {
+  if (use == SpaceUse::kFreeing) return 0;
   const uint64_t reserve =
       std::min(capacity_bytes / 100 * kReservePercent, kReserveBytesMax * std::max(disks, 1u));
-  return use == RoomUse::kRepair ? reserve / 2 : reserve;
+  return use == SpaceUse::kRepair ? reserve / 2 : reserve;
 }
 
 // A recoding that shrinks the block may use the same part of the reserve as repair.
-inline RoomUse room_use_of_recoding(const Policy& from, const Policy& to) {
+inline SpaceUse space_use_of_recoding(const Policy& from, const Policy& to) {
   const bool shrinks = to.width() * from.data_shards() < from.width() * to.data_shards();
-  return shrinks ? RoomUse::kRepair : RoomUse::kNewData;
+  return shrinks ? SpaceUse::kRepair : SpaceUse::kNewData;
 }
 
-inline uint64_t free_for(const Node& node, RoomUse use) {
+inline uint64_t free_bytes_for(const Node& node, SpaceUse use) {
   const uint64_t free = node.free_bytes();
-  return free - std::min(free, kept_from(use, node.capacity_bytes, node.disks));
+  return free - std::min(free, reserved_bytes_for(use, node.capacity_bytes, node.disks));
 }
 
 }  // namespace dogfs::placement

@@ -18,14 +18,14 @@ namespace dogfs::placement {
 
 class ClusterMap;
 
-struct Site {
+struct ServerLocation {
   std::string zone;     // "zone a", or the same as `machine`
   std::string machine;  // "machine 10.0.0.5"
-  auto operator<=>(const Site&) const = default;
+  auto operator<=>(const ServerLocation&) const = default;
 };
 
 // A zone or machine whose loss leaves a group without a majority.
-struct Exposure {
+struct QuorumRisk {
   std::string domain;
   bool avoidable = false;  // three other voters would survive the loss of any such domain
 };
@@ -38,22 +38,22 @@ class Sites {
   };
 
   Sites() = default;
-  explicit Sites(std::map<NodeId, Site> sites) : sites_(std::move(sites)) {}
+  explicit Sites(std::map<NodeId, ServerLocation> sites) : sites_(std::move(sites)) {}
   // `machines` names the machine of servers whose address does not tell it.
   explicit Sites(const ClusterMap& map, const std::map<NodeId, std::string>& machines = {});
 
   // An unknown server gets a site of its own.
-  Site of(NodeId server) const;
+  ServerLocation of(NodeId server) const;
   Count count(std::span<const NodeId> servers) const;
   // `servers` are those that could vote. Nothing is reported for a group that survives no single
   // loss anyway, or for a domain that holds all servers.
-  std::optional<Exposure> exposure(std::span<const NodeId> voters,
-                                   std::span<const NodeId> servers) const;
+  std::optional<QuorumRisk> find_quorum_risk(std::span<const NodeId> voters,
+                                             std::span<const NodeId> servers) const;
 
   bool operator==(const Sites&) const = default;
 
  private:
-  std::map<NodeId, Site> sites_;
+  std::map<NodeId, ServerLocation> sites_;
 };
 
 }  // namespace dogfs::placement

@@ -22,7 +22,7 @@ class OtherShards {
       ++on_machine_[machine_of(node->address)];
     }
   }
-  bool crowd_more(const Node& spare, const Node& late, uint32_t allowance) {
+  bool increases_crowding(const Node& spare, const Node& late, uint32_t allowance) {
     return in_domain_[domains_.of(spare.id)] > in_domain_[domains_.of(late.id)] + allowance ||
            on_machine_[machine_of(spare.address)] >
                on_machine_[machine_of(late.address)] + allowance;
@@ -53,7 +53,7 @@ std::map<uint32_t, NodeId> choose_spares(const Strategy& strategy, const Cluster
       unfit.insert(servers.begin(), servers.end());
       for (const auto& [id, node] : map.nodes())
         if (node.kind == NodeKind::kChunk && domains.knows(id) &&
-            others.crowd_more(node, *late, allowance))
+            others.increases_crowding(node, *late, allowance))
           unfit.insert(id);
       const std::vector<NodeId> chosen =
           strategy.choose(map, {.count = 1,

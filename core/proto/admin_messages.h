@@ -256,7 +256,7 @@ struct TrustedServer {
 };
 
 // A host that called the leader without valid credentials in the last minutes.
-struct UnprovenCaller {
+struct UnauthenticatedCaller {
   std::string host;
   bool has_key = false;  // the host showed a key that the cluster does not know
   uint64_t requests = 0;
@@ -273,10 +273,10 @@ struct UnprovenCaller {
 struct ChangeTrustReply {
   std::vector<std::string> lines;       // the plan, for a person
   std::vector<std::string> locked_out;  // a line for each caller that the change would lock out
-  std::string foundation;               // an encoded trust::Foundation
+  std::string foundation;               // an encoded trust::BootstrapSecrets
   std::string state;                    // an encoded trust::State
   std::vector<TrustedServer> servers;
-  std::vector<UnprovenCaller> callers;
+  std::vector<UnauthenticatedCaller> callers;
   WallTime now;  // the leader's clock, by which tokens expire
   void describe(auto& fields) {
     fields(1, "plan", lines, kAnyCount);

@@ -20,7 +20,7 @@ std::string GroupStatus::leader_name() const {
   return voter == voters.end() ? fmt::format("node {}", leader.value) : voter->name;
 }
 
-bool GroupStatus::rests_on(const std::vector<std::string>& servers) const {
+bool GroupStatus::has_settled_voters(const std::vector<std::string>& servers) const {
   const auto names = [](const std::string& server, const GroupVoter& voter) {
     return server == voter.name || server == fmt::to_string(voter.node.value);
   };

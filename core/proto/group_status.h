@@ -84,7 +84,7 @@ struct GroupStatus {
   // Empty when the group is not available.
   std::string leader_name() const;
   // Whether these servers, by name or id, are the voters, and no change is in progress.
-  bool rests_on(const std::vector<std::string>& servers) const;
+  bool has_settled_voters(const std::vector<std::string>& servers) const;
   void describe(auto& fields) {
     fields(1, "group", id);
     fields(2, "last_slot", last_slot);

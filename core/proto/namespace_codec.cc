@@ -20,8 +20,8 @@ struct Sent {
 
 // A refusal without a reason has no such field, unless a reader would take a reason from its text.
 Refusal refusal_for(const Error& error) {
-  const bool is_plain =
-      error.is(Reason::kNone) && decode_error(error.code, error.message, 0).is(Reason::kNone);
+  const bool is_plain = error.is(ErrorReason::kNone) &&
+                        decode_error(error.code, error.message, 0).is(ErrorReason::kNone);
   return {error.code, error.message, is_plain ? 0 : encode_reason(error)};
 }
 

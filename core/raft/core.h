@@ -217,7 +217,7 @@ class Core {
   Link link_to(const Member& member) const;
   Progress::Window window_for(const Member& member) const;
   uint64_t round_trip_to(const Member& member, const Progress& progress) const;
-  Patience::RoundTrip round_trip_to_quorum() const;
+  TimeoutEstimator::RoundTrip round_trip_to_quorum() const;
   bool is_heartbeat_due(const Member& member) const;
   uint64_t in_timer_units(uint64_t ticks) const;
   uint64_t tail_behind(LogIndex snapshot) const;
@@ -264,7 +264,7 @@ class Core {
   uint64_t promised_until_ = 0;  // with a lease: elects nobody before this tick
 
   Links links_;
-  Patience patience_{options_.election_ticks};
+  TimeoutEstimator patience_{options_.election_ticks};
   Member last_leader_;                         // that this member followed
   std::optional<uint64_t> leader_round_trip_;  // as that leader said; older builds do not
 

@@ -64,11 +64,11 @@ uint64_t Core::election_ticks() const {
 // An estimate may be far too high just after a partition. So a campaign begins with the distance,
 // or with the delay that the last leader measured. That leader is probably gone, and does not
 // count.
-Patience::RoundTrip Core::round_trip_to_quorum() const {
+TimeoutEstimator::RoundTrip Core::round_trip_to_quorum() const {
   const auto likely = [this](const Link& link) {
     return std::max(link.distance, std::min(link.round_trip, leader_round_trip_.value_or(0)));
   };
-  Patience::RoundTrip farthest;
+  TimeoutEstimator::RoundTrip farthest;
   for (const Member& member : configuration().members()) {
     if (!configuration().is_voter(member)) continue;
     farthest.likely = std::max(farthest.likely, likely(link_to(member)));

@@ -11,7 +11,7 @@
 #include <deque>
 #include <optional>
 
-#include "core/raft/patience.h"
+#include "core/raft/timeout_estimator.h"
 #include "core/raft/types.h"
 
 namespace dogfs::raft {

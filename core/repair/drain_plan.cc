@@ -16,8 +16,8 @@ constexpr uint64_t kBytesBesideShard = 4096;  // a shard's footer, and the rest 
 
 }  // namespace
 
-DrainPlan::DrainPlan(const placement::ClusterMap& map, std::set<NodeId> servers, Silence silence,
-                     const placement::Strategy& strategy)
+DrainPlan::DrainPlan(const placement::ClusterMap& map, std::set<NodeId> servers,
+                     UnresponsiveServers silence, const placement::Strategy& strategy)
     : servers_(std::move(servers)),
       silence_(std::move(silence)),
       strategy_(strategy),
@@ -40,7 +40,7 @@ void DrainPlan::add(BlockId block, const BlockRow& row) {
     if (std::ranges::any_of(row.shards, leaves)) convert(block, row);
     return;
   }
-  Need need = need_of(row, then_, silence_);
+  RepairNeed need = need_of(row, then_, silence_);
   if (!need.any()) return;
   BlockRow after = row;
   // As in repair: first the shards that are missing, then those that move.
@@ -55,10 +55,10 @@ void DrainPlan::add(BlockId block, const BlockRow& row) {
     need = need_of(after, then_, silence_);
   }
   const auto left = static_cast<uint64_t>(std::ranges::count_if(after.shards, leaves));
-  if (left > 0 && lacks_only_room(after, then_) &&
+  if (left > 0 && lacks_only_space(after, then_) &&
       !MUTANT("M163", "a drain plan ignores how full its targets are")) {
-    ++without_room_;
-    bytes_without_room_ += left * shard_bytes(row);
+    ++blocks_without_space_;
+    bytes_without_space_ += left * shard_bytes(row);
   }
   if (exposed_to(after, domains_) && !exposed_to(row, domains_)) ++exposed_;
 }
@@ -74,12 +74,12 @@ void DrainPlan::convert(BlockId block, const BlockRow& row) {
                                                .shard_bytes = bytes,
                                                .planned = &planned_,
                                                .only_with_room = true,
-                                               .use = placement::RoomUse::kRepair});
+                                               .use = placement::SpaceUse::kRepair});
   for (const NodeId node : chosen) charge(node, bytes);
   const uint32_t live = then_.count(placement::NodeKind::kChunk, NodeState::kLive);
   if (chosen.size() >= std::min(policy.min_shards(), live) || MUTANT("M163")) return;
-  ++without_room_;
-  bytes_without_room_ += bytes;
+  ++blocks_without_space_;
+  bytes_without_space_ += bytes;
 }
 
 void DrainPlan::charge(NodeId node, uint64_t bytes) { planned_[node] += bytes + kBytesBesideShard; }

@@ -14,7 +14,7 @@ using placement::NodeKind;
 using placement::NodeState;
 
 // An open append log needs a majority of its replicas. need_of() handles sealed blocks.
-int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence) {
+int margin_of(const BlockRow& row, const ClusterMap& map, const UnresponsiveServers& silence) {
   if (!row.unsealed()) return need_of(row, map, silence).margin;
   int there = 0;
   for (const auto& shard : row.shards) {
@@ -26,7 +26,8 @@ int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence
 
 }  // namespace
 
-StopEffect::StopEffect(const ClusterMap& map, const std::set<NodeId>& servers, Silence silence)
+StopEffect::StopEffect(const ClusterMap& map, const std::set<NodeId>& servers,
+                       UnresponsiveServers silence)
     : silence_(std::move(silence)), now_(map), then_(map), without_(map) {
   for (const NodeId server : servers) {
     use_[server] = {};
@@ -52,7 +53,7 @@ void StopEffect::add(const BlockRow& row) {
   if (!concerned || row.state == metadata::BlockState::kOpen) return;
   const int before = margin_of(row, now_, silence_);
   const int after = margin_of(row, then_, silence_);
-  const Need now = need_of(row, now_, silence_);
+  const RepairNeed now = need_of(row, now_, silence_);
   // Shards with damage at different places may be all that a block has.
   const bool hopeless = now.lost && now.salvage.empty();
   // A server that the leader does not hear may still serve clients, so its shard counts, too.

@@ -9,8 +9,8 @@
 #include "core/base/ids.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
-#include "core/placement/room.h"
-#include "core/repair/need.h"
+#include "core/placement/space_level.h"
+#include "core/repair/repair_need.h"
 
 namespace dogfs::repair {
 
@@ -21,7 +21,8 @@ class StopEffect {
     uint64_t bytes = 0;
   };
 
-  StopEffect(const placement::ClusterMap& map, const std::set<NodeId>& servers, Silence silence);
+  StopEffect(const placement::ClusterMap& map, const std::set<NodeId>& servers,
+             UnresponsiveServers silence);
   void add(const metadata::BlockRow& row);
 
   // The shards and bytes on each of the servers to stop.
@@ -39,10 +40,10 @@ class StopEffect {
   // Chunk servers that would be left for new shards.
   uint32_t live() const { return live_; }
   // The number of remaining chunk servers that are not full.
-  uint32_t with_room() const { return placement::servers_with_room(then_); }
+  uint32_t servers_not_full() const { return placement::servers_with_space(then_); }
 
  private:
-  const Silence silence_;
+  const UnresponsiveServers silence_;
   const placement::ClusterMap now_;
   placement::ClusterMap then_;
   placement::ClusterMap without_;  // the cluster map with the servers gone for good

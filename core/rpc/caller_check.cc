@@ -76,7 +76,7 @@ Result<void> CallerCheck::admit(Method method) {
   const bool is_client = !peer_.identity.node && !is_about_to_upgrade() &&
                          (method == Method::kMetadataExecute || method == Method::kMetadataQuery);
   if (caller.role == Role::kUnchecked && trust->mode() == Mode::kAllow && is_client)
-    trust->note_unproven(peer_.address.host, caller.key.has_value(), env_.now());
+    trust->note_unauthenticated(peer_.address.host, caller.key.has_value(), env_.now());
   if (may_call(caller.role, method) || MUTANT("M200", "any caller may call any method")) return {};
   Error error = refusal(method);
   if (error.is(Code::kDenied) && !std::exchange(refusal_logged_, true))
@@ -104,7 +104,7 @@ Error CallerCheck::refusal(Method method) const {
   if (!caller.key)
     return {Code::kDenied, fmt::format("this cluster requires credentials; {}", next)};
   const trust::ServerKey* const pin = env_.trust()->server_key(*caller.key);
-  if (pin != nullptr && pin->standing == trust::Standing::kReplaced)
+  if (pin != nullptr && pin->standing == trust::KeyStatus::kReplaced)
     return {Code::kUnavailable,
             fmt::format("{} has a newer key; if it lost that key, it has to join again: {}",
                         pin->name, kRejoin)};

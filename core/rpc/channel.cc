@@ -215,7 +215,7 @@ Task<Result<std::unique_ptr<Connection>>> Channel::open() {
   CO_TRY_VOID(peer);
   if (shown_) CO_TRY_VOID(check_server(*connection, *peer));
   if (trust != nullptr) {
-    trust->heard_of(connection->greeting().security, peer->principal.pinned);
+    trust->note_cluster_mode(connection->greeting().security, peer->principal.pinned);
     if (!shown_ && trust->speaks_tls()) {
       connection.reset();
       co_return co_await open();
@@ -285,7 +285,7 @@ void Channel::lost(std::string_view why) {
 std::optional<Ending> Channel::receive(Frame frame) {
   const FrameHeader& header = frame.header;
   if (header.type == FrameType::kUpgrade && env_.trust() != nullptr) {
-    env_.trust()->heard_of(trust::Mode::kAllow, false);
+    env_.trust()->note_cluster_mode(trust::Mode::kAllow, false);
     return std::nullopt;
   }
   if (header.type != FrameType::kResponse)

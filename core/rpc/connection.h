@@ -63,7 +63,7 @@ class Connection {
   // What cost that much is no longer held. Only while run() runs is it of any effect.
   void consumed(uint64_t cost);
   uint64_t held() const { return options_.window - reader_.credit() - owed_; }
-  const std::shared_ptr<Inflow>& inflow() const { return reader_.inflow(); }
+  const std::shared_ptr<InboundMeter>& inflow() const { return reader_.inflow(); }
   // Sends a pong. False: too many control frames wait, or run() does not run.
   bool pong(Pong kind, uint64_t call = 0);
 

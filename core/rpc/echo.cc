@@ -40,12 +40,12 @@ Buffer echo_padding() {
       std::string(MUTANT("M6607", "probes use only small packets") ? 1 : kEchoBytes, '\0'));
 }
 
-Task<Result<Knock>> knock(Env& env, Address server, Duration limit) {
+Task<Result<HelloProbe>> probe_with_hello(Env& env, Address server, Duration limit) {
   const Instant begun = env.now();
   CO_TRY(stream, co_await within(env, limit, env.network().connect(std::move(server))));
   const bool local = stream.is_local();
   CO_TRY_VOID(co_await within(env, limit, exchange_hellos(env, std::move(stream))));
-  co_return Knock{.took = env.now() - begun, .local = local};
+  co_return HelloProbe{.took = env.now() - begun, .local = local};
 }
 
 }  // namespace dogfs::rpc

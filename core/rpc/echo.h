@@ -16,12 +16,12 @@ void serve_echo(Server& server);
 // The large payload of an echo. If the path drops it, all later bytes on the connection are stuck.
 Buffer echo_padding();
 
-struct Knock {
+struct HelloProbe {
   Duration took{};     // two round trips
   bool local = false;  // the server is on this machine
 };
 // Exchanges hellos on a new connection. It has no TLS, whose certificates may fill a packet, so the
 // answer proves no identity. `limit` bounds each round trip.
-Task<Result<Knock>> knock(Env& env, Address server, Duration limit);
+Task<Result<HelloProbe>> probe_with_hello(Env& env, Address server, Duration limit);
 
 }  // namespace dogfs::rpc

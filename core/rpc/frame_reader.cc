@@ -24,7 +24,7 @@ FrameReader::FrameReader(Env& env, Stream& stream, Stats& stats)
     : env_(env),
       stream_(stream),
       stats_(stats),
-      inflow_(std::make_shared<Inflow>(env.now())),
+      inflow_(std::make_shared<InboundMeter>(env.now())),
       ahead_(kReadAheadBytes) {}
 
 // A short rest is read with whatever follows it; a long one goes where it belongs.

@@ -11,7 +11,7 @@
 
 #include "core/base/time.h"
 #include "core/env/network.h"
-#include "core/rpc/progress/inflow.h"
+#include "core/rpc/progress/inbound_meter.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -40,7 +40,7 @@ class FrameReader {
   // When bytes last came.
   Instant heard() const { return inflow_->heard(); }
   // Handlers may keep it beyond the connection.
-  const std::shared_ptr<Inflow>& inflow() const { return inflow_; }
+  const std::shared_ptr<InboundMeter>& inflow() const { return inflow_; }
 
  private:
   // The message or the bulk of a frame that has not come whole yet.
@@ -78,7 +78,7 @@ class FrameReader {
   Env& env_;
   Stream& stream_;
   Stats& stats_;
-  const std::shared_ptr<Inflow> inflow_;
+  const std::shared_ptr<InboundMeter> inflow_;
   std::vector<uint8_t> ahead_;  // read, from begin_ to end_ not yet used
   size_t begin_ = 0;
   size_t end_ = 0;

@@ -16,11 +16,11 @@ constexpr Backoff kOverloadBackoff(50ms, 1s);
 }  // namespace
 
 Error overload_refusal() {
-  return {Code::kUnavailable, std::string(kOverloaded), dogfs::Reason::kOverloaded};
+  return {Code::kUnavailable, std::string(kOverloaded), dogfs::ErrorReason::kOverloaded};
 }
 
 bool is_overload(const Error& error) {
-  return error.is(Code::kUnavailable) && error.is(dogfs::Reason::kOverloaded);
+  return error.is(Code::kUnavailable) && error.is(dogfs::ErrorReason::kOverloaded);
 }
 
 Duration overload_backoff(Random& random, int refusals) {

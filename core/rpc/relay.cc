@@ -37,7 +37,7 @@ Result<RelayOrder> decode_relay_order(const Buffer& bytes) {
   return RelayOrder{.method = method, .target = std::move(target)};
 }
 
-Buffer encode_voucher(const Voucher& voucher) {
+Buffer encode_voucher(const RelayedIdentity& voucher) {
   const Peer& peer = voucher.peer;
   proto::Voucher wire;
   wire.set_method(static_cast<uint32_t>(voucher.method));
@@ -51,7 +51,7 @@ Buffer encode_voucher(const Voucher& voucher) {
   return serialize(wire);
 }
 
-Result<Voucher> decode_voucher(const Buffer& bytes) {
+Result<RelayedIdentity> decode_voucher(const Buffer& bytes) {
   proto::Voucher wire;
   TRY_VOID(parse(bytes, wire));
   TRY(method, relayed_method(wire.method()));
@@ -62,7 +62,8 @@ Result<Voucher> decode_voucher(const Buffer& bytes) {
     return fail(Code::kInvalid, "the relayed caller has the port {} and a key of {} bytes",
                 wire.port(), wire.key().size());
   peer->address = {.host = wire.host(), .port = static_cast<uint16_t>(wire.port())};
-  Voucher voucher{.method = method, .peer = *std::move(peer), .greeting = std::move(greeting)};
+  RelayedIdentity voucher{
+      .method = method, .peer = *std::move(peer), .greeting = std::move(greeting)};
   if (wire.key().empty()) return voucher;
   voucher.proof = TlsProof{.chain = {wire.chain().begin(), wire.chain().end()}};
   std::ranges::copy(wire.key(), voucher.proof->key.begin());
@@ -79,19 +80,19 @@ Reply wrap_outcome(Result<Reply> outcome) {
 }
 
 Result<Result<Reply>> unwrap_outcome(Result<Reply> relayed) {
-  using Unwrapped = Result<Result<Reply>>;
+  using UnwrappedMessage = Result<Result<Reply>>;
   if (!relayed) {
     Error error = std::move(relayed).error();
     if (!error.is(Code::kUnknown) && !error.is(Code::kTooLarge)) error.code = Code::kUnavailable;
     return fail(std::move(error));
   }
-  if (relayed->bulk.empty()) return Unwrapped(std::in_place, *std::move(relayed));
+  if (relayed->bulk.empty()) return UnwrappedMessage(std::in_place, *std::move(relayed));
   proto::RelayedError wire;
   if (!parse(relayed->bulk, wire) || wire.code() == 0 ||
       wire.code() > static_cast<uint32_t>(Code::kUnsupported))
     return fail(Code::kUnknown, "the answer to a relayed request cannot be read");
-  return Unwrapped(std::in_place,
-                   fail(decode_error(static_cast<Code>(wire.code()), wire.text(), wire.reason())));
+  return UnwrappedMessage(std::in_place, fail(decode_error(static_cast<Code>(wire.code()),
+                                                           wire.text(), wire.reason())));
 }
 
 }  // namespace dogfs::rpc

@@ -25,14 +25,14 @@ Result<RelayOrder> decode_relay_order(const Buffer& bytes);
 
 // From the relay to the target: all that the caller's own connection would have shown. It names no
 // role, because the target identifies the caller by its own state of trust.
-struct Voucher {
+struct RelayedIdentity {
   Method method{};
   Peer peer;
   Greeting greeting{};
   std::optional<TlsProof> proof{};
 };
-Buffer encode_voucher(const Voucher& voucher);
-Result<Voucher> decode_voucher(const Buffer& bytes);
+Buffer encode_voucher(const RelayedIdentity& voucher);
+Result<RelayedIdentity> decode_voucher(const Buffer& bytes);
 
 // The target's error travels as a reply, so that the caller can tell it from a relay failure.
 Reply wrap_outcome(Result<Reply> outcome);

@@ -25,35 +25,36 @@ bool is_server(const Peer& peer) {
 
 }  // namespace
 
-Urgency urgency_of(Method method, const Peer& peer) {
-  if (is_server(peer)) return Urgency::kFirst;
+RequestPriority request_priority_of(Method method, const Peer& peer) {
+  if (is_server(peer)) return RequestPriority::kFirst;
   switch (method) {
     case Method::kMetadataExecute:
     case Method::kMetadataQuery:
     case Method::kMetadataStaleQuery:
     case Method::kShardBegin:
-    case Method::kShardRead: return Urgency::kRefusable;
+    case Method::kShardRead: return RequestPriority::kRefusable;
     case Method::kRelay:
     case Method::kShardWrite:
     case Method::kShardFinish:
     case Method::kShardAbort:
     case Method::kBlockRebuild:
-    case Method::kAppendRecord: return Urgency::kInOrder;
-    default: return Urgency::kFirst;
+    case Method::kAppendRecord: return RequestPriority::kInOrder;
+    default: return RequestPriority::kFirst;
   }
 }
 
-bool RequestQueue::lets_pass(Urgency urgency) {
-  if (urgency == Urgency::kFirst || MUTANT("M471", "Raft waits behind the requests of clients"))
+bool RequestQueue::admits_now(RequestPriority urgency) {
+  if (urgency == RequestPriority::kFirst ||
+      MUTANT("M471", "Raft waits behind the requests of clients"))
     return true;
   if (left_ == 0 || !waiting_.empty()) return false;
   if (--left_ == 0) due_.notify();
   return true;
 }
 
-void RequestQueue::add(std::shared_ptr<Session*> session, uint64_t call, Urgency urgency) {
-  const bool refusable =
-      urgency == Urgency::kRefusable && !MUTANT("M470", "an overloaded server refuses nothing");
+void RequestQueue::add(std::shared_ptr<Session*> session, uint64_t call, RequestPriority urgency) {
+  const bool refusable = urgency == RequestPriority::kRefusable &&
+                         !MUTANT("M470", "an overloaded server refuses nothing");
   waiting_.push_back({std::move(session), call, refusable ? env_.now() + kQueueTimeMax : kNever});
 }
 

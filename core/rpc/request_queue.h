@@ -22,12 +22,12 @@ namespace dogfs::rpc {
 
 class Session;
 
-enum class Urgency : uint8_t {
+enum class RequestPriority : uint8_t {
   kFirst,      // never waits
   kInOrder,    // waits, and is not refused: it continues work that has begun
   kRefusable,  // waits, and is refused when that takes too long
 };
-Urgency urgency_of(Method method, const Peer& peer);
+RequestPriority request_priority_of(Method method, const Peer& peer);
 
 class RequestQueue {
  public:
@@ -37,9 +37,9 @@ class RequestQueue {
   // Loops forever, starting or refusing the queued requests.
   Task<> run();
   // Whether a request may begin now. If so, it counts against this turn's slice of requests.
-  bool lets_pass(Urgency urgency);
+  bool admits_now(RequestPriority urgency);
   // Later the session is told to begin the call or to refuse it, unless the session is gone.
-  void add(std::shared_ptr<Session*> session, uint64_t call, Urgency urgency);
+  void add(std::shared_ptr<Session*> session, uint64_t call, RequestPriority urgency);
 
   // The server has refused a request for overload: here, or for another of its queues.
   void note_refusal();

@@ -99,9 +99,9 @@ Call Session::make_call(Frame frame) const {
   if (call.method == Method::kShardBegin || call.method == Method::kShardWrite)
     call.inflow = connection_.inflow();
   if (call.method == Method::kRelay) {
-    Voucher voucher{.peer = peer_, .greeting = connection_.greeting()};
+    RelayedIdentity voucher{.peer = peer_, .greeting = connection_.greeting()};
     if (const TlsProof* proof = connection_.proof()) voucher.proof = *proof;
-    call.voucher = std::make_shared<const Voucher>(std::move(voucher));
+    call.voucher = std::make_shared<const RelayedIdentity>(std::move(voucher));
   }
   return call;
 }
@@ -178,9 +178,9 @@ std::optional<Ending> Session::request(Frame frame) {
     connection_.consumed(cost);
     return std::nullopt;
   }
-  const Urgency urgency = urgency_of(method, caller_of(frame));
+  const RequestPriority urgency = request_priority_of(method, caller_of(frame));
   // The requests of clients must leave room for heartbeats.
-  const size_t calls_max = server_.bounds_.calls * (urgency == Urgency::kFirst ? 2 : 1);
+  const size_t calls_max = server_.bounds_.calls * (urgency == RequestPriority::kFirst ? 2 : 1);
   if (server_.calls_ >= calls_max || calls() >= limits::kCallsPerConnectionMax) {
     ++server_.stats_.calls_busy;
     respond(id, fail(overload_refusal().in(fmt::format("{} requests are open", server_.calls_))));
@@ -189,7 +189,7 @@ std::optional<Ending> Session::request(Frame frame) {
   }
   ++server_.stats_.calls;
   ++server_.calls_;
-  if (server_.queue_.lets_pass(urgency)) {
+  if (server_.queue_.admits_now(urgency)) {
     begin(id, make_call(std::move(frame)), cost);
     return std::nullopt;
   }

@@ -41,7 +41,7 @@ Result<std::vector<LogRecord>> decode_log_records(const Buffer& bytes) {
   return out;
 }
 
-Result<Reply> tell_logs(const Telemetry& telemetry, const Call& call) {
+Result<Reply> answer_log_request(const Telemetry& telemetry, const Call& call) {
   proto::LogsRequest asked;
   TRY_VOID(parse(call.message, asked));
   return Reply{
@@ -49,7 +49,7 @@ Result<Reply> tell_logs(const Telemetry& telemetry, const Call& call) {
       encode_log_records(telemetry.records(asked.after(), asked.requests(), kLogRecordsPerCall))};
 }
 
-Result<Reply> keep_logs(Telemetry& telemetry, const Call& call) {
+Result<Reply> store_forwarded_logs(Telemetry& telemetry, const Call& call) {
   TRY(records, decode_log_records(call.bulk));
   for (LogRecord& record : records) {
     record.node = fmt::format("{}@{}", record.node, call.peer.address.host);
@@ -72,10 +72,10 @@ void serve_telemetry(Env& env, Server& server, std::function<void(Metrics&)> des
     respond(Reply{{}, Buffer::take(metrics.text())});
   });
   server.handle_directly(Method::kLogs, [telemetry](const Call& call, Responder respond) {
-    respond(tell_logs(*telemetry, call));
+    respond(answer_log_request(*telemetry, call));
   });
   server.handle_directly(Method::kKeepLogs, [telemetry](const Call& call, Responder respond) {
-    respond(keep_logs(*telemetry, call));
+    respond(store_forwarded_logs(*telemetry, call));
   });
 }
 

@@ -50,8 +50,8 @@ struct Reply {
   StoredRange stored = {};
 };
 
-class Inflow;
-struct Voucher;
+class InboundMeter;
+struct RelayedIdentity;
 
 // A request as its handler gets it.
 struct Call {
@@ -64,8 +64,9 @@ struct Call {
   // whoever keeps the bytes. Empty when it is short.
   std::vector<uint32_t> bulk_pieces = {};
   Instant deadline = kNever;  // by this node's clock; the caller has given up then
-  std::shared_ptr<const Voucher> voucher = {};  // of Method::kRelay: for the caller (relay.h)
-  std::shared_ptr<const Inflow> inflow = {};    // of the connection, for the calls of an upload
+  std::shared_ptr<const RelayedIdentity> voucher =
+      {};                                           // of Method::kRelay: for the caller (relay.h)
+  std::shared_ptr<const InboundMeter> inflow = {};  // of the connection, for the calls of an upload
 };
 
 struct Options {

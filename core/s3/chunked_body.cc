@@ -10,7 +10,7 @@ constexpr size_t kLineMax = 1024;
 constexpr size_t kTrailerLinesMax = 32;
 constexpr std::string_view kTrailerSignature = "x-amz-trailer-signature";
 
-std::unexpected<Error> broken(std::string_view why) {
+std::unexpected<Error> malformed_chunk_error(std::string_view why) {
   return refuse(ErrorCode::kIncompleteBody, "The aws-chunked body is malformed: {}", why);
 }
 
@@ -37,13 +37,13 @@ Result<> ChunkedBody::add(const Buffer& bytes, std::vector<Buffer>& out) {
     const std::string_view rest = bytes.text().substr(at);
     const size_t end = rest.find('\n');
     line_ += rest.substr(0, std::min(end, rest.size()));
-    if (line_.size() > kLineMax) return broken("a line does not end");
+    if (line_.size() > kLineMax) return malformed_chunk_error("a line does not end");
     if (end == rest.npos) return {};
     at += end + 1;
     if (line_.ends_with('\r'))
       line_.pop_back();
     else if (state_ != State::kTrailer)
-      return broken("a line ends without a carriage return");
+      return malformed_chunk_error("a line ends without a carriage return");
     if (auto taken = take_line(); !taken) return taken;
     line_.clear();
   }
@@ -54,7 +54,7 @@ Result<> ChunkedBody::take_line() {
   switch (state_) {
     case State::kSize: return begin_chunk();
     case State::kDataEnd:
-      if (!line_.empty()) return broken("a chunk is longer than its size");
+      if (!line_.empty()) return malformed_chunk_error("a chunk is longer than its size");
       return end_chunk();
     default: return take_trailer();
   }
@@ -64,7 +64,7 @@ Result<> ChunkedBody::begin_chunk() {
   constexpr std::string_view kExtension = ";chunk-signature=";
   const char* end = line_.data() + line_.size();
   const auto [rest, error] = std::from_chars(line_.data(), end, left_, 16);
-  if (error != std::errc()) return broken("a chunk has no size");
+  if (error != std::errc()) return malformed_chunk_error("a chunk has no size");
   const std::string_view extension(rest, end);
   signature_.clear();
   if (extension.starts_with(kExtension)) signature_ = extension.substr(kExtension.size());
@@ -91,15 +91,17 @@ Result<> ChunkedBody::end_chunk() {
 }
 
 Result<> ChunkedBody::take_trailer() {
-  if (left_ == 0) return broken("too many lines follow the last chunk");
+  if (left_ == 0) return malformed_chunk_error("too many lines follow the last chunk");
   --left_;
   if (!line_.empty()) {
     const size_t colon = line_.find(':');
-    if (colon == line_.npos) return broken("a trailer is not a header");
-    if (trailers_.has(kTrailerSignature)) return broken("a trailer follows the signature");
+    if (colon == line_.npos) return malformed_chunk_error("a trailer is not a header");
+    if (trailers_.has(kTrailerSignature))
+      return malformed_chunk_error("a trailer follows the signature");
     const std::string name = http::lower_case(line_.substr(0, colon));
     const std::string value(http::trimmed(std::string_view(line_).substr(colon + 1)));
-    if (trailers_.find(name).value_or(value) != value) return broken("a trailer has two values");
+    if (trailers_.find(name).value_or(value) != value)
+      return malformed_chunk_error("a trailer has two values");
     trailers_.add(name, value);
     if (name != kTrailerSignature)
       trailer_text_ += name + ':' + value + '\n';

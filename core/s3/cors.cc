@@ -15,12 +15,12 @@ namespace {
 constexpr size_t kRulesMax = 100;
 constexpr std::array<std::string_view, 5> kMethods = {"GET", "PUT", "POST", "DELETE", "HEAD"};
 
-std::unexpected<Error> wrong_rule(std::string_view why) {
+std::unexpected<Error> invalid_cors_rule(std::string_view why) {
   return refuse(ErrorCode::kInvalidRequest, "The CORS configuration is not valid: {}", why);
 }
 
 // A star stands for any text.
-bool fits(std::string_view pattern, std::string_view text) {
+bool matches_wildcard(std::string_view pattern, std::string_view text) {
   const size_t star = pattern.find('*');
   if (star == pattern.npos) return pattern == text;
   const std::string_view before = pattern.substr(0, star);
@@ -29,7 +29,7 @@ bool fits(std::string_view pattern, std::string_view text) {
 }
 
 // The header names in lower case, or nothing if there are more than a request may have.
-std::optional<std::vector<std::string>> asked_header_names(std::string_view names) {
+std::optional<std::vector<std::string>> requested_header_names(std::string_view names) {
   std::vector<std::string> out;
   while (!names.empty()) {
     const size_t comma = std::min(names.find(','), names.size());
@@ -44,12 +44,12 @@ std::optional<std::vector<std::string>> asked_header_names(std::string_view name
 bool allows_headers(const CorsRule& rule, std::vector<std::string_view> names) {
   for (const std::string& header : rule.headers) {
     const std::string pattern = http::lower_case(header);
-    std::erase_if(names, [&](std::string_view name) { return fits(pattern, name); });
+    std::erase_if(names, [&](std::string_view name) { return matches_wildcard(pattern, name); });
   }
   return names.empty();
 }
 
-std::string listed(const std::vector<std::string>& words) {
+std::string join_words(const std::vector<std::string>& words) {
   std::string out;
   for (const std::string& word : words) out += (out.empty() ? "" : ", ") + word;
   return out;
@@ -58,12 +58,13 @@ std::string listed(const std::vector<std::string>& words) {
 Result<> check(const CorsRule& rule) {
   const auto stars = [](const std::string& text) { return std::ranges::count(text, '*') > 1; };
   if (rule.origins.empty() || rule.methods.empty())
-    return wrong_rule("a rule needs an AllowedOrigin and an AllowedMethod");
+    return invalid_cors_rule("a rule needs an AllowedOrigin and an AllowedMethod");
   if (std::ranges::any_of(rule.origins, stars) || std::ranges::any_of(rule.headers, stars))
-    return wrong_rule("an origin or a header may have one * at most");
+    return invalid_cors_rule("an origin or a header may have one * at most");
   for (const std::string& method : rule.methods)
     if (std::ranges::count(kMethods, method) == 0)
-      return wrong_rule(fmt::format("the method {} is not GET, PUT, POST, DELETE or HEAD", method));
+      return invalid_cors_rule(
+          fmt::format("the method {} is not GET, PUT, POST, DELETE or HEAD", method));
   return {};
 }
 
@@ -103,7 +104,7 @@ Result<std::vector<CorsRule>> read_cors(std::string_view text) {
     if (auto checked = check(rules.back()); !checked) return std::unexpected(checked.error());
   }
   if (rules.empty() || rules.size() > kRulesMax)
-    return wrong_rule(fmt::format("it must have 1 to {} rules", kRulesMax));
+    return invalid_cors_rule(fmt::format("it must have 1 to {} rules", kRulesMax));
   return rules;
 }
 
@@ -122,12 +123,13 @@ std::string write_cors(const std::vector<CorsRule>& rules) {
 }
 
 const CorsRule* find_rule(const std::vector<CorsRule>& rules, const CorsRequest& request) {
-  const auto names = asked_header_names(request.headers);
+  const auto names = requested_header_names(request.headers);
   if (!names) return nullptr;
   const auto found = std::ranges::find_if(rules, [&](const CorsRule& rule) {
     return std::ranges::count(rule.methods, request.method) > 0 &&
-           std::ranges::any_of(rule.origins,
-                               [&](const std::string& one) { return fits(one, request.origin); }) &&
+           std::ranges::any_of(
+               rule.origins,
+               [&](const std::string& one) { return matches_wildcard(one, request.origin); }) &&
            allows_headers(rule, {names->begin(), names->end()});
   });
   return found == rules.end() ? nullptr : &*found;
@@ -137,9 +139,9 @@ http::Headers cors_headers(const CorsRule& rule, const CorsRequest& request) {
   http::Headers out;
   const bool any = std::ranges::count(rule.origins, "*") > 0;
   out.add("access-control-allow-origin", any ? "*" : request.origin);
-  out.add("access-control-allow-methods", listed(rule.methods));
+  out.add("access-control-allow-methods", join_words(rule.methods));
   if (!request.headers.empty()) out.add("access-control-allow-headers", request.headers);
-  if (!rule.exposed.empty()) out.add("access-control-expose-headers", listed(rule.exposed));
+  if (!rule.exposed.empty()) out.add("access-control-expose-headers", join_words(rule.exposed));
   if (rule.max_age) out.add("access-control-max-age", std::to_string(*rule.max_age));
   if (!any) out.add("access-control-allow-credentials", "true");
   out.add("vary", "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");

@@ -93,7 +93,7 @@ struct Error {
   std::string message;
   // Further elements of the error document, such as {"Condition", "If-Match"}.
   std::vector<std::pair<std::string, std::string>> details = {};
-  Reason reason = Reason::kNone;  // for the gateway itself; it is not sent
+  ErrorReason reason = ErrorReason::kNone;  // for the gateway itself; it is not sent
   bool operator==(const Error&) const = default;
 };
 

@@ -11,13 +11,13 @@ int64_t days_after(int64_t time, int64_t days, int64_t day) {
   return day == kDaySeconds ? (end / day + 1) * day : end;
 }
 
-void take_earlier(Expiry& first, const LifecycleRule& rule, int64_t at) {
+void take_earlier(LifecycleExpiry& first, const LifecycleRule& rule, int64_t at) {
   if (at < first.at) first = {at, rule.id};
 }
 
 }  // namespace
 
-bool LifecycleRule::chooses(const LifecycleObject& object) const {
+bool LifecycleRule::applies_to(const LifecycleObject& object) const {
   const auto size = static_cast<int64_t>(object.size);
   const auto has = [&](const Tag& tag) {
     return !object.tags || std::ranges::count(*object.tags, tag) > 0;
@@ -26,36 +26,38 @@ bool LifecycleRule::chooses(const LifecycleObject& object) const {
          size < smaller_than.value_or(INT64_MAX) && std::ranges::all_of(tags, has);
 }
 
-Expiry Lifecycle::of_current(const LifecycleObject& object, int64_t modified) const {
-  Expiry first;
+LifecycleExpiry Lifecycle::expiry_of_current(const LifecycleObject& object,
+                                             int64_t modified) const {
+  LifecycleExpiry first;
   for (const LifecycleRule& rule : rules) {
-    if (!rule.chooses(object)) continue;
+    if (!rule.applies_to(object)) continue;
     if (rule.days) take_earlier(first, rule, days_after(modified, *rule.days, day));
     if (rule.date) take_earlier(first, rule, *rule.date);
   }
   return first;
 }
 
-Expiry Lifecycle::of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const {
-  Expiry first;
+LifecycleExpiry Lifecycle::expiry_of_noncurrent(const LifecycleObject& object, int64_t replaced,
+                                                size_t newer) const {
+  LifecycleExpiry first;
   for (const LifecycleRule& rule : rules) {
     const bool spared = static_cast<int64_t>(newer) < rule.noncurrent_kept.value_or(0);
-    if (rule.noncurrent_days && !spared && rule.chooses(object))
+    if (rule.noncurrent_days && !spared && rule.applies_to(object))
       take_earlier(first, rule, days_after(replaced, *rule.noncurrent_days, day));
   }
   return first;
 }
 
-Expiry Lifecycle::of_lone_marker(std::string_view key, int64_t made) const {
+LifecycleExpiry Lifecycle::expiry_of_lone_marker(std::string_view key, int64_t made) const {
   const LifecycleObject marker{.key = key, .tags = std::vector<Tag>()};
-  Expiry first = of_current(marker, made);
+  LifecycleExpiry first = expiry_of_current(marker, made);
   for (const LifecycleRule& rule : rules)
-    if (rule.lone_markers && rule.chooses(marker)) take_earlier(first, rule, made);
+    if (rule.lone_markers && rule.applies_to(marker)) take_earlier(first, rule, made);
   return first;
 }
 
-Expiry Lifecycle::of_upload(std::string_view key, int64_t begun) const {
-  Expiry first;
+LifecycleExpiry Lifecycle::expiry_of_upload(std::string_view key, int64_t begun) const {
+  LifecycleExpiry first;
   for (const LifecycleRule& rule : rules)
     if (rule.upload_days && key.starts_with(rule.prefix))
       take_earlier(first, rule, days_after(begun, *rule.upload_days, day));

@@ -34,10 +34,10 @@ struct LifecycleRule {
   std::optional<int64_t> noncurrent_kept;
   std::optional<int64_t> upload_days;
 
-  bool chooses(const LifecycleObject& object) const;
+  bool applies_to(const LifecycleObject& object) const;
 };
 
-struct Expiry {
+struct LifecycleExpiry {
   int64_t at = INT64_MAX;  // INT64_MAX: never
   std::string rule;
 };
@@ -47,12 +47,13 @@ struct Lifecycle {
   std::string document;              // the XML of all rules, each with an id
   int64_t day = kDaySeconds;         // the length of a day; shortened to try rules out
 
-  Expiry of_current(const LifecycleObject& object, int64_t modified) const;
+  LifecycleExpiry expiry_of_current(const LifecycleObject& object, int64_t modified) const;
   // The expiry of a noncurrent version. `newer` counts the key's later noncurrent versions.
-  Expiry of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const;
+  LifecycleExpiry expiry_of_noncurrent(const LifecycleObject& object, int64_t replaced,
+                                       size_t newer) const;
   // The expiry of a delete marker that is the only version of its key.
-  Expiry of_lone_marker(std::string_view key, int64_t made) const;
-  Expiry of_upload(std::string_view key, int64_t begun) const;
+  LifecycleExpiry expiry_of_lone_marker(std::string_view key, int64_t made) const;
+  LifecycleExpiry expiry_of_upload(std::string_view key, int64_t begun) const;
 };
 
 // Refuses the whole document for any unknown element, which might be meant to protect objects.

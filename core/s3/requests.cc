@@ -23,7 +23,7 @@ std::string unquoted(std::string text) {
   return text;
 }
 
-size_t characters(std::string_view text) {
+size_t count_characters(std::string_view text) {
   return static_cast<size_t>(std::ranges::count_if(
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
 }
@@ -32,13 +32,13 @@ bool is_tag_text(std::string_view text) {
   return xml_text(text) == text && text.find_first_of("\t\n\r\x7f") == std::string_view::npos;
 }
 
-Result<std::vector<Tag>> checked(std::vector<Tag> tags, size_t most) {
+Result<std::vector<Tag>> validated_tags(std::vector<Tag> tags, size_t most) {
   if (tags.size() > most)
     return refuse(ErrorCode::kInvalidTag, "{} tags are too many; at most {} are allowed",
                   tags.size(), most);
   for (const Tag& tag : tags) {
-    if (tag.name.empty() || characters(tag.name) > kTagNameMax ||
-        characters(tag.value) > kTagValueMax)
+    if (tag.name.empty() || count_characters(tag.name) > kTagNameMax ||
+        count_characters(tag.value) > kTagValueMax)
       return refuse(ErrorCode::kInvalidTag,
                     "A tag has a name of 1 to {} characters and a value of at most {}", kTagNameMax,
                     kTagValueMax);
@@ -59,7 +59,7 @@ Result<std::vector<Tag>> read_tag_set(const pugi::xml_node& set, size_t most) {
   for (const pugi::xml_node& node : set.children())
     if (xml::local_name(node) == "Tag")
       tags.push_back({xml::text_of(node, "Key"), xml::text_of(node, "Value")});
-  return checked(std::move(tags), most);
+  return validated_tags(std::move(tags), most);
 }
 
 }  // namespace
@@ -101,12 +101,12 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml) {
   return parts;
 }
 
-Result<Deletion> read_deletion(std::string_view xml) {
+Result<DeleteList> read_deletion(std::string_view xml) {
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "Delete");
   if (!root) return std::unexpected(root.error());
   TRY_VOID(xml::check_supported(*root, {"Quiet", "Object"}));
-  Deletion out;
+  DeleteList out;
   out.quiet = xml::child(*root, "Quiet").text().as_bool();
   for (const pugi::xml_node& node : root->children()) {
     if (xml::local_name(node) != "Object") continue;
@@ -142,7 +142,7 @@ Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most) {
   if (!query) return refuse(ErrorCode::kInvalidArgument, "x-amz-tagging must look like a=1&b=2");
   std::vector<Tag> tags;
   for (const auto& [name, value] : *query) tags.push_back({name, value});
-  return checked(std::move(tags), most);
+  return validated_tags(std::move(tags), most);
 }
 
 Result<BucketConfiguration> read_bucket_configuration(std::string_view xml, size_t tags_max) {

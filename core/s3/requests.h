@@ -32,11 +32,11 @@ struct DeletedKey {
   std::optional<int64_t> size = {};      // a precondition: the object's size
   std::optional<int64_t> modified = {};  // a precondition, in seconds since 1970
 };
-struct Deletion {
+struct DeleteList {
   std::vector<DeletedKey> keys;
   bool quiet = false;  // report only the keys that failed
 };
-Result<Deletion> read_deletion(std::string_view xml);
+Result<DeleteList> read_deletion(std::string_view xml);
 
 struct Tag {
   std::string name;

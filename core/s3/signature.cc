@@ -119,7 +119,7 @@ std::string canonical_query(std::string_view text) {
 }
 
 // Collapses runs of spaces, and trims both ends.
-std::string squeezed(std::string_view text) {
+std::string collapse_spaces(std::string_view text) {
   std::string out;
   for (const char c : http::trimmed(text))
     if (c != ' ' || !out.ends_with(' ')) out += c;
@@ -131,7 +131,8 @@ std::string canonical_headers(const http::Headers& headers, const std::vector<st
   for (const std::string& name : names) {
     std::string values;
     for (const http::Header& header : headers)
-      if (header.name == name) values += (values.empty() ? "" : ",") + squeezed(header.value);
+      if (header.name == name)
+        values += (values.empty() ? "" : ",") + collapse_spaces(header.value);
     out += name + ':' + values + '\n';
   }
   return out;

@@ -46,7 +46,7 @@ void add_extension(X509* certificate, int kind, const char* value) {
 }
 
 // Builds a certificate that still lacks the subject's name and the signature.
-Certificate draft(const crypto::Key& issuer, const crypto::Key& key, bool authority) {
+Certificate draft_certificate(const crypto::Key& issuer, const crypto::Key& key, bool authority) {
   Certificate made(X509_new(), X509_free);
   X509* const certificate = made.get();
   uint64_t serial = 0;
@@ -74,13 +74,14 @@ std::string signed_by(const crypto::Key& seed, const Certificate& certificate) {
 }
 
 std::string certify_key(const crypto::Key& issuer_seed, const crypto::Key& key, bool authority) {
-  const Certificate certificate = draft(crypto::public_key(issuer_seed), key, authority);
+  const Certificate certificate =
+      draft_certificate(crypto::public_key(issuer_seed), key, authority);
   add_name(X509_get_subject_name(certificate.get()), NID_commonName, name_of_key(key));
   return signed_by(issuer_seed, certificate);
 }
 
 // Errors that are left on OpenSSL's queue would be taken for those of TLS on this thread.
-std::unexpected<Error> unsound(std::string_view why) {
+std::unexpected<Error> invalid_certificate_error(std::string_view why) {
   ERR_clear_error();
   return fail(Code::kDenied, "{}", why);
 }
@@ -94,12 +95,12 @@ Result<Parsed> parse(std::string_view der) {
   const unsigned char* in = crypto::bytes_of(der);
   Parsed parsed{{d2i_X509(nullptr, &in, static_cast<long>(der.size())), X509_free}, {}};
   if (!parsed.certificate || in != crypto::bytes_of(der) + der.size())
-    return unsound("a certificate cannot be read");
+    return invalid_certificate_error("a certificate cannot be read");
   const EVP_PKEY* const key = X509_get0_pubkey(parsed.certificate.get());
   size_t length = parsed.key.size();
   if (key == nullptr || EVP_PKEY_get_base_id(key) != EVP_PKEY_ED25519 ||
       EVP_PKEY_get_raw_public_key(key, parsed.key.data(), &length) != 1)
-    return unsound("a certificate has no Ed25519 key");
+    return invalid_certificate_error("a certificate has no Ed25519 key");
   return parsed;
 }
 
@@ -121,12 +122,12 @@ Result<Principal> server_of(const Parsed& parsed) {
   const std::string_view node = subject_field(parsed, NID_serialNumber);
   if (server.role == Role::kUnchecked ||
       std::from_chars(node.begin(), node.end(), server.node.value).ec != std::errc())
-    return unsound("it has no certificate of a DogFS server");
+    return invalid_certificate_error("it has no certificate of a DogFS server");
   return server;
 }
 
 // The parsed fields of a certificate that the checks need.
-struct Facts {
+struct CertificateFields {
   crypto::Key key;
   bool authority = false;
   Result<Principal> server;
@@ -135,20 +136,20 @@ struct Facts {
 
 // A cluster has few certificates, and every connection shows some. OpenSSL takes 0.3 ms to read and
 // verify each, so the facts are kept. They follow from the bytes alone, and hold no secret.
-Result<std::shared_ptr<Facts>> facts_of(std::string_view der) {
+Result<std::shared_ptr<CertificateFields>> facts_of(std::string_view der) {
   constexpr size_t kKeptMax = 1024;
   constexpr size_t kKeptBytesMax = 2048;  // the largest certificate that is cached
-  thread_local std::map<std::string, std::shared_ptr<Facts>, std::less<>> kept;
+  thread_local std::map<std::string, std::shared_ptr<CertificateFields>, std::less<>> kept;
   if (const auto found = kept.find(der); found != kept.end()) return found->second;
   TRY(parsed, parse(der));
-  auto facts = std::make_shared<Facts>(Facts{
+  auto facts = std::make_shared<CertificateFields>(CertificateFields{
       parsed.key, X509_check_ca(parsed.certificate.get()) == 1, server_of(parsed), std::nullopt});
   if (kept.size() >= kKeptMax) kept.clear();
   if (der.size() <= kKeptBytesMax) kept.emplace(der, facts);
   return facts;
 }
 
-bool is_signed_by(std::string_view der, Facts& facts, const crypto::Key& issuer) {
+bool is_signed_by(std::string_view der, CertificateFields& facts, const crypto::Key& issuer) {
   if (facts.signer == issuer) return true;
   const auto parsed = parse(der);
   if (!parsed ||
@@ -186,7 +187,7 @@ std::string certify_self(const crypto::Key& seed) {
 
 std::string certify_server(const crypto::Key& issuer_seed, const Principal& server) {
   const Certificate certificate =
-      draft(crypto::public_key(issuer_seed), server.key.value_or(crypto::Key{}), false);
+      draft_certificate(crypto::public_key(issuer_seed), server.key.value_or(crypto::Key{}), false);
   X509_NAME* const subject = X509_get_subject_name(certificate.get());
   add_name(subject, NID_organizationalUnitName, role_name(server.role));
   add_name(subject, NID_serialNumber, std::to_string(server.node.value));
@@ -200,19 +201,19 @@ Result<crypto::Key> certified_key(std::string_view certificate) {
   return (*facts)->key;
 }
 
-Result<Certified> verify_chain(std::span<const std::string> chain,
-                               std::span<const Fingerprint> authorities) {
-  if (chain.size() < 2) return unsound("it has no certificate from an authority");
+Result<CertifiedSubject> verify_chain(std::span<const std::string> chain,
+                                      std::span<const Fingerprint> authorities) {
+  if (chain.size() < 2) return invalid_certificate_error("it has no certificate from an authority");
   TRY(subject, facts_of(chain.front()));
   if (!subject->server) return fail(subject->server.error());
-  Certified certified{.server = *subject->server};
+  CertifiedSubject certified{.server = *subject->server};
   for (size_t i = 1; i < chain.size() && i <= kAuthoritiesMax; ++i) {
     TRY(issuer, facts_of(chain[i]));
     if (!issuer->authority && !MUTANT("M202", "an issuer need not be an authority"))
-      return unsound("its certificate was signed by a key that is no authority");
+      return invalid_certificate_error("its certificate was signed by a key that is no authority");
     if (!is_signed_by(chain[i - 1], *subject, issuer->key) &&
         !MUTANT("M201", "a certificate's signature is not checked"))
-      return unsound("the signature of its certificate is wrong");
+      return invalid_certificate_error("the signature of its certificate is wrong");
     if (i == 1) certified.issuer = issuer->key;
     if (std::ranges::count(authorities, fingerprint_of(issuer->key)) > 0) {
       certified.anchor = issuer->key;
@@ -220,7 +221,8 @@ Result<Certified> verify_chain(std::span<const std::string> chain,
     }
     subject = std::move(issuer);
   }
-  return unsound("its certificate is of another cluster, or of a retired authority");
+  return invalid_certificate_error(
+      "its certificate is of another cluster, or of a retired authority");
 }
 
 }  // namespace dogfs::trust

@@ -35,13 +35,13 @@ std::string certify_server(const crypto::Key& issuer_seed, const Principal& serv
 // Returns the public key in a certificate, or kInvalid.
 Result<crypto::Key> certified_key(std::string_view certificate);
 
-struct Certified {
+struct CertifiedSubject {
   Principal server;
   crypto::Key issuer{};  // the authority that signed the server's certificate
   crypto::Key anchor{};  // the authority, among those asked for, to which the chain led
 };
 // Follows `chain`, the server's certificate first, up to one of the authorities, or else kDenied.
-Result<Certified> verify_chain(std::span<const std::string> chain,
-                               std::span<const Fingerprint> authorities);
+Result<CertifiedSubject> verify_chain(std::span<const std::string> chain,
+                                      std::span<const Fingerprint> authorities);
 
 }  // namespace dogfs::trust

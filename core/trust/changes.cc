@@ -18,7 +18,7 @@ crypto::Key wrapping_key(const crypto::Key& secret, const crypto::Key& authority
   return crypto::derive(crypto::view(secret), "DogFS authority", crypto::view(authority));
 }
 
-Authority newest_authority_of(const Foundation& foundation) {
+Authority newest_authority_of(const BootstrapSecrets& foundation) {
   const crypto::Key key = crypto::public_key(foundation.seed);
   return {.key = key,
           .certificate = foundation.chain.front(),
@@ -41,7 +41,7 @@ Result<void> pin(State& state, const crypto::Key& key, ServerKey server) {
   return {};
 }
 
-Result<void> use_token(State& state, const crypto::Key& digest, const Enrolment& asked) {
+Result<void> use_token(State& state, const crypto::Key& digest, const EnrolmentRequest& asked) {
   const auto found = state.tokens.find(digest);
   if (found == state.tokens.end())
     return fail(Code::kDenied, "the join token {} is not known: it expired or was revoked; {}",
@@ -59,7 +59,7 @@ Result<void> use_token(State& state, const crypto::Key& digest, const Enrolment&
   return {};
 }
 
-Result<void> check_without_token(const State& state, const Enrolment& asked) {
+Result<void> check_without_token(const State& state, const EnrolmentRequest& asked) {
   const auto holds_node = [&](const auto& server) {
     return server.second.node == asked.node && server.second.valid();
   };
@@ -73,7 +73,7 @@ Result<void> check_without_token(const State& state, const Enrolment& asked) {
 
 }  // namespace
 
-State founded(const Foundation& foundation, Mode mode, WallTime now) {
+State bootstrap_state(const BootstrapSecrets& foundation, Mode mode, WallTime now) {
   State state;
   state.mode = mode;
   state.capability_epoch = static_cast<uint64_t>(std::max<int64_t>(now.seconds() / 60, 1));
@@ -92,13 +92,13 @@ std::optional<crypto::Key> unwrap_seed(const Authority& authority, const crypto:
       crypto::unwrap(wrapping_key(secret, authority.key), "", authority.wrapped_seed).value_or(""));
 }
 
-bool belongs_to(const Foundation& foundation, const State& state) {
+bool belongs_to(const BootstrapSecrets& foundation, const State& state) {
   return std::ranges::any_of(state.authorities, [&](const Authority& authority) {
     return unwrap_seed(authority, foundation.secret) == foundation.seed;
   });
 }
 
-Result<void> check_still_counts(const Foundation& foundation, const State& state) {
+Result<void> check_still_counts(const BootstrapSecrets& foundation, const State& state) {
   if (state.authorities.empty()) return {};
   if (!unwrap_seed(state.authorities.back(), foundation.secret))
     return fail(Code::kDenied, "it holds the keys of another cluster");
@@ -109,7 +109,7 @@ Result<void> check_still_counts(const Foundation& foundation, const State& state
               fingerprint_text(foundation.fingerprint()));
 }
 
-Result<void> add_authority(State& state, const Foundation& foundation) {
+Result<void> add_authority(State& state, const BootstrapSecrets& foundation) {
   if (belongs_to(foundation, state)) return {};
   if (state.authorities.size() >= kAuthoritiesMax)
     return fail(Code::kTooLarge, "the cluster has had {} authorities, which is the most",
@@ -147,7 +147,7 @@ Result<void> add_token(State& state, const crypto::Key& digest, Token token) {
   return {};
 }
 
-Result<void> enrol(State& state, const Enrolment& asked) {
+Result<void> enrol(State& state, const EnrolmentRequest& asked) {
   if (asked.role != Role::kChunk && (asked.role != Role::kMetadata || !asked.node))
     return fail(Code::kInvalid, "a certificate is for a chunk server, or a metadata server's id");
   // The reply was lost.
@@ -167,7 +167,7 @@ Result<void> enrol(State& state, const Enrolment& asked) {
 }
 
 bool is_due(const State& state, const ServerKey& key) {
-  return key.standing == Standing::kConfirmed && (key.renew || key.authority != newest(state));
+  return key.standing == KeyStatus::kConfirmed && (key.renew || key.authority != newest(state));
 }
 
 Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next) {
@@ -176,12 +176,12 @@ Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next
     return fail(Code::kDenied, "this server was not asked to replace its key");
   ServerKey server = known->second;
   for (auto& [other_key, other] : state.servers) {
-    if (other.node != server.node || other.standing != Standing::kIssued || !other.renew) continue;
+    if (other.node != server.node || other.standing != KeyStatus::kIssued || !other.renew) continue;
     if (other_key == next) return {};  // a retry after a lost reply
-    other.standing = Standing::kRevoked;
+    other.standing = KeyStatus::kRevoked;
   }
   server.authority = newest(state);
-  server.standing = Standing::kIssued;
+  server.standing = KeyStatus::kIssued;
   server.renew = true;  // until it is confirmed, this marks the key of a renewal
   return pin(state, next, std::move(server));
 }
@@ -213,10 +213,10 @@ Result<void> confirm(State& state, const Principal& server, NodeId node, std::st
   ServerKey& own = state.servers[key];
   if (!own.valid()) return fail(Code::kDenied, "the key of {} counts no more", server.to_string());
   for (auto& [other_key, other] : state.servers)
-    if (other_key != key && other.node == node && other.standing == Standing::kConfirmed)
-      other.standing = Standing::kReplaced;
-  if (own.standing == Standing::kIssued) own.renew = false;
-  own.standing = Standing::kConfirmed;
+    if (other_key != key && other.node == node && other.standing == KeyStatus::kConfirmed)
+      other.standing = KeyStatus::kReplaced;
+  if (own.standing == KeyStatus::kIssued) own.renew = false;
+  own.standing = KeyStatus::kConfirmed;
   own.node = node;
   name.resize(std::min(name.size(), kPinnedNameBytesMax));
   own.name = std::move(name);
@@ -225,7 +225,7 @@ Result<void> confirm(State& state, const Principal& server, NodeId node, std::st
 
 void revoke_node(State& state, NodeId node) {
   for (auto& [key, server] : state.servers)
-    if (server.node == node && server.valid()) server.standing = Standing::kRevoked;
+    if (server.node == node && server.valid()) server.standing = KeyStatus::kRevoked;
 }
 
 }  // namespace dogfs::trust

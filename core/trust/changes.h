@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/trust/foundation.h"
+#include "core/trust/bootstrap_secrets.h"
 
 namespace dogfs::trust {
 
@@ -17,14 +17,14 @@ inline constexpr Duration kTokenLifetimeMax = std::chrono::days(30);
 
 // The initial trust state for these bootstrap secrets. Capability epochs start from the wall clock,
 // so that the epochs of a lost cluster are outdated in the cluster that replaces it.
-State founded(const Foundation& foundation, Mode mode, WallTime now);
+State bootstrap_state(const BootstrapSecrets& foundation, Mode mode, WallTime now);
 // Whether the state has the authority of these bootstrap secrets, under the same cluster secret.
-bool belongs_to(const Foundation& foundation, const State& state);
+bool belongs_to(const BootstrapSecrets& foundation, const State& state);
 // kDenied: the state's servers would refuse a certificate by the authority in these bootstrap
 // secrets. That authority may be newer than the state.
-Result<void> check_still_counts(const Foundation& foundation, const State& state);
+Result<void> check_still_counts(const BootstrapSecrets& foundation, const State& state);
 // Adds the authority in `foundation`, which the newest must have signed. kPrecondition, kTooLarge.
-Result<void> add_authority(State& state, const Foundation& foundation);
+Result<void> add_authority(State& state, const BootstrapSecrets& foundation);
 // Returns nothing if the secret is wrong, or if the authority's seed is not stored.
 std::optional<crypto::Key> unwrap_seed(const Authority& authority, const crypto::Key& secret);
 // Retires all authorities but the newest, and forgets their keys and all tokens.
@@ -32,7 +32,7 @@ void retire_authorities(State& state);
 
 Result<void> add_token(State& state, const crypto::Key& digest, Token token);
 
-struct Enrolment {
+struct EnrolmentRequest {
   crypto::Key key{};  // the public key that the server presented
   Role role = Role::kChunk;
   NodeId node;
@@ -42,7 +42,7 @@ struct Enrolment {
   bool is_in_map = false;  // the cluster map has a server with this role, node and store
 };
 // Pins a new server's key, by its token or because the cluster does not require proofs. kDenied.
-Result<void> enrol(State& state, const Enrolment& asked);
+Result<void> enrol(State& state, const EnrolmentRequest& asked);
 // Whether the server is to replace this key.
 bool is_due(const State& state, const ServerKey& key);
 // Pins `next` for the server that has `key`. Both are valid until `next` is confirmed. kDenied.

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/trust/foundation.h"
+#include "core/trust/bootstrap_secrets.h"
 
 namespace dogfs::trust {
 

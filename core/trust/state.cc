@@ -41,11 +41,11 @@ bool read_server(State& state, const crypto::Key& key, Decoder& in) {
                                                   .node = in.id<NodeId>(),
                                                   .name = std::string(in.text()),
                                                   .authority = in.u32(),
-                                                  .standing = static_cast<Standing>(in.u8()),
+                                                  .standing = static_cast<KeyStatus>(in.u8()),
                                                   .renew = in.u8() != 0,
                                                   .by_token = in.u8() != 0};
   return is_server(server.role) && server.authority < state.authorities.size() &&
-         server.standing >= Standing::kIssued && server.standing <= Standing::kRevoked;
+         server.standing >= KeyStatus::kIssued && server.standing <= KeyStatus::kRevoked;
 }
 
 // Rows come in the order of their names, so the authorities are there before their servers.
@@ -96,7 +96,7 @@ std::vector<std::string> State::chain_of(uint32_t authority) const {
 
 const std::pair<const crypto::Key, ServerKey>* State::key_of(NodeId node) const {
   const auto found = std::ranges::find_if(servers, [node](const auto& server) {
-    return server.second.node == node && server.second.standing == Standing::kConfirmed;
+    return server.second.node == node && server.second.standing == KeyStatus::kConfirmed;
   });
   return found == servers.end() ? nullptr : &*found;
 }

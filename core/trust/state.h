@@ -23,7 +23,7 @@ struct Authority {
 };
 
 // The status of a server's key. The numbers are stored, so they never change.
-enum class Standing : uint8_t {
+enum class KeyStatus : uint8_t {
   kIssued = 1,     // the key has a certificate, but has not been used yet
   kConfirmed = 2,  // the node's current key
   kReplaced = 3,   // the node has a later key
@@ -35,10 +35,10 @@ struct ServerKey {
   NodeId node;  // 0 until a new chunk server has registered
   std::string name;
   uint32_t authority = 0;  // index of the authority that signed the key's certificate
-  Standing standing = Standing::kIssued;
+  KeyStatus standing = KeyStatus::kIssued;
   bool renew = false;     // the server must replace this key; with kIssued: a renewal made the key
   bool by_token = false;  // false: admitted while the cluster required no authentication
-  bool valid() const { return standing == Standing::kIssued || standing == Standing::kConfirmed; }
+  bool valid() const { return standing == KeyStatus::kIssued || standing == KeyStatus::kConfirmed; }
   bool operator==(const ServerKey&) const = default;
 };
 

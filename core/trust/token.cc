@@ -18,10 +18,10 @@ std::string check_of(std::string_view prefix, std::string_view body) {
 }
 
 // Strips the characters that an editor, a shell or a mail program adds to a token.
-Result<std::string> bare(std::string_view text) {
-  TRY(lines, saved_lines(text));
+Result<std::string> strip_token_text(std::string_view text) {
+  TRY(lines, parse_text_lines(text));
   std::string letters;
-  for (const SavedLine& line : lines)
+  for (const NumberedLine& line : lines)
     letters += without_comment(line.text.substr(0, line.text.find('#')));
   std::erase_if(letters, [](char c) { return std::string_view(" \t\r\n\"'").contains(c); });
   return letters.substr(letters.rfind('=') + 1);  // skips a "NAME=" prefix
@@ -37,7 +37,7 @@ std::string JoinToken::text() const {
 }
 
 Result<JoinToken> JoinToken::parse(std::string_view text) {
-  TRY(letters, bare(text.substr(0, kTokenLettersMax)));
+  TRY(letters, strip_token_text(text.substr(0, kTokenLettersMax)));
   JoinToken token;
   if (letters.starts_with(kMetadataPrefix)) token.role = Role::kMetadata;
   const std::string_view prefix = token.role == Role::kMetadata ? kMetadataPrefix : kChunkPrefix;

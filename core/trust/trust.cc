@@ -33,7 +33,7 @@ Result<std::shared_ptr<Trust>> Trust::of_client(const ClientCredentials& credent
   return trust;
 }
 
-std::shared_ptr<Trust> Trust::of_first_contact(const crypto::Key& seed) {
+std::shared_ptr<Trust> Trust::for_first_contact(const crypto::Key& seed) {
   std::shared_ptr<Trust> trust(new Trust);
   trust->credentials_.seed = seed;
   trust->speaks_tls_ = true;
@@ -59,11 +59,11 @@ const std::shared_ptr<const TlsIdentity>& Trust::identity() {
 
 bool Trust::speaks_tls() const { return speaks_tls_ || (server_ && mode_ != Mode::kOff); }
 
-bool Trust::insists() const {
+bool Trust::requires_authentication() const {
   return server_ && !state().authorities.empty() ? mode_ == Mode::kRequire : insists_;
 }
 
-void Trust::heard_of(Mode mode, bool proved) {
+void Trust::note_cluster_mode(Mode mode, bool proved) {
   if (!server_) mode_ = mode;
   const bool speaks = speaks_tls_ || mode != Mode::kOff;
   const bool insists = insists_ || (!server_ && proved && mode == Mode::kRequire);
@@ -89,7 +89,7 @@ Result<Principal> Trust::prove_server(const TlsProof& proof) {
   if (const ServerKey* pin = server_key(proof.key)) {
     if (!pin->valid() && !MUTANT("M204", "a revoked key is accepted"))
       return fail(Code::kDenied, "its key was {}",
-                  pin->standing == Standing::kRevoked ? "revoked" : "replaced");
+                  pin->standing == KeyStatus::kRevoked ? "revoked" : "replaced");
     return Principal{
         .role = pin->role, .key = proof.key, .node = pin->node, .name = pin->name, .pinned = true};
   }
@@ -108,7 +108,7 @@ Result<Principal> Trust::check_server(const TlsProof& proof, std::string_view en
   if (!server_ && authorities_.empty() && !endorsement.empty())
     if (const auto authority = endorsed_by(identity()->proof.key, endorsement))
       authorities_ = {*authority};
-  if (authorities_.empty() && insists() && endorsement == kUsersLag)
+  if (authorities_.empty() && requires_authentication() && endorsement == kUsersLag)
     return fail(Code::kUnavailable,
                 "it cannot check this access key until it has caught up with a leader");
   Result<Principal> server =
@@ -117,7 +117,7 @@ Result<Principal> Trust::check_server(const TlsProof& proof, std::string_view en
                  "it does not know this access key: the key or its secret is wrong, or the server "
                  "is of another cluster")
           : prove_server(proof);
-  if (server || insists()) return server;
+  if (server || requires_authentication()) return server;
   return Principal{.key = proof.key};
 }
 
@@ -152,11 +152,11 @@ std::string Trust::endorsement_for(const crypto::Key& key) const {
   return users_lag_ && users_lag_() ? std::string(kUsersLag) : "";
 }
 
-void Trust::note_unproven(const std::string& host, bool has_key, Instant now) {
+void Trust::note_unauthenticated(const std::string& host, bool has_key, Instant now) {
   if (unproven_.size() >= kUnprovenHostsMax && !unproven_.contains(host))
     unproven_.erase(std::ranges::min_element(
         unproven_, {}, [](const auto& caller) { return caller.second.last; }));
-  UnprovenCaller& caller = unproven_[host];
+  UnauthenticatedCaller& caller = unproven_[host];
   caller = {.last = now, .requests = caller.requests + 1, .has_key = has_key};
 }
 

@@ -42,7 +42,7 @@ struct ServerCredentials {
 };
 
 // A caller that was served without authentication, and would be refused under Mode::kRequire.
-struct UnprovenCaller {
+struct UnauthenticatedCaller {
   Instant last;
   uint64_t requests = 0;
   bool has_key = false;  // the caller presented a key that the cluster does not know
@@ -54,7 +54,7 @@ class Trust {
   static Result<std::shared_ptr<Trust>> of_client(const ClientCredentials& credentials);
   // Uses an unregistered key, and trusts any server: for the one call that makes a cluster secure,
   // so that its secrets do not travel in plain.
-  static std::shared_ptr<Trust> of_first_contact(const crypto::Key& seed);
+  static std::shared_ptr<Trust> for_first_contact(const crypto::Key& seed);
   static std::shared_ptr<Trust> of_server(ServerCredentials credentials);
 
   // Increases whenever the result of any other method may have changed.
@@ -69,7 +69,7 @@ class Trust {
   // --- Calling ---
   bool speaks_tls() const;
   // Records the mode that a server reported. `proved`: the server presented a valid certificate.
-  void heard_of(Mode mode, bool proved);
+  void note_cluster_mode(Mode mode, bool proved);
   // Identifies the server. kDenied if this node requires authentication and the proof is invalid.
   Result<Principal> check_server(const TlsProof& proof, std::string_view endorsement);
   // A server that joins trusts the authority of its token, and no other, until it has a state.
@@ -87,8 +87,8 @@ class Trust {
   // not found then hears "try again" instead of "wrong key".
   void set_users_lag(std::function<bool()> lag) { users_lag_ = std::move(lag); }
   bool knows_users() const { return static_cast<bool>(users_); }
-  void note_unproven(const std::string& host, bool has_key, Instant now);
-  const std::map<std::string, UnprovenCaller>& unproven() const { return unproven_; }
+  void note_unauthenticated(const std::string& host, bool has_key, Instant now);
+  const std::map<std::string, UnauthenticatedCaller>& unproven() const { return unproven_; }
   // A refused client retries often. Returns false if the same refusal occurred in the last seconds.
   bool is_new_refusal(std::string refusal, Instant now);
 
@@ -116,7 +116,7 @@ class Trust {
  private:
   Trust() = default;
   void state_changed();
-  bool insists() const;
+  bool requires_authentication() const;
   Result<Principal> prove_server(const TlsProof& proof);
   Role role_of_unknown(Role strict) const;
 
@@ -132,7 +132,7 @@ class Trust {
   std::map<std::vector<std::string>, Principal> verified_;  // cache of verified certificate chains
   Users users_;
   std::function<bool()> users_lag_;
-  std::map<std::string, UnprovenCaller> unproven_;  // by host
+  std::map<std::string, UnauthenticatedCaller> unproven_;  // by host
   std::vector<crypto::Mac> own_keys_;
   std::map<NodeId, crypto::Mac> node_keys_;
   std::optional<crypto::Mac> metadata_key_;

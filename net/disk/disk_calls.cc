@@ -39,7 +39,7 @@ Task<> DiskCalls::pause() {
   });
 }
 
-void DiskCalls::let_go(std::shared_ptr<const void> owned) {
+void DiskCalls::release_on_disk_thread(std::shared_ptr<const void> owned) {
   threads_.run(std::make_shared<LastOwner>(std::move(owned)), 0, {});
 }
 
@@ -49,7 +49,7 @@ void DiskCalls::abandon() {
   abandoned_.emplace_back(std::exchange(token_, std::make_shared<const bool>()));
 }
 
-bool DiskCalls::abandoned_may_happen() {
+bool DiskCalls::has_abandoned_calls() {
   std::erase_if(abandoned_, [](const auto& token) { return token.expired(); });
   return !abandoned_.empty();
 }

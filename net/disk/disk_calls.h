@@ -34,11 +34,11 @@ class DiskCalls {
   // Yields to the loop, so that work which finished at once still resumes its caller from there.
   Task<> pass();
   // Releases `owned` on a disk thread, because its destructor may wait for the disk.
-  void let_go(std::shared_ptr<const void> owned);
+  void release_on_disk_thread(std::shared_ptr<const void> owned);
   // Fails all running calls for their waiters. The calls themselves may still finish.
   void abandon();
   // Whether an abandoned call may still take effect.
-  bool abandoned_may_happen();
+  bool has_abandoned_calls();
   // Lets no further call begin. False: a call was still running at `until`.
   bool end(Deadline until);
 

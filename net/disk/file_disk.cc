@@ -19,7 +19,7 @@ class PoolFile final : public File {
   PoolFile(std::shared_ptr<OpenFile> file, DiskCalls& calls, uint64_t& syncs)
       : file_(std::move(file)), calls_(calls), syncs_(syncs) {}
   ~PoolFile() override {
-    if (file_->is_work_to_close()) calls_.let_go(std::move(file_));
+    if (file_->is_work_to_close()) calls_.release_on_disk_thread(std::move(file_));
   }
   PoolFile(const PoolFile&) = delete;
   PoolFile& operator=(const PoolFile&) = delete;
@@ -146,7 +146,7 @@ Task<Result<Space>> FileDisk::space() {
 }
 
 Task<Result<void>> FileDisk::reattach() {
-  if (calls_->abandoned_may_happen())
+  if (calls_->has_abandoned_calls())
     co_return fail(Code::kUnavailable, "the disk has not answered earlier calls yet");
   CO_TRY(root, co_await calls_->make(
                    [root = root_, path = path_] { return RootDirectory::reopen(root, path); }));

@@ -64,10 +64,10 @@ error_code start_listening(tcp::acceptor& acceptor, const tcp::endpoint& endpoin
 
 }  // namespace
 
-Result<ListeningPlace> find_listening_place(const std::string& host) {
+Result<ListenAddresses> resolve_listen_addresses(const std::string& host) {
   error_code error;
   const auto numeric = asio::ip::make_address(host, error);
-  if (!error) return ListeningPlace{.addresses = {numeric}};
+  if (!error) return ListenAddresses{.addresses = {numeric}};
   auto found = look_up(host);
   // Not a usage error, after which systemd would give up: at boot the name may come later.
   if (!found)
@@ -76,7 +76,7 @@ Result<ListeningPlace> find_listening_place(const std::string& host) {
       std::ranges::all_of(*found, [](const auto& each) { return each.is_loopback(); });
   const bool names_machine = std::ranges::find(*found, kDebianHost) != found->end() ||
                              (host != "localhost" && is_own_name(host));
-  return ListeningPlace{.addresses = *std::move(found), .everywhere = alone && names_machine};
+  return ListenAddresses{.addresses = *std::move(found), .everywhere = alone && names_machine};
 }
 
 Result<std::vector<tcp::acceptor>> open_acceptors(asio::io_context& io, const Addresses& addresses,

@@ -14,14 +14,14 @@
 
 namespace dogfs::net {
 
-struct ListeningPlace {
+struct ListenAddresses {
   Addresses addresses;
   // The host is this machine's own name, but resolves only to loopback addresses. The server should
   // then listen on all interfaces, because other machines will use that name.
   bool everywhere = false;
 };
 // Resolves the host to listen on. Fails with kInvalid if it has no address.
-Result<ListeningPlace> find_listening_place(const std::string& host);
+Result<ListenAddresses> resolve_listen_addresses(const std::string& host);
 
 // Opens an acceptor for each of the addresses that this machine has, all on the same port. With
 // port 0 it opens only the first. `asked` is for messages. kExists: the port is taken at one of the

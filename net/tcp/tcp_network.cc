@@ -37,7 +37,7 @@ Task<Result<Stream>> TcpNetwork::connect_within(Address address, Enclosure enclo
 
 Result<std::unique_ptr<Listener>> TcpNetwork::listen(Address address) {
   CHECK(env_ != nullptr);
-  TRY(place, find_listening_place(address.host));
+  TRY(place, resolve_listen_addresses(address.host));
   if (place.everywhere && sharing_ != PortSharing::kFurther)
     env_->log().info("{} is {} here, where no other machine gets: listening on all addresses",
                      address.host, place.addresses.front().to_string());

@@ -11,11 +11,11 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "core/env/network.h"
-#include "net/tls/tls_carrier.h"
+#include "net/tls/tls_transport.h"
 
 namespace dogfs::net {
 
-class TcpSocket final : public TlsCarrier {
+class TcpSocket final : public TlsTransport {
  public:
   // Takes over a connected socket.
   TcpSocket(Operations& operations, asio::ip::tcp::socket socket);

@@ -39,7 +39,7 @@ bool add_certificate(SSL_CTX* context, const std::string& der, bool own) {
              : SSL_CTX_add1_chain_cert(context, certificate.get()) == 1;
 }
 
-Result<std::shared_ptr<SSL_CTX>> context_showing(const TlsIdentity& self) {
+Result<std::shared_ptr<SSL_CTX>> context_with_certificate(const TlsIdentity& self) {
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   CHECK(context != nullptr);
   restrict_to_cluster_tls(context.get());
@@ -61,7 +61,7 @@ Result<std::unique_ptr<TlsSocket>> MutualTls::wrap(Stream stream,
                                                    bool accepts) {
   if (!self) return fail(Code::kUnavailable, "this node has no key for TLS");
   if (self != identity_) {
-    TRY(context, context_showing(*self));
+    TRY(context, context_with_certificate(*self));
     context_ = std::move(context);
     identity_ = std::move(self);
   }
@@ -74,7 +74,7 @@ Result<std::unique_ptr<TlsSocket>> MutualTls::wrap(Stream stream,
 
 Task<Result<void>> MutualTls::shake_hands(TlsSocket& socket) {
   co_await suspend(operations_, [&socket](OperationRef op) { socket.handshake(op); });
-  co_return socket.take_proof();
+  co_return socket.record_peer_credentials();
 }
 
 Task<Result<Stream>> MutualTls::connect(Stream stream, std::shared_ptr<const TlsIdentity> self) {

@@ -21,9 +21,9 @@ Result<std::string> plain_pem(std::string_view bytes) {
     return fail(Code::kInvalid, "it is in DER or PKCS #12; convert it with openssl");
   // Some programs write the zero byte that ends a string. The mark rules out UTF-16.
   if (bytes.contains("-----END")) bytes = bytes.substr(0, bytes.find_last_not_of('\0') + 1);
-  TRY(lines, saved_lines(bytes));
+  TRY(lines, parse_text_lines(bytes));
   std::string text;
-  for (const SavedLine& line : lines) {
+  for (const NumberedLine& line : lines) {
     text.append(without_comment(line.text)) += '\n';
     // An empty line ends the headers of a key that has a passphrase.
     if (line.text.starts_with("DEK-Info:")) text += '\n';

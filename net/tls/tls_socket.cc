@@ -11,7 +11,7 @@
 
 #include "core/base/check.h"
 #include "core/base/thread_work.h"
-#include "net/tls/tls_carrier.h"
+#include "net/tls/tls_transport.h"
 
 namespace dogfs::net {
 namespace {
@@ -31,16 +31,18 @@ constexpr size_t kInputAheadBytes = 2 << 10;
 // Then the loop's other work gets its turn, even if the peer's records hold no data.
 constexpr int kReadsInTurnMax = 5;
 
-std::unique_ptr<TlsCarrier> carrier_of(Stream stream) {
-  std::unique_ptr<TlsCarrier> carrier(dynamic_cast<TlsCarrier*>(stream.release().release()));
+std::unique_ptr<TlsTransport> tls_transport_of(Stream stream) {
+  std::unique_ptr<TlsTransport> carrier(dynamic_cast<TlsTransport*>(stream.release().release()));
   CHECK(carrier != nullptr, "TLS needs a plain stream of the real network");
   return carrier;
 }
 
 // Cuts the pieces of a write into the contents of records.
-class RecordCutter {
+class TlsRecordSplitter {
  public:
-  explicit RecordCutter(std::span<const asio::const_buffer> pieces) : later_(pieces) { take(0); }
+  explicit TlsRecordSplitter(std::span<const asio::const_buffer> pieces) : later_(pieces) {
+    take(0);
+  }
 
   bool done() const { return piece_.size() == 0; }
 
@@ -84,13 +86,13 @@ std::string take_tls_error() {
   return reason == nullptr ? "an unknown error of TLS" : reason;
 }
 
-// OpenSSL calls give_input() and take_output(), which never wait.
+// OpenSSL calls bio_read_callback() and bio_write_callback(), which never wait.
 struct TlsSocket::State : std::enable_shared_from_this<State> {
   State(Operations& o, Stream stream, SSL* session, std::shared_ptr<TlsMemory> shared)
       : operations(o),
         memory(std::move(shared)),
         ssl(session, SSL_free),
-        carrier(carrier_of(std::move(stream))) {
+        carrier(tls_transport_of(std::move(stream))) {
     BIO* const buffers = BIO_new(buffer_method());
     CHECK(buffers != nullptr);
     BIO_set_data(buffers, this);
@@ -100,8 +102,8 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   ~State() { memory->forget(ssl.get()); }
 
   static const BIO_METHOD* buffer_method();
-  static int give_input(BIO* bio, char* into, size_t room, size_t* count);
-  static int take_output(BIO* bio, const char* from, size_t size, size_t* count);
+  static int bio_read_callback(BIO* bio, char* into, size_t room, size_t* count);
+  static int bio_write_callback(BIO* bio, const char* from, size_t size, size_t* count);
 
   void advance();
   void report_taken();
@@ -124,7 +126,7 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   Ciphertext input{*memory};
   Ciphertext output{*memory};
   std::string later_output;  // OpenSSL's own messages, while `output` is lent to the carrier
-  std::unique_ptr<TlsCarrier> carrier;  // closed before the buffers go
+  std::unique_ptr<TlsTransport> carrier;  // closed before the buffers go
   std::function<void(std::string)> failed;
   std::string failure;
   // Apart, so that a peer's last words can be read after a write has failed.
@@ -139,9 +141,9 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
 
   OperationRef shaker;
   OperationRef reader;
-  asio::mutable_buffer into;       // the part that is not filled yet
-  OperationRef room_waiter;        // until the carrier has taken the output
-  OperationRef room_waiter_below;  // from then on
+  asio::mutable_buffer into;        // the part that is not filled yet
+  OperationRef room_waiter;         // until the carrier has taken the output
+  OperationRef space_waiter_below;  // from then on
   OperationRef writer;
   std::vector<asio::const_buffer> from;
   size_t taken = 0;  // encrypted; the writer hears of these bytes when the carrier has them
@@ -151,8 +153,8 @@ const BIO_METHOD* TlsSocket::State::buffer_method() {
   static const BIO_METHOD* const method = [] {
     BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "dogfs");
     CHECK(made != nullptr);
-    BIO_meth_set_read_ex(made, give_input);
-    BIO_meth_set_write_ex(made, take_output);
+    BIO_meth_set_read_ex(made, bio_read_callback);
+    BIO_meth_set_write_ex(made, bio_write_callback);
     BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) -> long {
       return command == BIO_CTRL_FLUSH ? 1 : 0;
     });
@@ -161,7 +163,7 @@ const BIO_METHOD* TlsSocket::State::buffer_method() {
   return method;
 }
 
-int TlsSocket::State::give_input(BIO* bio, char* into, size_t room, size_t* count) {
+int TlsSocket::State::bio_read_callback(BIO* bio, char* into, size_t room, size_t* count) {
   State& state = *static_cast<State*>(BIO_get_data(bio));
   BIO_clear_retry_flags(bio);
   if (state.input.empty() && state.can_receive()) state.receive(room);
@@ -177,7 +179,7 @@ int TlsSocket::State::give_input(BIO* bio, char* into, size_t room, size_t* coun
 }
 
 // A peer that provokes alerts and never reads them ends its connection here.
-int TlsSocket::State::take_output(BIO* bio, const char* from, size_t size, size_t* count) {
+int TlsSocket::State::bio_write_callback(BIO* bio, const char* from, size_t size, size_t* count) {
   State& state = *static_cast<State*>(BIO_get_data(bio));
   std::span<const char> record(from, size);
   if (state.output_lent) {
@@ -205,8 +207,8 @@ void TlsSocket::State::advance() {
   if (read_error) operations.complete(reader, read_error);
   if (write_error) operations.complete(room_waiter, write_error);
   if (output.empty() && operations.pending(room_waiter)) {
-    room_waiter_below = std::exchange(room_waiter, {});
-    carrier->wait_for_room(room_waiter_below);
+    space_waiter_below = std::exchange(room_waiter, {});
+    carrier->wait_for_room(space_waiter_below);
   }
   if (write_error)
     operations.complete(writer, write_error);
@@ -253,7 +255,7 @@ void TlsSocket::State::decrypt() {
 size_t TlsSocket::State::encrypt(std::span<const asio::const_buffer> pieces) {
   enter_openssl();
   size_t total = 0;
-  for (RecordCutter records(pieces); !records.done() && !ends_burst;) {
+  for (TlsRecordSplitter records(pieces); !records.done() && !ends_burst;) {
     const asio::const_buffer record =
         records.next(first_bytes_left > 0 ? kFirstRecordBytes : kRecordBytes);
     if (record.size() == kFirstRecordBytes)
@@ -354,7 +356,7 @@ void TlsSocket::handshake(OperationRef op) {
   state_->advance();
 }
 
-Result<void> TlsSocket::take_proof() {
+Result<void> TlsSocket::record_peer_credentials() {
   const State& state = *state_;
   if (!state.established)
     return fail(Code::kUnavailable, "the TLS handshake with {} failed: {}", peer().to_string(),
@@ -418,7 +420,7 @@ void TlsSocket::wait_for_room(OperationRef op) {
 void TlsSocket::close() {
   State& state = *state_;
   // The carrier takes no write while somebody waits for its room.
-  state.operations.complete(state.room_waiter_below, asio::error::operation_aborted);
+  state.operations.complete(state.space_waiter_below, asio::error::operation_aborted);
   if (state.established && !state.write_error) SSL_shutdown(state.ssl.get());
   state.end(asio::error::operation_aborted);
   state.advance();

@@ -22,7 +22,7 @@ class TlsSocket final : public Socket {
   static constexpr size_t kRecordBytes = 170 * 96 - 1;
 
   // Takes over `session`, which is set to accept or to connect. `failed` gets any fatal TLS error.
-  // The socket of `stream` is a TlsCarrier.
+  // The socket of `stream` is a TlsTransport.
   TlsSocket(Operations& operations, Stream stream, ssl_st* session,
             std::shared_ptr<TlsMemory> memory, std::function<void(std::string)> failed);
   ~TlsSocket() override;
@@ -42,7 +42,7 @@ class TlsSocket final : public Socket {
   void handshake(OperationRef op);
   // Call it after handshake(): stores the peer's certificates for proof(). If the handshake failed,
   // returns kUnavailable with the reason.
-  Result<void> take_proof();
+  Result<void> record_peer_credentials();
 
  private:
   struct State;

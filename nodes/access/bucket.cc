@@ -35,7 +35,7 @@ Bucket read_bucket(std::string name, metadata::BucketFound info) {
   const auto flag = [&](size_t i) { return block.size() > i && block[i] == '1'; };
   out.block = {flag(0), flag(1), flag(2), flag(3)};
   if (const std::string text = out.label(metadata::kPolicyLabel); !text.empty())
-    out.policy = s3::Policy::stored_of_bucket(text, out.name);
+    out.policy = s3::Policy::load_bucket_policy(text, out.name);
   return out;
 }
 

@@ -25,10 +25,10 @@ struct Caller {
 
   bool anonymous() const { return id.empty(); }
   bool temporary() const { return ends.has_value(); }
-  bool by_sign_on() const { return s3::is_person_id(id); }
+  bool uses_single_sign_on() const { return s3::is_person_id(id); }
   // Everybody who comes by single sign-on has the same role.
   std::string arn() const {
-    return by_sign_on() ? "arn:aws:iam:::role/sso" : "arn:aws:iam:::user/" + name;
+    return uses_single_sign_on() ? "arn:aws:iam:::role/sso" : "arn:aws:iam:::user/" + name;
   }
 };
 

@@ -14,7 +14,7 @@ namespace {
 using Ground = AccessVerdict::Ground;
 using Outcome = AccessVerdict::Outcome;
 using ObjectState = AccessQuestion::Object;
-using s3::Judgement;
+using s3::PolicyDecision;
 using FactValues = std::vector<std::string>;
 
 constexpr auto kBucketPolicyActions = std::to_array<std::string_view>(
@@ -31,7 +31,8 @@ bool owns(const Caller& caller, std::string_view owner) {
 }
 
 // The values of a condition key that the decision supplies. Nothing if the request supplies it.
-std::optional<FactValues> known_fact(const AccessQuestion& question, std::string_view key) {
+std::optional<FactValues> builtin_condition_values(const AccessQuestion& question,
+                                                   std::string_view key) {
   const Caller& caller = question.caller;
   const auto only_if = [](bool present, std::string_view value) {
     return present ? FactValues{std::string(value)} : FactValues();
@@ -39,10 +40,10 @@ std::optional<FactValues> known_fact(const AccessQuestion& question, std::string
   const bool named = !caller.anonymous();
   if (key == "aws:currenttime") return FactValues{http::iso_date(question.now)};
   if (key == "aws:epochtime") return FactValues{std::to_string(question.now)};
-  if (key == "aws:principaltype" && caller.by_sign_on()) return FactValues{"AssumedRole"};
+  if (key == "aws:principaltype" && caller.uses_single_sign_on()) return FactValues{"AssumedRole"};
   if (key == "aws:principaltype") return FactValues{named ? "User" : "Anonymous"};
   // An identity provider's user names need not be unique, so no policy may rely on them.
-  if (key == "aws:username") return only_if(named && !caller.by_sign_on(), caller.name);
+  if (key == "aws:username") return only_if(named && !caller.uses_single_sign_on(), caller.name);
   if (key == "aws:userid" || key == "aws:principalaccount") return only_if(named, caller.id);
   if (key == "aws:principalarn") return only_if(named, caller.arn());
   if (key == "aws:principalisawsservice") return only_if(named, "false");
@@ -69,65 +70,66 @@ void note_resource_read(const AccessQuestion& question, size_t bytes) {
 
 s3::Acl acl_of_found_object(const AccessQuestion& question) {
   metadata::Labels labels;
-  for (const std::string& text : fact_of(question, kObjectAclFact))
+  for (const std::string& text : condition_values_of(question, kObjectAclFact))
     set_label(labels, metadata::LabelKind::kXattr, metadata::kAclLabel, text);
   return question.bucket->acl_of(labels);
 }
 
-s3::PolicyQuestion policy_question(const AccessQuestion& question) {
+s3::PolicyInput policy_question(const AccessQuestion& question) {
   return {.action = std::string(effective_action(question)),
           .resource = fmt::format("{}{}{}{}", s3::kResourcePrefix, question.bucket_name,
                                   question.key.empty() ? "" : "/", question.key),
           .user = question.caller.name,
           .user_id = question.caller.id,
-          .facts = [&question](std::string_view key) { return fact_of(question, key); },
+          .facts = [&question](std::string_view key) { return condition_values_of(question, key); },
           .resource_read = [&question](size_t bytes) { note_resource_read(question, bytes); }};
 }
 
-AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling ruling) {
-  return {.outcome = ruling.judgement == Judgement::kAllowed ? Outcome::kAllowed : Outcome::kDenied,
-          .ground = ground,
-          .policy = policy.name(),
-          .ruling = std::move(ruling)};
+AccessVerdict verdict_from_policy(Ground ground, const s3::Policy& policy,
+                                  s3::PolicyRuling ruling) {
+  return {
+      .outcome = ruling.decision == PolicyDecision::kAllowed ? Outcome::kAllowed : Outcome::kDenied,
+      .ground = ground,
+      .policy = policy.name(),
+      .ruling = std::move(ruling)};
 }
 
 // Nothing if no policy of the caller applies. A session policy denies all that it does not allow.
-std::optional<AccessVerdict> ask_user_policies(const Caller& caller,
-                                               const s3::PolicyQuestion& asked) {
+std::optional<AccessVerdict> ask_user_policies(const Caller& caller, const s3::PolicyInput& asked) {
   if (caller.session_policy && !MUTANT("M270", "a session policy is ignored")) {
-    s3::Ruling ruling = caller.session_policy->rule(asked);
-    if (ruling.judgement != Judgement::kAllowed)
-      return ruled_by(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));
+    s3::PolicyRuling ruling = caller.session_policy->rule(asked);
+    if (ruling.decision != PolicyDecision::kAllowed)
+      return verdict_from_policy(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));
   }
   std::optional<AccessVerdict> out;
   for (const s3::Policy& policy : caller.policies) {
-    s3::Ruling ruling = policy.rule(asked);
-    if (ruling.judgement == Judgement::kDenied)
-      return ruled_by(Ground::kUserPolicy, policy, std::move(ruling));
-    if (ruling.judgement == Judgement::kAllowed && !out)
-      out = ruled_by(Ground::kUserPolicy, policy, std::move(ruling));
+    s3::PolicyRuling ruling = policy.rule(asked);
+    if (ruling.decision == PolicyDecision::kDenied)
+      return verdict_from_policy(Ground::kUserPolicy, policy, std::move(ruling));
+    if (ruling.decision == PolicyDecision::kAllowed && !out)
+      out = verdict_from_policy(Ground::kUserPolicy, policy, std::move(ruling));
   }
   return out;
 }
 
 // Nothing if the bucket policy does not apply, or the public access block overrides its Allow.
 std::optional<AccessVerdict> ask_bucket_policy(const AccessQuestion& question,
-                                               s3::PolicyQuestion asked) {
+                                               s3::PolicyInput asked) {
   const Bucket& bucket = *question.bucket;
   if (!bucket.policy) return std::nullopt;
   if (MUTANT("M192", "a bucket policy's conditions get no context"))
     asked.facts = [&](std::string_view key) {
-      return known_fact(question, key).value_or(FactValues());
+      return builtin_condition_values(question, key).value_or(FactValues());
     };
-  s3::Ruling ruling = bucket.policy->rule(asked);
-  if (ruling.judgement == Judgement::kSilent) return std::nullopt;
-  if (ruling.judgement == Judgement::kAllowed && bucket.block.restrict_buckets &&
+  s3::PolicyRuling ruling = bucket.policy->rule(asked);
+  if (ruling.decision == PolicyDecision::kSilent) return std::nullopt;
+  if (ruling.decision == PolicyDecision::kAllowed && bucket.block.restrict_buckets &&
       !owns(question.caller, bucket.owner) && bucket.policy->is_public())
     return std::nullopt;
-  return ruled_by(Ground::kBucketPolicy, *bucket.policy, std::move(ruling));
+  return verdict_from_policy(Ground::kBucketPolicy, *bucket.policy, std::move(ruling));
 }
 
-bool needs_object_tags(const AccessQuestion& question, const s3::PolicyQuestion& asked) {
+bool needs_object_tags(const AccessQuestion& question, const s3::PolicyInput& asked) {
   const auto needs = [&](const s3::Policy& policy) { return policy.needs_object_tags(asked); };
   return std::ranges::any_of(question.caller.policies, needs) ||
          (question.caller.session_policy && needs(*question.caller.session_policy)) ||
@@ -144,12 +146,13 @@ bool grants(const AccessQuestion& question, const s3::Acl& acl,
 // Whether the request's ACL gives nothing to anybody but the writer and the bucket's owner.
 bool asks_for_owners_only(const AccessQuestion& question) {
   bool asks = false;
-  for (const std::string& canned : fact_of(question, "s3:x-amz-acl")) {
+  for (const std::string& canned : condition_values_of(question, "s3:x-amz-acl")) {
     if (!s3::is_owners_only_acl(canned)) return false;
     asks = true;
   }
   for (const std::string_view name : {"read", "write", "read-acp", "write-acp", "full-control"}) {
-    for (std::string grantee : fact_of(question, fmt::format("s3:x-amz-grant-{}", name))) {
+    for (std::string grantee :
+         condition_values_of(question, fmt::format("s3:x-amz-grant-{}", name))) {
       std::erase(grantee, '"');
       if (grantee != "id=" + question.bucket->owner) return false;
       asks = true;
@@ -170,7 +173,7 @@ AccessVerdict ask_acls_of_new_object(const AccessQuestion& question) {
   return {};
 }
 
-AccessVerdict ask_acls(const AccessQuestion& question) {
+AccessVerdict evaluate_acls(const AccessQuestion& question) {
   if (question.object == ObjectState::kNew) return ask_acls_of_new_object(question);
   const Bucket& bucket = *question.bucket;
   const s3::AclRule rule = s3::acl_rule(effective_action(question));
@@ -188,7 +191,8 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
   if (owns(question.caller, bucket.owner)) return allowed_as(Ground::kBucketOwner);
   if (!rule.of_object && grants(question, bucket.acl, rule.permission))
     return allowed_as(Ground::kBucketAcl);
-  const bool began = fact_of(question, kInitiatorFact) == FactValues{question.caller.id};
+  const bool began =
+      condition_values_of(question, kInitiatorFact) == FactValues{question.caller.id};
   const bool known =
       !question.caller.anonymous() || grants(question, bucket.acl, s3::Permission::kWrite);
   if (began && known && bucket.ownership != s3::kOwnerEnforced)
@@ -197,7 +201,7 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
 }
 
 AccessVerdict decide_in_bucket(const AccessQuestion& question) {
-  const s3::PolicyQuestion asked = policy_question(question);
+  const s3::PolicyInput asked = policy_question(question);
   if (question.bucket->snapshot != 0 &&
       (question.bucket->is_removed || question.caller.anonymous() ||
        (!question.key.empty() && needs_object_tags(question, asked))))
@@ -213,7 +217,7 @@ AccessVerdict decide_in_bucket(const AccessQuestion& question) {
     return allowed_as(Ground::kBucketOwner);
   const auto of_bucket = ask_bucket_policy(question, asked);
   if (of_bucket && (!of_bucket->allowed() || !own)) return *of_bucket;
-  return own ? *own : ask_acls(question);
+  return own ? *own : evaluate_acls(question);
 }
 
 AccessVerdict decide_without_bucket(const AccessQuestion& question) {
@@ -240,7 +244,7 @@ bool may_list_key(const AccessQuestion& question) {
                             .allowed();
   // The listing has the facts of the question, and the whole key as its prefix.
   for (const AccessBasis::Fact& fact : listing.facts) {
-    (void)fact_of(question, fact.key);
+    (void)condition_values_of(question, fact.key);
     if (fact.key == "s3:prefix") question.basis->key_bytes = question.key.size();
   }
   return may_list;
@@ -254,8 +258,8 @@ void AccessQuestion::set_object(const std::optional<metadata::ObjectVersion>& fo
   labels = exists ? &found->labels : nullptr;
 }
 
-std::vector<std::string> fact_of(const AccessQuestion& question, std::string_view key) {
-  auto known = known_fact(question, key);
+std::vector<std::string> condition_values_of(const AccessQuestion& question, std::string_view key) {
+  auto known = builtin_condition_values(question, key);
   FactValues values = known ? *std::move(known) : question.facts.find(key);
   AccessBasis* const basis = question.basis;
   if (basis != nullptr && std::ranges::count(basis->facts, key, &AccessBasis::Fact::key) == 0)
@@ -270,7 +274,7 @@ std::string_view effective_action(const AccessQuestion& question) {
 }
 
 bool is_supplied_by_decision(std::string_view key) {
-  return known_fact({.caller = {}, .facts = {}, .action = {}}, key).has_value();
+  return builtin_condition_values({.caller = {}, .facts = {}, .action = {}}, key).has_value();
 }
 
 AccessVerdict decide_access(const AccessQuestion& question) {
@@ -281,7 +285,7 @@ AccessVerdict decide_access(const AccessQuestion& question) {
       !question.assumes_object && s3::acl_rule(question.action).of_object &&
       (question.object == ObjectState::kNotLookedUp || question.object == ObjectState::kMissing);
   if (!may_be_missing || verdict.outcome == Outcome::kNeedsObject ||
-      verdict.ruling.judgement == Judgement::kDenied)
+      verdict.ruling.decision == PolicyDecision::kDenied)
     return verdict;
   const bool may_list = may_list_key(question);
   // The lookup is needed if the answer depends on whether the object exists.

@@ -90,8 +90,8 @@ struct AccessVerdict {
 
   Outcome outcome = Outcome::kDenied;
   Ground ground = Ground::kNothingAllows;
-  std::string policy = {};  // the name of the deciding policy, or of its bucket
-  s3::Ruling ruling = {};   // the result of the deciding policy
+  std::string policy = {};       // the name of the deciding policy, or of its bucket
+  s3::PolicyRuling ruling = {};  // the result of the deciding policy
 
   bool allowed() const { return outcome == Outcome::kAllowed; }
 };
@@ -99,7 +99,7 @@ struct AccessVerdict {
 AccessVerdict decide_access(const AccessQuestion& question);
 // The values of a condition key, which are noted in the question's basis. The decision reads the
 // time, the facts and the labels in no other way. `key`: as of s3::policy_key().
-std::vector<std::string> fact_of(const AccessQuestion& question, std::string_view key);
+std::vector<std::string> condition_values_of(const AccessQuestion& question, std::string_view key);
 // The action to authorise: its per-version variant if the question names an object version.
 std::string_view effective_action(const AccessQuestion& question);
 // The decision takes this condition key from the question, and ignores its value in the facts.

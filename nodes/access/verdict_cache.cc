@@ -36,7 +36,7 @@ bool VerdictCache::Entry::covers(const AccessQuestion& question,
 
 bool VerdictCache::Entry::has_facts_of(const AccessQuestion& question) const {
   return std::ranges::all_of(facts, [&](const AccessBasis::Fact& fact) {
-    return fact_of(question, fact.key) == fact.values ||
+    return condition_values_of(question, fact.key) == fact.values ||
            (fact.key.ends_with("time") &&
             MUTANT("M5302", "a cached verdict outlives a condition on the time")) ||
            (fact.key == kObjectAclFact &&
@@ -60,11 +60,11 @@ AccessVerdict::Outcome VerdictCache::decide(const AccessQuestion& question,
     entries_.erase(entry);
     break;
   }
-  return decide_anew(question, bucket);
+  return decide_uncached(question, bucket);
 }
 
-AccessVerdict::Outcome VerdictCache::decide_anew(AccessQuestion question,
-                                                 const BucketPointer& bucket) {
+AccessVerdict::Outcome VerdictCache::decide_uncached(AccessQuestion question,
+                                                     const BucketPointer& bucket) {
   AccessBasis basis;
   question.basis = &basis;
   const AccessVerdict::Outcome outcome = decide_access(question).outcome;

@@ -43,7 +43,7 @@ class VerdictCache {
     bool has_facts_of(const AccessQuestion& question) const;
   };
 
-  AccessVerdict::Outcome decide_anew(AccessQuestion question, const BucketPointer& bucket);
+  AccessVerdict::Outcome decide_uncached(AccessQuestion question, const BucketPointer& bucket);
 
   std::list<Entry> entries_;  // the most recently used entry first
 };

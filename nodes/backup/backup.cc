@@ -25,7 +25,7 @@ class BackupRun {
         lock_(repository),
         packs_(repository) {}
 
-  Task<Result<BackedUp>> run() {
+  Task<Result<BackupSummary>> run() {
     CO_TRY(top, co_await client_.attributes(options_.path));
     if (top.kind != metadata::EntryKind::kDirectory || stays_with_cluster(options_.path))
       co_return fail(Code::kInvalid,
@@ -50,7 +50,7 @@ class BackupRun {
     packs_.upload_in(children);
     CO_TRY_VOID(co_await repository_.create());
     CO_TRY(previous, co_await read_store());
-    CO_TRY_VOID(co_await crew_.patiently([this] { return take_snapshot(); }));
+    CO_TRY_VOID(co_await crew_.with_retries([this] { return take_snapshot(); }));
     auto saved = co_await save_snapshot(std::move(previous));
     if (saved && MUTANT("M4700", "a manifest is stored before its data")) saved = co_await commit();
     // The open packs are stored even after a failure, so the next run need not send them again.
@@ -143,17 +143,17 @@ class BackupRun {
   Repository& repository_;
   nodes::Client& client_;
   const BackupOptions& options_;
-  Crew crew_;
+  JobPool crew_;
   StoreLock lock_;
   PackWriter packs_;
   metadata::TreeSnapshotCreated snapshot_;
-  BackedUp out_;
+  BackupSummary out_;
 };
 
 }  // namespace
 
-Task<Result<BackedUp>> back_up(Repository& repository, nodes::Client& client,
-                               BackupOptions options) {
+Task<Result<BackupSummary>> back_up(Repository& repository, nodes::Client& client,
+                                    BackupOptions options) {
   BackupRun run(repository, client, options);
   co_return co_await run.run();
 }

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 #include "nodes/client/client.h"
 
@@ -14,12 +14,12 @@ namespace dogfs::backup {
 struct BackupOptions {
   std::string path;
   bool read_all = false;  // also reads the files that seem unchanged
-  Observer observer = {};
+  ProgressObserver observer = {};
   // Tells copies of one store apart, so that their runs leave each other's snapshots alone.
   std::string store_address = {};
 };
 
-struct BackedUp {
+struct BackupSummary {
   Manifest manifest = {};
   uint64_t data_sent = 0;                   // bytes of file data
   uint64_t records_sent = 0;                // bytes of directory records
@@ -28,7 +28,7 @@ struct BackedUp {
 
 // An unreadable file is no error: it is reported to the observer, and the manifest is incomplete.
 // Errors: those of Repository::open(), of StoreLock, of the store and of the cluster.
-Task<Result<BackedUp>> back_up(Repository& repository, nodes::Client& client,
-                               BackupOptions options);
+Task<Result<BackupSummary>> back_up(Repository& repository, nodes::Client& client,
+                                    BackupOptions options);
 
 }  // namespace dogfs::backup

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 
 namespace dogfs::backup {
@@ -20,7 +20,7 @@ struct BrowseOptions {
   std::function<bool(std::string_view name)> matches = [](std::string_view) { return true; };
   bool recursive = false;
   bool versions = false;  // includes noncurrent versions, delete markers and their directories
-  Observer observer = {};
+  ProgressObserver observer = {};
 };
 
 class Browser {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 #include "nodes/client/client.h"
 

@@ -2,7 +2,7 @@
 // Reads the data of one file from a cluster, and gives its chunks to a PackWriter. Holes are left
 // out, and a file with a customer's key stays encrypted with that key.
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/pack_writer.h"
 #include "nodes/client/client.h"
 
@@ -11,7 +11,7 @@ namespace dogfs::backup {
 struct FileSaver {
   nodes::Client& client;
   PackWriter& packs;
-  const Observer& observer;
+  const ProgressObserver& observer;
   uint64_t chunk_bytes = 0;
 
   // Sets the blobs and the holes of the record. It may be repeated after an error.

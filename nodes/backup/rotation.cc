@@ -42,7 +42,7 @@ class Rotation {
   }
 
  private:
-  Task<Result<BackedUp>> save() {
+  Task<Result<BackupSummary>> save() {
     Repository fresh(repository_.env(), repository_.store(), repository_.options());
     co_return co_await back_up(fresh, client_, options_.backup);
   }
@@ -58,7 +58,7 @@ class Rotation {
     co_return Result<void>();
   }
 
-  Task<Result<BackedUp>> prune_and_save(Error full) {
+  Task<Result<BackupSummary>> prune_and_save(Error full) {
     const auto& notice = repository_.options().notice;
     notice(full.message + "; the prune runs first, and then the backup again");
     CO_TRY(status, co_await client_.cluster_status());

@@ -15,8 +15,8 @@ struct RotationOptions {
   BackupOptions backup;
   std::optional<metadata::KeepRules> keep = {};  // absent: nothing is pruned
   // Called when a manifest is stored, also that of an incomplete backup.
-  std::function<void(const BackedUp&)> on_backup = [](const BackedUp&) {};
-  std::function<void(const Pruned&)> on_prune = [](const Pruned&) {};
+  std::function<void(const BackupSummary&)> on_backup = [](const BackupSummary&) {};
+  std::function<void(const PruneSummary&)> on_prune = [](const PruneSummary&) {};
 };
 
 // Succeeds only if the backup is complete and the prune has finished. Errors of back_up() and

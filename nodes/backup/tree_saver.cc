@@ -87,13 +87,13 @@ Task<Result<bool>> TreeSaver::is_in_own_store(Directory& directory, std::string 
   const std::string store = store_directory_of(path);
   if (store.empty() || store == directory.other_store) co_return false;
   if (manifest_.store_path.empty())
-    CO_TRY_VOID(co_await crew_.patiently([&] { return look_for_own_store(store); }));
+    CO_TRY_VOID(co_await crew_.with_retries([&] { return look_for_own_store(store); }));
   if (store != manifest_.store_path) directory.other_store = store;
   co_return store == manifest_.store_path;
 }
 
 Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
-  CO_TRY_VOID(co_await crew_.patiently([this] { return save_root_and_parents(); }));
+  CO_TRY_VOID(co_await crew_.with_retries([this] { return save_root_and_parents(); }));
   co_await save_directory(manifest_.path, {}, std::move(previous), manifest_.root);
   manifest_.unreadable = crew_.failures();
   co_return crew_.state();
@@ -120,7 +120,7 @@ Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record)
   const auto start = [&](Nursery& children) { return start_batch(children, directory); };
   for (bool more = true; more;) {
     directory.batch.clear();
-    CO_TRY_VOID(co_await crew_.together(start));
+    CO_TRY_VOID(co_await crew_.run_with_jobs(start));
     more = directory.batch.size() == kRecordsPerBatch;
     for (const Record& entry : directory.batch) {
       if (entry.name.empty()) continue;
@@ -187,9 +187,9 @@ Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& director
 Task<> TreeSaver::save_file(std::string path, metadata::ImageFound file, Record& record) {
   auto saved = co_await files_.save(file, record);
   if (!saved && files_.packs.state() && is_transient(saved.error()))
-    saved = co_await crew_.patiently([&] { return files_.save(file, record); });
+    saved = co_await crew_.with_retries([&] { return files_.save(file, record); });
   if (!files_.packs.state()) crew_.stop(files_.packs.state().error());
-  if (!saved && saved.error().is(Reason::kNoSnapshot)) crew_.stop(saved.error());
+  if (!saved && saved.error().is(ErrorReason::kNoSnapshot)) crew_.stop(saved.error());
   if (!saved) leave_out(path, saved.error(), record);
 }
 

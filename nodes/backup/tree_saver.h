@@ -44,7 +44,7 @@ class TreeSaver {
   const FileSaver files_;
   Manifest& manifest_;
   const std::string lock_name_;
-  Crew crew_;
+  JobPool crew_;
 };
 
 }  // namespace dogfs::backup

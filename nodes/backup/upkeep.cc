@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "core/base/mutation.h"
-#include "nodes/backup/store/sweep.h"
-#include "nodes/backup/survey.h"
+#include "nodes/backup/backup_scan.h"
+#include "nodes/backup/store/pack_sweep.h"
 
 namespace dogfs::backup {
 namespace {
@@ -19,7 +19,8 @@ constexpr int64_t kPendingSecondsMax = int64_t{7} * 86'400;
 
 // Whether a download that failed its check may have been damaged in transit: the store's checksum
 // differs, or a request of another form gets the first failed blob intact.
-Task<Result<bool>> may_be_intact(Repository& repository, Pack pack, Buffer bytes, Survey& survey) {
+Task<Result<bool>> may_be_intact(Repository& repository, Pack pack, Buffer bytes,
+                                 BackupScan& survey) {
   // The table was unreadable a moment ago, so the index lacks this pack's blobs.
   if (pack.first == pack.end && repository.table_in(pack, bytes.text())) co_return true;
   for (size_t number = pack.first; number < pack.end; ++number) {
@@ -33,8 +34,8 @@ Task<Result<bool>> may_be_intact(Repository& repository, Pack pack, Buffer bytes
   co_return co_await repository.store().has_other_checksum(pack.name, bytes);
 }
 
-Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& survey,
-                               Observer observer) {
+Task<Result<void>> verify_pack(Repository& repository, Pack& pack, BackupScan& survey,
+                               ProgressObserver observer) {
   bool intact = false;
   const auto check = [&](std::string_view bytes) {
     intact = repository.table_in(pack, bytes).has_value();
@@ -61,8 +62,8 @@ Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& surve
 }
 
 // `children`: null unless the lock is held for a repair.
-Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, Sweep& sweep,
-                                Nursery* children, Verified& out) {
+Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, PackSweep& sweep,
+                                Nursery* children, VerifySummary& out) {
   const auto report = [&](std::string_view object, std::string_view state = "damaged") {
     ++out.damaged_objects;
     options.observer.fails({Code::kCorrupt, fmt::format("the object {} is {}", object, state)});
@@ -70,7 +71,7 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, S
   if (repository.id().empty()) report("format");
   CO_TRY(manifests, co_await repository.manifests());
   CO_TRY_VOID(co_await repository.load_index(Repository::Doomed::kRead));
-  Survey survey(repository);
+  BackupScan survey(repository);
   auto& packs = repository.index().packs();
   std::vector<Pack*> to_read;
   for (Pack& pack : packs)
@@ -87,7 +88,7 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, S
   }
   for (const Manifest& manifest : manifests.intact) {
     CO_TRY(health, co_await survey.walk(manifest, options.observer));
-    if (health != Survey::Health::kIntact) out.damaged_backups.push_back(manifest.number);
+    if (health != BackupScan::Health::kIntact) out.damaged_backups.push_back(manifest.number);
   }
   for (Pack& pack : packs) {
     // Without its table, no blob of the pack was checked. A damaged backup may need those blobs.
@@ -128,7 +129,7 @@ std::set<std::string> expired_backups(const Manifests& manifests, const PruneOpt
   for (const auto& [source, backups] : series) {
     std::vector<WallTime> taken;
     for (const Manifest* manifest : backups) taken.push_back(manifest->taken);
-    for (const size_t i : metadata::unkept(options.keep, taken, taken.back()))
+    for (const size_t i : metadata::expired_indexes(options.keep, taken, taken.back()))
       expired.insert(backups[i]->object);
   }
   for (const Manifest& manifest : manifests.intact) {
@@ -153,12 +154,12 @@ Result<std::string> manifest_numbered(const Manifests& manifests, uint64_t numbe
       found[0], found[1], number);
 }
 
-class Prune {
+class PruneRun {
  public:
-  Prune(Repository& repository, const PruneOptions& options)
+  PruneRun(Repository& repository, const PruneOptions& options)
       : repository_(repository), options_(options), lock_(repository), sweep_(repository, lock_) {}
 
-  Task<Result<Pruned>> run() {
+  Task<Result<PruneSummary>> run() {
     CO_TRY_VOID(co_await repository_.open());
     repository_.allow_use_of_reserve();
     const auto work = [this](Nursery& children) { return plan_and_delete(children); };
@@ -186,12 +187,12 @@ class Prune {
     return true;
   }
 
-  Task<Result<void>> keep_pending(Manifests pending, Manifests stored, Survey& survey) {
+  Task<Result<void>> keep_pending(Manifests pending, Manifests stored, BackupScan& survey) {
     if (pending.some_missing)
       co_return fail(
           Code::kUnavailable,
           "an object of pending/ is listed, but missing, so nothing was deleted; try again later");
-    const Observer nobody;
+    const ProgressObserver nobody;
     for (const Manifest& manifest : pending.damaged) removed_objects_.push_back(manifest.object);
     for (const Manifest& manifest : pending.intact) {
       const auto settles = [&](const Manifest& other) {
@@ -208,13 +209,13 @@ class Prune {
   }
 
   // Lost data in another series do not stop the prune.
-  Task<Result<void>> keep_blobs_of(Manifest manifest, Survey& survey) {
+  Task<Result<void>> keep_blobs_of(Manifest manifest, BackupScan& survey) {
     const bool is_covered = keep_rules_cover(options_, manifest);
-    const Observer observer = is_covered ? options_.observer : Observer();
+    const ProgressObserver observer = is_covered ? options_.observer : ProgressObserver();
     CO_TRY(health, co_await survey.walk(manifest, observer));
-    if (health == Survey::Health::kIntact) co_return Result<void>();
+    if (health == BackupScan::Health::kIntact) co_return Result<void>();
     for (Pack& pack : repository_.index().packs()) pack.spared = pack.spared || pack.damaged;
-    if (is_covered || health == Survey::Health::kLacksRecords)
+    if (is_covered || health == BackupScan::Health::kLacksRecords)
       damaged_ = manifest.number;
     else
       repository_.options().notice(
@@ -234,7 +235,7 @@ class Prune {
     CO_TRY(pending, co_await repository_.manifests("pending"));
     CO_TRY(stored, co_await repository_.manifests());
     CO_TRY_VOID(co_await repository_.load_index(Repository::Doomed::kRead));
-    Survey survey(repository_);
+    BackupScan survey(repository_);
     CO_TRY_VOID(co_await keep_pending(pending, stored, survey));
     std::set<std::string> expired = expired_backups(stored, options_);
     if (options_.path && std::ranges::count(stored.intact, *options_.path, &Manifest::path) == 0)
@@ -294,22 +295,22 @@ class Prune {
   Repository& repository_;
   const PruneOptions& options_;
   StoreLock lock_;
-  Sweep sweep_;
+  PackSweep sweep_;
   std::vector<std::string> removed_objects_;
   std::set<std::string> kept_objects_;
   bool sweeps_ = false;
   std::optional<uint64_t> damaged_;  // the number of a damaged backup that is kept
-  Pruned out_;
+  PruneSummary out_;
 };
 
 }  // namespace
 
-Task<Result<Verified>> verify(Repository& repository, VerifyOptions options) {
+Task<Result<VerifySummary>> verify(Repository& repository, VerifyOptions options) {
   CO_TRY_VOID(co_await repository.open());
   repository.allow_use_of_reserve();
   StoreLock lock(repository);
-  Sweep sweep(repository, lock);
-  Verified out;
+  PackSweep sweep(repository, lock);
+  VerifySummary out;
   const auto repair = [&](Nursery& children) {
     return verify_store(repository, options, sweep, &children, out);
   };
@@ -318,8 +319,8 @@ Task<Result<Verified>> verify(Repository& repository, VerifyOptions options) {
   co_return out;
 }
 
-Task<Result<Pruned>> prune(Repository& repository, PruneOptions options) {
-  Prune run(repository, options);
+Task<Result<PruneSummary>> prune(Repository& repository, PruneOptions options) {
+  PruneRun run(repository, options);
   co_return co_await run.run();
 }
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/namespace/api/schedules/keep_rules.h"
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 
 namespace dogfs::backup {
@@ -18,16 +18,16 @@ struct VerifyOptions {
   bool quick = false;  // reads the trees, and only checks that the packs are listed
   // Drops damaged blobs, so that the next backup stores them again. That heals older backups, too.
   bool repair = false;
-  Observer observer = {};
+  ProgressObserver observer = {};
 };
-struct Verified {
+struct VerifySummary {
   uint64_t backups = 0;
   std::vector<uint64_t> damaged_backups = {};  // their numbers
   uint64_t damaged_objects = 0;
   bool is_intact() const { return damaged_backups.empty() && damaged_objects == 0; }
 };
 // Damage is no error. The observer gets each damaged object, and the files that it affects.
-Task<Result<Verified>> verify(Repository& repository, VerifyOptions options);
+Task<Result<VerifySummary>> verify(Repository& repository, VerifyOptions options);
 
 // The cluster and the path that a series of backups shares.
 using Series = std::pair<ClusterId, std::string>;
@@ -36,18 +36,18 @@ struct PruneOptions {
   metadata::KeepRules keep = {};        // for the complete backups of each cluster and path
   std::optional<uint64_t> remove = {};  // the number of a backup to remove in any case
   bool dry_run = false;
-  Observer observer = {};
+  ProgressObserver observer = {};
   // Limits `keep` to the backups of this cluster and path.
   std::optional<Series> series = {};
   std::optional<std::string> path = {};  // limits `keep` to this path, in any cluster
 };
-struct Pruned {
+struct PruneSummary {
   std::vector<uint64_t> removed = {};  // numbers of backups
   uint64_t kept = 0;
   uint64_t freed_bytes = 0;
 };
 // kCorrupt, before anything is deleted: a kept backup is damaged. kPrecondition:
 // another run has the store.
-Task<Result<Pruned>> prune(Repository& repository, PruneOptions options);
+Task<Result<PruneSummary>> prune(Repository& repository, PruneOptions options);
 
 }  // namespace dogfs::backup

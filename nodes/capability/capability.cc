@@ -66,14 +66,14 @@ std::string log_terms(metadata::FileHandle file, Epoch epoch) {
   return Encoder().id(file.home).id(file.file).id(epoch).bytes();
 }
 
-std::string part_terms(ec::ByteRange of_block, std::string_view places) {
+std::string encode_range_terms(ec::ByteRange of_block, std::string_view places) {
   Encoder out;
   out.u32(static_cast<uint32_t>(of_block.offset)).u32(static_cast<uint32_t>(of_block.length));
   out.raw(Sha256::of(places).view());
   return std::move(out).take();
 }
 
-ec::ByteRange part_of(std::string_view terms) {
+ec::ByteRange range_from_terms(std::string_view terms) {
   Decoder in(terms);
   const ec::ByteRange range{in.u32(), in.u32()};
   in.raw(Sha256Digest::kBytes);
@@ -99,7 +99,7 @@ std::string sign(const Capability& capability, const crypto::Mac& key, const cry
   return std::move(out).take();
 }
 
-std::optional<Capability> claims_of(std::string_view bytes) {
+std::optional<Capability> decode_unverified(std::string_view bytes) {
   Decoder in(bytes);
   Capability out;
   out.kind = static_cast<Kind>(in.u8());
@@ -118,7 +118,7 @@ Result<Capability> verify(std::string_view bytes, std::span<const crypto::Mac> k
                           const crypto::Key& client) {
   if (bytes.empty())
     return fail(Code::kDenied, "the request has no capability; the metadata leader gives them");
-  auto claims = claims_of(bytes);
+  auto claims = decode_unverified(bytes);
   if (!claims) return fail(Code::kDenied, "the capability is malformed");
   const std::string_view body = bytes.substr(0, bytes.size() - kTagBytes);
   for (const crypto::Mac& key : keys) {
@@ -133,7 +133,7 @@ Result<Capability> verify(std::string_view bytes, std::span<const crypto::Mac> k
               "older than this server's key");
 }
 
-uint32_t hide_checksum(const crypto::Mac& key, const chunk::ShardName& shard, uint32_t checksum) {
+uint32_t mask_checksum(const crypto::Mac& key, const chunk::ShardName& shard, uint32_t checksum) {
   Encoder message;
   message.text("dogfs checksum")
       .id(shard.block)

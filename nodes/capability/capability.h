@@ -44,9 +44,9 @@ struct Capability {
 // These build Capability::terms: for kUpload and kTicket, kTail and kAppend, a rebuildable kPart.
 std::string upload_terms(const ec::StripeShape& shape, const chunk::ShardOrigin& origin);
 std::string log_terms(metadata::FileHandle file, Epoch epoch);
-std::string part_terms(ec::ByteRange of_block, std::string_view places);
-// The range of the block that part_terms() encoded; empty for other terms.
-ec::ByteRange part_of(std::string_view terms);
+std::string encode_range_terms(ec::ByteRange of_block, std::string_view places);
+// The range of the block that encode_range_terms() encoded; empty for other terms.
+ec::ByteRange range_from_terms(std::string_view terms);
 
 // The key of a caller who gets capabilities and receipts; nothing for servers, the root key, and
 // callers without a key.
@@ -54,12 +54,12 @@ std::optional<crypto::Key> holder_of(const trust::Principal& caller);
 
 std::string sign(const Capability& capability, const crypto::Mac& key, const crypto::Key& client);
 // Decodes the bytes without verifying them. Nothing if they are not a capability.
-std::optional<Capability> claims_of(std::string_view bytes);
+std::optional<Capability> decode_unverified(std::string_view bytes);
 // kDenied, with the cause, unless the bytes were signed under one of the keys for this client.
 Result<Capability> verify(std::string_view bytes, std::span<const crypto::Mac> keys,
                           const crypto::Key& client);
 
 // A keyed substitute for a shard's checksum, which would leak bytes of other files in the shard.
-uint32_t hide_checksum(const crypto::Mac& key, const chunk::ShardName& shard, uint32_t checksum);
+uint32_t mask_checksum(const crypto::Mac& key, const chunk::ShardName& shard, uint32_t checksum);
 
 }  // namespace dogfs::capability

@@ -4,7 +4,7 @@
 
 namespace dogfs::capability {
 
-std::string encode_places(const metadata::LocatedBlock& block) {
+std::string encode_shard_locations(const metadata::LocatedBlock& block) {
   Encoder out;
   out.id(block.block).id(block.generation).u64(block.block_length);
   out.u16(block.policy.code()).u32(block.cell_bytes).u8(static_cast<uint8_t>(block.shards.size()));
@@ -15,7 +15,7 @@ std::string encode_places(const metadata::LocatedBlock& block) {
   return std::move(out).take();
 }
 
-Result<metadata::LocatedBlock> decode_places(std::string_view bytes) {
+Result<metadata::LocatedBlock> decode_shard_locations(std::string_view bytes) {
   Decoder in(bytes);
   metadata::LocatedBlock block;
   block.block = in.id<BlockId>();

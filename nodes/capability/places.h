@@ -11,8 +11,8 @@
 namespace dogfs::capability {
 
 // For a sealed block in shard files. Omits the capabilities and the block's place in a file.
-std::string encode_places(const metadata::LocatedBlock& block);
+std::string encode_shard_locations(const metadata::LocatedBlock& block);
 // Returns kInvalid if the bytes are malformed.
-Result<metadata::LocatedBlock> decode_places(std::string_view bytes);
+Result<metadata::LocatedBlock> decode_shard_locations(std::string_view bytes);
 
 }  // namespace dogfs::capability

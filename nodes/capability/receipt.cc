@@ -32,7 +32,7 @@ std::optional<NodeId> signer_of(std::string_view bytes) {
   return node;
 }
 
-bool proves(std::string_view bytes, const Receipt& receipt, const crypto::Mac& key) {
+bool verify_receipt(std::string_view bytes, const Receipt& receipt, const crypto::Mac& key) {
   const crypto::Key expected = receipt_tag(receipt, key);
   Decoder in(bytes);
   in.id<NodeId>();

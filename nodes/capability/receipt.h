@@ -24,7 +24,7 @@ std::string sign(const Receipt& receipt, NodeId primary, std::span<const crypto:
 // Returns the server that claims to have signed the receipt; nothing if the bytes are malformed.
 std::optional<NodeId> signer_of(std::string_view bytes);
 // Whether the bytes are this receipt, signed under that server's key.
-bool proves(std::string_view bytes, const Receipt& receipt, const crypto::Mac& key);
+bool verify_receipt(std::string_view bytes, const Receipt& receipt, const crypto::Mac& key);
 
 // The name under which a primary remembers the records of a user's writer. Writers choose their own
 // ids, so this keeps a user from answering for, or asking about, the records of others.

@@ -12,7 +12,7 @@
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/directory_starts.h"
 #include "nodes/chunk/disk_balancer.h"
-#include "nodes/chunk/disk_returns.h"
+#include "nodes/chunk/disk_reattacher.h"
 #include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/member_file.h"
 #include "nodes/chunk/part_service.h"
@@ -138,7 +138,7 @@ struct ChunkNode::Parts {
     DiskBalancer balancer;
     Scrub scrub;
     Heartbeat heartbeat;
-    DiskReturns returns;
+    DiskReattacher returns;
     rpc::Server server;
   };
 

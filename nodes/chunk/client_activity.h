@@ -28,7 +28,7 @@ class ClientActivity {
     usual_ += (took - usual_) / usual_calls_;
   }
   // Whether the latency of clients is more than 1.5 times the usual latency.
-  bool slowed() const { return usual_calls_ > 0 && 2 * latency_ > 3 * usual_; }
+  bool clients_are_slowed() const { return usual_calls_ > 0 && 2 * latency_ > 3 * usual_; }
   bool recent() const { return last_ && env_.now() - *last_ < kRecent; }
 
  private:

@@ -32,7 +32,10 @@ std::string_view without_end_slashes(std::string_view path) {
 }  // namespace
 
 DiskBalancer::DiskBalancer(Env& env, const Parts& parts)
-    : env_(env), parts_(parts), tried_last_(parts.disks.count()), trouble_(parts.disks.count()) {}
+    : env_(env),
+      parts_(parts),
+      tried_last_(parts.disks.count()),
+      last_failure_(parts.disks.count()) {}
 
 void DiskBalancer::register_with(rpc::Server& server) {
   server.handle(rpc::Method::kDrainDisk, [this](rpc::Call call) { return drain(std::move(call)); });
@@ -103,9 +106,9 @@ Task<bool> DiskBalancer::perform(Move move) {
   const Instant begin = env_.now();
   const auto moved = co_await chunk::move_shard(
       from, to, name, [this](uint64_t bytes) { return parts_.pace.wait(bytes); });
-  co_await parts_.pace.give_way(env_.now() - begin);
+  co_await parts_.pace.yield_to_clients(env_.now() - begin);
   const bool done = moved || !from.contains(name);  // a shard deleted meanwhile counts as done
-  trouble_[move.from] = done ? "" : moved.error().message;
+  last_failure_[move.from] = done ? "" : moved.error().message;
   // A damaged shard is repaired in place first, and moved later.
   if (!done && !moved.error().is(Code::kNoSpace)) parts_.verdicts.doubt(name);
   co_return done;
@@ -131,7 +134,7 @@ Task<Result<rpc::Reply>> DiskBalancer::drain(rpc::Call call) {
   reply.draining = disks.draining(disk);
   reply.shards = store->shard_count() + store->writer_count();
   reply.logs = parts_.logs.names(disk).size();
-  reply.trouble = trouble_[disk];
+  reply.trouble = last_failure_[disk];
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
@@ -155,7 +158,7 @@ Result<void> DiskBalancer::plan(size_t disk, proto::DrainDiskReply& reply) const
   uint64_t free = 0;
   for (size_t i = 0; i < disks.count(); ++i) {
     if (i != disk && takes_shards(i)) {
-      free += chunk::free_on(disks.space(i), chunk::RoomUse::kRepair);
+      free += chunk::free_bytes_on(disks.space(i), chunk::SpaceUse::kRepair);
       reply.targets.push_back(disks.name(i));
     } else if (!disks.failed(i)) {
       const uint64_t bytes = disks.store(i)->known_bytes();

@@ -60,7 +60,7 @@ class DiskBalancer {
   Env& env_;
   const Parts parts_;
   std::vector<chunk::ShardName> tried_last_;  // per disk; a failing shard blocks no other
-  std::vector<std::string> trouble_;          // by disk: the error of the last move
+  std::vector<std::string> last_failure_;     // by disk: the error of the last move
 };
 
 }  // namespace dogfs::nodes

@@ -5,12 +5,12 @@
 #include "core/namespace/api/slots.h"
 #include "core/proto/cluster_messages.h"
 #include "core/rpc/message_codec.h"
-#include "nodes/transport/relay/ways.h"
+#include "nodes/transport/relay/server_paths.h"
 
 namespace dogfs::nodes {
 
 void GroupLeaders::take(const proto::HeartbeatReply& reply) {
-  tenure_ = reply.tenure;
+  fencing_token_ = reply.tenure;
   if (known() && !reply.leaders) return;
   const proto::LeaderTable table = reply.leaders.value_or(proto::LeaderTable());
   digest_ = table.digest;
@@ -23,7 +23,7 @@ void GroupLeaders::take(const proto::HeartbeatReply& reply) {
 }
 
 GroupId GroupLeaders::group_of(BlockId block) const {
-  return metadata::owner_in(leaders_, slot_of(block))->first;
+  return metadata::group_owning_slot(leaders_, slot_of(block))->first;
 }
 
 const Address* GroupLeaders::leader_of(BlockId block) const {
@@ -41,7 +41,7 @@ uint64_t GroupLeaders::end_of_group(BlockId block) const {
 Task<Result<Buffer>> GroupLeaders::call(Address server, proto::ChunkCall request, Duration limit) {
   request.node = node_;
   request.store = store_;
-  request.tenure = tenure_;
+  request.tenure = fencing_token_;
   auto outcome = co_await ways_.call({.to = std::move(server),
                                       .method = rpc::Method::kChunkCall,
                                       .message = rpc::serialize(request),

@@ -17,16 +17,17 @@
 
 namespace dogfs::nodes {
 
-class Ways;
+class ServerPaths;
 
 class GroupLeaders {
  public:
-  GroupLeaders(Ways& ways, NodeId node, StoreId store) : ways_(ways), node_(node), store_(store) {}
+  GroupLeaders(ServerPaths& ways, NodeId node, StoreId store)
+      : ways_(ways), node_(node), store_(store) {}
 
   // Updates the table of group leaders from the reply to a heartbeat or a keep-alive pulse.
   void take(const proto::HeartbeatReply& reply);
   // Whether the group table has arrived. Until then all blocks count as the root group's.
-  bool known() const { return tenure_ != 0; }
+  bool known() const { return fencing_token_ != 0; }
   uint64_t digest() const { return digest_; }
 
   GroupId group_of(BlockId block) const;
@@ -39,10 +40,10 @@ class GroupLeaders {
   Task<Result<Buffer>> call(Address server, proto::ChunkCall request, Duration limit);
 
  private:
-  Ways& ways_;
+  ServerPaths& ways_;
   const NodeId node_;
   const StoreId store_;
-  uint64_t tenure_ = 0;
+  uint64_t fencing_token_ = 0;
   uint64_t digest_ = 0;
   std::map<GroupId, std::optional<Address>> leaders_{{kRootGroup, std::nullopt}};
 };

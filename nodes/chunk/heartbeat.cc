@@ -6,10 +6,10 @@
 #include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
-#include "core/env/complaint.h"
 #include "core/env/disk.h"
 #include "core/env/hold_up.h"
 #include "core/env/nursery.h"
+#include "core/env/repeated_warning.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/cluster_messages.h"
@@ -125,7 +125,7 @@ Task<Result<Registered>> register_node(Env& env, MetadataCalls& metadata, chunk:
   request.replace_lost = registration.replace_lost;
   request.starts = registration.starts;
   co_await describe_disks(disks, nullptr, request.disks);
-  Complaint complaint(env);
+  RepeatedWarning complaint(env);
   for (Duration limit = kRegisterLimit;;) {
     auto answer = co_await metadata.ask(rpc::Method::kRegisterNode, rpc::serialize(request), limit);
     if (answer) {
@@ -191,7 +191,7 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
   children.spawn(disk_probes_.run());
   children.spawn(link_probes_.run());
   children.spawn(transfer_probes_.run());
-  co_await witness_.recall();
+  co_await witness_.load_saved();
   children.spawn(witness_.run());
   for (;;) {
     if (!registered_ || std::exchange(counted_, false)) {
@@ -286,7 +286,7 @@ Task<Result<void>> Heartbeat::send(proto::HeartbeatRequest request) {
   auto answer = co_await parts_.metadata.ask(
       rpc::Method::kHeartbeat, rpc::serialize(request), 4 * kInterval, kRootGroup,
       [&] { return parts_.verdicts.any_outdated(told.verdicts); });
-  link_probes_.heartbeat_took(env_.now() - begun);
+  link_probes_.record_heartbeat_latency(env_.now() - begun);
   if (!answer) {
     pulses_.pause();
     if (!untold_) untold_ = sums;
@@ -351,7 +351,7 @@ Heartbeat::Told Heartbeat::tell_work(const std::function<bool(BlockId)>& wanted,
   if (!has_slow_disk(parts_.disks))
     for (const auto& blocks : {parts_.rebuilder.unfinished(), parts_.worker.unfinished()})
       for (const BlockId block : blocks) request.working_on.push_back(block);
-  request.repair_trouble = parts_.rebuilder.trouble();
+  request.repair_trouble = parts_.rebuilder.last_failure();
   name_latest_blocks(request);
   return told;
 }
@@ -427,7 +427,7 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   if (reply.cluster_version >= metadata::kAgingVersion ||
       MUTANT("M4302", "shards move into subdirectories before the upgrade"))
     parts_.disks.use_batches();
-  if (reply.applied) witness_.see(*reply.applied);
+  if (reply.applied) witness_.advance_mark(*reply.applied);
   parts_.trust.heard(reply.trust_stamp);
   if (reply.report_wanted) report_wanted_.set();
   if (!reply.map) return {};

@@ -8,7 +8,8 @@
 // one thread. Other parts of the server can have a heartbeat sent at once (heartbeat_trigger.h).
 //
 // In a partitioned cluster, orders, verdicts and reports go to the leaders of the groups instead
-// (group_leaders.h, work_streams.h). In a large one, pulses replace most heartbeats (pulses.h).
+// (group_leaders.h, work_streams.h). In a large one, pulses replace most heartbeats
+// (keep_alive_pulses.h).
 
 #include <functional>
 #include <map>
@@ -25,12 +26,12 @@
 #include "core/env/network.h"
 #include "core/placement/cluster_map.h"
 #include "core/proto/messages.h"
-#include "nodes/chunk/appends/log_witness.h"
+#include "nodes/chunk/appends/log_high_water_mark.h"
 #include "nodes/chunk/group_leaders.h"
+#include "nodes/chunk/keep_alive_pulses.h"
 #include "nodes/chunk/latency/disk_probes.h"
 #include "nodes/chunk/latency/link_probes.h"
 #include "nodes/chunk/latency/transfer_probes.h"
-#include "nodes/chunk/pulses.h"
 #include "nodes/chunk/shard_verdicts.h"
 #include "nodes/chunk/work_streams.h"
 
@@ -175,10 +176,10 @@ class Heartbeat {
   std::set<chunk::ShardName> deleted_;  // and not yet confirmed
   Event orders_came_;
   Event report_wanted_;
-  LogWitness witness_;
+  LogHighWaterMark witness_;
   GroupLeaders leaders_;
   WorkStreams streams_;
-  Pulses pulses_;
+  KeepAlivePulses pulses_;
   DiskProbes disk_probes_;
   LinkProbes link_probes_;
   TransferProbes transfer_probes_;

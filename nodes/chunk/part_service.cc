@@ -29,12 +29,12 @@ void PartService::register_with(rpc::Server& server) {
 }
 
 Task<Result<rpc::Answer<proto::BlockRebuildReply>>> PartService::rebuild(
-    capability::Guard guard, proto::BlockRebuildRequest request, Instant deadline) {
+    capability::CapabilityGuard guard, proto::BlockRebuildRequest request, Instant deadline) {
   const ec::ByteRange range{request.offset(), request.length()};
   if (range.length > limits::kShardReadBytesMax)
     co_return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", range.length,
                    limits::kShardReadBytesMax);
-  CO_TRY(block, capability::decode_places(request.places()));
+  CO_TRY(block, capability::decode_shard_locations(request.places()));
   CO_TRY_VOID(
       guard.check(request.capability(), {.operation = capability::Operation::kRebuild,
                                          .shard = {block.block, request.shard(), block.generation},
@@ -42,10 +42,10 @@ Task<Result<rpc::Answer<proto::BlockRebuildReply>>> PartService::rebuild(
                                          .terms = request.places()}));
   const uint64_t fetched = range.length * block.policy.data_shards();
   while (held_bytes_ + fetched > kPartMemoryBytes) co_await ended_.wait();
-  struct Leave {
+  struct ExitGuard {
     PartService& service;
     uint64_t bytes;
-    ~Leave() {
+    ~ExitGuard() {
       service.held_bytes_ -= bytes;
       service.ended_.notify();
     }

@@ -5,7 +5,7 @@
 
 #include "core/env/event.h"
 #include "core/rpc/message_codec.h"
-#include "nodes/capability/guard.h"
+#include "nodes/capability/capability_guard.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/shard_reads.h"
 
@@ -27,7 +27,7 @@ class PartService {
 
  private:
   // kDeadline: too few shards can be read now; kCorrupt: too few are left.
-  Task<Result<rpc::Answer<proto::BlockRebuildReply>>> rebuild(capability::Guard guard,
+  Task<Result<rpc::Answer<proto::BlockRebuildReply>>> rebuild(capability::CapabilityGuard guard,
                                                               proto::BlockRebuildRequest request,
                                                               Instant deadline);
 

@@ -33,7 +33,7 @@ constexpr Duration kStatLimit = waits::kAnswer;
 constexpr size_t kRebuildBatchBytes = 1 * limits::kMiB;
 constexpr size_t kBatchesAtOnce = 2;  // one is read while the other is decoded and sent
 constexpr size_t kRepairsMax = 64;
-constexpr size_t kOwnTroubleBytesMax = 512;
+constexpr size_t kOwnFailureTextBytesMax = 512;
 constexpr size_t kUnsalvageableMax = 1000;  // further blocks are handed out and found again
 
 Task<Result<void>> done() { co_return Result<void>(); }
@@ -82,7 +82,7 @@ void Rebuilder::add(metadata::RepairTask task) {
 
 // Running repairs hurry, too, while an urgent block waits for its turn.
 void Rebuilder::update_pace() {
-  pace_.hurry(urgent_under_way_ > 0 || (!tasks_.empty() && tasks_.front().urgent));
+  pace_.set_urgent(urgent_in_flight_ > 0 || (!tasks_.empty() && tasks_.front().urgent));
 }
 
 bool Rebuilder::expects_more() const {
@@ -93,13 +93,13 @@ bool Rebuilder::expects_more() const {
 
 Task<> Rebuilder::run() {
   co_await nursery(parts_.env, [this](Nursery& children) {
-    for (size_t i = 0; i < parts_.options.at_once; ++i) children.spawn(work_off());
+    for (size_t i = 0; i < parts_.options.at_once; ++i) children.spawn(drain_queue());
     return children.join();
   });
 }
 
 // The leader hands a failed task out again.
-Task<> Rebuilder::work_off() {
+Task<> Rebuilder::drain_queue() {
   for (;;) {
     while (tasks_.empty()) co_await changed_.wait();
     metadata::RepairTask task = std::move(tasks_.front());
@@ -107,10 +107,10 @@ Task<> Rebuilder::work_off() {
     const BlockId block = task.block;
     under_way_.insert(block);
     const bool urgent = task.urgent;
-    urgent_under_way_ += urgent;
+    urgent_in_flight_ += urgent;
     const auto done = co_await perform(std::move(task));
     if (!done) parts_.env.log().info("repair of block {}: {}", block, done.error());
-    trouble_ = done ? "" : done.error().message.substr(0, kOwnTroubleBytesMax);
+    last_failure_ = done ? "" : done.error().message.substr(0, kOwnFailureTextBytesMax);
     // Drop the other tasks of an unavailable metadata group: each would time out, too.
     if (!done && lacks_group(done.error()))
       std::erase_if(tasks_, [&](const metadata::RepairTask& other) {
@@ -118,7 +118,7 @@ Task<> Rebuilder::work_off() {
       });
     under_way_.erase(block);
     last_done_ = parts_.env.now();
-    urgent_under_way_ -= urgent;
+    urgent_in_flight_ -= urgent;
     update_pace();
     if (tasks_.size() < parts_.options.at_once) parts_.trigger.request();
   }
@@ -178,7 +178,7 @@ Task<Result<void>> Rebuilder::perform(metadata::RepairTask task) {
   co_await nursery(parts_.env,
                    [&](Nursery& children) { return rebuild_guarded(children, work, rebuilt); });
   if (!rebuilt) co_return rebuilt;
-  CO_TRY_VOID(co_await prove(work));
+  CO_TRY_VOID(co_await verify_rebuilt(work));
   co_return co_await commit(work);
 }
 
@@ -313,20 +313,20 @@ Task<Result<void>> Rebuilder::decode_batches(Nursery& children, std::shared_ptr<
     co_await batch.done.wait();
     CO_TRY(decoded, std::move(batch.shards));
     CO_TRY_VOID(co_await consume(std::move(decoded), batch.block_bytes));
-    co_await pace_.give_way(parts_.env.now() - begin);
+    co_await pace_.yield_to_clients(parts_.env.now() - begin);
   }
   co_return Result<void>();
 }
 
 // Computes each shard without a checksum in the row a second time, from other sources if they can
 // be read, and compares the results.
-Task<Result<void>> Rebuilder::prove(Work& work) {
+Task<Result<void>> Rebuilder::verify_rebuilt(Work& work) {
   const bool all_proven = std::ranges::all_of(work.task.shards, &metadata::RepairShard::proven);
   if (all_proven) co_return Result<void>();
   metadata::LocatedBlock others = work.block;
   others.shards.erase(others.shards.begin());
-  auto checksums = co_await compute_again(work, std::move(others));
-  if (!checksums) checksums = co_await compute_again(work, work.block);
+  auto checksums = co_await recompute_shards(work, std::move(others));
+  if (!checksums) checksums = co_await recompute_shards(work, work.block);
   if (!checksums) co_return fail(std::move(checksums).error());
   for (const metadata::DurableShard& stored : work.stored) {
     const auto known = checksums->find(stored.index);
@@ -337,7 +337,7 @@ Task<Result<void>> Rebuilder::prove(Work& work) {
 }
 
 // Gives the checksums of the shards whose row has none.
-Task<Result<std::map<uint32_t, uint32_t>>> Rebuilder::compute_again(
+Task<Result<std::map<uint32_t, uint32_t>>> Rebuilder::recompute_shards(
     Work& work, metadata::LocatedBlock sources) {
   std::vector<uint32_t> unproven;
   std::vector<chunk::ShardChecksum> running;

@@ -77,7 +77,7 @@ class Rebuilder {
   std::vector<BlockId> unsalvageable() const;
   void reported(const std::vector<BlockId>& blocks);
   // Why the last repair failed; empty when it succeeded.
-  const std::string& trouble() const { return trouble_; }
+  const std::string& last_failure() const { return last_failure_; }
   void describe(Metrics& metrics) const;
   // The rate limit for all repairs and moves of this server.
   RepairPace& pace() { return pace_; }
@@ -89,7 +89,7 @@ class Rebuilder {
       std::function<Task<Result<void>>(std::vector<Buffer> shards, uint64_t block_bytes)>;
 
   void update_pace();
-  Task<> work_off();
+  Task<> drain_queue();
   Task<Result<void>> perform(metadata::RepairTask task);
   Task<bool> copy_all(Work& work);
   Task<> rebuild_guarded(Nursery& children, Work& work, Result<void>& rebuilt);
@@ -101,9 +101,9 @@ class Rebuilder {
   Task<Result<void>> decode_batches(Nursery& children, std::shared_ptr<BlockReader> reader,
                                     std::vector<uint32_t> shards, Consume consume);
   void note_failure(const Work& work, const Error& error);
-  Task<Result<void>> prove(Work& work);
-  Task<Result<std::map<uint32_t, uint32_t>>> compute_again(Work& work,
-                                                           metadata::LocatedBlock sources);
+  Task<Result<void>> verify_rebuilt(Work& work);
+  Task<Result<std::map<uint32_t, uint32_t>>> recompute_shards(Work& work,
+                                                              metadata::LocatedBlock sources);
   Task<Result<void>> commit(Work& work);
 
   const Parts parts_;
@@ -113,8 +113,8 @@ class Rebuilder {
   std::deque<metadata::RepairTask> tasks_;
   std::set<BlockId> under_way_;
   std::set<BlockId> unsalvageable_;
-  std::string trouble_;
-  size_t urgent_under_way_ = 0;
+  std::string last_failure_;
+  size_t urgent_in_flight_ = 0;
   std::optional<Instant> last_done_;
   RepairPace pace_;
   Event changed_;

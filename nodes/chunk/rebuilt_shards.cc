@@ -33,7 +33,7 @@ Task<Result<void>> RebuiltShards::begin(Nursery& children) {
                                     .file_offset = placed_.file_offset,
                                     .wrapped_key = {}};
     auto writer = co_await disks_.begin(name, format_.shape, layout.shard_length(), origin,
-                                        placement::RoomUse::kRepair);
+                                        placement::SpaceUse::kRepair);
     if (writer)
       own_ = *std::move(writer);
     else
@@ -42,7 +42,7 @@ Task<Result<void>> RebuiltShards::begin(Nursery& children) {
   if (!elsewhere.shards.empty()) {
     BlockFormat format = format_;
     format.needed = 1;
-    format.room_use = placement::RoomUse::kRepair;
+    format.room_use = placement::SpaceUse::kRepair;
     others_ =
         std::make_shared<BlockWriter>(parts_, kTargetLag, std::move(format), std::move(elsewhere));
     children.spawn(BlockWriter::run(others_));
@@ -58,13 +58,13 @@ Task<Result<void>> RebuiltShards::write(std::vector<Buffer> shards, uint64_t blo
   }
   if (others_) {
     auto written = co_await others_->write_encoded(std::move(shards), block_bytes);
-    if (!written) give_up_others(std::move(written).error());
+    if (!written) abort_other_shards(std::move(written).error());
   }
-  co_await write_own(std::move(own));
+  co_await write_local_shard(std::move(own));
   co_return check_any_left();
 }
 
-Task<> RebuiltShards::write_own(Buffer cells) {
+Task<> RebuiltShards::write_local_shard(Buffer cells) {
   const size_t cell_bytes = format_.shape.cell_bytes;
   for (size_t at = 0; own_ && at < cells.size(); at += cell_bytes) {
     auto written = co_await own_->append(cells.slice(at, std::min(cell_bytes, cells.size() - at)));
@@ -102,7 +102,7 @@ Task<> RebuiltShards::abort() {
   if (own_) co_await own_->abort();
 }
 
-void RebuiltShards::give_up_others(Error error) {
+void RebuiltShards::abort_other_shards(Error error) {
   failure_ = std::move(error);
   others_->stop();
   others_.reset();

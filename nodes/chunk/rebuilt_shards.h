@@ -34,8 +34,8 @@ class RebuiltShards {
   Task<> abort();
 
  private:
-  Task<> write_own(Buffer cells);
-  void give_up_others(Error error);
+  Task<> write_local_shard(Buffer cells);
+  void abort_other_shards(Error error);
   Result<void> check_any_left() const;
 
   const ShardSender::Parts parts_;

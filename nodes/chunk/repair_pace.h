@@ -28,20 +28,21 @@ class RepairPace {
     if (begin > env_.now()) co_await env_.sleep_until(begin);
   }
   // Pauses for clients, after a piece of work that took `worked`.
-  Task<> give_way(Duration worked) {
+  Task<> yield_to_clients(Duration worked) {
     if (!clients_.recent()) co_return;
     const int most = hurried_ ? kHurriedPausesMax : kPausesMax;
-    pauses_ = std::clamp(clients_.slowed() ? 2 * pauses_ : pauses_ - 1, kPausesMin, most);
-    co_await env_.sleep(std::min<Duration>(pauses_ * worked, kGiveWayMax));
+    pauses_ =
+        std::clamp(clients_.clients_are_slowed() ? 2 * pauses_ : pauses_ - 1, kPausesMin, most);
+    co_await env_.sleep(std::min<Duration>(pauses_ * worked, kYieldMax));
   }
   // Shortens the longest pause, for the repair of blocks that have no redundancy left.
-  void hurry(bool hurried) { hurried_ = hurried; }
+  void set_urgent(bool hurried) { hurried_ = hurried; }
 
  private:
   static constexpr int kPausesMin = 3;
   static constexpr int kHurriedPausesMax = 6;
   static constexpr int kPausesMax = 16;
-  static constexpr Duration kGiveWayMax = std::chrono::milliseconds(500);
+  static constexpr Duration kYieldMax = std::chrono::milliseconds(500);
 
   Env& env_;
   const ClientActivity& clients_;

@@ -58,7 +58,7 @@ class ShardCopy {
       CO_TRY(bytes, co_await read(address, at, count));
       push(at, bytes);
       CO_TRY_VOID(co_await room());
-      co_await pace_.give_way(parts_.env.now() - begin);
+      co_await pace_.yield_to_clients(parts_.env.now() - begin);
     }
     if (sender_.checksum() != from_.checksum)
       co_return fail(Code::kCorrupt, "{} sent other bytes than the block's row says",

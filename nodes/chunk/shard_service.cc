@@ -45,7 +45,7 @@ void trace_shard(Env& env, uint64_t request, std::string_view step, const chunk:
 }
 
 // Gives the capability that was shown, if the caller needs one.
-Result<std::optional<capability::Capability>> check_read(const capability::Guard& guard,
+Result<std::optional<capability::Capability>> check_read(const capability::CapabilityGuard& guard,
                                                          const proto::ShardReadRequest& request) {
   if (request.length() > limits::kShardReadBytesMax)
     return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
@@ -84,7 +84,7 @@ ShardService::Answered<Message> ShardService::reporting_damage(Answered<Message>
   co_return answer;
 }
 
-capability::Guard ShardService::guard_of(const rpc::Call& call) const {
+capability::CapabilityGuard ShardService::guard_of(const rpc::Call& call) const {
   return {env_.trust(), call.peer.principal};
 }
 
@@ -126,7 +126,7 @@ void ShardService::register_with(rpc::Server& server) {
 
 // What is wrong with a name or a shape is the store's to say.
 ShardService::Answered<proto::ShardBeginReply> ShardService::begin(
-    Guard guard, proto::ShardBeginRequest request, std::shared_ptr<const rpc::Inflow> inflow,
+    Guard guard, proto::ShardBeginRequest request, std::shared_ptr<const rpc::InboundMeter> inflow,
     chunk::CheckedBytes bytes) {
   const chunk::StripeShape shape{request.k(), request.m(), request.cell_bytes()};
   const chunk::ShardName name = name_of(request.name());
@@ -144,8 +144,8 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(
                                             .terms = capability::upload_terms(shape, origin)}));
   Uploader uploader{.client = guard.client(), .inflow = std::move(inflow)};
   if (shown) uploader.bytes_max = shown->range.length;
-  if (!shown && request.room_use() <= std::to_underlying(placement::RoomUse::kFreeing))
-    uploader.room_use = static_cast<placement::RoomUse>(request.room_use());
+  if (!shown && request.room_use() <= std::to_underlying(placement::SpaceUse::kFreeing))
+    uploader.room_use = static_cast<placement::SpaceUse>(request.room_use());
   rpc::Answer<proto::ShardBeginReply> answer;
   if (request.has_whole()) {
     CO_TRY_VOID(co_await uploads_.store_whole(name, shape, std::move(bytes),
@@ -158,7 +158,7 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(
 }
 
 ShardService::Answered<proto::ShardWriteReply> ShardService::write(
-    Guard guard, proto::ShardWriteRequest request, std::shared_ptr<const rpc::Inflow> inflow,
+    Guard guard, proto::ShardWriteRequest request, std::shared_ptr<const rpc::InboundMeter> inflow,
     chunk::CheckedBytes bytes) {
   if (guard.checks()) CO_TRY_VOID(uploads_.check_owner(request.upload(), guard.client()));
   uploads_.follow(request.upload(), std::move(inflow));

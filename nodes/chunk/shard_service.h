@@ -9,9 +9,9 @@
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/rpc/message_codec.h"
-#include "core/rpc/progress/inflow.h"
+#include "core/rpc/progress/inbound_meter.h"
 #include "core/rpc/types.h"
-#include "nodes/capability/guard.h"
+#include "nodes/capability/capability_guard.h"
 
 namespace dogfs::chunk {
 class AppendDisks;
@@ -56,7 +56,7 @@ class ShardService {
   void register_with(rpc::Server& server);
 
  private:
-  using Guard = capability::Guard;
+  using Guard = capability::CapabilityGuard;
   template <class Message>
   using Answered = Task<Result<rpc::Answer<Message>>>;
 
@@ -66,10 +66,10 @@ class ShardService {
   Answered<Message> reporting_damage(Answered<Message> work);
   Guard guard_of(const rpc::Call& call) const;
   Answered<proto::ShardBeginReply> begin(Guard guard, proto::ShardBeginRequest request,
-                                         std::shared_ptr<const rpc::Inflow> inflow,
+                                         std::shared_ptr<const rpc::InboundMeter> inflow,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardWriteReply> write(Guard guard, proto::ShardWriteRequest request,
-                                         std::shared_ptr<const rpc::Inflow> inflow,
+                                         std::shared_ptr<const rpc::InboundMeter> inflow,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardFinishReply> finish(Guard guard, proto::ShardFinishRequest request);
   Answered<proto::ShardAbortReply> abort(Guard guard, proto::ShardAbortRequest request);

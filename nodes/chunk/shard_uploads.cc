@@ -176,7 +176,7 @@ Result<void> ShardUploads::check_owner(uint64_t upload,
   return fail(Code::kDenied, "upload {} was begun by another client", upload);
 }
 
-void ShardUploads::follow(uint64_t upload, std::shared_ptr<const rpc::Inflow> inflow) {
+void ShardUploads::follow(uint64_t upload, std::shared_ptr<const rpc::InboundMeter> inflow) {
   const auto found = uploads_.find(upload);
   if (found == uploads_.end()) return;
   found->second->uploader.inflow = std::move(inflow);

@@ -27,7 +27,7 @@
 #include "core/crypto/key.h"
 #include "core/env/task.h"
 #include "core/placement/reserve.h"
-#include "core/rpc/progress/inflow.h"
+#include "core/rpc/progress/inbound_meter.h"
 
 namespace dogfs {
 class Env;
@@ -42,8 +42,8 @@ namespace dogfs::nodes {
 struct Uploader {
   std::optional<crypto::Key> client{};  // of a user
   std::optional<uint64_t> bytes_max{};  // of the shard, if it took a capability
-  placement::RoomUse room_use = placement::RoomUse::kNewData;
-  std::shared_ptr<const rpc::Inflow> inflow{};  // of the connection that the upload used last
+  placement::SpaceUse room_use = placement::SpaceUse::kNewData;
+  std::shared_ptr<const rpc::InboundMeter> inflow{};  // of the connection that the upload used last
 };
 
 class ShardUploads {
@@ -63,7 +63,7 @@ class ShardUploads {
   // kDenied: there is such an upload, and this client has not begun it.
   Result<void> check_owner(uint64_t upload, const std::optional<crypto::Key>& client) const;
   // The upload's bytes now arrive on this connection, and count as its progress.
-  void follow(uint64_t upload, std::shared_ptr<const rpc::Inflow> inflow);
+  void follow(uint64_t upload, std::shared_ptr<const rpc::InboundMeter> inflow);
   // Returns when the bytes and all before them are written (not yet durable). kNotFound: there is
   // no such upload (any more), begin again; kInvalid: not whole cells, overlapping others, or
   // beyond the window; kUnavailable: too much is queued; errors as ShardWriter::append, for this

@@ -44,11 +44,11 @@ Task<Result<Changed>> copy_bytes(Client& client, metadata::Copy copy) {
     co_return fail(Code::kPrecondition, "{} was changed before it was copied",
                    metadata::shown(copy.from));
   if (opened.id != file->file().file)
-    co_return fail(Code::kUnavailable, Reason::kChangedMeanwhile,
+    co_return fail(Code::kUnavailable, ErrorReason::kChangedMeanwhile,
                    "{} was replaced before it was copied; try again", metadata::shown(copy.from));
   // The file changed before it was opened, so its digests may not match the bytes that are read.
   if (opened.version() != source.version())
-    std::erase_if(opened.inode.labels, metadata::speaks_of_content);
+    std::erase_if(opened.inode.labels, metadata::describes_content);
   CO_TRY(attributes, co_await attributes_of_byte_copy(client, copy, std::move(opened.inode)));
 
   PutOptions options{.overwrite = copy.condition != metadata::PublishCondition::kIfAbsent,

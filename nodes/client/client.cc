@@ -99,8 +99,9 @@ Task<Result<std::shared_ptr<FilePlaces>>> places_of_get(ReadPath& reads, Session
   if (options.location)
     co_return std::make_shared<FilePlaces>(reads, session, *std::move(options.location),
                                            UINT64_MAX);
-  const PlacesName name = options.file ? places_name(*options.file) : places_name(path);
-  reads.guess(name, {options.offset, options.length}, options.trace);
+  const PlacesName name =
+      options.file ? location_cache_key(*options.file) : location_cache_key(path);
+  reads.prefetch_likely_range(name, {options.offset, options.length}, options.trace);
   co_return co_await FilePlaces::open(
       reads, session, where_is(std::move(path), options.file, {options.offset, options.length}),
       name);
@@ -262,7 +263,7 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     auto hold = std::make_shared<FilePin>(reads.leases(*session_), places->hold_request());
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
-    if (held && places->ends_open())
+    if (held && places->last_block_is_open())
       held = co_await close_tail(reads.calls, *session_,
                                  {.path = {}, .file = places->file(), .opening = places->opening()},
                                  reads.options.operation_limit);
@@ -391,7 +392,7 @@ Task<Result<Changed>> Client::copy(std::string from, std::string to, bool overwr
 
 Task<Result<Changed>> Client::copy(metadata::Copy operation) {
   auto shared = co_await parts_->change_whole(*session_, operation, {operation.from});
-  if (shared || !shared.error().is(Reason::kWeakerBlocks)) co_return shared;
+  if (shared || !shared.error().is(ErrorReason::kWeakerBlocks)) co_return shared;
   co_return co_await copy_bytes(*this, std::move(operation));
 }
 
@@ -446,7 +447,7 @@ Task<Result<Changed>> Client::set_quota(std::string path, metadata::Quota quota)
 }
 
 Task<Result<UseResult>> Client::use(std::string path) {
-  if (snapshot() != 0) co_return co_await use_by_walk(*this, std::move(path));
+  if (snapshot() != 0) co_return co_await usage_by_tree_walk(*this, std::move(path));
   CO_TRY(found,
          co_await session_->query_for<metadata::DirectoryUse>(metadata::UseQuery{std::move(path)}));
   co_return UseResult{std::move(found.value), found.position};

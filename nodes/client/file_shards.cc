@@ -18,9 +18,9 @@ constexpr size_t kKnownShardsMax = 100'000;
 
 using PlaceState = ShardPlace::State;
 
-class ShardQuestions {
+class ShardStatCalls {
  public:
-  ShardQuestions(rpc::Client& rpc, const metadata::LocatedBlock& block,
+  ShardStatCalls(rpc::Client& rpc, const metadata::LocatedBlock& block,
                  std::vector<ShardPlace>& places, bool verify)
       : rpc_(rpc), block_(block), places_(places), verify_(verify) {}
 
@@ -101,7 +101,7 @@ Task<std::optional<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rp
     co_return found->second;
   std::vector<ShardPlace> places(block.policy.width());
   for (uint32_t i = 0; i < places.size(); ++i) places[i].index = i;
-  ShardQuestions questions(rpc, block, places, known.verify);
+  ShardStatCalls questions(rpc, block, places, known.verify);
   co_await nursery(env, [&](Nursery& children) { return questions.ask_all(children); });
   if (questions.denied() && !fresh) co_return std::nullopt;
   if (known.blocks.size() >= kKnownShardsMax) known.blocks.clear();

@@ -27,8 +27,8 @@ void name_voters(std::vector<GroupSummary>& groups) {
       if (voter.name.empty()) voter.name = fmt::format("meta-{}", voter.node);
 }
 
-KeyCensus key_census_in(const proto::MetadataStatusReply& reply) {
-  KeyCensus census;
+KeyInventory key_census_in(const proto::MetadataStatusReply& reply) {
+  KeyInventory census;
   if (!reply.key_holders.empty()) census.needed = reply.key_holders.front().needed;
   for (const auto& member : reply.members) {
     KeyHolder holder{.node = member.node, .name = member.name, .address = member.address};

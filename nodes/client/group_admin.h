@@ -14,7 +14,7 @@
 #include "core/proto/admin_messages.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
-#include "nodes/transport/key_census.h"
+#include "nodes/transport/key_inventory.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
@@ -29,7 +29,7 @@ using ServersView = proto::ChangeServersReply;
 struct GroupView : proto::RootGroupStatus {
   NodeId leader;
   proto::RepairReport repair;
-  KeyCensus master_keys = {};  // of the members
+  KeyInventory master_keys = {};  // of the members
 
   // No change of the membership is under way.
   bool settled() const;
@@ -62,7 +62,7 @@ class GroupAdmin {
   // The longest measured round trip to a connected metadata server, with its time in queues.
   Duration round_trip() const;
   // For calls to single metadata servers, which may go through a relay.
-  Ways& ways() { return calls_.ways(); }
+  ServerPaths& ways() { return calls_.ways(); }
 
   // What the leader says. kUnavailable when none is found.
   Task<Result<GroupView>> view();
@@ -81,9 +81,10 @@ class GroupAdmin {
   Task<Result<std::vector<std::string>>> change(Change change);
   // `to`: name or id. It leads when this returns. Errors as change.
   Task<Result<std::vector<std::string>>> transfer(std::string to, bool dry_run);
-  // Founds a cluster of the first of the servers, which waits for one (entrance.h). `policy` may be
-  // empty, `cluster` 0. kExists: it belongs to one. An encoded trust::Foundation makes the cluster
-  // secure; the Env's trust is then that of a first contact.
+  // Founds a cluster of the first of the servers, which waits for one (cluster_discovery.h).
+  // `policy` may be empty, `cluster` 0. kExists: it belongs to one. An encoded
+  // trust::BootstrapSecrets makes the cluster secure; the Env's trust is then that of a first
+  // contact.
   Task<Result<std::vector<std::string>>> found(std::string policy, ClusterId cluster,
                                                std::string foundation = {});
 

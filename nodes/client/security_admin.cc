@@ -45,7 +45,8 @@ Task<Result<SecurityReport>> SecurityAdmin::report() {
                            std::move(reply.callers), reply.now};
 }
 
-Task<Result<SecurityPlan>> SecurityAdmin::install(trust::Foundation foundation, SecurityStep step) {
+Task<Result<SecurityPlan>> SecurityAdmin::install(trust::BootstrapSecrets foundation,
+                                                  SecurityStep step) {
   proto::ChangeTrustRequest request;
   request.set_install(foundation.encode());
   return change(std::move(request), step);
@@ -57,15 +58,19 @@ Task<Result<SecurityPlan>> SecurityAdmin::set_mode(trust::Mode mode, SecuritySte
   return change(std::move(request), step);
 }
 
-Task<Result<trust::Foundation>> SecurityAdmin::fetch_foundation(bool next) {
+Task<Result<trust::BootstrapSecrets>> SecurityAdmin::fetch_bootstrap_secrets(bool next) {
   proto::ChangeTrustRequest request;
   request.set_next_foundation(next);
   CO_TRY(reply, co_await ask(std::move(request)));
-  co_return trust::Foundation::decode(reply.foundation);
+  co_return trust::BootstrapSecrets::decode(reply.foundation);
 }
 
-Task<Result<trust::Foundation>> SecurityAdmin::foundation() { return fetch_foundation(false); }
-Task<Result<trust::Foundation>> SecurityAdmin::next_foundation() { return fetch_foundation(true); }
+Task<Result<trust::BootstrapSecrets>> SecurityAdmin::bootstrap_secrets() {
+  return fetch_bootstrap_secrets(false);
+}
+Task<Result<trust::BootstrapSecrets>> SecurityAdmin::next_bootstrap_secrets() {
+  return fetch_bootstrap_secrets(true);
+}
 
 Task<Result<SecurityPlan>> SecurityAdmin::retire_authorities(SecurityStep step) {
   proto::ChangeTrustRequest request;

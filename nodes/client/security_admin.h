@@ -12,7 +12,7 @@
 #include "core/proto/admin_messages.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
-#include "core/trust/foundation.h"
+#include "core/trust/bootstrap_secrets.h"
 #include "core/trust/token.h"
 #include "nodes/transport/metadata_calls.h"
 
@@ -58,15 +58,15 @@ class SecurityAdmin {
   Task<Result<SecurityReport>> report();
 
   // Gives a cluster that never was secure its authority and root key, and sets Mode::kAllow: call
-  // it with Trust::of_first_contact. The servers then fetch certificates by themselves. Repeat it
+  // it with Trust::for_first_contact. The servers then fetch certificates by themselves. Repeat it
   // until report() is settled, because a new leader may lack the secret. With the result of
-  // next_foundation() it brings in a new authority, and all servers renew their keys.
-  Task<Result<SecurityPlan>> install(trust::Foundation foundation, SecurityStep step = {});
+  // next_bootstrap_secrets() it brings in a new authority, and all servers renew their keys.
+  Task<Result<SecurityPlan>> install(trust::BootstrapSecrets foundation, SecurityStep step = {});
   Task<Result<SecurityPlan>> set_mode(trust::Mode mode, SecurityStep step = {});
 
   // These fetch the secrets for a new recovery file. Both need the root key, and change nothing.
-  Task<Result<trust::Foundation>> foundation();
-  Task<Result<trust::Foundation>> next_foundation();
+  Task<Result<trust::BootstrapSecrets>> bootstrap_secrets();
+  Task<Result<trust::BootstrapSecrets>> next_bootstrap_secrets();
   // Ends the trust in all authorities but the newest.
   Task<Result<SecurityPlan>> retire_authorities(SecurityStep step = {});
   // The old root key stops working at once. Only the root key may ask.
@@ -90,7 +90,7 @@ class SecurityAdmin {
  private:
   Task<Result<proto::ChangeTrustReply>> ask(proto::ChangeTrustRequest request);
   Task<Result<SecurityPlan>> change(proto::ChangeTrustRequest request, SecurityStep step);
-  Task<Result<trust::Foundation>> fetch_foundation(bool next);
+  Task<Result<trust::BootstrapSecrets>> fetch_bootstrap_secrets(bool next);
 
   Env& env_;
   const Duration limit_;

@@ -1,6 +1,6 @@
 #include "nodes/client/stored_policy.h"
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/put/put_parts.h"
 
@@ -48,8 +48,9 @@ Task<Result<StoredPolicy>> find_stored_policy(Client& client, std::string path) 
 Task<Result<StoredPolicy>> find_stored_policy(Client& client, std::string path,
                                               metadata::Attributes file) {
   if (file.blocks == 0) co_return StoredPolicy();
-  auto [directory, stored] = co_await both(client.put_parts().env, directory_above(client, path),
-                                           policy_of_blocks(client, path, file.policy));
+  auto [directory, stored] =
+      co_await await_both(client.put_parts().env, directory_above(client, path),
+                          policy_of_blocks(client, path, file.policy));
   if (stored && directory && !path.starts_with("/.trash/")) stored->demanded = directory->policy;
   co_return stored;
 }

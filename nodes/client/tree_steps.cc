@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kStepsAtOnce = 16;
 
 // The file of the key that ends with the directory's slash.
-std::string slash_of(std::string_view directory) {
+std::string directory_marker_of(std::string_view directory) {
   return fmt::format("{}/{}", directory, metadata::kLastPiece);
 }
 
@@ -49,11 +49,11 @@ class TreeSteps {
     CO_TRY_VOID(co_await take_entries(from, to));
     // A file that others stored meanwhile stays, and is an error: no key is taken twice.
     metadata::Remove removal{.path = from, .forever = true};
-    if (slashes_taken_.erase(slash_of(from)) > 0) removal.version.emplace();
+    if (slashes_taken_.erase(directory_marker_of(from)) > 0) removal.version.emplace();
     CO_TRY_VOID(note(co_await client_.remove(std::move(removal))));
     if (to.empty()) co_return Result<void>();
-    co_return co_await give_settings(from, to, *source,
-                                     quota ? quota->use.quota : metadata::Quota());
+    co_return co_await copy_directory_settings(from, to, *source,
+                                               quota ? quota->use.quota : metadata::Quota());
   }
 
   // A directory that exists only for its keys stays so, and the object of its slash moves along.
@@ -65,16 +65,17 @@ class TreeSteps {
     // A private directory is private before its files arrive.
     if (source.inode.mode) {
       *source.inode.mode |= 0700;
-      CO_TRY_VOID(co_await give_attributes(to, std::move(source)));
+      CO_TRY_VOID(co_await copy_attributes(to, std::move(source)));
     }
     if (!implied) co_return Result<void>();
-    const auto moved = co_await client_.rename(metadata::Rename{slash_of(from), slash_of(to)});
-    if (moved) slashes_taken_.insert(slash_of(from));
+    const auto moved = co_await client_.rename(
+        metadata::Rename{directory_marker_of(from), directory_marker_of(to)});
+    if (moved) slashes_taken_.insert(directory_marker_of(from));
     co_return note(moved);
   }
 
-  Task<Result<void>> give_settings(std::string from, std::string to, metadata::Attributes source,
-                                   metadata::Quota quota) {
+  Task<Result<void>> copy_directory_settings(std::string from, std::string to,
+                                             metadata::Attributes source, metadata::Quota quota) {
     const auto level = static_cast<uint32_t>(std::ranges::count(from, '/')) + 1;
     metadata::Layout layout;
     if (source.layout_from.policy == level) layout.policy = source.policy;
@@ -85,13 +86,13 @@ class TreeSteps {
     if (layout != metadata::Layout())
       CO_TRY_VOID(note(co_await client_.set_layout(to, layout, false)));
     if (quota != metadata::Quota()) CO_TRY_VOID(note(co_await client_.set_quota(to, quota)));
-    co_return co_await give_attributes(std::move(to), std::move(source));
+    co_return co_await copy_attributes(std::move(to), std::move(source));
   }
 
-  Task<Result<void>> give_attributes(std::string to, metadata::Attributes source) {
+  Task<Result<void>> copy_attributes(std::string to, metadata::Attributes source) {
     metadata::SetAttributes change{
         .path = to, .mode = source.inode.mode, .modified = source.modified};
-    change.protection = same_protection(source.inode);
+    change.protection = copy_protection_change(source.inode);
     if (!source.inode.owner.empty()) change.owner = source.inode.owner;
     if (!source.inode.group.empty()) change.group = source.inode.group;
     for (const metadata::Label& label : source.inode.labels)
@@ -143,7 +144,8 @@ class TreeSteps {
   Env& env_;
   Client& client_;
   Changed last_;
-  std::set<std::string> slashes_taken_;  // slash_of() each directory being moved or removed
+  std::set<std::string>
+      slashes_taken_;  // directory_marker_of() each directory being moved or removed
 };
 
 }  // namespace

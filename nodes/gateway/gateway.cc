@@ -2,7 +2,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/s3/address/host.h"
+#include "core/s3/address/virtual_host.h"
 #include "nodes/gateway/auth/key_dates.h"
 #include "nodes/gateway/auth/root_key/root_key_watch.h"
 #include "nodes/gateway/path_monitor.h"
@@ -74,7 +74,7 @@ Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> li
     ended = fail(checked.error());
     co_return;
   }
-  children.spawn(monitoring_.keep_telling());
+  children.spawn(monitoring_.publish_stats_loop());
   if (env_.telemetry() != nullptr)
     children.spawn(report_key_uses(env_, client_, admin_.connections(), access_.key_uses()));
   if (options_.thread > 0) co_return co_await server_.serve(std::move(listener));

@@ -29,7 +29,7 @@ struct GatewayOptions {
   int64_t lifecycle_day_seconds = s3::kDaySeconds;
   TrustedProxies proxies = {};
   SsoOptions sso = {};
-  CertificateEnds certificates = {};
+  CertificateExpiries certificates = {};
   // The threads of one gateway have a node each, with bounds of its own, and share their
   // records. Thread 0 also runs the lifecycles and forwards the log.
   uint32_t thread = 0;

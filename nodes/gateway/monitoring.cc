@@ -141,7 +141,7 @@ Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
   const bool guessed = !checked && checked.error().is(Code::kDenied) && !header.empty() &&
                        exchange.request().note->user.empty();
   if (guessed)
-    co_await parts_.access.failed_logins().add(exchange, LoginWay::kMetrics,
+    co_await parts_.access.failed_logins().add(exchange, LoginMethod::kMetrics,
                                                checked.error().message);
   if (checked && watchers_.size() < kWatchersMax) watchers_.insert(digest);
   if (checked || !watchers_.contains(digest)) co_return checked;
@@ -189,7 +189,7 @@ void Monitoring::tell() const {
                                       parts_.access.failed_logins().counts()});
 }
 
-Task<> Monitoring::keep_telling() {
+Task<> Monitoring::publish_stats_loop() {
   for (;; co_await parts_.env.sleep(1s)) tell();
 }
 

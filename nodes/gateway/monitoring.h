@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 
 // Maps the name of each certificate to its expiry time, in seconds since 1970.
-using CertificateEnds = std::map<std::string, std::function<int64_t()>>;
+using CertificateExpiries = std::map<std::string, std::function<int64_t()>>;
 
 class Monitoring {
  public:
@@ -23,7 +23,7 @@ class Monitoring {
     const HttpServer& server;
     GatewayRecords& records;
     uint32_t thread = 0;
-    CertificateEnds certificates = {};
+    CertificateExpiries certificates = {};
   };
   explicit Monitoring(const Parts& parts) : parts_(parts) {}
 
@@ -31,7 +31,7 @@ class Monitoring {
   Task<> serve(HttpExchange& exchange);
   void record(const HttpRequest& request, Duration took);
   // Publishes this thread's statistics to the GatewayRecords every second. Never returns.
-  Task<> keep_telling();
+  Task<> publish_stats_loop();
 
   // The cluster does not know its gateways, so they send their log to a metadata server. Never
   // ends.

@@ -11,7 +11,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kPathSampleEvery = 5s;  // one echo in this time is below 1 % of 2 Mbit/s
-constexpr Duration kRestPerSurveyedPath = 250ms;
+constexpr Duration kRestPerProbedPath = 250ms;
 constexpr Duration kServersKnownFor = 60s;
 constexpr size_t kRoundsPerOtherServer = 3;
 
@@ -30,7 +30,7 @@ Task<> PathMonitor::run() {
       co_await learn_servers();
       paths_.all = co_await probe_paths(env, parts_.admin, paths_.all);
       if (reaches_no_chunk_server(paths_)) co_await learn_servers();
-      rest = std::clamp(std::ssize(paths_.all) * kRestPerSurveyedPath, rest, kServersKnownFor);
+      rest = std::clamp(std::ssize(paths_.all) * kRestPerProbedPath, rest, kServersKnownFor);
     }
     publish();
     co_await env.sleep(rest);
@@ -88,12 +88,12 @@ void PathMonitor::publish() {
   cut_off_ = !cut_off_;
   if (cut_off_) {
     parts_.env.log().warning("gateway: reaches no chunk server; run dogfs status on this machine");
-    parts_.announcements.announce_cut_off(
+    parts_.announcements.announce_isolation(
         [&records](bool withdraw) { records.set_withdrawn(withdraw); });
     return;
   }
   parts_.env.log().info("gateway: is no longer cut off from live chunk servers");
-  parts_.announcements.announce_cut_off(nullptr);
+  parts_.announcements.announce_isolation(nullptr);
   records.set_withdrawn(false);
 }
 

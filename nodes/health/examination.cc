@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kRingAnswerLimit = waits::kOpinion;
 
 Task<> probe_master_keys(Env& env, GroupAdmin& admin, GroupView& group) {
-  KeyCensus& keys = group.master_keys;
+  KeyInventory& keys = group.master_keys;
   keys.holders = co_await ask_key_holders(env, admin.ways(), keys.holders);
   if (const KeyHolder* leader = keys.find(group.leader); leader != nullptr && leader->current)
     keys.needed = leader->needed;
@@ -30,11 +30,11 @@ Task<> ask_earlier_leader(Env& env, Client& client, GroupAdmin& admin, GroupView
         co_await within(env, kRingAnswerLimit + (4 * admin.round_trip()), client.key_ring());
     if (!ring || ring->keys.empty()) continue;
     holder.read(*ring);
-    group.master_keys.need_weakest(masters_of_ring(ring->keys), group.leader);
+    group.master_keys.select_least_held_key(masters_of_ring(ring->keys), group.leader);
   }
 }
 
-std::vector<DataPath> paths_to_probe(const Health& health, const Probed& probed) {
+std::vector<DataPath> paths_to_probe(const Health& health, const ProbeResults& probed) {
   std::vector<DataPath> paths = paths_in(health.status.map);
   const auto& members = health.group.members;
   for (DataPath& path : paths) {
@@ -47,7 +47,7 @@ std::vector<DataPath> paths_to_probe(const Health& health, const Probed& probed)
 }
 
 // A server whose path drops large packets runs, and has a finding of its own.
-Result<void> mark_silent(NodeId silent, Health& health) {
+Result<void> mark_unresponsive(NodeId silent, Health& health) {
   const placement::Node* node = health.status.map.find(silent);
   const auto report = std::ranges::find(health.group.disks, silent, &proto::DiskReports::node);
   const bool reported = report != health.group.disks.end();
@@ -64,7 +64,7 @@ Result<void> mark_silent(NodeId silent, Health& health) {
 
 Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
   CO_TRY(before, co_await client.cluster_status());
-  const Probed probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
+  const ProbeResults probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
   CO_TRY(status, co_await procedures::status_with_schedules(client));
   CO_TRY(group, co_await admin.view());
   if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
@@ -79,7 +79,7 @@ Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, 
   if (when == ProbePaths::kAlways ||
       (probed.silent.empty() && findings(health.group, health.status).empty()))
     health.paths.all = co_await probe_paths(env, admin, paths_to_probe(health, probed));
-  for (const NodeId silent : probed.silent) CO_TRY_VOID(mark_silent(silent, health));
+  for (const NodeId silent : probed.silent) CO_TRY_VOID(mark_unresponsive(silent, health));
   health.findings = findings(health.group, health.status, health.paths);
   co_return health;
 }
@@ -94,7 +94,7 @@ Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& a
   co_return group;
 }
 
-Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
+Task<Result<Health>> examine_health(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
   auto health = co_await gather_health(env, client, admin, when);
   if (health || health.error().is(Code::kDenied) || when != ProbePaths::kAlways) co_return health;
   DataPaths paths;
@@ -107,18 +107,18 @@ Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin, ProbeP
                  dropped->what, dropped->next);
 }
 
-Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
-                                       std::vector<std::string> servers) {
+Task<Result<StopImpact>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
+                                      std::vector<std::string> servers) {
   using Action = GroupAdmin::ServersAction;
   // Fetch the map first: a server that turns suspect in between is then probed, or known to the
   // answer.
   CO_TRY(status, co_await client.cluster_status());
-  const Probed probed = co_await probe_chunk_servers(env, admin.connections(), status.map);
+  const ProbeResults probed = co_await probe_chunk_servers(env, admin.connections(), status.map);
   CO_TRY(named, co_await admin.change_servers(servers, Action::kTell));
   const auto is_named = [&](NodeId id) {
     return std::ranges::count(named.servers, id, &proto::ServerUse::node) > 0;
   };
-  StopOutlook outlook{.view = named, .stopped = {}};
+  StopImpact outlook{.view = named, .stopped = {}};
   for (const NodeId silent : probed.silent)
     if (!is_named(silent)) outlook.stopped.push_back(status.map.find(silent)->name);
   if (!outlook.stopped.empty()) {

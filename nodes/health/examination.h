@@ -26,18 +26,18 @@ struct Health {
 enum class ProbePaths : uint8_t { kAlways, kIfHealthy };
 
 // If the leader's answers are lost because large packets are dropped, the error says so.
-Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin,
-                             ProbePaths when = ProbePaths::kAlways);
+Task<Result<Health>> examine_health(Env& env, Client& client, GroupAdmin& admin,
+                                    ProbePaths when = ProbePaths::kAlways);
 
 // The leader's view, with the master keys as each metadata server names them now.
 Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& admin);
 
-struct StopOutlook {
+struct StopImpact {
   ServersView view;                  // its `servers` are the servers to be stopped
   std::vector<std::string> stopped;  // other unresponsive servers, which count as stopped too
 };
 
-Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
-                                       std::vector<std::string> servers);
+Task<Result<StopImpact>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
+                                      std::vector<std::string> servers);
 
 }  // namespace dogfs::nodes

@@ -30,7 +30,7 @@ bool root_misses(const GroupView& view, NodeId node) {
 
 struct ExposedGroup {
   GroupId id;
-  placement::Exposure exposure;
+  placement::QuorumRisk exposure;
 };
 
 // Only servers that answer can take a group. No move helps the root group, which is on all of them.
@@ -44,14 +44,15 @@ std::vector<ExposedGroup> exposed_groups(const GroupView& view, const ClusterSta
     if (member.heard) heard.push_back(member.node);
   }
   std::vector<ExposedGroup> out;
-  if (const auto root = sites.exposure(all, all))
+  if (const auto root = sites.find_quorum_risk(all, all))
     out.push_back({kRootGroup, {root->domain, false}});
   for (const GroupSummary& group : view.groups) {
     if (group.id == kRootGroup || !group.available || group.moving) continue;
     std::vector<NodeId> voters;
     voters.reserve(group.voters.size());
     for (const proto::GroupVoter& voter : group.voters) voters.push_back(voter.node);
-    if (const auto exposure = sites.exposure(voters, heard)) out.push_back({group.id, *exposure});
+    if (const auto exposure = sites.find_quorum_risk(voters, heard))
+      out.push_back({group.id, *exposure});
   }
   return out;
 }
@@ -63,8 +64,8 @@ std::string groups_without_quorum(const GroupView& view) {
   for (const GroupSummary& group : view.groups)
     if (!group.available) ids.push_back(fmt::to_string(group.id.value));
   if (ids.empty()) return "";
-  return fmt::format("{} {} {} no quorum", agreeing(ids.size(), "group", "groups"), first_few(ids),
-                     agreeing(ids.size(), "has", "have"));
+  return fmt::format("{} {} {} no quorum", singular_or_plural(ids.size(), "group", "groups"),
+                     first_few(ids), singular_or_plural(ids.size(), "has", "have"));
 }
 
 std::optional<Finding> groups_finding(const GroupView& view) {
@@ -106,7 +107,7 @@ std::optional<Finding> disagreement_finding(const GroupView& view) {
       fmt::format("the metadata groups disagree: a group has lost its lock, and refuses the "
                   "outcome of {} of {} {}",
                   counted(refused, "committed transaction"),
-                  agreeing(ids.size(), "group", "groups"), first_few(ids)),
+                  singular_or_plural(ids.size(), "group", "groups"), first_few(ids)),
       "keep the servers' logs; then dogfs admin export and import into a new cluster, or stop all "
       "metadata servers for: dogfs admin recover"};
 }
@@ -116,11 +117,12 @@ std::optional<Finding> spread_finding(const GroupView& view, const ClusterStatus
   for (const auto& [id, exposure] : exposed_groups(view, status))
     if (exposure.avoidable) groups.push_back(fmt::format("{} ({})", id.value, exposure.domain));
   if (groups.empty()) return std::nullopt;
-  return Finding{"GROUP_NOT_SPREAD", false,
-                 fmt::format("the loss of one zone or machine would stop metadata {} {}",
-                             agreeing(groups.size(), "group", "groups"), first_few(groups)),
-                 "dogfs admin groups auto on spreads the members; or choose them yourself: dogfs "
-                 "admin groups move"};
+  return Finding{
+      "GROUP_NOT_SPREAD", false,
+      fmt::format("the loss of one zone or machine would stop metadata {} {}",
+                  singular_or_plural(groups.size(), "group", "groups"), first_few(groups)),
+      "dogfs admin groups auto on spreads the members; or choose them yourself: dogfs "
+      "admin groups move"};
 }
 
 std::optional<std::string> spread_note(const GroupView& view, const ClusterStatus& status) {

@@ -11,7 +11,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
 #include "core/placement/failure_domains.h"
-#include "core/placement/room.h"
+#include "core/placement/space_level.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/health/groups.h"
@@ -40,11 +40,11 @@ std::string joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-std::string blocks(uint64_t count) { return counted(count, "block"); }
+std::string block_count_text(uint64_t count) { return counted(count, "block"); }
 
 // "2 blocks lack", "1 block lacks".
-std::string blocks(uint64_t count, std::string_view singular, std::string_view plural) {
-  return fmt::format("{} {}", blocks(count), agreeing(count, singular, plural));
+std::string block_count_text(uint64_t count, std::string_view singular, std::string_view plural) {
+  return fmt::format("{} {}", block_count_text(count), singular_or_plural(count, singular, plural));
 }
 
 // The files of a finding, or where they are named.
@@ -81,57 +81,61 @@ std::string repair_advice(const proto::RepairReport& repair, const ClusterStatus
       seconds_in_words(awaited->rebuild_in_seconds));
 }
 
-void judge_losses(const proto::RepairReport& repair, const ClusterStatus& status, Findings& out) {
+void check_losses(const proto::RepairReport& repair, const ClusterStatus& status, Findings& out) {
   if (repair.lost > 0)
     out.push_back({"DATA_LOST", true,
                    fmt::format("{} cannot be read any more: too few shards are left{}",
-                               blocks(repair.lost), files_of(repair)),
+                               block_count_text(repair.lost), files_of(repair)),
                    "dogfs fsck names all files, also in the trash. If disks were replaced, put the "
                    "old disks back: they still have their shards"});
   if (repair.unreadable > 0)
-    out.push_back({"BLOCKS_UNREADABLE", true,
-                   fmt::format("{} cannot be read until servers are back{}",
-                               blocks(repair.unreadable), repair.lost > 0 ? "" : files_of(repair)),
-                   "start the unresponsive chunk servers"});
+    out.push_back(
+        {"BLOCKS_UNREADABLE", true,
+         fmt::format("{} cannot be read until servers are back{}",
+                     block_count_text(repair.unreadable), repair.lost > 0 ? "" : files_of(repair)),
+         "start the unresponsive chunk servers"});
   if (repair.damaged > 0)
     out.push_back({"BLOCKS_DAMAGED", true,
-                   blocks(repair.damaged, "has", "have") +
+                   block_count_text(repair.damaged, "has", "have") +
                        " more damaged shards than the storage policy allows",
                    "do not stop a chunk server until repair has finished; it rebuilds these blocks "
                    "from their intact parts, if enough are left"});
   if (repair.at_risk > 0)
-    out.push_back({"BLOCKS_AT_RISK", true,
-                   fmt::format("the next loss may make {} unreadable", blocks(repair.at_risk)),
-                   "do not stop or replace a chunk server until repair has finished"});
+    out.push_back(
+        {"BLOCKS_AT_RISK", true,
+         fmt::format("the next loss may make {} unreadable", block_count_text(repair.at_risk)),
+         "do not stop or replace a chunk server until repair has finished"});
   const uint64_t worse = repair.lost + repair.unreadable + repair.damaged + repair.at_risk;
   if (repair.blocks > worse)
-    out.push_back({"BLOCKS_DEGRADED", false,
-                   blocks(repair.blocks - worse, "lacks shards, or has", "lack shards, or have") +
-                       " some on unresponsive servers",
-                   repair_advice(repair, status)});
+    out.push_back(
+        {"BLOCKS_DEGRADED", false,
+         block_count_text(repair.blocks - worse, "lacks shards, or has", "lack shards, or have") +
+             " some on unresponsive servers",
+         repair_advice(repair, status)});
 }
 
 // Reports repairs and moves that are stuck.
-void judge_work(const proto::RepairReport& repair, Findings& out) {
+void check_stalled_repairs(const proto::RepairReport& repair, Findings& out) {
   if (repair.without_room > 0)
     out.push_back({"NO_ROOM_FOR_SHARDS", false,
                    fmt::format("the chunk servers that could take shards of {} are full",
-                               blocks(repair.without_room)),
+                               block_count_text(repair.without_room)),
                    "remove files, or add disks or chunk servers"});
   if (repair.without_place > repair.without_room)
     out.push_back({"NO_PLACE_FOR_SHARDS", false,
                    fmt::format("no chunk server is left for shards of {}",
-                               blocks(repair.without_place - repair.without_room)),
+                               block_count_text(repair.without_place - repair.without_room)),
                    "start the unresponsive chunk servers, or add servers: each shard of a block "
                    "needs a server of its own"});
   if (repair.failing > 0)
-    out.push_back({"REPAIR_FAILING", false,
-                   fmt::format("the repair or move of {} keeps failing{}{}", blocks(repair.failing),
-                               repair.trouble.empty() ? "" : "; last on ", repair.trouble),
-                   "repair retries with longer pauses; dogfs logs shows the errors"});
+    out.push_back(
+        {"REPAIR_FAILING", false,
+         fmt::format("the repair or move of {} keeps failing{}{}", block_count_text(repair.failing),
+                     repair.trouble.empty() ? "" : "; last on ", repair.trouble),
+         "repair retries with longer pauses; dogfs logs shows the errors"});
 }
 
-void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings& out) {
+void check_blocks(const GroupView& group, const ClusterStatus& status, Findings& out) {
   const proto::RepairReport& repair = group.repair;
   if (!repair.rollback.empty())
     out.push_back({"METADATA_ROLLED_BACK", true,
@@ -165,8 +169,8 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
                    fmt::format("the shards of {} are being checked, after a start or an error",
                                joined(unchecked)),
                    "wait; a large server takes a few minutes"});
-  judge_losses(repair, status, out);
-  judge_work(repair, out);
+  check_losses(repair, status, out);
+  check_stalled_repairs(repair, out);
 }
 
 bool has_no_margin(size_t voters, size_t heard) {
@@ -183,12 +187,13 @@ std::string advice_on_unheard(const std::vector<std::string>& members, const Dat
   if (std::ranges::all_of(members, runs))
     return fmt::format(
         "{} {}; if this lasts, check the routes, firewall and MTU between the metadata servers",
-        agreeing(members.size(), "it answers", "they answer"), paths.from);
-  return std::string(agreeing(members.size(), "start it again; its log tells why it ended",
-                              "start them again; their logs tell why they ended"));
+        singular_or_plural(members.size(), "it answers", "they answer"), paths.from);
+  return std::string(singular_or_plural(members.size(),
+                                        "start it again; its log tells why it ended",
+                                        "start them again; their logs tell why they ended"));
 }
 
-void judge_metadata(const GroupView& group, const DataPaths& paths, Findings& out) {
+void check_metadata(const GroupView& group, const DataPaths& paths, Findings& out) {
   std::vector<std::string> silent;
   std::vector<std::string> full;
   size_t voters = 0;
@@ -257,7 +262,7 @@ std::string_view without_dead_servers(const GroupView& group, const ClusterStatu
   return "; the shards of a server that stays away are rebuilt on the others";
 }
 
-void judge_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
+void check_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
   std::vector<std::string> dead;
   std::vector<std::string> silent;
   std::vector<std::string> full;
@@ -275,14 +280,16 @@ void judge_servers(const GroupView& group, const ClusterStatus& status, Findings
       full.push_back(fmt::format("{} ({} % used)", node.name, percent));
   }
   if (!dead.empty())
-    out.push_back({"SERVER_DEAD", false,
-                   fmt::format("{} {} dead", joined(dead), agreeing(dead.size(), "is", "are")),
-                   fmt::format("start {} again{}", agreeing(dead.size(), "it", "them"),
-                               without_dead_servers(group, status))});
+    out.push_back(
+        {"SERVER_DEAD", false,
+         fmt::format("{} {} dead", joined(dead), singular_or_plural(dead.size(), "is", "are")),
+         fmt::format("start {} again{}", singular_or_plural(dead.size(), "it", "them"),
+                     without_dead_servers(group, status))});
   if (!silent.empty())
     out.push_back(
         {"SERVER_SILENT", false,
-         fmt::format("{} {} not answer", joined(silent), agreeing(silent.size(), "does", "do")),
+         fmt::format("{} {} not answer", joined(silent),
+                     singular_or_plural(silent.size(), "does", "do")),
          "wait a few seconds; then check that each server runs and can be reached from here"});
   if (!full.empty())
     out.push_back({"SPACE_LOW", false, fmt::format("nearly full: {}", joined(full)),
@@ -290,13 +297,13 @@ void judge_servers(const GroupView& group, const ClusterStatus& status, Findings
 }
 
 // Whether a put with the cluster's storage policy would succeed, with all its shards.
-void judge_puts(const ClusterStatus& status, Findings& out) {
+void check_puts(const ClusterStatus& status, Findings& out) {
   const placement::ClusterMap& map = status.map;
   const placement::Policy& policy = status.settings.policy;
   const uint32_t registered = map.registered(NodeKind::kChunk);
   const uint32_t staying = registered - map.count(NodeKind::kChunk, NodeState::kDraining);
   const uint32_t live = map.count(NodeKind::kChunk, NodeState::kLive);
-  const uint32_t with_room = placement::servers_with_room(map);
+  const uint32_t with_room = placement::servers_with_space(map);
   const std::string needs =
       fmt::format("{} needs {}", policy.text(), counted(policy.width(), "chunk server"));
   const uint32_t needed = live < policy.min_shards()
@@ -311,30 +318,32 @@ void judge_puts(const ClusterStatus& status, Findings& out) {
                      staying < registered ? " that are not drained" : ""),
          "start more chunk servers, or choose a narrower storage policy: dogfs admin policy"});
   } else if (live < needed) {
-    out.push_back({"PUTS_FAIL", true,
-                   fmt::format("puts fail: {} needs {} that answer, and there {} {}", policy.text(),
-                               counted(needed, "chunk server"), agreeing(live, "is", "are"), live),
-                   "start the unresponsive chunk servers"});
+    out.push_back(
+        {"PUTS_FAIL", true,
+         fmt::format("puts fail: {} needs {} that answer, and there {} {}", policy.text(),
+                     counted(needed, "chunk server"), singular_or_plural(live, "is", "are"), live),
+         "start the unresponsive chunk servers"});
   } else if (with_room < std::min(live, policy.width())) {
     const bool refused = with_room < needed;
     out.push_back(
         {"NO_ROOM_FOR_PUTS", refused,
          fmt::format("{}: {} with room, and there {} {}",
                      refused ? "puts fail" : "new files lack shards", needs,
-                     agreeing(with_room, "is", "are"), with_room),
+                     singular_or_plural(with_room, "is", "are"), with_room),
          "remove files, or add disks or chunk servers; dogfs admin disks shows which are full"});
   }
 }
 
-void judge_stand_ins(const ClusterStatus& status, Findings& out) {
+void check_stand_ins(const ClusterStatus& status, Findings& out) {
   const placement::Policy& policy = status.settings.policy;
   const uint32_t live = status.map.count(NodeKind::kChunk, NodeState::kLive);
   const uint64_t stored = status.counters.stand_in_blocks;
   const bool now =
       live < policy.min_shards() && live >= metadata::servers_for_put(status.map, status.settings);
   if (!now && stored == 0) return;
-  std::string text = fmt::format("{} of stand-in replicas {} for conversion", blocks(stored),
-                                 agreeing(stored, "waits", "wait"));
+  std::string text =
+      fmt::format("{} of stand-in replicas {} for conversion", block_count_text(stored),
+                  singular_or_plural(stored, "waits", "wait"));
   if (now)
     text = fmt::format("new data is stored as {}, because {} needs {} that answer{}",
                        placement::stand_in_policy(policy).text(), policy.text(),
@@ -345,17 +354,17 @@ void judge_stand_ins(const ClusterStatus& status, Findings& out) {
                      : "no action is needed while the disks have room for the conversion"});
 }
 
-void judge_conversions(const metadata::Counters& left, Findings& out) {
+void check_conversions(const metadata::Counters& left, Findings& out) {
   if (left.conversions == 0 && left.converting_blocks == 0) return;
   out.push_back(
       {"CONVERTING", false,
        fmt::format("stored files are being converted to another storage policy; left: {} in {}",
-                   size_in_words(left.converting_bytes), blocks(left.converting_blocks)),
+                   size_in_words(left.converting_bytes), block_count_text(left.converting_blocks)),
        "do not rely on the new storage policy yet; see: dogfs admin conversions"});
 }
 
 // Checks the spread over zones: of new blocks by their candidate servers, and of stored blocks.
-void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& out) {
+void check_zones(const GroupView& group, const ClusterStatus& status, Findings& out) {
   const placement::FailureDomains domains(status.map);
   std::map<size_t, uint32_t> zones;
   uint32_t servers = 0;
@@ -381,7 +390,7 @@ void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& 
     const bool moves = group.repair.balancing + group.repair.moving > 0;
     out.push_back({"BLOCKS_NOT_SPREAD", false,
                    fmt::format("{} would not survive the loss of one zone or machine, such as {}",
-                               blocks(group.repair.exposed), group.repair.exposed_to),
+                               block_count_text(group.repair.exposed), group.repair.exposed_to),
                    moves ? "no action is needed: shards are being moved"
                    : status.settings.strategy == placement::StrategyKind::kFirstHealthy
                        ? "dogfs admin placement --strategy weighted-spread"
@@ -389,7 +398,7 @@ void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& 
   }
 }
 
-void judge_disk(const std::string& server, const proto::DiskReport& disk, Findings& out) {
+void check_disk(const std::string& server, const proto::DiskReport& disk, Findings& out) {
   const std::string unused = fmt::format("{}: {} is not used: {}", server, disk.name, disk.failure);
   if (disk.unmounted)
     out.push_back(
@@ -411,11 +420,11 @@ void judge_disk(const std::string& server, const proto::DiskReport& disk, Findin
                                server, disk.name)});
 }
 
-void judge_disks(const GroupView& group, const ClusterStatus& status, Findings& out) {
+void check_disks(const GroupView& group, const ClusterStatus& status, Findings& out) {
   for (const auto& server : group.disks) {
     const auto* node = status.map.find(server.node);
     if (node == nullptr || node->state == NodeState::kGone) continue;
-    for (const auto& disk : server.disks) judge_disk(server.name, disk, out);
+    for (const auto& disk : server.disks) check_disk(server.name, disk, out);
     const int64_t ahead = server.clock_ahead_seconds;
     if (ahead > kSkewSeconds || ahead < -kSkewSeconds)
       out.push_back({"CLOCK_SKEW", false,
@@ -442,19 +451,19 @@ Findings findings(const GroupView& group, const ClusterStatus& status, const Dat
   Findings out = path_findings(group, status, paths);
   if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   if (auto apart = disagreement_finding(group)) out.push_back(*std::move(apart));
-  judge_metadata(group, paths, out);
+  check_metadata(group, paths, out);
   if (auto crowded = spread_finding(group, status)) out.push_back(*std::move(crowded));
   for (Finding& finding : master_key_findings(group)) out.push_back(std::move(finding));
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   if (auto refusing = overload_finding(group)) out.push_back(*std::move(refusing));
-  judge_servers(group, status, out);
-  judge_disks(group, status, out);
+  check_servers(group, status, out);
+  check_disks(group, status, out);
   for (Finding& finding : slow_findings(group, status)) out.push_back(std::move(finding));
-  judge_blocks(group, status, out);
-  judge_zones(group, status, out);
-  judge_puts(status, out);
-  judge_stand_ins(status, out);
-  judge_conversions(status.counters, out);
+  check_blocks(group, status, out);
+  check_zones(group, status, out);
+  check_puts(status, out);
+  check_stand_ins(status, out);
+  check_conversions(status.counters, out);
   for (Finding& finding : schedule_findings(status)) out.push_back(std::move(finding));
   Findings errors_first;
   for (const bool error : {true, false})

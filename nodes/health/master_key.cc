@@ -12,19 +12,19 @@ namespace dogfs::nodes {
 namespace {
 
 bool leader_lacks_key(const GroupView& group) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   if (MUTANT("M372", "a leader without the master key is no error")) return false;
   return keys.lacks(group.leader) || std::ranges::any_of(group.groups, [&](const auto& other) {
            return other.available && keys.lacks(other.leader);
          });
 }
 
-bool key_is_unsaved(const KeyCensus& keys) {
+bool key_is_unsaved(const KeyInventory& keys) {
   return keys.names(KeyHolding::kStored).empty() && !keys.names(KeyHolding::kMemory).empty();
 }
 
 // Describes each server that would restart without the master key. Empty if there is none.
-std::string key_shortfalls(const KeyCensus& keys) {
+std::string key_shortfalls(const KeyInventory& keys) {
   std::vector<std::string> all;
   std::string trouble;
   for (const KeyHolder& holder : keys.holders) {
@@ -38,7 +38,7 @@ std::string key_shortfalls(const KeyCensus& keys) {
   return fmt::format("{}{}", fmt::join(all, ", "), trouble);
 }
 
-std::string key_advice(const KeyCensus& keys) {
+std::string key_advice(const KeyInventory& keys) {
   if (const auto stores = keys.names(KeyHolding::kStored); !stores.empty())
     return fmt::format(
         "copy the key from {}; only a server without --master-key-file or --master-key-command "
@@ -51,7 +51,7 @@ std::string key_advice(const KeyCensus& keys) {
 }
 
 std::string_view key_state(const GroupView& group) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   if (keys.needed == 0) return "unused";
   if (leader_lacks_key(group)) return "missing";
   if (key_is_unsaved(keys)) return "unsaved";
@@ -65,7 +65,7 @@ nlohmann::json master_fingerprint_json(uint64_t master) {
 }  // namespace
 
 std::vector<Finding> master_key_findings(const GroupView& group) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   const std::string shortfalls = key_shortfalls(keys);
   std::vector<Finding> out;
   const auto add = [&](std::string_view code, bool error, std::string_view effect) {
@@ -94,7 +94,7 @@ std::string master_key_sentence(const GroupView& group) {
 }
 
 nlohmann::json master_key_json(const GroupView& group) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   auto servers = nlohmann::json::array();
   for (const KeyHolder& holder : keys.holders)
     if (keys.needed != 0)
@@ -109,7 +109,7 @@ nlohmann::json master_key_json(const GroupView& group) {
 }
 
 void describe_master_key(const GroupView& group, Metrics& metrics) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   metrics.add("dogfs_master_key_missing", "1 while a leader cannot serve encrypted files.",
               leader_lacks_key(group));
   metrics.add("dogfs_master_key_unsaved", "1 while the master key is only in memory.",

@@ -10,7 +10,7 @@ namespace {
 Result<void> check_group_goes_on(const GroupView& group, const std::string& name,
                                  const std::vector<NodeId>& voters,
                                  const std::set<NodeId>& stopping) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   std::vector<NodeId> left;
   for (const GroupMember& member : group.members) {
     const KeyHolder* asked = keys.find(member.node);
@@ -36,7 +36,7 @@ Result<void> check_group_goes_on(const GroupView& group, const std::string& name
 }  // namespace
 
 Result<void> check_metadata_stop(const GroupView& group, const std::set<NodeId>& stopping) {
-  const KeyCensus& keys = group.master_keys;
+  const KeyInventory& keys = group.master_keys;
   const KeyHolder* leader = keys.find(group.leader);
   if (leader == nullptr || !(leader->current || leader->earlier_release) || !group.settled() ||
       std::ranges::any_of(group.groups,

@@ -18,7 +18,7 @@ const char* mount_state_of(const metadata::ListedMount& mount, WallTime now) {
              : "active";
 }
 
-std::map<ClientId, std::string> hosts_of_mounts(const procedures::LeaseSurvey& survey) {
+std::map<ClientId, std::string> hosts_of_mounts(const procedures::LeaseScan& survey) {
   std::map<ClientId, std::string> hosts;
   for (const metadata::ListedMount& mount : survey.mounts)
     hosts[mount.session] = mount.description.host;
@@ -32,8 +32,7 @@ std::string lock_range_text(const metadata::FileLock& lock) {
 
 }  // namespace
 
-nlohmann::json mounts_json(const procedures::LeaseSurvey& survey, WallTime now,
-                           TimeFormatter time) {
+nlohmann::json mounts_json(const procedures::LeaseScan& survey, WallTime now, TimeFormatter time) {
   std::map<ClientId, uint64_t> claims;
   std::map<ClientId, uint64_t> locks;
   for (const metadata::ListedLease& lease : survey.leases) {
@@ -54,7 +53,7 @@ nlohmann::json mounts_json(const procedures::LeaseSurvey& survey, WallTime now,
   return out;
 }
 
-nlohmann::json locks_json(const procedures::LeaseSurvey& survey) {
+nlohmann::json locks_json(const procedures::LeaseScan& survey) {
   auto hosts = hosts_of_mounts(survey);
   auto out = nlohmann::json::array();
   for (const metadata::ListedLease& lease : survey.leases)
@@ -69,7 +68,7 @@ nlohmann::json locks_json(const procedures::LeaseSurvey& survey) {
   return out;
 }
 
-nlohmann::json leases_json(const procedures::LeaseSurvey& survey, TimeFormatter time) {
+nlohmann::json leases_json(const procedures::LeaseScan& survey, TimeFormatter time) {
   auto hosts = hosts_of_mounts(survey);
   auto out = nlohmann::json::array();
   for (const metadata::ListedLease& lease : survey.leases)

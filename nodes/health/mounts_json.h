@@ -14,11 +14,11 @@ using TimeFormatter = std::string (*)(WallTime);
 
 // Each element has "mount", "host", "mount_point", "path", "user", "state" ("active",
 // "unresponsive", "evicted" or "unannounced"), "last_seen", "open_files" and "locks".
-nlohmann::json mounts_json(const procedures::LeaseSurvey& survey, WallTime now, TimeFormatter time);
+nlohmann::json mounts_json(const procedures::LeaseScan& survey, WallTime now, TimeFormatter time);
 // Elements have "path", "mount", "host", "process", "call" ("flock" or "fcntl"), "type" and
 // "range".
-nlohmann::json locks_json(const procedures::LeaseSurvey& survey);
+nlohmann::json locks_json(const procedures::LeaseScan& survey);
 // Each element has "kind", "session", "host", "since", "file", "path" and "locks".
-nlohmann::json leases_json(const procedures::LeaseSurvey& survey, TimeFormatter time);
+nlohmann::json leases_json(const procedures::LeaseScan& survey, TimeFormatter time);
 
 }  // namespace dogfs::nodes

@@ -25,12 +25,12 @@ std::string_view token_state(const trust::Token& token, const SecurityReport& re
   return token.expires <= report.now ? "expired" : "unused";
 }
 
-std::string_view standing_word(const trust::ServerKey& key) {
+std::string_view key_status_name(const trust::ServerKey& key) {
   switch (key.standing) {
-    case trust::Standing::kIssued: return "issued";
-    case trust::Standing::kConfirmed: return key.renew ? "renewing" : "valid";
-    case trust::Standing::kReplaced: return "replaced";
-    case trust::Standing::kRevoked: return "revoked";
+    case trust::KeyStatus::kIssued: return "issued";
+    case trust::KeyStatus::kConfirmed: return key.renew ? "renewing" : "valid";
+    case trust::KeyStatus::kReplaced: return "replaced";
+    case trust::KeyStatus::kRevoked: return "revoked";
   }
   return "";
 }
@@ -108,7 +108,7 @@ nlohmann::json certificates_json(const SecurityReport& report) {
     out.push_back({{"server", server.name},
                    {"id", server.node.value},
                    {"role", role_word(server.role)},
-                   {"state", standing_word(server)},
+                   {"state", key_status_name(server)},
                    {"key", trust::fingerprint_text(trust::fingerprint_of(key))},
                    {"by_token", server.by_token}});
   return out;

@@ -10,7 +10,7 @@ namespace {
 constexpr Duration kProbeLimit = waits::kAnswer;
 
 // A refusal is an answer, too: an older build does not know the question, and users may not ask it.
-Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& probed) {
+Task<> probe_server(rpc::Client& connections, placement::Node node, ProbeResults& probed) {
   const auto address = Address::parse(node.address);
   if (!address) co_return;
   const auto answer =
@@ -27,8 +27,9 @@ Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& prob
 
 }  // namespace
 
-Task<Probed> probe_chunk_servers(Env& env, rpc::Client& connections, placement::ClusterMap map) {
-  Probed probed;
+Task<ProbeResults> probe_chunk_servers(Env& env, rpc::Client& connections,
+                                       placement::ClusterMap map) {
+  ProbeResults probed;
   co_await nursery(env, [&](Nursery& children) {
     for (const auto& [id, node] : map.nodes()) {
       const bool serves = node.state == placement::NodeState::kLive ||

@@ -13,13 +13,14 @@
 namespace dogfs::nodes {
 
 // A server of an older build that answers is in none of the sets.
-struct Probed {
+struct ProbeResults {
   std::set<NodeId> silent;
   std::set<NodeId> unchecked;
   std::set<NodeId> checked;  // every loss that these servers knew of is in the log
 };
 
 // Probes all live or draining chunk servers of the map concurrently.
-Task<Probed> probe_chunk_servers(Env& env, rpc::Client& connections, placement::ClusterMap map);
+Task<ProbeResults> probe_chunk_servers(Env& env, rpc::Client& connections,
+                                       placement::ClusterMap map);
 
 }  // namespace dogfs::nodes

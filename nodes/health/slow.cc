@@ -23,15 +23,15 @@ bool is_heard(const GroupView& group, const Node& node) {
 }
 
 // Empty while a new leader has nothing to compare.
-std::string comparison(const char* measured, uint32_t own_us, uint32_t usual_us) {
+std::string latency_comparison_text(const char* measured, uint32_t own_us, uint32_t usual_us) {
   if (own_us == 0 || usual_us == 0) return "";
   if (own_us / 2 <= usual_us) return " (the latest measurement is normal again)";
   return fmt::format(" ({} takes {:.1f} ms, and {:.1f} ms elsewhere)", measured, own_us / 1000.0,
                      usual_us / 1000.0);
 }
 
-std::string comparison(const proto::DiskReport& disk) {
-  return comparison("a small write", disk.latency_us, disk.usual_latency_us);
+std::string latency_comparison_text(const proto::DiskReport& disk) {
+  return latency_comparison_text("a small write", disk.latency_us, disk.usual_latency_us);
 }
 
 Finding slow_server(const Node& node, const proto::DiskReports& report) {
@@ -41,11 +41,13 @@ Finding slow_server(const Node& node, const proto::DiskReports& report) {
   if (links && proto::latency_of(report.transfer_us) >= placement::Outliers::kEndless)
     figures = " (a test transfer never ends, as when its port drops large packets)";
   else if (links && report.transfer_us > 0)
-    figures = comparison("a test transfer", report.transfer_us, report.usual_transfer_us);
+    figures =
+        latency_comparison_text("a test transfer", report.transfer_us, report.usual_transfer_us);
   else if (links)
-    figures = comparison("a round trip", report.round_trip_us, report.usual_round_trip_us);
+    figures =
+        latency_comparison_text("a round trip", report.round_trip_us, report.usual_round_trip_us);
   else if (disk != report.disks.end())
-    figures = comparison(*disk);
+    figures = latency_comparison_text(*disk);
   return {"SERVER_SLOW", false,
           fmt::format("{} has slow {}{}; it is read last, and gets new shards only where no other "
                       "server can take them",
@@ -59,7 +61,7 @@ Finding slow_server(const Node& node, const proto::DiskReports& report) {
 Finding slow_disk(const Node& node, const proto::DiskReport& disk) {
   return {"DISK_SLOW", false,
           fmt::format("{}: {} is slow{}; new shards go to the server's other disks", node.name,
-                      disk.name, comparison(disk)),
+                      disk.name, latency_comparison_text(disk)),
           fmt::format("check the disk and the kernel's log. The disk is used again once it is "
                       "quick; if it stays slow: dogfs admin drain {}:{}",
                       node.name, disk.name)};

@@ -22,7 +22,8 @@ void add_disks_to_ledger(const placement::ClusterMap& map, SpaceLedger& ledger) 
     if (node.state != NodeState::kLive && node.state != NodeState::kDraining) continue;
     ledger.capacity += node.capacity_bytes;
     ledger.used += node.capacity_bytes - node.free_bytes();
-    ledger.reserve += node.free_bytes() - placement::free_for(node, placement::RoomUse::kNewData);
+    ledger.reserve +=
+        node.free_bytes() - placement::free_bytes_for(node, placement::SpaceUse::kNewData);
   }
 }
 

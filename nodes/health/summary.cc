@@ -20,7 +20,7 @@ using Sentences = std::vector<std::string>;
 
 constexpr size_t kCausesMax = 4;
 
-std::string paragraph(Sentences all) {
+std::string join_sentences(Sentences all) {
   std::erase(all, "");
   return fmt::format("{}", fmt::join(all, " "));
 }
@@ -32,7 +32,7 @@ std::string since(const proto::RepairReport& repair, NodeId node) {
   return fmt::format(" since {:02}:{:02} UTC", minutes / 60 % 24, minutes % 60);
 }
 
-Sentences causes(const GroupView& group, const ClusterStatus& status) {
+Sentences cause_sentences(const GroupView& group, const ClusterStatus& status) {
   Sentences all;
   if (!group.repair.rollback.empty())
     all.emplace_back("The metadata were restored from an old copy, so the cluster is read-only.");
@@ -86,19 +86,19 @@ std::string rebuild_sentence(const proto::RepairReport& repair, const ClusterSta
 }  // namespace
 
 std::string summary(const GroupView& group, const ClusterStatus& status) {
-  Sentences all = causes(group, status);
+  Sentences all = cause_sentences(group, status);
   if (const std::string stopped = groups_without_quorum(group); !stopped.empty())
     all.push_back(fmt::format("Metadata {}.", stopped));
   all.push_back(master_key_sentence(group));
-  all.push_back(outlook(group, status));
-  return paragraph(std::move(all));
+  all.push_back(summary_without_causes(group, status));
+  return join_sentences(std::move(all));
 }
 
-std::string outlook(const GroupView& group, const ClusterStatus& status) {
+std::string summary_without_causes(const GroupView& group, const ClusterStatus& status) {
   if (!groups_without_quorum(group).empty())
     return "Some files and folders cannot be reached until more metadata servers answer.";
   if (!group.repair.surveyed || group.repair.blocks == 0) return "";
-  return paragraph({margin_sentence(group.repair), rebuild_sentence(group.repair, status)});
+  return join_sentences({margin_sentence(group.repair), rebuild_sentence(group.repair, status)});
 }
 
 namespace {
@@ -106,7 +106,7 @@ namespace {
 std::vector<std::string> layout_notes(const GroupView& group, const ClusterStatus& status) {
   const placement::FailureDomains domains(status.map);
   if (status.map.registered(placement::NodeKind::kChunk) == 0) return {};
-  if (domains.one_machine())
+  if (domains.is_single_machine())
     return {"all chunk servers run on one machine; files do not survive the loss of that machine"};
   std::map<std::string, size_t> voters;
   size_t all = 0;

@@ -17,7 +17,7 @@ std::string summary(const GroupView& group, const ClusterStatus& status);
 
 // The summary without its causes, so it names no server. Empty when all files can be reached, and
 // no block lacks a shard.
-std::string outlook(const GroupView& group, const ClusterStatus& status);
+std::string summary_without_causes(const GroupView& group, const ClusterStatus& status);
 
 std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status);
 

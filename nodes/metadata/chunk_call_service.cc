@@ -11,14 +11,14 @@
 #include "core/proto/group_news.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
-#include "nodes/metadata/chunk_directions.h"
+#include "nodes/metadata/chunk_server_routing.h"
 #include "nodes/metadata/replica_router.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kBriefingHoldsFor = 1s;
+constexpr Duration kStatusReplyLifetime = 1s;
 constexpr Duration kSharesLimit =
     waits::kInsideHeartbeat;  // for a leader that has just lost its majority
 
@@ -75,14 +75,14 @@ Task<> await_shares(Event& all_done, Duration limit) { co_await all_done.wait_fo
 
 }  // namespace
 
-ChunkCallService::ChunkCallService(Env& env, ReplicaRouter& groups, const TrustBook& trust)
+ChunkCallService::ChunkCallService(Env& env, ReplicaRouter& groups, const TrustStore& trust)
     : env_(env),
       groups_(groups),
       trust_(trust),
-      briefing_(std::make_unique<proto::ChunkServerBriefing>()),
+      status_reply_(std::make_unique<proto::ChunkServerBriefing>()),
       leaders_(std::make_unique<proto::LeaderTable>()) {
-  groups_.set_news_partner({.tell = [this](proto::GroupNews& news) { tell(news); },
-                            .hear = [this](const proto::GroupNews& news) { hear(news); }});
+  groups_.set_status_report_hooks({.tell = [this](proto::GroupNews& news) { tell(news); },
+                                   .hear = [this](const proto::GroupNews& news) { hear(news); }});
 }
 
 ChunkCallService::~ChunkCallService() = default;
@@ -119,9 +119,9 @@ void ChunkCallService::tell(proto::GroupNews& news) {
 }
 
 void ChunkCallService::hear(const proto::GroupNews& news) {
-  *briefing_ = news.briefing.value_or(proto::ChunkServerBriefing());
+  *status_reply_ = news.briefing.value_or(proto::ChunkServerBriefing());
   briefed_at_ = asked_at_;
-  if (briefing_->leaders) *leaders_ = *briefing_->leaders;
+  if (status_reply_->leaders) *leaders_ = *status_reply_->leaders;
   std::erase_if(pulses_, [](const auto& pulse) { return pulse.second.sent; });
 }
 
@@ -148,16 +148,16 @@ Result<void> ChunkCallService::check_caller(const rpc::Peer& peer,
   const NodeId node = request.node;
   TRY_VOID(trust_.check_sender(peer, node));
   const Duration holds_for =
-      groups_.root().group.host().stretched(kBriefingHoldsFor, round_trips::kCommit);
+      groups_.root().group.host().stretched(kStatusReplyLifetime, round_trips::kCommit);
   // With an older trust state this server may not know of a revocation yet.
-  if (briefing_->tenure == 0 || env_.now() - briefed_at_ > holds_for ||
-      trust_.state().version < briefing_->trust_version)
+  if (status_reply_->tenure == 0 || env_.now() - briefed_at_ > holds_for ||
+      trust_.state().version < status_reply_->trust_version)
     return fail(Code::kUnavailable, "this server has no news from the metadata leader; try again");
   const placement::Node* known = groups_.root().group.state().cluster_map().find(node);
   if (known == nullptr || known->store != request.store)
     return fail(Code::kPrecondition, "node {} with this store is not registered", node);
   if (!std::holds_alternative<proto::ShardReportRequest>(request.call) &&
-      request.tenure != briefing_->tenure)
+      request.tenure != status_reply_->tenure)
     return fail(Code::kUnavailable, "the metadata leader has changed; send it a heartbeat first");
   return {};
 }
@@ -168,11 +168,11 @@ Result<rpc::Reply> ChunkCallService::gather(NodeId node, const proto::Pulse& pul
     return fail(Code::kUnavailable,
                 "the last pulse has not reached the metadata leader; send it a heartbeat");
   proto::HeartbeatReply reply;
-  reply.tenure = briefing_->tenure;
-  reply.trust_stamp = briefing_->trust_stamp;
-  reply.applied = briefing_->applied;
+  reply.tenure = status_reply_->tenure;
+  reply.trust_stamp = status_reply_->trust_stamp;
+  reply.applied = status_reply_->applied;
   if (leaders_->digest != pulse.leaders_digest) reply.leaders = *leaders_;
-  for (const proto::AwaitedServers& caller : briefing_->awaited)
+  for (const proto::AwaitedServers& caller : status_reply_->awaited)
     if (std::ranges::binary_search(caller.nodes, node)) reply.callers.push_back(caller.address);
   const placement::ClusterMap& map = groups_.root().group.state().cluster_map();
   if (map.version() > pulse.map_version) reply.map = map.changes_since(pulse.map_version);
@@ -184,7 +184,7 @@ Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest
   std::vector<GroupShare> shares;
   for (GroupReplica* replica : groups_.leading())
     shares.push_back(share_of_group(*replica, request));
-  const auto work = briefing_->trusted ? ChunkWork::Work::kHandedOut : ChunkWork::Work::kHeld;
+  const auto work = status_reply_->trusted ? ChunkWork::Work::kHandedOut : ChunkWork::Work::kHeld;
   size_t left = shares.size();
   Event all_done(env_);
   if (left > 0)
@@ -199,7 +199,7 @@ Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest
     if (share.reply.verdicts_recorded == share.verdicts.size())
       for (const uint32_t index : share.verdicts) reply.verdicts_taken.push_back(index);
     reply.add_work_of(share.reply);
-    if (share.replica->reports.take_wanted(node, false)) reply.report_wanted = true;
+    if (share.replica->reports.take_report_request(node, false)) reply.report_wanted = true;
     if (group_awaits(*share.replica, node)) reply.more_work = true;
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};

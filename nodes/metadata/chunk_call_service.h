@@ -23,11 +23,11 @@ struct Pulse;
 namespace dogfs::nodes {
 
 class ReplicaRouter;
-class TrustBook;
+class TrustStore;
 
 class ChunkCallService {
  public:
-  ChunkCallService(Env& env, ReplicaRouter& groups, const TrustBook& trust);
+  ChunkCallService(Env& env, ReplicaRouter& groups, const TrustStore& trust);
   ~ChunkCallService();
   ChunkCallService(const ChunkCallService&) = delete;
   ChunkCallService& operator=(const ChunkCallService&) = delete;
@@ -51,11 +51,11 @@ class ChunkCallService {
 
   Env& env_;
   ReplicaRouter& groups_;
-  const TrustBook& trust_;
+  const TrustStore& trust_;
   HeartbeatOrder order_;
-  std::unique_ptr<proto::ChunkServerBriefing> briefing_;
+  std::unique_ptr<proto::ChunkServerBriefing> status_reply_;
   Instant asked_at_;    // when the last status report was sent
-  Instant briefed_at_;  // when the status report that `briefing_` answers was sent
+  Instant briefed_at_;  // when the status report that `status_reply_` answers was sent
   std::unique_ptr<proto::LeaderTable> leaders_;
   std::map<NodeId, Gathered> pulses_;  // keep-alives held until the root group's leader has them
 };

@@ -47,8 +47,8 @@ std::unexpected<Error> no_such_group(uint32_t id) {
 }
 
 // Whether too few of the group's servers run for an election. Unknown voters may be any servers.
-bool lacks_electors(const GroupLayout::Group& group, const GroupLayout& layout,
-                    const raft::Core& root) {
+bool lacks_election_quorum(const GroupLayout::Group& group, const GroupLayout& layout,
+                           const raft::Core& root) {
   const auto runs = [&](const raft::Member& voter) {
     const auto server = std::ranges::find(layout.servers, voter.node, &raft::Member::node);
     return server != layout.servers.end() && !root.is_silent(*server);
@@ -67,7 +67,7 @@ GroupLayout GroupBalancer::layout() const {
     if (core.configuration().is_voter(server)) out.servers.push_back(server);
   for (const raft::Member& server : out.servers)
     if (server != core.self() && !core.is_heard(server)) out.silent.insert(server.node);
-  const KeyCensus keys = keys_.census();
+  const KeyInventory keys = keys_.inventory();
   for (const raft::Member& server : out.servers)
     if (keys.lacks(server.node) || (keys.needed != 0 && keys.find(server.node) == nullptr))
       out.keyless.insert(server.node);
@@ -93,25 +93,25 @@ Task<> GroupBalancer::run() {
   for (;; co_await env_.sleep(kLookAfterGroupsEvery)) {
     while (!has_work()) co_await root_.group.stepped().wait();
     co_await root_.group.leadership();
-    if (co_await root_.group.host().read_barrier()) co_await look_after();
+    if (co_await root_.group.host().read_barrier()) co_await rebalance_groups();
   }
 }
 
 // A new leader does not know how long a server has been down, so the timeout starts again.
-void GroupBalancer::note_silence(GroupLayout& now) {
+void GroupBalancer::note_unresponsive_servers(GroupLayout& now) {
   if (std::exchange(term_, root_.group.term()) != root_.group.term()) {
-    silent_since_.clear();
+    unresponsive_since_.clear();
     chosen_.reset();
   }
   std::map<raft::Member, Instant> still;
   for (const raft::Member& server : now.servers)
     if (now.silent.contains(server.node))
-      still[server] = silent_since_.try_emplace(server, env_.now()).first->second;
-  silent_since_ = std::move(still);
+      still[server] = unresponsive_since_.try_emplace(server, env_.now()).first->second;
+  unresponsive_since_ = std::move(still);
   if (!root_.group.state().tables().local().group().automatic ||
       MUTANT("M416", "a member that stays dead is never replaced"))
     return;
-  for (const auto& [server, since] : silent_since_)
+  for (const auto& [server, since] : unresponsive_since_)
     if (env_.now() - since >= options_.replace_after ||
         MUTANT("M417", "an unresponsive member is replaced at once"))
       now.dead.insert(server.node);
@@ -127,7 +127,7 @@ const ServerSets& GroupBalancer::sets_for(const GroupLayout& now) {
 // A new group inherits its parent's members. So groups that are still on all servers stay there
 // until an operator's series of splits has ended, and the servers of a new cluster have told their
 // zones along with their builds. The groups then spread evenly just by dropping members.
-bool GroupBalancer::may_narrow(const GroupLayout& now) const {
+bool GroupBalancer::may_reduce_voters(const GroupLayout& now) const {
   return env_.now() >= splits_until_ &&
          std::ranges::all_of(now.servers, [&](const raft::Member& server) {
            const placement::Node* node = root_.group.state().cluster_map().find(server.node);
@@ -136,11 +136,12 @@ bool GroupBalancer::may_narrow(const GroupLayout& now) const {
 }
 
 // A step that fails is tried again in the next round.
-Task<> GroupBalancer::look_after() {
+Task<> GroupBalancer::rebalance_groups() {
   GroupLayout now = layout();
-  note_silence(now);
+  note_unresponsive_servers(now);
   if (!now.groups.front().at_rest) co_return;
-  if (std::ranges::any_of(now.data_groups(), &GroupLayout::Group::is_wide) && !may_narrow(now))
+  if (std::ranges::any_of(now.data_groups(), &GroupLayout::Group::is_wide) &&
+      !may_reduce_voters(now))
     co_return;
   const ServerSets sets = sets_for(now);
   const std::vector<GroupMove> moves = needed_moves(now, sets);
@@ -167,12 +168,12 @@ Task<> GroupBalancer::look_after() {
   paused_until_ = env_.now() + kPauseAfterGroupChange;
 }
 
-Survival GroupBalancer::survival(const std::vector<raft::Member>& servers) const {
+FaultTolerance GroupBalancer::fault_tolerance(const std::vector<raft::Member>& servers) const {
   GroupLayout then = layout();
   if (servers != root_.group.host().core().configuration().voters)
     then = layout_after(std::move(then), servers);
   then.groups.front().voters = servers;
-  Survival out{.losses = (servers.size() - 1) / 2};
+  FaultTolerance out{.losses = (servers.size() - 1) / 2};
   for (const GroupLayout::Group& group : then.groups) {
     // A group that this leader has never heard may have the fewest voters.
     const size_t voters = group.voters.empty() ? kGroupVoters : group.voters.size();
@@ -181,7 +182,7 @@ Survival GroupBalancer::survival(const std::vector<raft::Member>& servers) const
       out.limit =
           fmt::format(", since group {} has {}", group.slots.first, counted(voters, "voter"));
     }
-    const auto exposure = then.sites.exposure(node_ids(group.voters), node_ids(servers));
+    const auto exposure = then.sites.find_quorum_risk(node_ids(group.voters), node_ids(servers));
     if (exposure && out.exposure.empty())
       out.exposure = fmt::format("group {} stops if {} fails", group.slots.first, exposure->domain);
   }
@@ -236,7 +237,7 @@ Task<Result<void>> GroupBalancer::split(Slot at) {
     request.set_step(
         metadata::pack(metadata::GroupStep(metadata::SplitGroup{at, options_.stripe_names})));
     const auto done = co_await directory_.ask(parent, request, kGroupChangeLimit);
-    co_await others_.survey();
+    co_await others_.refresh_statuses();
     if (directory_.group_of(at) != child)
       co_return fail(done ? Error{Code::kUnavailable, "the split goes on"} : done.error());
   }
@@ -262,19 +263,20 @@ Task<Result<rpc::Reply>> GroupBalancer::change(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!root_.group.leading()) co_return directory_.redirect(kRootGroup, &root_.group.host());
   CO_TRY_VOID(co_await root_.group.host().read_barrier());
-  co_await others_.survey();
+  co_await others_.refresh_statuses();
   Reply reply;
   if (request.action != Request::Action::kShow) CO_TRY_VOID(check_version());
   switch (request.action) {
     case Request::Action::kShow: break;
-    case Request::Action::kSplit: CO_TRY_VOID(co_await split_as_asked(request, reply)); break;
-    case Request::Action::kMove: CO_TRY_VOID(co_await move_as_asked(request, reply)); break;
+    case Request::Action::kSplit: CO_TRY_VOID(co_await handle_split_request(request, reply)); break;
+    case Request::Action::kMove: CO_TRY_VOID(co_await handle_move_request(request, reply)); break;
     case Request::Action::kAutoOn:
     case Request::Action::kAutoOff: CO_TRY_VOID(co_await switch_automatic(request, reply)); break;
     default:
       co_return fail(Code::kUnsupported, "this leader does not know the request; upgrade it");
   }
-  if (request.action != Request::Action::kShow && !request.dry_run) co_await others_.survey();
+  if (request.action != Request::Action::kShow && !request.dry_run)
+    co_await others_.refresh_statuses();
   if (!root_.group.leading()) co_return fail(Code::kUnavailable, "another server has come to lead");
   reply.groups = others_.statuses();
   reply.automatic = root_.group.state().tables().local().group().automatic;
@@ -315,7 +317,7 @@ Result<std::optional<Slot>> GroupBalancer::choose_split(const Request& request) 
               group->slots.first);
 }
 
-Task<Result<void>> GroupBalancer::split_as_asked(Request request, Reply& reply) {
+Task<Result<void>> GroupBalancer::handle_split_request(Request request, Reply& reply) {
   CO_TRY(at, choose_split(request));
   if (!at) co_return Result<void>();
   const proto::GroupStatus parent =
@@ -335,9 +337,9 @@ Task<Result<void>> GroupBalancer::split_as_asked(Request request, Reply& reply) 
   co_return done;
 }
 
-Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
-  KeyCensus keys = keys_.census();
-  if (keys.needed != 0) keys = co_await keys_.survey();
+Task<Result<void>> GroupBalancer::handle_move_request(Request request, Reply& reply) {
+  KeyInventory keys = keys_.inventory();
+  if (keys.needed != 0) keys = co_await keys_.poll_key_holders();
   if (!root_.group.leading()) co_return fail(Code::kUnavailable, "another server has come to lead");
   const GroupLayout now = layout();
   const GroupId id = request.group.value_or(kRootGroup);
@@ -351,7 +353,7 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
   // A refusal is final only if servers are down. During an election the client asks again.
   const raft::Core& core = root_.group.host().core();
   const auto heard = directory_.check_not_missed(wanted.group);
-  if (!heard && lacks_electors(*group, now, core))
+  if (!heard && lacks_election_quorum(*group, now, core))
     co_return fail(Code::kPrecondition, "{}", heard.error().message);
   if (!heard) co_return heard;
   for (const std::string& text : request.servers) {
@@ -376,7 +378,8 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
   reply.plan.push_back(
       fmt::format("group {} is on {}, and moves to {}; new members get its {} first", wanted.group,
                   names(group->voters), names(wanted.voters), counted(group->rows, "row")));
-  if (const auto exposure = now.sites.exposure(node_ids(wanted.voters), node_ids(now.servers)))
+  if (const auto exposure =
+          now.sites.find_quorum_risk(node_ids(wanted.voters), node_ids(now.servers)))
     reply.plan.push_back(
         fmt::format("warning: group {} then stops if {} fails", wanted.group, exposure->domain));
   if (request.dry_run) co_return Result<void>();

@@ -11,7 +11,7 @@
 
 #include "core/proto/messages.h"
 #include "core/rpc/server.h"
-#include "nodes/metadata/membership/survival.h"
+#include "nodes/metadata/membership/fault_tolerance.h"
 #include "nodes/metadata/partition/member_plan.h"
 
 namespace dogfs::nodes {
@@ -36,7 +36,7 @@ class GroupBalancer {
   // Balances the groups until cancelled.
   Task<> run();
   // The failures that the cluster tolerates with these root voters. Valid only on the leader.
-  Survival survival(const std::vector<raft::Member>& servers) const;
+  FaultTolerance fault_tolerance(const std::vector<raft::Member>& servers) const;
 
  private:
   using Request = proto::ChangeGroupsRequest;
@@ -50,17 +50,17 @@ class GroupBalancer {
   };
 
   GroupLayout layout() const;
-  void note_silence(GroupLayout& now);
+  void note_unresponsive_servers(GroupLayout& now);
   const ServerSets& sets_for(const GroupLayout& now);
-  bool may_narrow(const GroupLayout& now) const;
-  Task<> look_after();
+  bool may_reduce_voters(const GroupLayout& now) const;
+  Task<> rebalance_groups();
   Task<Result<void>> split(Slot at);
   Task<Result<void>> move(GroupMove move, const GroupLayout* planned_from = nullptr);
   Task<Result<void>> check_voters(GroupId group, std::vector<raft::Member> expected);
   Task<Result<void>> send_move(GroupMove move);
   Task<Result<rpc::Reply>> change(rpc::Call call);
-  Task<Result<void>> split_as_asked(Request request, Reply& reply);
-  Task<Result<void>> move_as_asked(Request request, Reply& reply);
+  Task<Result<void>> handle_split_request(Request request, Reply& reply);
+  Task<Result<void>> handle_move_request(Request request, Reply& reply);
   Task<Result<void>> switch_automatic(Request request, Reply& reply);
   Result<std::optional<Slot>> choose_split(const Request& request) const;
   Result<void> check_version() const;
@@ -73,8 +73,8 @@ class GroupBalancer {
   OtherGroups& others_;
   KeyWatch& keys_;
   std::optional<ChosenSets> chosen_;
-  Term term_;  // the term in which silent_since_ was collected
-  std::map<raft::Member, Instant> silent_since_;
+  Term term_;  // the term in which unresponsive_since_ was collected
+  std::map<raft::Member, Instant> unresponsive_since_;
   std::map<GroupId, Instant> moving_until_;  // the deadline of each group's running move()
   Instant splits_until_;
   Instant paused_until_;  // no automatic split or move starts before this time

@@ -15,7 +15,7 @@
 #include "core/repair/rows.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/partition/group_sums.h"
-#include "nodes/metadata/raft/leader_pace.h"
+#include "nodes/metadata/raft/slow_leader_detector.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -25,7 +25,7 @@ constexpr Duration kPauseAfterSlowSuccessor = 10s;
 constexpr Duration kFollowRootEvery = 100ms;
 constexpr size_t kFollowedNodesMax = 256;
 
-Result<std::string> nothing_but(const Result<void>& done) {
+Result<std::string> as_empty_reply(const Result<void>& done) {
   TRY_VOID(done);
   return std::string();
 }
@@ -77,7 +77,7 @@ Task<> GroupReplica::run() {
 
 Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(rollback.run());
-  children.spawn(group.id() == kRootGroup ? liveness.run() : follow_root());
+  children.spawn(group.id() == kRootGroup ? liveness.run() : sync_with_root_group());
   children.spawn(expiry.run());
   children.spawn(deletion.run());
   children.spawn(append_tasks.run());
@@ -102,7 +102,7 @@ Task<> GroupReplica::drive(Nursery& children) {
 
 // Copies changes of the cluster map and the incarnation into this group's log. Every server has the
 // root group's state, so this needs no message.
-Task<> GroupReplica::follow_root() {
+Task<> GroupReplica::sync_with_root_group() {
   for (;; co_await shared_.env.sleep(kFollowRootEvery)) {
     co_await group.leadership();
     const metadata::StateMachine& root = shared_.root.state();
@@ -197,15 +197,16 @@ void GroupReplica::describe_blocks(proto::GroupStatus& status) const {
 }
 
 void GroupReplica::hear(const proto::GroupNews& news) {
-  rollback.hear_of_root(news.rollback, shared_.root.state().settings().incarnation);
+  rollback.note_root_evidence(news.rollback, shared_.root.state().settings().incarnation);
   repair.hold(!rollback.trusted());
-  repair.give_way(std::ranges::any_of(news.groups, [this](const proto::GroupStatus& other) {
-    return other.available && other.has_urgent_repairs && other.id != group.id();
-  }));
+  repair.yield_to_urgent_group(
+      std::ranges::any_of(news.groups, [this](const proto::GroupStatus& other) {
+        return other.available && other.has_urgent_repairs && other.id != group.id();
+      }));
   std::set<BlockId> unreadable;
   if (group.leading())
     unreadable.insert(news.unreadable_blocks.begin(), news.unreadable_blocks.end());
-  unreadable_files.hear_of_all_groups(std::move(unreadable));
+  unreadable_files.note_blocks_of_all_groups(std::move(unreadable));
   for (const proto::ChunkServerNews& server : news.servers) {
     const NodeId node = server.node;
     liveness.heard(node, std::chrono::milliseconds(server.silent_ms));
@@ -234,7 +235,7 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
     co_return co_await snapshot_server.serve_packed(request.tree_snapshots());
   if (request.has_step()) {
     CO_TRY(step, metadata::unpack<metadata::GroupStep>(request.step()));
-    co_return nothing_but(co_await participant.take_step(std::move(step)));
+    co_return as_empty_reply(co_await participant.take_step(std::move(step)));
   }
   if (request.has_decision()) {
     CO_TRY(question, metadata::unpack<DecisionQuestion>(request.decision()));
@@ -261,7 +262,7 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
       CO_TRY(part, exports.part(question));
       co_return proto::encode_export_part(part);
     }
-    case Request::kKeepExport: co_return nothing_but(exports.keep(request.keep_export()));
+    case Request::kKeepExport: co_return as_empty_reply(exports.keep(request.keep_export()));
     case Request::kMove: co_return co_await move(request.move());
     case Request::kHandOverTo:
       co_await hand_over(NodeId(request.hand_over_to()));
@@ -290,7 +291,7 @@ Task<Result<std::string>> GroupReplica::relayed_heartbeat(proto::HeartbeatReques
   CO_TRY_VOID(co_await chunk_work.hear(request));
   proto::HeartbeatReply reply;
   co_await chunk_work.answer(request, reply);
-  reply.report_wanted = reports.take_wanted(request.node, false);
+  reply.report_wanted = reports.take_report_request(request.node, false);
   co_return to_wire(reply);
 }
 

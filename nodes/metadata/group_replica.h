@@ -40,8 +40,8 @@ class MoveGroupRequest;
 
 namespace dogfs::nodes {
 
-class KeyKeeper;
-class LeaderPace;
+class EncryptionKeyGuard;
+class SlowLeaderDetector;
 
 class GroupReplica {
  public:
@@ -52,8 +52,8 @@ class GroupReplica {
     MetadataGroup& root;
     RaftPeers& peers;
     GroupDirectory& directory;
-    KeyKeeper& keys;
-    LeaderPace& pace;
+    EncryptionKeyGuard& keys;
+    SlowLeaderDetector& pace;
     rpc::Client& rpc;
   };
   GroupReplica(const Shared& shared, MetadataGroup& group, MetadataState& state);
@@ -98,7 +98,7 @@ class GroupReplica {
 
  private:
   Task<> drive(Nursery& children);
-  Task<> follow_root();
+  Task<> sync_with_root_group();
   Task<Result<std::string>> relayed_heartbeat(proto::HeartbeatRequest request);
   Task<Result<std::string>> block_rows(proto::BlockRowsRequest request);
   Task<Result<std::string>> move(proto::MoveGroupRequest request);

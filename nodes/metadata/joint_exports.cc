@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kExportPartLimit = waits::kInsideRequest;
 
-std::unexpected<Error> export_dropped() {
+std::unexpected<Error> export_dropped_error() {
   return fail(Code::kNotFound, "the export took too long and was dropped; begin again");
 }
 
@@ -111,7 +111,7 @@ Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion questio
   Decoder position(question.position);
   uint32_t number = position.u32();
   if (!position.ok() || number >= exports_.at(question.id).groups.size())
-    co_return export_dropped();
+    co_return export_dropped_error();
   const Export running = exports_.at(question.id);
   CO_TRY_VOID(co_await keep(question.id, number + 1));
   CO_TRY(part, co_await part_of(running.groups[number],

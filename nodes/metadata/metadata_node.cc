@@ -8,23 +8,23 @@
 #include "core/rpc/server.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/metadata/chunk_call_service.h"
-#include "nodes/metadata/chunk_directions.h"
+#include "nodes/metadata/chunk_server_routing.h"
 #include "nodes/metadata/group_balancer.h"
 #include "nodes/metadata/joint_exports.h"
 #include "nodes/metadata/leader/memory_watch.h"
 #include "nodes/metadata/leader/slow_servers.h"
-#include "nodes/metadata/membership/greetings.h"
 #include "nodes/metadata/membership/group_service.h"
+#include "nodes/metadata/membership/member_greetings.h"
 #include "nodes/metadata/metadata_service.h"
 #include "nodes/metadata/other_groups.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/directory_check.h"
-#include "nodes/metadata/raft/leader_pace.h"
+#include "nodes/metadata/raft/slow_leader_detector.h"
 #include "nodes/metadata/relay/relay_service.h"
 #include "nodes/metadata/replica_router.h"
 #include "nodes/metadata/revocation_cost.h"
-#include "nodes/metadata/security/keys/key_keeper.h"
-#include "nodes/metadata/security/rights/key_use_book.h"
+#include "nodes/metadata/security/keys/encryption_key_guard.h"
+#include "nodes/metadata/security/rights/key_usage_log.h"
 #include "nodes/metadata/security/trust/own_trust.h"
 #include "nodes/metadata/security/trust/root_key_service.h"
 #include "nodes/metadata/security_service.h"
@@ -91,9 +91,9 @@ struct MetadataNode::Parts {
     pace.register_with(server);
     clock.register_with(server);
     service.register_with(server);
-    groups.set_news_answer([this](const proto::GroupNews& news) {
-      proto::GroupNews answer = others.answer_news(news);
-      directions.answer_news(news, answer);
+    groups.set_status_report_handler([this](const proto::GroupNews& news) {
+      proto::GroupNews answer = others.answer_status_report(news);
+      directions.answer_status_report(news, answer);
       return answer;
     });
     chunk_calls.register_with(server);
@@ -106,7 +106,7 @@ struct MetadataNode::Parts {
           return others.check_can_spare(leaver);
         });
     group_service.set_survival_count(
-        [this](const auto& servers) { return balancer.survival(servers); });
+        [this](const auto& servers) { return balancer.fault_tolerance(servers); });
     group_service.register_with(server);
     server_service.register_with(server);
     key_uses.register_with(server);
@@ -130,21 +130,21 @@ struct MetadataNode::Parts {
   MetadataGroup group;
   ClusterClock clock;
   MemoryGauge gauge;
-  TrustBook trust;
+  TrustStore trust;
   RootKeyService root_keys;
   Enrolment enrolment;
   HeldKeys held_keys;
   KeyWatch key_watch;
-  LeaderPace pace;
-  KeyKeeper keys;
-  rights::KeyUseBook key_uses;
+  SlowLeaderDetector pace;
+  EncryptionKeyGuard keys;
+  rights::KeyUsageLog key_uses;
   rights::TrustedUsers users;
   GroupDirectory directory;
   ReplicaRouter groups;
   GroupReplica& root;
   RelayService relay;
   OtherGroups others;
-  ChunkDirections directions;
+  ChunkServerRouting directions;
   ChunkCallService chunk_calls;
   JointExports exports;
   GroupBalancer balancer;
@@ -155,7 +155,7 @@ struct MetadataNode::Parts {
   ServerService server_service;
   RevocationCost revocation_cost;
   SecurityService security;
-  Greetings greetings;
+  MemberGreetings greetings;
   Admission admission;
   rpc::Server server;
 };
@@ -224,7 +224,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->pace.run());
   children.spawn(parts_->slow.run());
   children.spawn(parts_->held_keys.run());
-  children.spawn(parts_->key_watch.run([this] { return parts_->groups.led(); }));
+  children.spawn(parts_->key_watch.run([this] { return parts_->groups.led_groups(); }));
   children.spawn(announce());
   children.spawn(parts_->enrolment.run());
   children.spawn(stay_trusted());
@@ -232,7 +232,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
   children.spawn(parts_->clock.run());
-  children.spawn(parts_->memory.run([this] { return parts_->groups.led(); }));
+  children.spawn(parts_->memory.run([this] { return parts_->groups.led_groups(); }));
   if (env_.telemetry() != nullptr) children.spawn(parts_->key_uses.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();

@@ -12,7 +12,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/echo.h"
-#include "nodes/metadata/chunk_directions.h"
+#include "nodes/metadata/chunk_server_routing.h"
 #include "nodes/metadata/joint_exports.h"
 #include "nodes/metadata/leader/chunk_work.h"
 #include "nodes/metadata/leader/memory_watch.h"
@@ -28,7 +28,7 @@
 #include "nodes/metadata/security/keys/key_watch.h"
 #include "nodes/metadata/security/rights/roles.h"
 #include "nodes/metadata/security/trust/root_key_service.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -38,13 +38,13 @@ namespace {
 std::optional<metadata::SetNodeSpace> space_news(const placement::Node& known,
                                                  const proto::DiskTotals& now) {
   const uint64_t free = now.capacity_bytes - std::min(now.used_bytes, now.capacity_bytes);
-  const auto is_close = [&](placement::RoomUse use) {
-    const uint64_t before = placement::free_for(known, use);
+  const auto is_close = [&](placement::SpaceUse use) {
+    const uint64_t before = placement::free_bytes_for(known, use);
     const uint64_t left =
-        free - std::min(free, placement::kept_from(use, now.capacity_bytes, known.disks));
+        free - std::min(free, placement::reserved_bytes_for(use, now.capacity_bytes, known.disks));
     return std::max(left, before) - std::min(left, before) <= before / 8;
   };
-  using enum placement::RoomUse;
+  using enum placement::SpaceUse;
   if (now.capacity_bytes == known.capacity_bytes && is_close(kNewData) && is_close(kRepair) &&
       is_close(kFreeing))
     return std::nullopt;
@@ -90,7 +90,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   const KeyCommand command = request.run_key_command() ? KeyCommand::kRun : KeyCommand::kLastResult;
   if (request.only_master_keys())
     co_return co_await parts_.keys.answer(call.peer.principal.role, command);
-  if (parts_.group.leading() && !request.only_own()) co_await parts_.others.survey();
+  if (parts_.group.leading() && !request.only_own()) co_await parts_.others.refresh_statuses();
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
   reply.node = core.self().node;
@@ -243,10 +243,10 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
     co_await exchange_work(request, reply);
   }
   parts_.slow.answer(node, reply);
-  reply.applied = parts_.chunk_work.vouched_mark();
+  reply.applied = parts_.chunk_work.confirmed_log_mark();
   reply.cluster_version = parts_.group.state().settings().cluster_version;
   reply.trust_stamp = parts_.env.trust()->stamp();
-  reply.report_wanted = parts_.reports.take_wanted(node) || reply.report_wanted;
+  reply.report_wanted = parts_.reports.take_report_request(node) || reply.report_wanted;
   const auto& map = parts_.group.state().cluster_map();
   if (map.version() != request.map_version) reply.map = map.changes_since(request.map_version);
   co_return leader_reply(parts_.group.host().applied(), to_wire(reply));

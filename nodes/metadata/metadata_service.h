@@ -21,7 +21,7 @@ struct MemberStatus;
 
 namespace dogfs::nodes {
 
-class ChunkDirections;
+class ChunkServerRouting;
 class ChunkWork;
 class Coordinator;
 class JointExports;
@@ -32,7 +32,7 @@ class RollbackGuard;
 class RootKeyService;
 class ShardReports;
 class SlowServers;
-class TrustBook;
+class TrustStore;
 class UnreadableFiles;
 
 class MetadataService {
@@ -48,12 +48,12 @@ class MetadataService {
     Repair& repair;
     ShardReports& reports;
     ChunkWork& chunk_work;
-    ChunkDirections& directions;
+    ChunkServerRouting& directions;
     Coordinator& coordinator;
     OtherGroups& others;
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
-    TrustBook& trust;
+    TrustStore& trust;
     const MemoryWatch& memory;
     KeyWatch& keys;
     const RootKeyService& root_keys;

@@ -27,8 +27,8 @@ constexpr size_t kDirectoriesLookedAtMax = 10'000;
 template <class Message>
 Result<Message> parsed_answer(GroupId group, const Result<Buffer>& answer) {
   if (!answer)
-    return fail(group_lost(group, fmt::format("metadata group {} does not answer: {}", group,
-                                              answer.error().message)));
+    return fail(group_lost_error(group, fmt::format("metadata group {} does not answer: {}", group,
+                                                    answer.error().message)));
   Message message;
   TRY_VOID(rpc::parse(*answer, message));
   return message;
@@ -57,7 +57,7 @@ void add_report(proto::RepairReport& sum, proto::RepairReport part) {
 
 // Moves the rows of each other group to its part.
 template <class Rows, class PartOf>
-void deal_out(Rows& rows, const GroupDirectory& directory, const PartOf& part_of) {
+void split_by_group(Rows& rows, const GroupDirectory& directory, const PartOf& part_of) {
   Rows own;
   for (auto& row : rows) {
     const GroupId group = directory.group_of(slot_of(row.block));
@@ -70,11 +70,11 @@ void deal_out(Rows& rows, const GroupDirectory& directory, const PartOf& part_of
 
 OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory)
     : env_(env), root_(root), directory_(directory) {
-  root_.repair.set_others([this](const placement::Node& node) { return do_without(node); });
+  root_.repair.set_others([this](const placement::Node& node) { return can_spare_server(node); });
   root_.requests.set_others([this](metadata::ClusterStatus& status) { add_to(status); },
-                            [this] { return survey(); });
+                            [this] { return refresh_statuses(); });
   root_.requests.set_current_space([this](placement::Node& node) {
-    const repair::Space heard = root_.repair.heard_of(node.id).space;
+    const repair::ServerSpace heard = root_.repair.last_report_of(node.id).space;
     if (!root_.group.leading() || heard.capacity_bytes == 0 ||
         MUTANT("M4202", "df shows the space that the log has recorded"))
       return;
@@ -96,12 +96,12 @@ std::vector<GroupId> OtherGroups::others() const {
 void OtherGroups::take(const proto::GroupStatus& status) {
   directory_.note(status);
   if (status.id != kRootGroup && status.repair && !status.repair->rollback.empty())
-    root_.rollback.hear_of_group(status.repair->rollback,
-                                 Incarnation(static_cast<uint16_t>(status.rollback_seen)));
+    root_.rollback.note_group_evidence(status.repair->rollback,
+                                       Incarnation(static_cast<uint16_t>(status.rollback_seen)));
 }
 
-proto::GroupNews OtherGroups::answer_news(const proto::GroupNews& news) {
-  if (std::exchange(term_, root_.group.term()) != root_.group.term()) directory_.restart_patience();
+proto::GroupNews OtherGroups::answer_status_report(const proto::GroupNews& news) {
+  if (std::exchange(term_, root_.group.term()) != root_.group.term()) directory_.restart_timeouts();
   for (const proto::GroupStatus& status : news.groups) take(status);
   proto::GroupNews answer;
   bool urgent_elsewhere = false;
@@ -119,7 +119,7 @@ proto::GroupNews OtherGroups::answer_news(const proto::GroupNews& news) {
       if (group != kRootGroup) row.voters.push_back({.node = member.node});
     urgent_elsewhere |= group != kRootGroup && status.available && status.has_urgent_repairs;
   }
-  root_.repair.give_way(urgent_elsewhere);
+  root_.repair.yield_to_urgent_group(urgent_elsewhere);
   if (news.groups.empty()) return answer;
   answer.rollback = root_.rollback.evidence();
   share_unreadable_blocks(answer);
@@ -128,7 +128,7 @@ proto::GroupNews OtherGroups::answer_news(const proto::GroupNews& news) {
     proto::ChunkServerNews& row = answer.servers.emplace_back();
     row.node = id;
     row.silent_ms = static_cast<uint64_t>(to_ms(root_.liveness.silence(id)));
-    const Repair::Heard heard = root_.repair.heard_of(id);
+    const Repair::ServerReport heard = root_.repair.last_report_of(id);
     row.capacity_bytes = heard.space.capacity_bytes;
     row.used_bytes = heard.space.used_bytes;
     row.serves_clients = heard.serves_clients;
@@ -143,11 +143,11 @@ void OtherGroups::share_unreadable_blocks(proto::GroupNews& answer) {
     for (const BlockId block : directory_.last_status(group).unreadable_blocks)
       if (blocks.size() < kUnreadableBlocksToldMax) blocks.emplace(block);
   for (const BlockId block : blocks) answer.unreadable_blocks.push_back(block);
-  root_.unreadable_files.hear_of_all_groups(std::move(blocks));
+  root_.unreadable_files.note_blocks_of_all_groups(std::move(blocks));
 }
 
 // An answer may reveal a further group. Nobody waits for a group that has long been unresponsive.
-Task<> OtherGroups::survey() {
+Task<> OtherGroups::refresh_statuses() {
   for (std::set<GroupId> asked;;) {
     std::vector<GroupId> groups = others();
     std::erase_if(groups, [&](GroupId group) {
@@ -170,7 +170,7 @@ Task<> OtherGroups::ask_status(GroupId group) {
   if (status)
     take(*status);
   else
-    directory_.doubt(group);
+    directory_.mark_suspect(group);
 }
 
 std::vector<proto::GroupStatus> OtherGroups::statuses() const {
@@ -229,7 +229,7 @@ void OtherGroups::add_to(proto::FreeingReport& freeing, NodeId node) const {
       if (row.node == node) freeing.add(row.freeing);
 }
 
-bool OtherGroups::do_without(const placement::Node& node) const {
+bool OtherGroups::can_spare_server(const placement::Node& node) const {
   if (MUTANT("M316", "the root group alone declares a server empty")) return true;
   return std::ranges::all_of(others(), [&](GroupId group) {
     const proto::GroupStatus& told = directory_.last_status(group);
@@ -287,10 +287,10 @@ OtherGroups::Parts OtherGroups::take_parts(proto::HeartbeatRequest& request) con
   Parts parts;
   const std::vector<GroupId> groups = others();
   if (groups.empty()) return parts;
-  deal_out(request.deleted, directory_,
-           [&](GroupId group) -> auto& { return parts[group].deleted; });
-  deal_out(request.verdicts, directory_,
-           [&](GroupId group) -> auto& { return parts[group].verdicts; });
+  split_by_group(request.deleted, directory_,
+                 [&](GroupId group) -> auto& { return parts[group].deleted; });
+  split_by_group(request.verdicts, directory_,
+                 [&](GroupId group) -> auto& { return parts[group].verdicts; });
   for (const GroupId group : groups) {
     const bool idle = !directory_.last_status(group).wants_heartbeats ||
                       !directory_.available(group) || !root_.rollback.trusted();

@@ -25,16 +25,16 @@ class OtherGroups {
   OtherGroups(const OtherGroups&) = delete;
   OtherGroups& operator=(const OtherGroups&) = delete;
 
-  proto::GroupNews answer_news(const proto::GroupNews& news);
+  proto::GroupNews answer_status_report(const proto::GroupNews& news);
 
   // Fetches the current status of every group, which the methods below then use.
-  Task<> survey();
+  Task<> refresh_statuses();
   std::vector<proto::GroupStatus> statuses() const;
   void add_to(metadata::ClusterStatus& status) const;
   void add_to(proto::RepairReport& report) const;
   void add_to(proto::FreeingReport& freeing, NodeId node) const;
   // Whether every other group has found that it needs no shard of this dead server.
-  bool do_without(const placement::Node& node) const;
+  bool can_spare_server(const placement::Node& node) const;
   // kUnavailable while a group moves, has no leader, or has a member that the root group lacks.
   Result<void> check_members_follow() const;
   // kPrecondition if a group would have no majority without this server and its directory. A

@@ -15,8 +15,8 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kNewsEvery = 250ms;
-constexpr Duration kNewsLimit = waits::kOpinion;
+constexpr Duration kStatusReportEvery = 250ms;
+constexpr Duration kStatusReportLimit = waits::kOpinion;
 
 }  // namespace
 
@@ -49,16 +49,16 @@ Task<> ReplicaRouter::run() {
 }
 
 Task<> ReplicaRouter::drive(Nursery& children) {
-  struct Leave {
+  struct ExitGuard {
     Nursery*& children;
-    ~Leave() { children = nullptr; }
+    ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   for (const auto& [group, hosted] : replicas_) children.spawn(hosted.replica->run());
   while (!shared_.directory.partitioned()) co_await shared_.root.stepped().wait();
-  for (;; co_await shared_.env.sleep(kNewsEvery)) co_await exchange_news();
+  for (;; co_await shared_.env.sleep(kStatusReportEvery)) co_await exchange_status_reports();
 }
 
-Task<> ReplicaRouter::exchange_news() {
+Task<> ReplicaRouter::exchange_status_reports() {
   proto::GroupNews own;
   for (const auto& [group, hosted] : replicas_) {
     GroupReplica& replica = *hosted.replica;
@@ -71,7 +71,8 @@ Task<> ReplicaRouter::exchange_news() {
   partner_.tell(own);
   proto::GroupRequest request;
   request.set_news(to_wire(own));
-  const auto answer = co_await shared_.directory.ask(kRootGroup, std::move(request), kNewsLimit);
+  const auto answer =
+      co_await shared_.directory.ask(kRootGroup, std::move(request), kStatusReportLimit);
   proto::GroupNews news;
   if (!answer || !rpc::parse(*answer, news)) co_return;
   partner_.hear(news);
@@ -98,7 +99,7 @@ void ReplicaRouter::hibernate_or_wake(const proto::GroupStatus& status) {
     host.hibernate(shared_.options.groups.hibernate_after, status.settled_at);
 }
 
-std::vector<MetadataGroup*> ReplicaRouter::led() const {
+std::vector<MetadataGroup*> ReplicaRouter::led_groups() const {
   std::vector<MetadataGroup*> groups;
   for (const auto& [id, hosted] : replicas_)
     if (hosted.replica->group.leading()) groups.push_back(&hosted.replica->group);
@@ -129,7 +130,7 @@ void ReplicaRouter::describe(Metrics& metrics) const {
   }
   metrics.add("dogfs_groups_hosted", "Metadata groups that this server is a member of.",
               hosted_groups);
-  metrics.add("dogfs_groups_led", "Metadata groups that this server leads.", led().size());
+  metrics.add("dogfs_groups_led", "Metadata groups that this server leads.", led_groups().size());
   metrics.add("dogfs_transactions_total", "Transactions across groups that this server began.",
               transactions);
 }
@@ -194,7 +195,7 @@ Task<Result<rpc::Reply>> ReplicaRouter::call_group(rpc::Call call) {
   if (request.has_news() && replica == root_) {
     proto::GroupNews news;
     CO_TRY_VOID(from_wire(request.news(), news));
-    co_return leader_reply(host.applied(), to_wire(answer_news_(news)));
+    co_return leader_reply(host.applied(), to_wire(status_report_handler_(news)));
   }
   auto body = co_await replica->answer(std::move(request));
   if (!body && body.error().is(Code::kNotLeader))

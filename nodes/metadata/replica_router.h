@@ -22,19 +22,21 @@ class ReplicaRouter {
 
   GroupReplica& root() { return *root_; }
   // The groups that this server leads.
-  std::vector<MetadataGroup*> led() const;
+  std::vector<MetadataGroup*> led_groups() const;
   std::vector<GroupReplica*> leading() const;
   // The memory of all hosted rows, as the MemoryGauge counts it.
   uint64_t table_bytes() const;
   // The handler with which the root group's leader answers a server's status report.
-  using AnswerNews = std::function<proto::GroupNews(const proto::GroupNews&)>;
-  void set_news_answer(AnswerNews answer) { answer_news_ = std::move(answer); }
+  using StatusReportHandler = std::function<proto::GroupNews(const proto::GroupNews&)>;
+  void set_status_report_handler(StatusReportHandler answer) {
+    status_report_handler_ = std::move(answer);
+  }
   // `tell` adds to this server's status report before it is sent, and `hear` sees the reply.
-  struct NewsPartner {
+  struct StatusReportHooks {
     std::function<void(proto::GroupNews&)> tell;
     std::function<void(const proto::GroupNews&)> hear;
   };
-  void set_news_partner(NewsPartner partner) { partner_ = std::move(partner); }
+  void set_status_report_hooks(StatusReportHooks partner) { partner_ = std::move(partner); }
 
   void register_with(rpc::Server& server);
   // Runs all replicas and sends their status reports, until cancelled.
@@ -50,7 +52,7 @@ class ReplicaRouter {
   GroupReplica& add(RaftHost& host, ReplicatedState& state);
   GroupReplica* find(const std::optional<metadata::Route>& route) const;
   Task<> drive(Nursery& children);
-  Task<> exchange_news();
+  Task<> exchange_status_reports();
   void hibernate_or_wake(const proto::GroupStatus& status);
   void execute(rpc::Call call, rpc::Responder respond);
   void query(rpc::Call call, rpc::Responder respond);
@@ -62,8 +64,8 @@ class ReplicaRouter {
   std::map<GroupId, Hosted> replicas_;
   GroupReplica* root_ = nullptr;
   Nursery* children_ = nullptr;  // set only while run() is active
-  AnswerNews answer_news_;
-  NewsPartner partner_;
+  StatusReportHandler status_report_handler_;
+  StatusReportHooks partner_;
 };
 
 }  // namespace dogfs::nodes

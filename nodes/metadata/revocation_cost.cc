@@ -32,7 +32,7 @@ std::set<NodeId> newly_revoked(const trust::State& before, const trust::State& a
   std::set<NodeId> nodes;
   for (const auto& [key, server] : after.servers) {
     const auto old = before.servers.find(key);
-    if (server.standing == trust::Standing::kRevoked && old != before.servers.end() &&
+    if (server.standing == trust::KeyStatus::kRevoked && old != before.servers.end() &&
         old->second.valid())
       nodes.insert(server.node);
   }
@@ -93,7 +93,7 @@ Task<> RevocationCost::probe(placement::Node node, Nodes& serving) {
 }
 
 Task<std::vector<std::string>> RevocationCost::lost_quorums(Nodes serving, Nodes leaving) {
-  co_await parts_.others.survey();
+  co_await parts_.others.refresh_statuses();
   std::vector<std::string> lines;
   const auto check_quorum = [&](const std::string& group, const std::vector<raft::Member>& voters) {
     Nodes absent;
@@ -148,7 +148,7 @@ Task<std::vector<std::string>> RevocationCost::lost_storage(Nodes serving, Nodes
         "{} could not be read; first drain it, or start the chunk servers that are down",
         counted(effect.unreadable(), "block")));
   const uint32_t needed = parts_.group.state().settings_in_force().policy.min_shards();
-  if (effect.with_room() < needed && placement::servers_with_room(map) >= needed)
+  if (effect.servers_not_full() < needed && placement::servers_with_space(map) >= needed)
     lines.emplace_back("too few chunk servers would be left to store files; first start another");
   co_return lines;
 }

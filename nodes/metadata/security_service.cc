@@ -21,8 +21,8 @@ namespace {
 
 using proto::ChangeTrustReply;
 using proto::ChangeTrustRequest;
+using trust::KeyStatus;
 using trust::Mode;
-using trust::Standing;
 using trust::State;
 
 constexpr Duration kCallerBlocksFor = 60s;  // how long an unauthenticated caller blocks `require`
@@ -93,13 +93,15 @@ Error no_such_server() {
           "shows them"};
 }
 
-bool is_meant(const std::string& name, const crypto::Key& key, const trust::ServerKey& server) {
+bool matches_server_name(const std::string& name, const crypto::Key& key,
+                         const trust::ServerKey& server) {
   return server.name == name || trust::parse_fingerprint(name) == trust::fingerprint_of(key);
 }
 
 Result<void> ask_to_renew(const std::string& name, State& state, ChangeTrustReply& plan) {
   for (auto& [key, server] : state.servers) {
-    if (server.standing != Standing::kConfirmed || !(name.empty() || is_meant(name, key, server)))
+    if (server.standing != KeyStatus::kConfirmed ||
+        !(name.empty() || matches_server_name(name, key, server)))
       continue;
     server.renew = true;
     plan.lines.push_back(fmt::format("{} makes a new key while it serves, in place of {}",
@@ -111,14 +113,15 @@ Result<void> ask_to_renew(const std::string& name, State& state, ChangeTrustRepl
 // Revokes all keys of the node, because a renewal in progress would give a thief a new key.
 Result<void> revoke_keys(const std::string& name, State& state, ChangeTrustReply& plan) {
   for (auto& [key, server] : state.servers) {
-    if (!is_meant(name, key, server) || server.standing == Standing::kReplaced) continue;
+    if (!matches_server_name(name, key, server) || server.standing == KeyStatus::kReplaced)
+      continue;
     plan.lines.push_back(fmt::format("the key {} of {} is revoked", key_text(key), server.name));
-    if (server.standing == Standing::kConfirmed) {
+    if (server.standing == KeyStatus::kConfirmed) {
       plan.lines.push_back(
           fmt::format("{} is locked out until it is started with a new token", server.name));
       trust::revoke_node(state, server.node);
     }
-    server.standing = Standing::kRevoked;
+    server.standing = KeyStatus::kRevoked;
     if (server.role == trust::Role::kMetadata)
       plan.lines.push_back(
           "its disk holds the authority's key: replace and retire the authority, too");
@@ -144,7 +147,7 @@ std::vector<const placement::Node*> SecurityService::members() const {
 Result<void> SecurityService::install(const trust::Principal& caller, std::string_view bytes,
                                       State& state, Plan& plan) const {
   if (!caller.key) return fail(Code::kDenied, "an authority's key is taken over TLS only");
-  TRY(foundation, trust::Foundation::decode(bytes));
+  TRY(foundation, trust::BootstrapSecrets::decode(bytes));
   const std::string name = trust::fingerprint_text(foundation.fingerprint());
   if (state.authorities.empty()) {
     const uint32_t version = group_.state().settings().cluster_version;
@@ -153,7 +156,7 @@ Result<void> SecurityService::install(const trust::Principal& caller, std::strin
                   "the cluster runs as version {}, and security needs version {}; upgrade all "
                   "servers, then run dogfs admin upgrade",
                   version, metadata::kSecurityVersion);
-    state = trust::founded(foundation, Mode::kAllow, env_.wall_now());
+    state = trust::bootstrap_state(foundation, Mode::kAllow, env_.wall_now());
     plan.lines.push_back(fmt::format("the cluster gets the authority {}", name));
     plan.lines.push_back(fmt::format("its {} fetch certificates and use TLS from then on",
                                      counted(members().size(), "server")));
@@ -208,13 +211,14 @@ Result<void> SecurityService::set_mode(uint32_t number, State& state, Plan& plan
   return {};
 }
 
-Result<void> SecurityService::tell_foundation(bool next, const State& state, Plan& plan) {
+Result<void> SecurityService::reply_with_bootstrap_secrets(bool next, const State& state,
+                                                           Plan& plan) {
   const auto last = static_cast<uint32_t>(state.authorities.size() - 1);
   const auto seed = env_.trust()->authority_seed(last);
   const auto secret = env_.trust()->credentials().cluster_secret;
   if (!seed || !secret)
     return fail(Code::kUnavailable, "the leader does not have the authority's key yet");
-  trust::Foundation foundation{
+  trust::BootstrapSecrets foundation{
       .secret = *secret, .seed = *seed, .chain = state.chain_of(last), .root_keys = {}};
   for (const auto& [key, root] : state.root_keys)
     if (root.name != trust::kOldRootName) foundation.root_keys.push_back(root);
@@ -281,7 +285,7 @@ Result<void> SecurityService::decide(const trust::Principal& caller, const Reque
       return set_mode(request.mode(), state, plan);
     case Request::kNextFoundation:
       TRY_VOID(check_is_root(caller));
-      return tell_foundation(request.next_foundation(), state, plan);
+      return reply_with_bootstrap_secrets(request.next_foundation(), state, plan);
     case Request::kRetire:
       TRY_VOID(check_is_root(caller));
       retire(state, plan);
@@ -343,7 +347,7 @@ Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
     }));
   }
   if (request.has_install() && !request.dry_run()) {
-    CO_TRY(foundation, trust::Foundation::decode(request.install()));
+    CO_TRY(foundation, trust::BootstrapSecrets::decode(request.install()));
     CO_TRY_VOID(co_await book_.own().keep_secret(foundation.secret));
   }
   report(reply);

@@ -16,7 +16,7 @@ class RevocationCost;
 
 class SecurityService {
  public:
-  SecurityService(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustBook& book,
+  SecurityService(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustStore& book,
                   const Enrolment& enrolment, RevocationCost& cost)
       : env_(env), group_(group), peers_(peers), book_(book), enrolment_(enrolment), cost_(cost) {}
 
@@ -34,7 +34,7 @@ class SecurityService {
   Result<void> install(const trust::Principal& caller, std::string_view bytes, trust::State& state,
                        Plan& plan) const;
   Result<void> set_mode(uint32_t number, trust::State& state, Plan& plan) const;
-  Result<void> tell_foundation(bool next, const trust::State& state, Plan& plan);
+  Result<void> reply_with_bootstrap_secrets(bool next, const trust::State& state, Plan& plan);
   void retire(trust::State& state, Plan& plan) const;
   std::vector<const placement::Node*> members() const;
   void report(Plan& reply) const;
@@ -42,7 +42,7 @@ class SecurityService {
   Env& env_;
   MetadataGroup& group_;
   const RaftPeers& peers_;
-  TrustBook& book_;
+  TrustStore& book_;
   const Enrolment& enrolment_;
   RevocationCost& cost_;
 };

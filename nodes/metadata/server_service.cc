@@ -15,7 +15,7 @@
 #include "nodes/metadata/other_groups.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/security/audit.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -57,10 +57,10 @@ Task<Result<rpc::Reply>> ServerService::change(rpc::Call call) {
   }
   CO_TRY(servers, find(request));
   const auto& map = group_.state().cluster_map();
-  Outlook outlook{.stop = {map, servers, silence()},
-                  .drain = {map, servers, silence(),
-                            placement::strategy_of(group_.state().settings().strategy)}};
-  CO_TRY_VOID(co_await look_at_blocks(outlook));
+  ServerImpact outlook{.stop = {map, servers, silence()},
+                       .drain = {map, servers, silence(),
+                                 placement::strategy_of(group_.state().settings().strategy)}};
+  CO_TRY_VOID(co_await scan_blocks(outlook));
   switch (request.action()) {
     case proto::TELL: break;
     case proto::EMPTY:
@@ -74,7 +74,7 @@ Task<Result<rpc::Reply>> ServerService::change(rpc::Call call) {
       CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kGone));
       break;
     case proto::REPORT:
-      for (const NodeId server : servers) reports_.want(server);
+      for (const NodeId server : servers) reports_.request_report(server);
       break;
     default:
       co_return fail(Code::kUnsupported, "this leader does not know the request; upgrade it");
@@ -98,14 +98,14 @@ Result<std::set<NodeId>> ServerService::find(const proto::ChangeServersRequest& 
 }
 
 // A draining server that dies stays in the state kDraining, so its liveness is looked up here.
-repair::Silence ServerService::silence() const {
-  repair::Silence silence;
+repair::UnresponsiveServers ServerService::silence() const {
+  repair::UnresponsiveServers silence;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.state == NodeState::kDraining && liveness_.silent(id)) silence.suspect.insert(id);
   return silence;
 }
 
-Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
+Task<Result<void>> ServerService::scan_blocks(ServerImpact& outlook) {
   return visit_blocks([&outlook](BlockId block, const metadata::BlockRow& row) {
     outlook.stop.add(row);
     outlook.drain.add(block, row);
@@ -125,11 +125,11 @@ Task<Result<void>> ServerService::visit_blocks(repair::VisitBlock add) {
     co_return fail(Code::kUnavailable, "the metadata were split meanwhile; ask again");
   if (slots.all()) co_return Result<void>();
   CO_TRY_VOID(co_await others_.visit_blocks(add));
-  co_await others_.survey();
+  co_await others_.refresh_statuses();
   co_return group_.leads(term) ? Result<void>() : fail(new_leader());
 }
 
-Result<void> ServerService::check_empty(const Outlook& outlook) const {
+Result<void> ServerService::check_empty(const ServerImpact& outlook) const {
   const StopEffect& effect = outlook.stop;
   const auto& state = group_.state();
   if (state.settings().cluster_version < metadata::kPlacementsVersion)
@@ -143,18 +143,18 @@ Result<void> ServerService::check_empty(const Outlook& outlook) const {
                 "{} {} more shards than the {} that would be left can take, one each; add chunk "
                 "servers first",
                 counted(effect.without_place(), "block"),
-                agreeing(effect.without_place(), "has", "have"),
+                singular_or_plural(effect.without_place(), "has", "have"),
                 counted(effect.live(), "chunk server"));
-  if (outlook.drain.without_room() == 0) return {};
+  if (outlook.drain.blocks_without_space() == 0) return {};
   return fail(
       Code::kNoSpace,
       "the servers that could take shards of {} lack room for {}; add disks or chunk servers first",
-      counted(outlook.drain.without_room(), "block"),
-      size_in_words(outlook.drain.bytes_without_room()));
+      counted(outlook.drain.blocks_without_space(), "block"),
+      size_in_words(outlook.drain.bytes_without_space()));
 }
 
 // Why a drain would be refused, or stands still.
-std::string ServerService::obstacle(const Outlook& outlook) const {
+std::string ServerService::refusal_reason(const ServerImpact& outlook) const {
   if (!rollback_.evidence().empty())
     return "no shard is moved while the metadata are rolled back; see dogfs status";
   if (const auto possible = check_empty(outlook); !possible) return possible.error().message;
@@ -162,7 +162,7 @@ std::string ServerService::obstacle(const Outlook& outlook) const {
     return fmt::format(
         "{} {} too few shards left to be moved; start the unresponsive chunk servers, or remove "
         "the files that dogfs fsck names",
-        counted(stuck, "block"), agreeing(stuck, "has", "have"));
+        counted(stuck, "block"), singular_or_plural(stuck, "has", "have"));
   const bool under_way = std::ranges::all_of(outlook.stop.use(), [this](const auto& server) {
     return group_.state().cluster_map().find(server.first)->state == NodeState::kDraining;
   });
@@ -199,7 +199,7 @@ Task<Result<void>> ServerService::set_state(std::set<NodeId> servers, NodeState 
   co_return Result<void>();
 }
 
-rpc::Reply ServerService::answer(const Outlook& outlook) const {
+rpc::Reply ServerService::answer(const ServerImpact& outlook) const {
   const StopEffect& effect = outlook.stop;
   const auto& state = group_.state();
   proto::ChangeServersReply reply;
@@ -215,7 +215,7 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
     row.state = node->state;
     row.shards = use.shards;
     row.bytes = use.bytes;
-    const ShardReports::Told told = reports_.told(id);
+    const ShardReports::ReportedState told = reports_.told(id);
     row.reports = told.reports;
     row.missing = told.missing;
     row.unknown = told.unknown;
@@ -229,7 +229,7 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
     reply.targets.push_back(node.name);
     reply.bytes_per_second += repair_.bytes_per_second(id);
   }
-  reply.obstacle = obstacle(outlook);
+  reply.obstacle = refusal_reason(outlook);
   reply.exposed = outlook.drain.exposed();
   reply.lost = effect.lost();
   reply.unreadable = effect.unreadable();
@@ -239,7 +239,7 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
   const metadata::ClusterSettings settings = state.settings_in_force();
   const uint32_t usual = settings.policy.min_shards();
   reply.writable =
-      effect.with_room() >=
+      effect.servers_not_full() >=
       (effect.live() < usual ? metadata::servers_for_put(state.cluster_map(), settings) : usual);
   return leader_reply(group_.host().applied(), to_wire(reply));
 }

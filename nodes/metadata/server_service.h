@@ -26,13 +26,13 @@ class OtherGroups;
 class Repair;
 class RollbackGuard;
 class ShardReports;
-class TrustBook;
+class TrustStore;
 
 class ServerService {
  public:
   ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
                 ShardReports& reports, const Repair& repair, RollbackGuard& rollback,
-                TrustBook& trust, OtherGroups& others)
+                TrustStore& trust, OtherGroups& others)
       : env_(env),
         group_(group),
         peers_(peers),
@@ -48,20 +48,20 @@ class ServerService {
   Task<Result<void>> visit_blocks(repair::VisitBlock add);
 
  private:
-  struct Outlook {
+  struct ServerImpact {
     repair::StopEffect stop;
     repair::DrainPlan drain;
   };
 
   Task<Result<rpc::Reply>> change(rpc::Call call);
   Result<std::set<NodeId>> find(const proto::ChangeServersRequest& request) const;
-  repair::Silence silence() const;
-  Task<Result<void>> look_at_blocks(Outlook& outlook);
-  Result<void> check_empty(const Outlook& outlook) const;
-  std::string obstacle(const Outlook& outlook) const;
+  repair::UnresponsiveServers silence() const;
+  Task<Result<void>> scan_blocks(ServerImpact& outlook);
+  Result<void> check_empty(const ServerImpact& outlook) const;
+  std::string refusal_reason(const ServerImpact& outlook) const;
   Result<void> check_remove(const repair::StopEffect& effect, bool lost) const;
   Task<Result<void>> set_state(std::set<NodeId> servers, placement::NodeState state);
-  rpc::Reply answer(const Outlook& outlook) const;
+  rpc::Reply answer(const ServerImpact& outlook) const;
 
   Env& env_;
   MetadataGroup& group_;
@@ -70,7 +70,7 @@ class ServerService {
   ShardReports& reports_;
   const Repair& repair_;
   RollbackGuard& rollback_;
-  TrustBook& trust_;
+  TrustStore& trust_;
   OtherGroups& others_;
 };
 

@@ -44,15 +44,16 @@ bool commits_upload(const metadata::Operation& operation) {
 
 }  // namespace
 
-std::unexpected<Failure> ClusterCalls::failure(std::string_view path, const Error& error) const {
+std::unexpected<MountFailure> ClusterCalls::failure(std::string_view path,
+                                                    const Error& error) const {
   const int number = errno_of(error);
   if (number == EIO || number == EPERM || number == ENOSPC)
     parts_.env.log().warning("{}: {}", metadata::shown(path), error.message);
   return refuse(error);
 }
 
-Task<bool> ClusterCalls::outwait(Error error, Backoff* backoff) const {
-  if (!parts_.options.hard || !Failure(error).is_transient() || error.is(Code::kUnknown))
+Task<bool> ClusterCalls::wait_if_transient(Error error, Backoff* backoff) const {
+  if (!parts_.options.hard || !MountFailure(error).is_transient() || error.is(Code::kUnknown))
     co_return false;
   if (backoff->pauses() == 0) parts_.env.log().warning("a request waits: {}", error.message);
   co_await parts_.env.sleep(with_jitter(backoff->next(), parts_.env.random()));
@@ -70,7 +71,8 @@ Task<Result<metadata::InodeFound>> ClusterCalls::ask(metadata::InodeQuery query)
     ++parts_.counts.queries;
     auto found = co_await parts_.puts.session.query_for<metadata::InodeFound>(query);
     if (found) co_return std::move(found->value);
-    if (!co_await outwait(found.error(), &backoff)) co_return fail(std::move(found).error());
+    if (!co_await wait_if_transient(found.error(), &backoff))
+      co_return fail(std::move(found).error());
   }
 }
 
@@ -86,12 +88,14 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
     if (commits_upload(operation)) co_return fail(std::move(done).error());
-    if (!co_await outwait(done.error(), &backoff)) co_return fail(std::move(done).error());
+    if (!co_await wait_if_transient(done.error(), &backoff))
+      co_return fail(std::move(done).error());
   }
 }
 
 // The end of a file that is appended to natively is known only to a chunk server.
-Task<Attempt<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found, Asked asked) {
+Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found,
+                                       RequestTime asked) {
   if (!found.opening.ticket.empty()) inode->ticket = found.opening;
   if (found.status.appending) {
     const metadata::LocateQuery end{
@@ -106,15 +110,15 @@ Task<Attempt<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& fou
   parts_.inodes.accept(*inode, found.layout, asked);
   if (!found.target.empty()) inode->target = found.target;
   settle_caches_soon(inode);
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
-                                                          metadata::InodeQuery query) {
+Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
+                                                              metadata::InodeQuery query) {
   // A directory is found by its id alone, also where moves have buried it too deep.
   query.inode = inode->full_name();
   if (query.inode.opening.path.size() > limits::kPathBytesMax) query.inode.opening = {"/"};
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   auto found = co_await ask(query);
   const bool tries_ticket = !found && may_be_stale(found.error()) &&
                             !inode->ticket.ticket.empty() && query.inode.opening != inode->ticket;
@@ -124,7 +128,7 @@ Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
   }
   const bool is_gone =
       found ? found->obstacle == Obstacle::kStale : found.error().is(Code::kNotFound);
-  if (is_gone && !inode->removed) parts_.inodes.drop_kept();
+  if (is_gone && !inode->removed) parts_.inodes.drop_cached();
   if (is_gone) co_return refuse(Obstacle::kStale);
   if (!found) co_return failure(inode->path(), found.error());
   if (found->obstacle != Obstacle::kNone) co_return refuse(found->obstacle);
@@ -149,26 +153,26 @@ Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
   co_return *std::move(found);
 }
 
-Task<Attempt<bool>> ClusterCalls::find_again(InodePointer inode) {
+Task<MountResult<bool>> ClusterCalls::refresh_inode_path(InodePointer inode) {
   const metadata::InodeName before = inode->full_name();
   CO_TRY_VOID(co_await inspect(inode));
   co_return inode->full_name() != before;
 }
 
-Task<Attempt<bool>> ClusterCalls::find_any_again(std::vector<InodePointer> named) {
+Task<MountResult<bool>> ClusterCalls::refresh_any_inode_path(std::vector<InodePointer> named) {
   bool any_moved = false;
   for (const InodePointer& inode : named) {
-    const auto moved = co_await find_again(inode);
+    const auto moved = co_await refresh_inode_path(inode);
     if (!moved && !moved.error().is(Code::kDenied)) co_return moved;
     any_moved = any_moved || moved.value_or(false);
   }
   co_return any_moved;
 }
 
-Task<Attempt<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
+Task<MountResult<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     if (is_too_long(*directory, name)) co_return refuse(ENAMETOOLONG);
-    const Asked asked = parts_.inodes.now();
+    const RequestTime asked = parts_.inodes.now();
     const std::string path = directory->path_of(name);
     auto found = co_await ask({.path = path, .directory = directory->file.file});
     if (found && found->obstacle == Obstacle::kNone) {
@@ -182,14 +186,14 @@ Task<Attempt<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::s
     }
     if (found && found->obstacle != Obstacle::kStale) co_return refuse(found->obstacle);
     if (!found && !may_be_stale(found.error())) co_return failure(path, found.error());
-    CO_TRY_VOID(co_await find_any_again({directory}));
+    CO_TRY_VOID(co_await refresh_any_inode_path({directory}));
     if (!found && directory->path_of(name) == path) co_return failure(path, found.error());
   }
   co_return refuse(Obstacle::kStale);
 }
 
-Task<Attempt<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
-                                                    uint32_t count) {
+Task<MountResult<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
+                                                        uint32_t count) {
   Backoff backoff = kOutageBackoff;
   for (int attempt = 0; attempt < kPathAttemptsMax;) {
     if (is_too_long(*directory)) co_return refuse(ENAMETOOLONG);
@@ -198,17 +202,17 @@ Task<Attempt<metadata::Listing>> ClusterCalls::list(InodePointer directory, std:
     auto page = co_await parts_.client.list(
         {.path = path, .after = after, .limit = count, .directory = directory->file.file});
     if (page) co_return std::move(page->listing);
-    if (co_await outwait(page.error(), &backoff)) continue;
+    if (co_await wait_if_transient(page.error(), &backoff)) continue;
     ++attempt;
     if (!may_be_stale(page.error())) co_return failure(path, page.error());
-    CO_TRY_VOID(co_await find_any_again({directory}));
+    CO_TRY_VOID(co_await refresh_any_inode_path({directory}));
     if (directory->path() == path && page.error().is(Code::kDenied)) co_return refuse(EACCES);
   }
   co_return refuse(Obstacle::kStale);
 }
 
-Task<Attempt<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
-                                           metadata::Operation operation) {
+Task<MountResult<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
+                                               metadata::Operation operation) {
   std::vector<metadata::LocateQuery> files;
   if (const auto* move = std::get_if<metadata::MoveEntry>(&operation))
     files.push_back({.path = move->from});
@@ -220,11 +224,12 @@ Task<Attempt<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
         parts_.client.read_path().calls, parts_.puts.session, file, parts_.options.timeout);
     if (!closed && !may_be_stale(closed.error())) co_return failure(file.path, closed.error());
   }
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Attempt<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePointer> named,
-                                                           Maker make, bool persists) {
+Task<MountResult<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePointer> named,
+                                                               OperationFactory make,
+                                                               bool persists) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     if (std::ranges::any_of(named, [](auto& inode) { return is_too_long(*inode); }))
       co_return refuse(ENAMETOOLONG);
@@ -245,7 +250,7 @@ Task<Attempt<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
       co_return failure(path, done.error());
     const Obstacle obstacle = done ? done->obstacle : Obstacle::kStale;
     if (obstacle == Obstacle::kStale) {
-      CO_TRY_VOID(co_await find_any_again(named));
+      CO_TRY_VOID(co_await refresh_any_inode_path(named));
       if (!done && make() == operation)
         co_return of_target != 0 ? refuse(of_target) : failure(path, done.error());
     } else if (obstacle == Obstacle::kNotEnabled) {
@@ -264,13 +269,13 @@ Task<Attempt<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
   co_return refuse(EBUSY);
 }
 
-Task<Attempt<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer inode) {
+Task<MountResult<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer inode) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     const metadata::InodeName name = inode->full_name();
     const auto started = co_await parts_.puts.session.execute_for<metadata::UploadStarted>(
         metadata::StartUpload{.for_file = name});
     if (started) co_return started->value;
-    if (may_be_stale(started.error())) CO_TRY_VOID(co_await find_any_again({inode}));
+    if (may_be_stale(started.error())) CO_TRY_VOID(co_await refresh_any_inode_path({inode}));
     if (inode->full_name() == name) co_return failure(inode->path(), started.error());
   }
   co_return refuse(Obstacle::kStale);

@@ -46,17 +46,19 @@ class ClusterCalls {
   explicit ClusterCalls(MountParts& parts) : parts_(parts) {}
 
   // Fetches an inode's status by its id. `query` selects further details.
-  Task<Attempt<metadata::InodeFound>> inspect(InodePointer inode, metadata::InodeQuery query = {});
-  Task<Attempt<InodePointer>> look_up(InodePointer directory, std::string name);
-  Task<Attempt<metadata::Listing>> list(InodePointer directory, std::string after, uint32_t count);
+  Task<MountResult<metadata::InodeFound>> inspect(InodePointer inode,
+                                                  metadata::InodeQuery query = {});
+  Task<MountResult<InodePointer>> look_up(InodePointer directory, std::string name);
+  Task<MountResult<metadata::Listing>> list(InodePointer directory, std::string after,
+                                            uint32_t count);
 
   // `make` is called for each attempt, with the paths of that moment; `named` are the inodes whose
   // paths it uses. Refusals that the mount has to overcome are in the result; all others are
   // errors. A change that `persists` is sent until it is answered, whatever the timeout is.
-  using Maker = std::function<metadata::Operation()>;
-  Task<Attempt<metadata::InodeChanged>> change(std::vector<InodePointer> named, Maker make,
-                                               bool persists = false);
-  Task<Attempt<metadata::UploadStarted>> start_upload(InodePointer inode);
+  using OperationFactory = std::function<metadata::Operation()>;
+  Task<MountResult<metadata::InodeChanged>> change(std::vector<InodePointer> named,
+                                                   OperationFactory make, bool persists = false);
+  Task<MountResult<metadata::UploadStarted>> start_upload(InodePointer inode);
 
   // Waits until the kernel has dropped what others have changed since it cached the inode.
   Task<> settle_caches(InodePointer inode);
@@ -64,21 +66,21 @@ class ClusterCalls {
   void settle_caches_soon(const InodePointer& inode);
 
   // On a hard mount, pauses after a refusal that will pass. True: send the request again.
-  Task<bool> outwait(Error error, Backoff* backoff) const;
+  Task<bool> wait_if_transient(Error error, Backoff* backoff) const;
   static constexpr Backoff kOutageBackoff{100ms, 1s};
 
   // Converts the error, and logs the details that an errno cannot carry.
-  std::unexpected<Failure> failure(std::string_view path, const Error& error) const;
+  std::unexpected<MountFailure> failure(std::string_view path, const Error& error) const;
 
  private:
   Task<Result<metadata::InodeChanged>> execute(metadata::Operation operation, bool persists);
   Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
-  Task<Attempt<>> take(InodePointer inode, metadata::InodeFound& found, Asked asked);
+  Task<MountResult<>> take(InodePointer inode, metadata::InodeFound& found, RequestTime asked);
   // Looks the inode up by its id. Returns true if its path has changed; ESTALE if it is gone.
-  Task<Attempt<bool>> find_again(InodePointer inode);
-  Task<Attempt<bool>> find_any_again(std::vector<InodePointer> named);
+  Task<MountResult<bool>> refresh_inode_path(InodePointer inode);
+  Task<MountResult<bool>> refresh_any_inode_path(std::vector<InodePointer> named);
   bool may_be_stale(const Error& error) const;
-  Task<Attempt<>> seal_appends(std::vector<InodePointer> named, metadata::Operation operation);
+  Task<MountResult<>> seal_appends(std::vector<InodePointer> named, metadata::Operation operation);
 
   MountParts& parts_;
 };

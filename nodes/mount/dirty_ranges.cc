@@ -60,7 +60,7 @@ void DirtyRanges::copy_to(DirtyRanges& other, metadata::FileRange range) const {
   }
 }
 
-void DirtyRanges::paint(std::span<uint8_t> memory, uint64_t offset) const {
+void DirtyRanges::overlay_onto(std::span<uint8_t> memory, uint64_t offset) const {
   DirtyRanges within;
   copy_to(within, {offset, memory.size()});
   for (const auto& [begin, bytes] : within.pieces_)

@@ -25,7 +25,7 @@ class DirtyRanges {
   // Writes the dirty bytes within `range` into `other`.
   void copy_to(DirtyRanges& other, metadata::FileRange range) const;
   // Copies the dirty bytes into memory that holds the file from `offset` on.
-  void paint(std::span<uint8_t> memory, uint64_t offset) const;
+  void overlay_onto(std::span<uint8_t> memory, uint64_t offset) const;
 
  private:
   using Pieces = std::map<uint64_t, Buffer>;

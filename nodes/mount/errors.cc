@@ -36,13 +36,13 @@ int errno_of(metadata::Obstacle obstacle) {
 int errno_of(const Error& error) {
   if (error.is(Code::kUnknown)) return EIO;
   // link(2) does not say that the existing name is a directory's.
-  if (error.is(Code::kExists) && error.is(Reason::kIsDirectory)) return EEXIST;
+  if (error.is(Code::kExists) && error.is(ErrorReason::kIsDirectory)) return EEXIST;
   switch (error.reason) {
-    case Reason::kNotDirectory: return ENOTDIR;
-    case Reason::kIsDirectory: return EISDIR;
-    case Reason::kNotEmpty: return ENOTEMPTY;
-    case Reason::kPathTooLong: return ENAMETOOLONG;
-    case Reason::kQuota: return EDQUOT;
+    case ErrorReason::kNotDirectory: return ENOTDIR;
+    case ErrorReason::kIsDirectory: return EISDIR;
+    case ErrorReason::kNotEmpty: return ENOTEMPTY;
+    case ErrorReason::kPathTooLong: return ENAMETOOLONG;
+    case ErrorReason::kQuota: return EDQUOT;
     default: break;
   }
   switch (error.code) {
@@ -57,12 +57,12 @@ int errno_of(const Error& error) {
   }
 }
 
-bool Failure::is_transient() const {
+bool MountFailure::is_transient() const {
   return is(Code::kUnavailable) || is(Code::kNotLeader) || is(Code::kDeadline) ||
          is(Code::kUnknown) || is(Code::kIo) || is(Code::kClosed);
 }
 
-Attempt<> check_entry_name(std::string_view name) {
+MountResult<> check_entry_name(std::string_view name) {
   if (name.size() > limits::kNameBytesMax) return refuse(ENAMETOOLONG);
   if (!metadata::check_name(name)) return refuse(EILSEQ);
   return {};

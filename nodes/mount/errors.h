@@ -1,5 +1,5 @@
 #pragma once
-// Failure: why a step of a mount failed. The mount decides by its code, reason or refusal, and
+// MountFailure: why a step of a mount failed. The mount decides by its code, reason or refusal, and
 // turns it into an errno only for the kernel, as the manual pages of the system calls name them.
 // Pure.
 
@@ -16,38 +16,40 @@ int errno_of(metadata::Obstacle obstacle);
 // An outcome that is unknown is EIO, like a cluster that does not answer.
 int errno_of(const Error& error);
 
-class Failure {
+class MountFailure {
  public:
-  explicit Failure(const Error& error)
+  explicit MountFailure(const Error& error)
       : number_(errno_of(error)), code_(error.code), reason_(error.reason) {}
-  explicit Failure(metadata::Obstacle obstacle)
+  explicit MountFailure(metadata::Obstacle obstacle)
       : number_(errno_of(obstacle)), obstacle_(obstacle) {}
   // A refusal by the mount itself.
-  explicit Failure(int number) : number_(number) {}
+  explicit MountFailure(int number) : number_(number) {}
 
   bool is(Code code) const { return code_ == code; }
-  bool is(Reason reason) const { return reason_ == reason; }
+  bool is(ErrorReason reason) const { return reason_ == reason; }
   bool is(metadata::Obstacle obstacle) const { return obstacle_ == obstacle; }
   // Whether servers were missing or busy. After Code::kUnknown a change may have been applied.
   bool is_transient() const;
-  // The errno. It is implicit, so that a failed Attempt converts to an Outcome.
+  // The errno. It is implicit, so that a failed MountResult converts to an Outcome.
   operator int() const { return number_; }
 
  private:
   int number_;
   std::optional<Code> code_;
-  Reason reason_ = Reason::kNone;
+  ErrorReason reason_ = ErrorReason::kNone;
   metadata::Obstacle obstacle_ = metadata::Obstacle::kNone;
 };
 
 template <class T = void>
-using Attempt = std::expected<T, Failure>;
+using MountResult = std::expected<T, MountFailure>;
 
-// Takes an errno, an Error, an Obstacle or a Failure.
-std::unexpected<Failure> refuse(const auto& cause) { return std::unexpected(Failure(cause)); }
-inline std::unexpected<Failure> refuse(Code code) { return refuse(Error{code, {}}); }
+// Takes an errno, an Error, an Obstacle or a MountFailure.
+std::unexpected<MountFailure> refuse(const auto& cause) {
+  return std::unexpected(MountFailure(cause));
+}
+inline std::unexpected<MountFailure> refuse(Code code) { return refuse(Error{code, {}}); }
 
 // ENAMETOOLONG, or EILSEQ for a name that is not UTF-8.
-Attempt<> check_entry_name(std::string_view name);
+MountResult<> check_entry_name(std::string_view name);
 
 }  // namespace dogfs::mount

@@ -19,7 +19,7 @@ metadata::FileRange FileReads::range_to_locate(uint64_t offset) { return {offset
 
 FileReads::Places FileReads::places_of(metadata::FileLocation location) const {
   nodes::ReadPath& reads = parts_.client.read_path();
-  reads.last_places.remember(nodes::places_name(location.file), location, parts_.env.now());
+  reads.last_places.remember(nodes::location_cache_key(location.file), location, parts_.env.now());
   return std::make_shared<nodes::FilePlaces>(reads, parts_.puts.session, std::move(location),
                                              UINT64_MAX);
 }
@@ -29,8 +29,8 @@ void FileReads::remember(Inode& inode, metadata::InodeFound found) {
     inode.open->places = places_of(*std::move(found.location));
 }
 
-Task<Attempt<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t offset,
-                                                   uint64_t* contents) {
+Task<MountResult<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t offset,
+                                                       uint64_t* contents) {
   CO_TRY(found, co_await calls_.inspect(inode, {.locate = range_to_locate(offset)}));
   if (contents != nullptr) *contents = found.status.contents;
   Places places;
@@ -50,8 +50,8 @@ Task<Attempt<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t 
 }
 
 // When the file has changed, the read goes on in the bytes that it has now.
-Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
-                                                              metadata::FileRange range) {
+Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
+                                                                  metadata::FileRange range) {
   Instant deadline = parts_.env.now() + parts_.options.timeout;
   Committed out;
   nodes::BuffersSink sink(out.bytes);
@@ -59,8 +59,8 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
   for (int attempts = 1;; ++attempts) {
     if (!places) {
       if (attempts == 1)
-        parts_.client.read_path().guess(nodes::places_name(inode->file),
-                                        {range.offset, range.length}, 0);
+        parts_.client.read_path().prefetch_likely_range(nodes::location_cache_key(inode->file),
+                                                        {range.offset, range.length}, 0);
       CO_TRY(located, co_await locate(inode, range.offset));
       places = std::move(located);
     }
@@ -90,10 +90,11 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
 
 // The dirty bytes are taken first. A commit that ends later finds them here, and one that has ended
 // before has dropped the cached locations.
-Task<Attempt<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata::FileRange range) {
-  while (!budget_.has_room(range.length)) co_await budget_.wait();
+Task<MountResult<std::vector<Buffer>>> FileReads::read(InodePointer inode,
+                                                       metadata::FileRange range) {
+  while (!budget_.has_space(range.length)) co_await budget_.wait();
   struct Taken {
-    MemoryBudget& budget;
+    BufferBudget& budget;
     size_t bytes;
     ~Taken() { budget.give_back(bytes); }
   } const taken{budget_, range.length};
@@ -114,12 +115,12 @@ Task<Attempt<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata:
   auto memory = MutableBuffer::zeroed(end - std::min(end, range.offset));
   auto next = memory.span().begin();
   for (const Buffer& bytes : committed.bytes) next = std::ranges::copy(bytes.view(), next).out;
-  dirty.paint(memory.span(), range.offset);
+  dirty.overlay_onto(memory.span(), range.offset);
   co_return std::vector{std::move(memory).freeze()};
 }
 
-Task<Attempt<FileReads::Version>> FileReads::read_version(InodePointer inode,
-                                                          std::vector<metadata::FileRange> ranges) {
+Task<MountResult<FileReads::Version>> FileReads::read_version(
+    InodePointer inode, std::vector<metadata::FileRange> ranges) {
   Version out;
   CO_TRY(places, co_await locate(inode, ranges.front().offset, &out.contents));
   nodes::BuffersSink sink(out.bytes);
@@ -133,7 +134,7 @@ Task<Attempt<FileReads::Version>> FileReads::read_version(InodePointer inode,
   co_return out;
 }
 
-Task<Attempt<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
+Task<MountResult<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
   for (;;) {
     CO_TRY(found, co_await calls_.inspect(inode, {.locate = {{offset, limits::kFileBytesMax}}}));
     const metadata::InodeStatus& status = found.status;

@@ -5,8 +5,8 @@
 
 #include <vector>
 
+#include "nodes/mount/buffer_budget.h"
 #include "nodes/mount/cluster_calls.h"
-#include "nodes/mount/memory_budget.h"
 #include "nodes/mount/open_state.h"
 
 namespace dogfs::mount {
@@ -22,17 +22,18 @@ class FileReads {
   void remember(Inode& inode, metadata::InodeFound found);
 
   // Returns fewer bytes only at the end of the file. This mount must have no appends in flight.
-  Task<Attempt<std::vector<Buffer>>> read(InodePointer inode, metadata::FileRange range);
+  Task<MountResult<std::vector<Buffer>>> read(InodePointer inode, metadata::FileRange range);
 
   // The committed bytes of these ranges, all of one version. EAGAIN: the file changed meanwhile.
   struct Version {
     uint64_t contents = 0;
     std::vector<Buffer> bytes;
   };
-  Task<Attempt<Version>> read_version(InodePointer inode, std::vector<metadata::FileRange> ranges);
+  Task<MountResult<Version>> read_version(InodePointer inode,
+                                          std::vector<metadata::FileRange> ranges);
 
   // As lseek(2) with SEEK_DATA or SEEK_HOLE, of the committed bytes.
-  Task<Attempt<uint64_t>> seek(InodePointer inode, uint64_t offset, bool to_data);
+  Task<MountResult<uint64_t>> seek(InodePointer inode, uint64_t offset, bool to_data);
 
  private:
   using Places = std::shared_ptr<nodes::FilePlaces>;
@@ -41,13 +42,14 @@ class FileReads {
     uint64_t file_length = 0;
   };
 
-  Task<Attempt<Places>> locate(InodePointer inode, uint64_t offset, uint64_t* contents = nullptr);
+  Task<MountResult<Places>> locate(InodePointer inode, uint64_t offset,
+                                   uint64_t* contents = nullptr);
   Places places_of(metadata::FileLocation location) const;
-  Task<Attempt<Committed>> read_committed(InodePointer inode, metadata::FileRange range);
+  Task<MountResult<Committed>> read_committed(InodePointer inode, metadata::FileRange range);
 
   MountParts& parts_;
   ClusterCalls& calls_;
-  MemoryBudget budget_;
+  BufferBudget budget_;
 };
 
 }  // namespace dogfs::mount

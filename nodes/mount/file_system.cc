@@ -15,7 +15,7 @@ constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
 constexpr Duration kReleaseClaimsLimit = waits::kCommit;  // unreleased leases expire
 
-size_t quarter_of(const MountOptions& options) { return options.memory_bytes / 4; }
+size_t quarter_of_memory(const MountOptions& options) { return options.memory_bytes / 4; }
 
 MountOptions with_wait_limit(MountOptions options) {
   options.timeout = options.wait_limit();
@@ -27,8 +27,8 @@ MountOptions with_wait_limit(MountOptions options) {
 void tune_client(const MountOptions& mount, nodes::ClientOptions& client) {
   client.operation_limit = mount.wait_limit();
   client.refused_limit = kEndlessWait;  // each request has its own limit
-  client.cache_bytes = quarter_of(mount);
-  client.read_ahead = std::min<size_t>(8 * limits::kMiB, quarter_of(mount) / 4);
+  client.cache_bytes = quarter_of_memory(mount);
+  client.read_ahead = std::min<size_t>(8 * limits::kMiB, quarter_of_memory(mount) / 4);
   client.stale = false;
 }
 
@@ -47,8 +47,8 @@ FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Ac
       owners_(parts_, accounts),
       claims_(parts_, calls_, lock_table_,
               [this](const LockHolder& holder) { fail_lock_holder(holder); }),
-      reads_(parts_, calls_, quarter_of(options)),
-      writes_(parts_, calls_, claims_, fence_, reads_, quarter_of(options)),
+      reads_(parts_, calls_, quarter_of_memory(options)),
+      writes_(parts_, calls_, claims_, fence_, reads_, quarter_of_memory(options)),
       locks_(parts_, calls_, claims_, lock_table_, writes_, barrier_) {}
 
 // Breaks reference cycles: a copy's batch refers to its source inode, which may own the batch.
@@ -76,7 +76,7 @@ Task<Result<void>> FileSystem::attach() {
 
   const InodePointer root = parts_.inodes.get({InodeId(), id});
   root->own_path = path;
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   CO_TRY(found, co_await session.query_for<metadata::InodeFound>(
                     metadata::InodeQuery{.inode = root->full_name(), .asker = true}));
   if (found.value.obstacle != metadata::Obstacle::kNone)
@@ -100,9 +100,9 @@ Task<> FileSystem::run() {
 }
 
 Task<> FileSystem::run_in(Nursery& background) {
-  struct Leave {
+  struct ExitGuard {
     Nursery*& background;
-    ~Leave() { background = nullptr; }
+    ~ExitGuard() { background = nullptr; }
   } const leave{parts_.background = &background};
   while (shows_snapshot()) co_await parts_.env.sleep(kEndlessWait);
   background.spawn(registration_.run());
@@ -144,17 +144,17 @@ MountCounts FileSystem::counts() const {
 }
 
 bool FileSystem::knows_owners(const Inode& inode) const {
-  return owners_.shown_id(Owners::Kind::kUser, inode.status->owner) &&
-         owners_.shown_id(Owners::Kind::kGroup, inode.status->group);
+  return owners_.shown_id(OwnerMapping::Kind::kUser, inode.status->owner) &&
+         owners_.shown_id(OwnerMapping::Kind::kGroup, inode.status->group);
 }
 
 // The inode may get another owner during a lookup.
-Task<Attempt<>> FileSystem::learn_owners(InodePointer inode) {
+Task<MountResult<>> FileSystem::learn_owners(InodePointer inode) {
   while (!knows_owners(*inode)) {
-    CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kUser, inode->status->owner));
-    CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kGroup, inode->status->group));
+    CO_TRY_VOID(co_await owners_.id_of(OwnerMapping::Kind::kUser, inode->status->owner));
+    CO_TRY_VOID(co_await owners_.id_of(OwnerMapping::Kind::kGroup, inode->status->group));
   }
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 Stat FileSystem::stat_of(const Inode& inode) const {
@@ -162,34 +162,34 @@ Stat FileSystem::stat_of(const Inode& inode) const {
   uint32_t mode = status.mode;
   if (mode == metadata::InodeStatus::kNoMode)
     mode = inode.is_directory() ? kUsualDirectoryMode : kUsualFileMode;
-  const auto uid = owners_.shown_id(Owners::Kind::kUser, status.owner);
-  const auto gid = owners_.shown_id(Owners::Kind::kGroup, status.group);
+  const auto uid = owners_.shown_id(OwnerMapping::Kind::kUser, status.owner);
+  const auto gid = owners_.shown_id(OwnerMapping::Kind::kGroup, status.group);
   return {.inode = numbers_.of(inode.file.file),
           .is_directory = inode.is_directory(),
           .type = status.type,
           .mode = status.type == metadata::FileType::kSymlink ? kSymlinkMode : mode,
           .links = status.links,
-          .uid = uid.value_or(Owners::kUnknownId),
-          .gid = gid.value_or(Owners::kUnknownId),
+          .uid = uid.value_or(OwnerMapping::kUnknownId),
+          .gid = gid.value_or(OwnerMapping::kUnknownId),
           .device = status.device,
           .length = status.length,
           .data_bytes = status.data_bytes,
           .accessed = status.accessed,
           .modified = status.modified,
           .changed = status.changed,
-          .valid_for = uid && gid ? parts_.inodes.fresh_for(inode) : Duration()};
+          .valid_for = uid && gid ? parts_.inodes.cache_ttl(inode) : Duration()};
 }
 
 // Threads that cannot be told apart cannot be asked to retry an open (is_retry()). So each of their
 // opens has to look the name up.
-Entry FileSystem::entry_of(Inode& inode) const {
+KernelEntry FileSystem::entry_of(Inode& inode) const {
   const bool is_cached = !has_unknown_threads_ || inode.is_directory();
   return {parts_.inodes.number_of(inode), PageCache::for_kernel(inode, stat_of(inode)),
           is_cached ? parts_.options.cache_for : Duration()};
 }
 
-Entry FileSystem::hand_out(const InodePointer& inode) {
-  const Entry entry = entry_of(*inode);
+KernelEntry FileSystem::entry_for_kernel(const InodePointer& inode) {
+  const KernelEntry entry = entry_of(*inode);
   parts_.inodes.hold(inode);
   return entry;
 }

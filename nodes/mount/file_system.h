@@ -13,13 +13,13 @@
 #include <map>
 #include <vector>
 
-#include "nodes/mount/caches/name_cache.h"
+#include "nodes/mount/caches/dentry_cache.h"
 #include "nodes/mount/locks/file_locks.h"
+#include "nodes/mount/locks/mount_registration.h"
 #include "nodes/mount/locks/page_fence.h"
-#include "nodes/mount/locks/registration.h"
 #include "nodes/mount/page_cache.h"
 #include "nodes/mount/translation/inode_numbers.h"
-#include "nodes/mount/translation/owners.h"
+#include "nodes/mount/translation/owner_mapping.h"
 
 namespace dogfs::mount {
 
@@ -56,65 +56,69 @@ class FileSystem {
   Task<> recall(NodeNumber node);
 
   // --- Names; in file_system_names.cc ---
-  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name, Caller caller);
+  Task<ErrnoResult<KernelEntry>> look_up(NodeNumber directory, std::string name, Caller caller);
   void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
   // mkdir, mknod and symlink.
-  Task<Outcome<Entry>> make(Caller caller, NodeNumber directory, std::string name, NewInode inode);
-  Task<Outcome<Entry>> link(Caller caller, NodeNumber node, NodeNumber directory, std::string name);
-  Task<Outcome<>> remove(Caller caller, NodeNumber directory, std::string name, bool is_directory);
-  Task<Outcome<>> rename(Caller caller, NodeNumber directory, std::string name,
-                         NodeNumber to_directory, std::string to_name, bool no_replace);
-  Task<Outcome<std::string>> read_link(NodeNumber node);
+  Task<ErrnoResult<KernelEntry>> make(Caller caller, NodeNumber directory, std::string name,
+                                      NewInode inode);
+  Task<ErrnoResult<KernelEntry>> link(Caller caller, NodeNumber node, NodeNumber directory,
+                                      std::string name);
+  Task<ErrnoResult<>> remove(Caller caller, NodeNumber directory, std::string name,
+                             bool is_directory);
+  Task<ErrnoResult<>> rename(Caller caller, NodeNumber directory, std::string name,
+                             NodeNumber to_directory, std::string to_name, bool no_replace);
+  Task<ErrnoResult<std::string>> read_link(NodeNumber node);
 
   // --- Listings; in file_system_listings.cc ---
-  Task<Outcome<HandleNumber>> open_directory(NodeNumber node);
+  Task<ErrnoResult<HandleNumber>> open_directory(NodeNumber node);
   // Gives the entries from an offset on, "." and ".." first, until `add` returns false. With `plus`
   // the kernel holds each node that it has accepted. Offset 0 begins anew.
-  using EntryTaker = std::function<bool(const DirectoryEntry&)>;
-  Task<Outcome<>> read_directory(HandleNumber handle, uint64_t offset, bool plus, EntryTaker add);
+  using EntryCallback = std::function<bool(const DirectoryEntry&)>;
+  Task<ErrnoResult<>> read_directory(HandleNumber handle, uint64_t offset, bool plus,
+                                     EntryCallback add);
   void release_directory(HandleNumber handle);
 
   // --- Attributes; in file_system_attributes.cc ---
   // With a handle the kernel only checks its pages and its length, and shows the reply to nobody.
-  Task<Outcome<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
+  Task<ErrnoResult<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
   // `handle`: of ftruncate(2), else 0.
-  Task<Outcome<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
-                               HandleNumber handle);
+  Task<ErrnoResult<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
+                                   HandleNumber handle);
   // Needed only where the kernel does not check modes. `mask` is as in access(2).
-  Task<Outcome<>> access(NodeNumber node, uint32_t mask);
-  Task<Outcome<Space>> space(NodeNumber node);
+  Task<ErrnoResult<>> access(NodeNumber node, uint32_t mask);
+  Task<ErrnoResult<FileSystemSpace>> space(NodeNumber node);
 
   // --- "user.*", "security.*" and POSIX ACLs; in file_system_xattrs.cc ---
   // True: get_xattr() gives ENODATA at once. The kernel asks for a capability before each write.
   bool lacks_xattr(NodeNumber node, std::string_view name) const;
-  Task<Outcome<std::string>> get_xattr(NodeNumber node, std::string name);
-  Task<Outcome<std::vector<std::string>>> list_xattrs(NodeNumber node);
+  Task<ErrnoResult<std::string>> get_xattr(NodeNumber node, std::string name);
+  Task<ErrnoResult<std::vector<std::string>>> list_xattrs(NodeNumber node);
   // No `value` removes the attribute. `exists`: XATTR_REPLACE if true, XATTR_CREATE if false.
-  Task<Outcome<>> set_xattr(NodeNumber node, std::string name, std::optional<std::string> value,
-                            std::optional<bool> exists, Caller caller = {});
+  Task<ErrnoResult<>> set_xattr(NodeNumber node, std::string name, std::optional<std::string> value,
+                                std::optional<bool> exists, Caller caller = {});
 
   // --- Open files; in file_system_files.cc ---
   // ESTALE, from both: the name leads elsewhere by now. The kernel looks it up, and tries once
   // more.
-  Task<Outcome<Opened>> open(Caller caller, NodeNumber node, OpenMode mode);
-  Task<Outcome<Created>> create(Caller caller, NodeNumber directory, std::string name,
-                                uint32_t bits, OpenMode mode);
-  Task<Outcome<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
-  Task<Outcome<>> write(HandleNumber handle, WritePlace place, Buffer bytes);
+  Task<ErrnoResult<Opened>> open(Caller caller, NodeNumber node, OpenMode mode);
+  Task<ErrnoResult<Created>> create(Caller caller, NodeNumber directory, std::string name,
+                                    uint32_t bits, OpenMode mode);
+  Task<ErrnoResult<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
+  Task<ErrnoResult<>> write(HandleNumber handle, WritePlace place, Buffer bytes);
   // Called for each close(2), also of a duplicate or in a child. It also releases the byte ranges
   // that this owner has locked in the file.
-  Task<Outcome<>> flush(HandleNumber handle, uint64_t lock_owner);
-  Task<Outcome<>> sync(HandleNumber handle);
+  Task<ErrnoResult<>> flush(HandleNumber handle, uint64_t lock_owner);
+  Task<ErrnoResult<>> sync(HandleNumber handle);
   // After the last close(2) or munmap(2). `flock_owner`: whose flock(2) ends with it.
   Task<> release(HandleNumber handle, std::optional<uint64_t> flock_owner);
   // fallocate(2). No space is reserved. `zeroes`: the range becomes a hole.
-  Task<Outcome<>> allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
-                           bool keeps_length);
+  Task<ErrnoResult<>> allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
+                               bool keeps_length);
   // lseek(2) with SEEK_DATA, or else SEEK_HOLE.
-  Task<Outcome<uint64_t>> seek(HandleNumber handle, uint64_t offset, bool to_data);
+  Task<ErrnoResult<uint64_t>> seek(HandleNumber handle, uint64_t offset, bool to_data);
   // Copies by sharing blocks, and returns the byte count. EXDEV: the kernel has to copy the bytes.
-  Task<Outcome<uint64_t>> copy_range(HandleNumber from, uint64_t from_offset, HandleNumber to,
-                                     metadata::FileRange range);
+  Task<ErrnoResult<uint64_t>> copy_range(HandleNumber from, uint64_t from_offset, HandleNumber to,
+                                         metadata::FileRange range);
 
   // --- Locks; in file_system_locks.cc ---
   // Call these as soon as a flush or a release arrives. The kernel repeats neither, so after a
@@ -122,10 +126,10 @@ class FileSystem {
   void note_flush(HandleNumber handle, uint64_t lock_owner);
   void note_release(HandleNumber handle);
   // See FileLocks::acquire() and FileLocks::test(). The lease id in `lock` is ignored.
-  Task<Outcome<>> lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
-                       Event* interrupt);
-  Task<Outcome<std::optional<metadata::FileLock>>> test_lock(HandleNumber handle,
-                                                             metadata::FileLock lock);
+  Task<ErrnoResult<>> lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
+                           Event* interrupt);
+  Task<ErrnoResult<std::optional<metadata::FileLock>>> test_lock(HandleNumber handle,
+                                                                 metadata::FileLock lock);
 
  private:
   struct Listing;
@@ -136,57 +140,61 @@ class FileSystem {
   Task<> drain_last(InodePointer inode);
   Task<InodePointer> recall_directory(InodeId id);
   Task<> recall_file(HandleRecord record);
-  Task<Attempt<>> renew_status(InodePointer inode);
+  Task<MountResult<>> renew_status(InodePointer inode);
   bool knows_owners(const Inode& inode) const;
   // Resolves the owner and group. Without this, stat_of() may show an unknown owner, uncached.
-  Task<Attempt<>> learn_owners(InodePointer inode);
+  Task<MountResult<>> learn_owners(InodePointer inode);
   Stat stat_of(const Inode& inode) const;
-  Entry entry_of(Inode& inode) const;
-  Entry hand_out(const InodePointer& inode);
+  KernelEntry entry_of(Inode& inode) const;
+  KernelEntry entry_for_kernel(const InodePointer& inode);
 
-  std::optional<NameCache::Answer> kept_name(const Caller& caller, const Inode& directory,
-                                             const std::string& name) const;
-  Task<Attempt<InodePointer>> ask_for_name(InodePointer directory, std::string name);
-  Attempt<InodePointer> directory_to_change(NodeNumber node, std::string_view name) const;
-  Task<Attempt<metadata::InodeChanged>> change_names(uint32_t user, std::vector<InodePointer> named,
-                                                     ClusterCalls::Maker make);
-  Task<Attempt<InodePointer>> create_entry(Caller caller, NodeNumber directory, std::string name,
-                                           NewInode inode, uint64_t writer);
+  std::optional<DentryCache::Answer> kept_name(const Caller& caller, const Inode& directory,
+                                               const std::string& name) const;
+  Task<MountResult<InodePointer>> ask_for_name(InodePointer directory, std::string name);
+  MountResult<InodePointer> directory_to_change(NodeNumber node, std::string_view name) const;
+  Task<MountResult<metadata::InodeChanged>> change_names(uint32_t user,
+                                                         std::vector<InodePointer> named,
+                                                         ClusterCalls::OperationFactory make);
+  Task<MountResult<InodePointer>> create_entry(Caller caller, NodeNumber directory,
+                                               std::string name, NewInode inode, uint64_t writer);
   void note_name_change(const InodePointer& directory, WallTime time, int subdirectories);
   void note_unlinked(InodeId id, bool was_last);
   Task<> pass_on_time(InodePointer directory);
-  Task<Attempt<>> drain_named(InodePointer directory, std::string name);
+  Task<MountResult<>> drain_named(InodePointer directory, std::string name);
 
   void restart_listing(Listing& listing);
-  Task<Attempt<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
-  Task<Attempt<>> refetch_page(std::shared_ptr<Listing> listing, uint64_t first);
-  Entry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
-                     InodePointer& inode);
+  Task<MountResult<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
+  Task<MountResult<>> refetch_page(std::shared_ptr<Listing> listing, uint64_t first);
+  KernelEntry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
+                           InodePointer& inode);
 
-  Task<Attempt<std::string>> get_protection(InodePointer inode, std::string name);
-  Task<Attempt<>> check_keeps_protection(InodePointer inode);
-  Task<Attempt<>> set_acl(InodePointer inode, bool is_default, std::string value, Caller caller);
+  Task<MountResult<std::string>> get_protection(InodePointer inode, std::string name);
+  Task<MountResult<>> check_keeps_protection(InodePointer inode);
+  Task<MountResult<>> set_acl(InodePointer inode, bool is_default, std::string value,
+                              Caller caller);
 
-  Task<Attempt<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
+  Task<MountResult<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
   bool may_defer(uint32_t user, const Inode& inode, const metadata::AttributeChange& change) const;
-  Task<Attempt<>> change_inode(uint32_t user, InodePointer inode, WriteBack::Immediate change);
-  Task<Attempt<Space>> cluster_space(placement::Policy policy);
+  Task<MountResult<>> change_inode(uint32_t user, InodePointer inode,
+                                   WriteBack::ImmediateChange change);
+  Task<MountResult<FileSystemSpace>> cluster_space(placement::Policy policy);
 
-  Attempt<Description> description(HandleNumber handle) const;
-  Attempt<Description> writable(HandleNumber handle);
-  Attempt<Description> writer_of_pages(HandleNumber handle);
+  MountResult<Description> description(HandleNumber handle) const;
+  MountResult<Description> writable(HandleNumber handle);
+  MountResult<Description> writer_of_pages(HandleNumber handle);
   bool is_retry(const Caller& caller, bool creates);
-  std::unexpected<Failure> ask_for_retry(const Caller& caller);
-  Task<Attempt<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
-  Task<Attempt<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
-                                       OpenMode mode);
+  std::unexpected<MountFailure> ask_for_retry(const Caller& caller);
+  Task<MountResult<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode,
+                                       bool retry);
+  Task<MountResult<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
+                                           OpenMode mode);
   Opened add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode);
   void describe(const InodePointer& inode, const HandleRecord& record);
   bool is_direct(OpenMode mode) const;
   void clear_set_id_bits(const FileDescription& file);
 
   void fail_lock_holder(const LockHolder& holder);
-  Task<Attempt<>> unlock(HandleNumber handle, metadata::FileLock lock);
+  Task<MountResult<>> unlock(HandleNumber handle, metadata::FileLock lock);
   std::vector<FileLocks::Request> unlocks_at_release(HandleNumber handle,
                                                      std::optional<uint64_t> flock_owner) const;
   Task<> leave_cluster();
@@ -194,19 +202,19 @@ class FileSystem {
   const std::unique_ptr<Handover> own_handover_;  // used if MountOptions::handover is null
   MountParts parts_;
   ClusterCalls calls_;
-  Owners owners_;
+  OwnerMapping owners_;
   InodeNumbers numbers_;
   LockTable lock_table_{parts_.handover};
-  Claims claims_;
+  OpenFileLeases claims_;
   PageFence page_fence_{parts_, lock_table_};
   Fence fence_{parts_, claims_, lock_table_};
-  Registration registration_{parts_, claims_, lock_table_};
+  MountRegistration registration_{parts_, claims_, lock_table_};
   FileReads reads_;
   WriteBack writes_;
   CacheBarrier barrier_{parts_, calls_, claims_, writes_};
   FileLocks locks_;
   PageCache pages_{parts_, calls_};
-  NameCache names_{parts_.inodes, parts_.options.memory_bytes};
+  DentryCache names_{parts_.inodes, parts_.options.memory_bytes};
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
   std::shared_ptr<Listing> unfinished_listing_;  // the last listing closed before its end

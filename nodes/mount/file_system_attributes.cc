@@ -1,7 +1,7 @@
 // FileSystem: the requests on attributes and free space.
 
 #include "core/namespace/api/cluster_version.h"
-#include "core/placement/file_room.h"
+#include "core/placement/file_capacity.h"
 #include "core/placement/reserve.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
@@ -19,27 +19,27 @@ constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 }  // namespace
 
 // An inode that this mount has removed may be gone, and still be open as a directory or by O_PATH.
-Task<Attempt<>> FileSystem::renew_status(InodePointer inode) {
-  if (parts_.inodes.is_fresh(*inode)) co_return Attempt<>();
+Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
+  if (parts_.inodes.is_fresh(*inode)) co_return MountResult<>();
   const auto found = co_await calls_.inspect(inode);
   if (!found && (!found.error().is(metadata::Obstacle::kStale) || !inode->removed))
     co_return refuse(found.error());
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Outcome<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
+Task<ErrnoResult<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
   if (handle != 0 && !descriptions_.contains(handle)) co_return refuse(EBADF);
   CO_TRY(inode, parts_.inodes.held(node));
   CO_TRY_VOID(co_await renew_status(inode));
   CO_TRY_VOID(co_await learn_owners(inode));
-  co_await pages_.uncover_change(inode);
+  co_await pages_.reveal_remote_change(inode);
   barrier_.note_stat(node);
   co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))
                         : pages_.for_program(*inode, stat_of(*inode));
 }
 
-Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer inode,
-                                                                   StatChange change) {
+Task<MountResult<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer inode,
+                                                                       StatChange change) {
   metadata::AttributeChange out{.modified = change.modified, .accessed = change.accessed};
   if (change.mode) out.mode = static_cast<uint16_t>(*change.mode & 07777);
   if (parts_.is_users()) {
@@ -49,11 +49,11 @@ Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer 
     if (change.gid == shown.gid) change.gid.reset();
   }
   if (change.uid) {
-    CO_TRY(owner, co_await owners_.name_of(Owners::Kind::kUser, *change.uid));
+    CO_TRY(owner, co_await owners_.name_of(OwnerMapping::Kind::kUser, *change.uid));
     out.owner = std::move(owner);
   }
   if (change.gid) {
-    CO_TRY(group, co_await owners_.name_of(Owners::Kind::kGroup, *change.gid));
+    CO_TRY(group, co_await owners_.name_of(OwnerMapping::Kind::kGroup, *change.gid));
     out.group = std::move(group);
   }
   co_return out;
@@ -63,7 +63,7 @@ Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer 
 // takes rights away must hold at once, and after a crash. Root loses none with a file's ownership.
 bool FileSystem::may_defer(uint32_t user, const Inode& inode,
                            const metadata::AttributeChange& change) const {
-  if (!inode.open || inode.open->writing_handles == 0 || fence_.stops(user)) return false;
+  if (!inode.open || inode.open->writing_handles == 0 || fence_.fences_off(user)) return false;
   if (!parts_.records.can_mark(inode.file.file)) return false;
   const Stat shown = stat_of(inode);
   const metadata::InodeStatus status = WriteBack::shown_status(inode);
@@ -74,8 +74,8 @@ bool FileSystem::may_defer(uint32_t user, const Inode& inode,
          (inode.status->owner == parts_.user->user && !change.owner && !change.group);
 }
 
-Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
-                                         WriteBack::Immediate change) {
+Task<MountResult<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
+                                             WriteBack::ImmediateChange change) {
   if (parts_.options.read_only) co_return refuse(EROFS);
   if (!inode->is_directory()) {
     // A file that is not open was named by a path, which another client may have given to a new
@@ -90,7 +90,7 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
     if (!done && done.error().is(metadata::Obstacle::kMissing)) co_return refuse(ESTALE);
     CO_TRY_VOID(done);
     if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
-    co_return Attempt<>();
+    co_return MountResult<>();
   }
   if (change.reshape) co_return refuse(EISDIR);
   // Send a directory's pending mtime along, or this change would override it.
@@ -100,14 +100,14 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
   CO_TRY(done, co_await change_names(user, {inode}, [&]() -> metadata::Operation {
            return metadata::WriteInode{.inode = inode->full_name(), .change = change.attributes};
          }));
-  if (parts_.is_users()) parts_.inodes.drop_kept();  // the mode guards all names below
+  if (parts_.is_users()) parts_.inodes.drop_cached();  // the mode guards all names below
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(done.status), {asked, parts_.inodes.now().own_changes});
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Outcome<Stat>> FileSystem::set_stat(Caller caller, NodeNumber node, StatChange change,
-                                         HandleNumber handle) {
+Task<ErrnoResult<Stat>> FileSystem::set_stat(Caller caller, NodeNumber node, StatChange change,
+                                             HandleNumber handle) {
   if (handle != 0) {
     CO_TRY(file, description(handle));
     // O_TRUNC also truncates through a descriptor that only reads.
@@ -132,38 +132,38 @@ Task<Outcome<Stat>> FileSystem::set_stat(Caller caller, NodeNumber node, StatCha
   }
   std::ignore = co_await learn_owners(inode);
   // From this reply on, the kernel's time no longer shows that its pages are old.
-  if (inode->in_kernel.has_doubtful_pages) parts_.spawn(parts_.kernel.invalidate(node, 0));
+  if (inode->in_kernel.has_suspect_pages) parts_.spawn(parts_.kernel.invalidate(node, 0));
   barrier_.note_stat(node);
   co_return PageCache::after_change(*inode, stat_of(*inode));
 }
 
-Task<Outcome<>> FileSystem::access(NodeNumber node, uint32_t mask) {
+Task<ErrnoResult<>> FileSystem::access(NodeNumber node, uint32_t mask) {
   CO_TRY(inode, parts_.inodes.held(node));
   if ((mask & kWriteAccess) != 0 && parts_.options.read_only) co_return refuse(EROFS);
-  if (mask == 0) co_return Outcome<>();
+  if (mask == 0) co_return ErrnoResult<>();
   CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY_VOID(co_await calls_.inspect(inode, {.access = mask}));
   // The cluster lets anybody do anything with a file that has no mode.
   if ((mask & 1) != 0 && !inode->is_directory() && (stat_of(*inode).mode & kAnyExecuteBits) == 0)
     co_return refuse(EACCES);
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
 // The cluster's capacity and free space, in bytes of files with this storage policy.
-Task<Attempt<Space>> FileSystem::cluster_space(placement::Policy policy) {
+Task<MountResult<FileSystemSpace>> FileSystem::cluster_space(placement::Policy policy) {
   if (!servers_ || parts_.env.now() - servers_asked_ >= kServersKeptFor) {
     auto map = co_await parts_.puts.session.query_for<placement::MapChanges>(metadata::MapQuery{});
     if (!map) co_return calls_.failure(parts_.options.path, map.error());
     servers_ = std::move(map->value);
     servers_asked_ = parts_.env.now();
   }
-  Space out{.entries = kEntriesShown, .free_entries = kEntriesShown};
+  FileSystemSpace out{.entries = kEntriesShown, .free_entries = kEntriesShown};
   placement::ClusterMap all_live;
   for (placement::Node node : servers_->nodes) {
     if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
       continue;
-    const uint64_t reserve =
-        placement::kept_from(placement::RoomUse::kNewData, node.capacity_bytes, node.disks);
+    const uint64_t reserve = placement::reserved_bytes_for(placement::SpaceUse::kNewData,
+                                                           node.capacity_bytes, node.disks);
     out.bytes += (node.capacity_bytes - reserve) / policy.width() * policy.data_shards();
     // Programs must not take an outage for a full disk.
     if (node.state != placement::NodeState::kDraining) node.state = placement::NodeState::kLive;
@@ -171,13 +171,13 @@ Task<Attempt<Space>> FileSystem::cluster_space(placement::Policy policy) {
   }
   placement::ClusterMap map;
   map.merge(*servers_);
-  placement::FileRoom room = placement::file_room(map, policy);
-  if (room.live < policy.width()) room = placement::file_room(all_live, policy);
+  placement::FileCapacity room = placement::file_capacity(map, policy);
+  if (room.live < policy.width()) room = placement::file_capacity(all_live, policy);
   out.free_bytes = std::min(out.bytes, room.bytes);
   co_return out;
 }
 
-Task<Outcome<Space>> FileSystem::space(NodeNumber node) {
+Task<ErrnoResult<FileSystemSpace>> FileSystem::space(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
   CO_TRY(found, co_await calls_.inspect(inode, {.room = true}));
   CO_TRY(out, co_await cluster_space(found.layout.policy));

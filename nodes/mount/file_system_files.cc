@@ -20,7 +20,7 @@ constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // the kernel's answer has 3
 
 uint32_t access_of(OpenMode mode) { return (mode.reads ? 4 : 0) | (mode.writes ? 2 : 0); }
 
-Attempt<> unless_error(int error) { return error == 0 ? Attempt<>() : refuse(error); }
+MountResult<> unless_error(int error) { return error == 0 ? MountResult<>() : refuse(error); }
 
 // Linux sends the bytes for a page that it has not cached by a request of their own.
 bool may_be_head_of_write(uint64_t offset, size_t length) {
@@ -29,14 +29,14 @@ bool may_be_head_of_write(uint64_t offset, size_t length) {
 
 }  // namespace
 
-Attempt<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
+MountResult<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) return refuse(EBADF);
   if (found->second->has_lost_locks) return refuse(EIO);
   return found->second;
 }
 
-Attempt<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
+MountResult<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
   TRY(file, description(handle));
   if (!file->mode.writes) return refuse(EBADF);
   TRY_VOID(unless_error(parts_.records.report_to_write(handle)));
@@ -52,7 +52,7 @@ bool FileSystem::is_retry(const Caller& caller, bool creates) {
          parts_.env.now() - retry.mapped().told < kRetryComesWithin;
 }
 
-std::unexpected<Failure> FileSystem::ask_for_retry(const Caller& caller) {
+std::unexpected<MountFailure> FileSystem::ask_for_retry(const Caller& caller) {
   if (retrying_.size() >= kRetryingThreadsMax) retrying_.clear();
   retrying_[caller.thread] = {parts_.env.now()};
   return refuse(ESTALE);
@@ -87,10 +87,10 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
   return {record.handle, is_direct(mode)};
 }
 
-Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
-                                             bool retry) {
+Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
+                                                 bool retry) {
   if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
-  const Asked begun = parts_.inodes.now();
+  const RequestTime begun = parts_.inodes.now();
   if (!mode.writes && !retry && parts_.options.keep_for > Duration() &&
       co_await may_reopen(parts_, calls_, inode)) {
     const Opened opened = add_handle(caller, inode, mode);
@@ -112,9 +112,9 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
     co_return is_forbidden && !retry ? ask_for_retry(caller) : refuse(found.error());
   }
   // The kernel does not say by which name it opens, and has checked the mode that it had cached.
-  const bool is_doubtful = !found->moved_name.empty() || found->status.links < links ||
-                           found->status.links == 0 || begun.when < inode->doubtful_until;
-  if (is_doubtful && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
+  const bool is_suspect = !found->moved_name.empty() || found->status.links < links ||
+                          found->status.links == 0 || begun.when < inode->suspect_until;
+  if (is_suspect && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
     co_return ask_for_retry(caller);
   if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);
@@ -124,7 +124,7 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   co_return opened;
 }
 
-Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode mode) {
+Task<ErrnoResult<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode mode) {
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EISDIR);
   co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller, false));
@@ -132,8 +132,8 @@ Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode 
 
 // For a name that another client has taken after both of the kernel's lookups. The kernel takes the
 // file for new and checks no mode, so that is done here.
-Task<Attempt<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
-                                                 std::string name, OpenMode mode) {
+Task<MountResult<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
+                                                     std::string name, OpenMode mode) {
   CO_TRY(inode, co_await calls_.look_up(std::move(directory), stored_name(name)));
   CO_TRY_VOID(co_await learn_owners(inode));
   const Stat stat = stat_of(*inode);
@@ -145,15 +145,15 @@ Task<Attempt<Created>> FileSystem::open_existing(Caller caller, InodePointer dir
     if (!granted) co_return refuse(EACCES);
   }
   CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
-  Attempt<> cut;
+  MountResult<> cut;
   if (mode.truncates) cut = co_await change_inode(caller.uid, inode, {.reshape = {{.length = 0}}});
-  if (cut) co_return Created{hand_out(inode), opened};
+  if (cut) co_return Created{entry_for_kernel(inode), opened};
   co_await release(opened.handle, {});
   co_return refuse(cut.error());
 }
 
-Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
-                                          uint32_t bits, OpenMode mode) {
+Task<ErrnoResult<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
+                                              uint32_t bits, OpenMode mode) {
   const bool retry = is_retry(caller, true);
   const uint64_t writer = mode.writes ? parts_.env.random().next() | 1 : 0;
   for (int attempt = 1;; ++attempt) {
@@ -164,7 +164,7 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
       if (writer != 0) state.writer = writer;
       state.has_written = mode.writes;
       const Opened opened = add_handle(caller, *made, mode);
-      co_return Created{barrier_.lend(directory, stored_name(name), hand_out(*made), asked),
+      co_return Created{barrier_.lend(directory, stored_name(name), entry_for_kernel(*made), asked),
                         opened};
     }
     if (!made.error().is(Code::kExists) || mode.exclusive) co_return refuse(made.error());
@@ -180,13 +180,13 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
   }
 }
 
-Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_t offset,
-                                                    size_t length) {
+Task<ErrnoResult<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_t offset,
+                                                        size_t length) {
   CO_TRY(file, description(handle));
   file->inode->in_kernel.may_have_last_page = true;
   const auto ended = file->state().last_read = std::make_shared<Event>(parts_.env);
   const SetAtEnd at_end(*ended);
-  if (std::ranges::any_of(file->state().batches, &Batch::appends))
+  if (std::ranges::any_of(file->state().batches, &WriteBatch::appends))
     CO_TRY_VOID(co_await writes_.drain(file->inode));
   // With direct I/O the kernel does not refresh the file's length before a read.
   if (is_direct(file->mode) && !parts_.inodes.is_fresh(*file->inode))
@@ -206,11 +206,11 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
     writes_.defer(file.uid, file.inode, {.mode = cleared});
 }
 
-Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
+Task<ErrnoResult<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
   // Pages of a mapping report no earlier error: no program would see it, and they would be lost.
   CO_TRY(file, place.mapped ? writer_of_pages(handle) : writable(handle));
-  if (bytes.empty()) co_return Outcome<>();
-  if (fence_.stops(file->uid)) co_return refuse(EIO);
+  if (bytes.empty()) co_return ErrnoResult<>();
+  if (fence_.fences_off(file->uid)) co_return refuse(EIO);
   const InodePointer& inode = file->inode;
   const bool uses_pages = place.mapped || !is_direct(file->mode);
   if (!uses_pages) clear_set_id_bits(*file);
@@ -218,8 +218,9 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
   const auto offset = place.appends ? std::nullopt : std::optional(place.offset);
   const bool may_continue =
       place.appends && uses_pages && may_be_head_of_write(place.offset, length);
-  const Users users = place.mapped ? parts_.records.mappers_of(inode->file.file) : Users{file->uid};
-  Attempt<> taken;
+  const UserIds users =
+      place.mapped ? parts_.records.mappers_of(inode->file.file) : UserIds{file->uid};
+  MountResult<> taken;
   do {  // The kernel would not send the pages of a mapping again.
     taken = co_await writes_.write(users, inode, offset, bytes, may_continue);
   } while (place.mapped && !taken && taken.error().is_transient());
@@ -228,15 +229,15 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
   const bool is_marked = parts_.records.can_mark(inode->file.file);
 
   if (uses_pages) inode->in_kernel.may_have_last_page = true;
-  if (uses_pages == place.appends) PageCache::give_up_pages(*inode);
+  if (uses_pages == place.appends) PageCache::drop_cached_pages(*inode);
   PageCache::keep_pages(*inode, WriteBack::shown_status(*inode).length);
   if (place.appends && !uses_pages) co_await pages_.drop_last_page(inode, place.offset);
-  if (is_marked) co_return Outcome<>();
+  if (is_marked) co_return ErrnoResult<>();
   CO_TRY_VOID(co_await writes_.drain(inode));
   co_return unless_error(parts_.records.report_to_write(handle));
 }
 
-Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
+Task<ErrnoResult<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) {
     std::ignore = co_await unlock(handle, {.owner = lock_owner});
@@ -245,7 +246,7 @@ Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
   const Description file = found->second;
   if (file->mode.writes && MUTANT("M3504", "the close of a duplicate ends a version"))
     writes_.close(file->inode);
-  Attempt<> stored;
+  MountResult<> stored;
   if (file->mode.writes && !MUTANT("M518", "close returns before the bytes are committed"))
     stored = co_await writes_.drain(file->inode);
   std::ignore = co_await unlock(handle, {.owner = lock_owner});
@@ -254,7 +255,7 @@ Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
 }
 
 // The kernel sends fsync only between writes, so the last append is complete.
-Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
+Task<ErrnoResult<>> FileSystem::sync(HandleNumber handle) {
   CO_TRY(file, description(handle));
   WriteBack::end_append(*file->inode);
   CO_TRY_VOID(co_await writes_.drain(file->inode));
@@ -285,20 +286,20 @@ Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_ow
   claims_.close_if_idle(file->inode);
 }
 
-Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
-                                     bool keeps_length) {
+Task<ErrnoResult<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange range,
+                                         bool zeroes, bool keeps_length) {
   CO_TRY(file, writable(handle));
   if (range.offset > limits::kFileBytesMax || range.length > limits::kFileBytesMax - range.offset)
     co_return refuse(EFBIG);
   metadata::ContentChange change{.length_min = keeps_length ? 0 : range.end()};
   if (zeroes) change.hole = range;
-  if (!zeroes && keeps_length) co_return Outcome<>();
+  if (!zeroes && keeps_length) co_return ErrnoResult<>();
   CO_TRY_VOID(co_await change_inode(file->uid, file->inode, {.reshape = std::move(change)}));
   PageCache::keep_pages(*file->inode, file->inode->status->length);
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
-Task<Outcome<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, bool to_data) {
+Task<ErrnoResult<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, bool to_data) {
   CO_TRY(file, description(handle));
   // The kernel does not write the dirty pages of mappings before it asks, and they may fill holes.
   CO_TRY_VOID(co_await writes_.drain(file->inode));
@@ -311,8 +312,8 @@ Task<Outcome<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, b
   co_return co_await reads_.seek(file->inode, offset, to_data);
 }
 
-Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_offset,
-                                               HandleNumber to, metadata::FileRange range) {
+Task<ErrnoResult<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_offset,
+                                                   HandleNumber to, metadata::FileRange range) {
   CO_TRY(source, description(from));
   CO_TRY(target, writable(to));
   if (range.length == 0) co_return 0;

@@ -39,7 +39,7 @@ struct FileSystem::Listing {
 
   uint64_t first = 0;  // the index of the first entry of the page in memory
   std::vector<std::optional<metadata::ListEntry>> entries;  // nullopt: removed since it was listed
-  Asked asked = {};
+  RequestTime asked = {};
   // The attributes are outdated: the mount has made a change since, perhaps to a listed inode.
   bool has_only_names = false;
   bool may_be_resumed = true;  // the next listing may reuse it, as no program saw its end
@@ -47,12 +47,12 @@ struct FileSystem::Listing {
   bool holds(uint64_t index) const { return index >= first && index - first < entries.size(); }
 };
 
-Task<Outcome<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
+Task<ErrnoResult<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
   CO_TRY(directory, parts_.inodes.held(node));
   if (!directory->is_directory()) co_return refuse(ENOTDIR);
   if (parts_.is_users() &&
       !(directory->last_open && parts_.inodes.keeps(*directory, *directory->last_open))) {
-    const Asked asked = parts_.inodes.now();
+    const RequestTime asked = parts_.inodes.now();
     CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
     directory->last_open = asked;
   } else if (parts_.options.keep_for > Duration() && !directory->removed &&
@@ -88,11 +88,11 @@ void FileSystem::restart_listing(Listing& listing) {
 }
 
 // Afterwards the listing holds the entry, unless the directory ends before it.
-Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_t index) {
+Task<MountResult<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_t index) {
   if (!listing->holds(index) && index < listing->count)
     co_return co_await refetch_page(listing, std::prev(listing->pages.upper_bound(index))->first);
   while (!listing->holds(index) && listing->has_more) {
-    const Asked now = parts_.inodes.now();
+    const RequestTime now = parts_.inodes.now();
     auto answer = names_.find_page(*listing->directory, listing->last);
     if (!answer) {
       CO_TRY(listed,
@@ -119,16 +119,16 @@ Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_
     listing->asked = answer->asked;
     listing->has_only_names = answer->asked.own_changes != now.own_changes;
   }
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 // Names that were added since have no offset, and POSIX lets a listing leave them out.
-Task<Attempt<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint64_t first) {
+Task<MountResult<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint64_t first) {
   const Listing::Page page = listing->pages.at(first);
   std::map<uint64_t, size_t> places;
   for (size_t at = 0; at < page.hashes.size(); ++at) places[page.hashes[at]] = at;
   std::vector<std::optional<metadata::ListEntry>> entries(page.hashes.size());
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   for (std::string after = page.after; after < page.last;) {
     CO_TRY(found, co_await calls_.list(listing->directory, after, limits::kListPageMax));
     after = found.more && !found.entries.empty() ? found.entries.back().name : page.last;
@@ -140,12 +140,12 @@ Task<Attempt<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint6
   listing->entries = std::move(entries);
   listing->asked = asked;
   listing->has_only_names = false;
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 // A page that is older than a change of its directory must not bring back a name.
-Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry& listed,
-                               InodePointer& inode) {
+KernelEntry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry& listed,
+                                     InodePointer& inode) {
   const metadata::Attributes& attributes = listed.attributes;
   const Duration age = parts_.env.now() - listing.asked.when;
   if (!attributes.status || attributes.appending || age >= parts_.options.cache_for ||
@@ -153,8 +153,8 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
       listing.asked.own_changes < listing.directory->own_change)
     return {};
   // A listing does not wait for the name service. The kernel's lookup of the name does.
-  if (!owners_.shown_id(Owners::Kind::kUser, attributes.status->owner) ||
-      !owners_.shown_id(Owners::Kind::kGroup, attributes.status->group))
+  if (!owners_.shown_id(OwnerMapping::Kind::kUser, attributes.status->owner) ||
+      !owners_.shown_id(OwnerMapping::Kind::kGroup, attributes.status->group))
     return {};
   InodePointer found = parts_.inodes.get(attributes.status->file);
   if (parts_.inodes.number_of(*found) == kRootNode) return {};
@@ -162,7 +162,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   parts_.inodes.find_at(*inode, listing.directory, listed.name);
   parts_.inodes.accept(*inode, *attributes.status, listing.asked);
   if (!attributes.link_target.empty()) inode->target = attributes.link_target;
-  if (PageCache::hides_change(*inode)) {
+  if (PageCache::hides_remote_change(*inode)) {
     calls_.settle_caches_soon(std::exchange(inode, nullptr));
     return {};
   }
@@ -171,8 +171,8 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
                        listing.asked.when);
 }
 
-Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset, bool plus,
-                                           EntryTaker add) {
+Task<ErrnoResult<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset, bool plus,
+                                               EntryCallback add) {
   const auto found = listings_.find(handle);
   if (found == listings_.end()) co_return refuse(EBADF);
   const std::shared_ptr<Listing> listing = found->second;
@@ -190,14 +190,14 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
   for (; offset < kDotEntries; ++offset) {
     const Inode& meant = offset == 1 && directory.parent ? *directory.parent : directory;
     const Stat stat{.inode = numbers_.of(meant.file.file), .is_directory = true};
-    if (!add({offset == 0 ? "." : "..", {.stat = stat}, offset + 1})) co_return Outcome<>();
+    if (!add({offset == 0 ? "." : "..", {.stat = stat}, offset + 1})) co_return ErrnoResult<>();
   }
   for (; listing->holds(index); ++index) {
     const auto& listed = listing->entries[index - listing->first];
     if (!listed) continue;
     const metadata::Attributes& attributes = listed->attributes;
     InodePointer inode;
-    Entry entry = plus ? listed_entry(*listing, *listed, inode) : Entry();
+    KernelEntry entry = plus ? listed_entry(*listing, *listed, inode) : KernelEntry();
     entry.stat.inode = numbers_.of(attributes.id);
     entry.stat.is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     entry.stat.type = attributes.type;
@@ -206,7 +206,7 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
     parts_.inodes.hold(inode);
     calls_.settle_caches_soon(inode);
   }
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
 }  // namespace dogfs::mount

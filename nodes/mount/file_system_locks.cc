@@ -14,9 +14,9 @@ void FileSystem::fail_lock_holder(const LockHolder& holder) {
 
 // Linux writes all dirty pages of a file through the handle that has mapped it last. That handle
 // may have ended with a lock of another user.
-Attempt<FileSystem::Description> FileSystem::writer_of_pages(HandleNumber handle) {
+MountResult<FileSystem::Description> FileSystem::writer_of_pages(HandleNumber handle) {
   const InodeId id = parts_.records.file_of(handle);
-  if (!page_fence_.stops(id)) {
+  if (!page_fence_.fences_off(id)) {
     if (auto own = description(handle)) return own;
     for (const auto& [number, file] : descriptions_)
       if (file->inode->file.file == id && file->mode.reads && file->mode.writes &&
@@ -35,7 +35,7 @@ void FileSystem::note_flush(HandleNumber handle, uint64_t lock_owner) {
   const metadata::FileLock all{.owner = lock_owner};
   if (const auto holder = lock_table_.find(parts_.records.file_of(handle), all)) {
     page_fence_.note_unlock(*holder);
-    lock_table_.believe(holder, all);
+    lock_table_.record_lock_as_held(holder, all);
   }
 }
 
@@ -56,13 +56,13 @@ std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
 void FileSystem::note_release(HandleNumber handle) {
   for (const auto& request : unlocks_at_release(handle, {})) {
     page_fence_.note_unlock(*request.holder);
-    lock_table_.believe(request.holder, request.lock);
+    lock_table_.record_lock_as_held(request.holder, request.lock);
   }
 }
 
-Task<Attempt<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock) {
+Task<MountResult<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock) {
   const InodeId file = parts_.records.file_of(handle);
-  Attempt<> outcome;
+  MountResult<> outcome;
   if (const HolderPointer holder = lock_table_.find(file, lock)) {
     page_fence_.note_unlock(*holder);
     outcome = co_await locks_.unlock({parts_.inodes.find(file), holder, lock});
@@ -71,8 +71,8 @@ Task<Attempt<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock)
   co_return outcome;
 }
 
-Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
-                                 Event* interrupt) {
+Task<ErrnoResult<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
+                                     Event* interrupt) {
   lock.claim = {};
   if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no file offset exceeds INT64_MAX
   // An unlock also works through a descriptor that is of no other use, and then ends the fence.
@@ -89,8 +89,8 @@ Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::F
   co_return co_await locks_.acquire({file->inode, holder, lock}, interrupt);
 }
 
-Task<Outcome<std::optional<metadata::FileLock>>> FileSystem::test_lock(HandleNumber handle,
-                                                                       metadata::FileLock lock) {
+Task<ErrnoResult<std::optional<metadata::FileLock>>> FileSystem::test_lock(
+    HandleNumber handle, metadata::FileLock lock) {
   CO_TRY(file, description(handle));
   co_return co_await locks_.test(file->inode, lock);
 }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kModeBits = 07777;
 
-Attempt<> check_path_of(const Inode& directory, std::string_view name) {
+MountResult<> check_path_of(const Inode& directory, std::string_view name) {
   TRY_VOID(check_entry_name(name));
   const std::string path = directory.path_of(name);
   if (!metadata::parse_path(path)) return refuse(ENAMETOOLONG);
@@ -25,23 +25,25 @@ Attempt<> check_path_of(const Inode& directory, std::string_view name) {
 
 // The second attempt of an open relies on fresh lookups, and so does each open by an unknown
 // thread.
-std::optional<NameCache::Answer> FileSystem::kept_name(const Caller& caller, const Inode& directory,
-                                                       const std::string& name) const {
+std::optional<DentryCache::Answer> FileSystem::kept_name(const Caller& caller,
+                                                         const Inode& directory,
+                                                         const std::string& name) const {
   auto kept = names_.find_name(directory, name);
   if (!kept || retrying_.contains(caller.thread)) return {};
   if (has_unknown_threads_ && kept->inode && !kept->inode->is_directory()) return {};
   return kept;
 }
 
-Task<Attempt<InodePointer>> FileSystem::ask_for_name(InodePointer directory, std::string name) {
-  const Asked asked = parts_.inodes.now();
+Task<MountResult<InodePointer>> FileSystem::ask_for_name(InodePointer directory, std::string name) {
+  const RequestTime asked = parts_.inodes.now();
   auto found = co_await calls_.look_up(directory, name);
   const bool is_missing = !found && found.error() == ENOENT;
   if (found || is_missing) names_.keep_name(directory, name, {asked, found.value_or(nullptr)});
   co_return found;
 }
 
-Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name, Caller caller) {
+Task<ErrnoResult<KernelEntry>> FileSystem::look_up(NodeNumber directory, std::string name,
+                                                   Caller caller) {
   name = stored_name(name);
   CO_TRY(parent, parts_.inodes.held(directory));
   if (const auto fit = check_path_of(*parent, name); !fit)
@@ -49,10 +51,10 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   if (caller.thread == 0) has_unknown_threads_ = true;
   const Instant asked = parts_.env.now();
   const auto kept = kept_name(caller, *parent, name);
-  Attempt<InodePointer> found = refuse(ENOENT);
+  MountResult<InodePointer> found = refuse(ENOENT);
   if (kept && kept->inode) found = kept->inode;
   if (!kept) found = co_await ask_for_name(std::move(parent), name);
-  if (found) co_await pages_.uncover_change(*found);
+  if (found) co_await pages_.reveal_remote_change(*found);
   if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
     retry->second.told += parts_.env.now() - asked;
     if (!found) retry->second.found_nothing = true;
@@ -61,13 +63,14 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   // The mounted directory was moved below a directory that has left it.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
   CO_TRY_VOID(co_await learn_owners(inode));
-  Entry entry = hand_out(inode);
-  if (kept) entry.valid_for = std::min(entry.valid_for, parts_.inodes.kept_for(kept->asked.when));
+  KernelEntry entry = entry_for_kernel(inode);
+  if (kept)
+    entry.valid_for = std::min(entry.valid_for, parts_.inodes.extended_cache_ttl(kept->asked.when));
   co_return barrier_.lend(directory, std::move(name), entry, asked);
 }
 
-Attempt<InodePointer> FileSystem::directory_to_change(NodeNumber node,
-                                                      std::string_view name) const {
+MountResult<InodePointer> FileSystem::directory_to_change(NodeNumber node,
+                                                          std::string_view name) const {
   if (parts_.options.read_only) return refuse(EROFS);
   TRY(directory, parts_.inodes.held(node));
   TRY_VOID(check_path_of(*directory, name));
@@ -75,15 +78,14 @@ Attempt<InodePointer> FileSystem::directory_to_change(NodeNumber node,
 }
 
 // A change whose outcome is unknown may have been done. A refusal may contradict cached lookups.
-Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(uint32_t user,
-                                                               std::vector<InodePointer> named,
-                                                               ClusterCalls::Maker make) {
+Task<MountResult<metadata::InodeChanged>> FileSystem::change_names(
+    uint32_t user, std::vector<InodePointer> named, ClusterCalls::OperationFactory make) {
   auto done = co_await fence_.change({user}, named, std::move(make));
   if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
   if (!done && (done.error().is(Code::kUnknown) || parts_.options.keep_for > Duration()))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
   // The directory that is not empty is not among the named inodes.
-  if (!done && done.error() == ENOTEMPTY) parts_.inodes.drop_kept();
+  if (!done && done.error() == ENOTEMPTY) parts_.inodes.drop_cached();
   co_return done;
 }
 
@@ -121,12 +123,12 @@ void FileSystem::note_unlinked(InodeId id, bool was_last) {
   if (was_last && inode->status) inode->status->links = 0;
 }
 
-Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
-                                                     std::string name, NewInode inode,
-                                                     uint64_t writer) {
+Task<MountResult<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
+                                                         std::string name, NewInode inode,
+                                                         uint64_t writer) {
   name = stored_name(name);
-  CO_TRY(owner, co_await owners_.name_of(Owners::Kind::kUser, caller.uid));
-  CO_TRY(group, co_await owners_.name_of(Owners::Kind::kGroup, caller.gid));
+  CO_TRY(owner, co_await owners_.name_of(OwnerMapping::Kind::kUser, caller.uid));
+  CO_TRY(group, co_await owners_.name_of(OwnerMapping::Kind::kGroup, caller.gid));
   CO_TRY(parent, directory_to_change(directory, name));
   if (inode.target.size() > limits::kPathBytesMax) co_return refuse(ENAMETOOLONG);
   metadata::CreateEntry operation{
@@ -146,7 +148,7 @@ Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
   else
     *operation.attributes.mode &= ~caller.umask;
   if (parts_.is_users()) operation.attributes.owner = operation.attributes.group = "";
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   CO_TRY(made, co_await change_names(caller.uid, {parent}, [&]() -> metadata::Operation {
            operation.path = parent->path_of(name);
            return operation;
@@ -162,24 +164,24 @@ Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
   co_return child;
 }
 
-Task<Outcome<Entry>> FileSystem::make(Caller caller, NodeNumber directory, std::string name,
-                                      NewInode inode) {
+Task<ErrnoResult<KernelEntry>> FileSystem::make(Caller caller, NodeNumber directory,
+                                                std::string name, NewInode inode) {
   const Instant asked = parts_.env.now();
   CO_TRY(made, co_await create_entry(caller, directory, name, std::move(inode), 0));
-  co_return barrier_.lend(directory, stored_name(name), hand_out(made), asked);
+  co_return barrier_.lend(directory, stored_name(name), entry_for_kernel(made), asked);
 }
 
 // Others must not find a file under its new name before it has the bytes that were written to it.
 // Nor may a file become a noncurrent version without them.
-Task<Attempt<>> FileSystem::drain_named(InodePointer directory, std::string name) {
+Task<MountResult<>> FileSystem::drain_named(InodePointer directory, std::string name) {
   for (const auto& [id, inode] : claims_.open_files())
     if (inode->parent == directory && inode->name == name && !inode->removed)
       co_return co_await writes_.drain(inode);
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Outcome<Entry>> FileSystem::link(Caller caller, NodeNumber node, NodeNumber directory,
-                                      std::string name) {
+Task<ErrnoResult<KernelEntry>> FileSystem::link(Caller caller, NodeNumber node,
+                                                NodeNumber directory, std::string name) {
   name = stored_name(name);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EPERM);
@@ -198,11 +200,11 @@ Task<Outcome<Entry>> FileSystem::link(Caller caller, NodeNumber node, NodeNumber
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), {asked, parts_.inodes.now().own_changes});
   note_name_change(parent, made.time, 0);
-  co_return barrier_.lend(directory, std::move(name), hand_out(inode), asked);
+  co_return barrier_.lend(directory, std::move(name), entry_for_kernel(inode), asked);
 }
 
-Task<Outcome<>> FileSystem::remove(Caller caller, NodeNumber directory, std::string name,
-                                   bool is_directory) {
+Task<ErrnoResult<>> FileSystem::remove(Caller caller, NodeNumber directory, std::string name,
+                                       bool is_directory) {
   name = stored_name(name);
   CO_TRY(parent, directory_to_change(directory, name));
   CO_TRY_VOID(co_await drain_named(parent, name));
@@ -213,11 +215,12 @@ Task<Outcome<>> FileSystem::remove(Caller caller, NodeNumber directory, std::str
   barrier_.note_removal(directory, name);
   note_unlinked(removed.status.file.file, is_directory || removed.status.links <= 1);
   note_name_change(parent, removed.time, is_directory ? -1 : 0);
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
-Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::string name,
-                                   NodeNumber to_directory, std::string to_name, bool no_replace) {
+Task<ErrnoResult<>> FileSystem::rename(Caller caller, NodeNumber directory, std::string name,
+                                       NodeNumber to_directory, std::string to_name,
+                                       bool no_replace) {
   name = stored_name(name);
   to_name = stored_name(to_name);
   CO_TRY(from, directory_to_change(directory, name));
@@ -229,13 +232,13 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
                                to->file.file, no_replace};
   });
   // The rules for users refuse a tree that is too large to authorise.
-  if (!moved && moved.error().is(Code::kTooLarge) && !moved.error().is(Reason::kPathTooLong))
+  if (!moved && moved.error().is(Code::kTooLarge) && !moved.error().is(ErrorReason::kPathTooLong))
     co_return refuse(EXDEV);
   if (!moved) co_return refuse(moved.error());
   barrier_.note_move(directory, name, to_directory, to_name);
   const bool is_directory = moved->status.is_directory();
-  if (is_directory && parts_.user) parts_.inodes.drop_kept();  // rights follow the path
-  if (moved->replaced == moved->status.file.file) co_return Outcome<>();
+  if (is_directory && parts_.user) parts_.inodes.drop_cached();  // rights follow the path
+  if (moved->replaced == moved->status.file.file) co_return ErrnoResult<>();
   if (const InodePointer replaced = parts_.inodes.find(moved->replaced))
     note_unlinked(moved->replaced,
                   is_directory || !replaced->status || replaced->status->links <= 1);
@@ -247,10 +250,10 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
   }
   note_name_change(to, moved->time, is_directory && !moved->replaced ? 1 : 0);
   note_name_change(from, moved->time, is_directory ? -1 : 0);
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
-Task<Outcome<std::string>> FileSystem::read_link(NodeNumber node) {
+Task<ErrnoResult<std::string>> FileSystem::read_link(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->status->type != metadata::FileType::kSymlink) co_return refuse(EINVAL);
   if (inode->target.empty()) CO_TRY_VOID(co_await calls_.inspect(inode));

@@ -19,7 +19,7 @@ Task<> FileSystem::recall(NodeNumber node) {
 // The table must not know the node before it has proved to be a directory.
 Task<InodePointer> FileSystem::recall_directory(InodeId id) {
   const auto guess = std::make_shared<Inode>(Inode{.file = {InodeId(), id}, .own_path = "/"});
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   auto found = co_await calls_.inspect(guess);
   if (!found || !found->status.is_directory()) co_return nullptr;
   InodePointer directory = parts_.inodes.get(guess->file);

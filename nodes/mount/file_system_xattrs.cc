@@ -23,7 +23,7 @@ bool is_acl_name(std::string_view name) {
 }
 
 // The label of an extended attribute.
-Outcome<std::string> label_of(std::string_view name) {
+ErrnoResult<std::string> label_of(std::string_view name) {
   if (!name.starts_with(kUserNamespace)) return refuse(EOPNOTSUPP);
   name.remove_prefix(kUserNamespace.size());
   if (name.empty()) return refuse(EINVAL);
@@ -46,7 +46,7 @@ bool FileSystem::lacks_xattr(NodeNumber node, std::string_view name) const {
          inode.status->protection.find_security(name) == nullptr;
 }
 
-Task<Attempt<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
+Task<MountResult<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
   CO_TRY_VOID(co_await renew_status(inode));
   const metadata::Protection& protection = inode->status->protection;
   if (!is_acl_name(name)) {
@@ -61,7 +61,7 @@ Task<Attempt<std::string>> FileSystem::get_protection(InodePointer inode, std::s
   co_return co_await acl_to_xattr(owners_, std::move(acl));
 }
 
-Task<Outcome<std::string>> FileSystem::get_xattr(NodeNumber node, std::string name) {
+Task<ErrnoResult<std::string>> FileSystem::get_xattr(NodeNumber node, std::string name) {
   if (lacks_xattr(node, name)) co_return refuse(ENODATA);
   CO_TRY(inode, parts_.inodes.held(node));
   if (is_acl_name(name) || name.starts_with(kSecurityNamespace))
@@ -77,7 +77,7 @@ Task<Outcome<std::string>> FileSystem::get_xattr(NodeNumber node, std::string na
   co_return refuse(ENODATA);
 }
 
-Task<Outcome<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node) {
+Task<ErrnoResult<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
   CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
   std::vector<std::string> names;
@@ -97,19 +97,20 @@ Task<Outcome<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node)
 
 // A server of an earlier release would skip the change and report success. The cluster may have
 // been upgraded since the mount began.
-Task<Attempt<>> FileSystem::check_keeps_protection(InodePointer inode) {
-  if (parts_.cluster_version >= metadata::kProtectionVersion) co_return Attempt<>();
+Task<MountResult<>> FileSystem::check_keeps_protection(InodePointer inode) {
+  if (parts_.cluster_version >= metadata::kProtectionVersion) co_return MountResult<>();
   CO_TRY(found, co_await calls_.inspect(std::move(inode), {.asker = true}));
   if (found.cluster_version < metadata::kProtectionVersion) co_return refuse(EOPNOTSUPP);
   parts_.cluster_version = found.cluster_version;
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::string value,
-                                    Caller caller) {
+Task<MountResult<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::string value,
+                                        Caller caller) {
   CO_TRY_VOID(co_await check_keeps_protection(inode));
   CO_TRY(acl, co_await acl_from_xattr(owners_, std::move(value)));
-  if (is_default && !inode->is_directory()) co_return acl.empty() ? Attempt<>() : refuse(EACCES);
+  if (is_default && !inode->is_directory())
+    co_return acl.empty() ? MountResult<>() : refuse(EACCES);
   CO_TRY_VOID(co_await renew_status(inode));
   CO_TRY_VOID(co_await learn_owners(inode));
   const Stat shown = stat_of(*inode);
@@ -131,15 +132,15 @@ Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
       may_defer(caller.uid, *inode, {.mode = result.mode})) {
     CO_TRY_VOID(
         co_await set_stat(caller, parts_.inodes.number_of(*inode), {.mode = result.mode}, 0));
-    co_return Attempt<>();
+    co_return MountResult<>();
   }
   co_return co_await change_inode(caller.uid, inode,
                                   {.attributes = {.protection = std::move(change)}});
 }
 
-Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
-                                      std::optional<std::string> value, std::optional<bool> exists,
-                                      Caller caller) {
+Task<ErrnoResult<>> FileSystem::set_xattr(NodeNumber node, std::string name,
+                                          std::optional<std::string> value,
+                                          std::optional<bool> exists, Caller caller) {
   CO_TRY(inode, parts_.inodes.held(node));
   if (is_acl_name(name))
     co_return co_await set_acl(inode, name == kDefaultAclName, value.value_or(""), caller);

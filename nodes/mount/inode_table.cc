@@ -24,7 +24,7 @@ metadata::InodeName Inode::full_name() const {
 
 InodeTable::~InodeTable() = default;
 
-Attempt<InodePointer> InodeTable::held(NodeNumber node) const {
+MountResult<InodePointer> InodeTable::held(NodeNumber node) const {
   if (node == kRootNode) return root_;
   const auto found = held_.find(node);
   if (found == held_.end()) return refuse(metadata::Obstacle::kStale);
@@ -80,16 +80,16 @@ void InodeTable::place(Inode& inode, const InodePointer& parent, std::string nam
 
 void InodeTable::find_at(Inode& inode, const InodePointer& parent, std::string name) {
   if (inode.status && (inode.parent != parent || inode.name != name))
-    inode.doubtful_until = env_.now() + cache_for_;
+    inode.suspect_until = env_.now() + cache_for_;
   place(inode, parent, std::move(name));
 }
 
 void InodeTable::note_foreign_change(Inode& inode) {
   ++inode.foreign_changes;
-  inode.doubtful_until = env_.now() + cache_for_;
+  inode.suspect_until = env_.now() + cache_for_;
 }
 
-bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked) {
+bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, RequestTime asked) {
   if (const auto& known = inode.status) {
     const bool is_same = status.changes == known->changes;
     if (status.changes < known->changes || status.partial ||
@@ -100,7 +100,7 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked)
     if ((!is_same && !may_be_own) || (is_same && status.length != known->length))
       note_foreign_change(inode);
     // The kernel may still have the name that the file has lost.
-    if (status.links < known->links) inode.doubtful_until = env_.now() + cache_for_;
+    if (status.links < known->links) inode.suspect_until = env_.now() + cache_for_;
     if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
   }
   inode.fresh_until = status.partial ? Instant() : asked.when + cache_for_;
@@ -109,7 +109,7 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked)
 }
 
 // An open file may have lost the directory whose key it needs, by a removal that is not known yet.
-void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const {
+void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, RequestTime asked) const {
   if (inode.layout && asked.when < inode.layout_asked) return;
   if (inode.layout && layout.key_name.empty() &&
       (inode.open || (inode.status && inode.status->links == 0)))
@@ -118,11 +118,11 @@ void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, Asked asked)
   inode.layout_asked = asked.when;
 }
 
-Duration InodeTable::fresh_for(const Inode& inode) const {
+Duration InodeTable::cache_ttl(const Inode& inode) const {
   const Instant asked = status_asked(inode);
   if (inode.fresh_until == Instant() || !may_cache(asked)) return {};
   const bool is_written = inode.open && inode.open->writing_handles > 0;
-  const Duration kept = is_written ? Duration() : std::min(kept_for(asked), cache_for_);
+  const Duration kept = is_written ? Duration() : std::min(extended_cache_ttl(asked), cache_for_);
   return std::max(inode.fresh_until - env_.now(), kept);
 }
 
@@ -130,7 +130,7 @@ bool InodeTable::is_recent(Instant asked) const {
   return env_.now() - asked < cache_for_ / 10 && may_cache(asked);
 }
 
-Duration InodeTable::kept_for(Instant asked) const {
+Duration InodeTable::extended_cache_ttl(Instant asked) const {
   if (keep_for_ == Duration() || asked <= kept_after_) return {};
   if (!may_cache(asked) && !MUTANT("M5403", "a cache outlasts a lock")) return {};
   const Duration limit =
@@ -138,9 +138,9 @@ Duration InodeTable::kept_for(Instant asked) const {
   return std::max(asked + limit - env_.now(), Duration());
 }
 
-bool InodeTable::keeps(const Inode& inode, Asked asked) const {
-  if (kept_for(asked.when) == Duration() || inode.removed) return false;
-  if (asked.when + cache_for_ < inode.doubtful_until) return false;
+bool InodeTable::keeps(const Inode& inode, RequestTime asked) const {
+  if (extended_cache_ttl(asked.when) == Duration() || inode.removed) return false;
+  if (asked.when + cache_for_ < inode.suspect_until) return false;
   return asked.own_changes >= inode.own_change ||
          MUTANT("M5402", "a cache hides its mount's own change");
 }

@@ -16,7 +16,7 @@ namespace dogfs::mount {
 struct OpenState;
 
 // When a request was sent, by the clock and in the order of this mount's own changes.
-struct Asked {
+struct RequestTime {
   Instant when;
   uint64_t own_changes = 0;
 };
@@ -26,9 +26,9 @@ struct KernelView {
   WallTime modified;
   uint64_t length = 0;
   std::array<uint32_t, 3> rights = {};  // mode, owner and group
-  uint64_t foreign_changes = 0;     // Inode::foreign_changes when the kernel got these attributes
-  uint64_t sparing_replies = 0;     // how many more replies may withhold a new mtime
-  bool has_doubtful_pages = false;  // the pages may be stale; the next new mtime must drop them
+  uint64_t foreign_changes = 0;    // Inode::foreign_changes when the kernel got these attributes
+  uint64_t sparing_replies = 0;    // how many more replies may withhold a new mtime
+  bool has_suspect_pages = false;  // the pages may be stale; the next new mtime must drop them
   bool may_have_last_page = false;
 };
 
@@ -53,9 +53,9 @@ struct Inode {
   uint64_t foreign_changes = 0;
   uint64_t invalidated_changes = 0;
   // Until this time the kernel may open the file with a stale name, mode or length.
-  Instant doubtful_until = {};
+  Instant suspect_until = {};
   KernelView in_kernel = {};
-  std::optional<Asked> last_open = {};  // the last open for reading that the cluster allowed
+  std::optional<RequestTime> last_open = {};  // the last open for reading that the cluster allowed
   Instant files_renewed = {};  // when a listing last refreshed its files (caches/kept_opens.h)
 
   uint64_t lock_changes = 0;  // as in PosixRow, after the mount's last change of a lock
@@ -86,7 +86,7 @@ class InodeTable {
 
   void set_root(InodePointer root) { root_ = std::move(root); }
   // ESTALE: the kernel does not hold that node.
-  Attempt<InodePointer> held(NodeNumber node) const;
+  MountResult<InodePointer> held(NodeNumber node) const;
   NodeNumber number_of(const Inode& inode) const;
   // Returns null if the mount does not know the inode.
   InodePointer find(InodeId id) const;
@@ -101,30 +101,30 @@ class InodeTable {
   void find_at(Inode& inode, const InodePointer& parent, std::string name);
   void note_foreign_change(Inode& inode);
 
-  Asked now() const { return {env_.now(), own_changes_}; }
+  RequestTime now() const { return {env_.now(), own_changes_}; }
   // Takes a status, unless it is older than what the mount knows. True: it was taken.
-  bool accept(Inode& inode, metadata::InodeStatus status, Asked asked);
-  void accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const;
+  bool accept(Inode& inode, metadata::InodeStatus status, RequestTime asked);
+  void accept(Inode& inode, metadata::WriteLayout layout, RequestTime asked) const;
   // Records that this mount changed the inode, so that replies to earlier queries are ignored.
   void note_own_change(Inode& inode) { inode.own_change = ++own_changes_; }
   // Like note_own_change(), when the mount does not know the new status.
   void outdate(Inode& inode);
-  bool is_fresh(const Inode& inode) const { return fresh_for(inode) > Duration(); }
+  bool is_fresh(const Inode& inode) const { return cache_ttl(inode) > Duration(); }
   // How long the kernel may keep the status.
-  Duration fresh_for(const Inode& inode) const;
+  Duration cache_ttl(const Inode& inode) const;
   Instant status_asked(const Inode& inode) const { return inode.fresh_until - cache_for_; }
   // Invalidates the cached replies to all queries so far.
-  void outdate_all() { cached_from_ = env_.now(); }
+  void invalidate_all() { cached_from_ = env_.now(); }
   bool may_cache(Instant asked) const { return asked >= cached_from_; }
   // Whether a reply is recent enough to also serve the program's next system call.
   bool is_recent(Instant asked) const;
 
   // --- For MountOptions::keep_for (caches/README.md) ---
   // How much longer an answer may be kept; 0 without that option.
-  Duration kept_for(Instant asked) const;
+  Duration extended_cache_ttl(Instant asked) const;
   // Whether an answer about the inode, or about the names in it, may still be used.
-  bool keeps(const Inode& inode, Asked asked) const;
-  void drop_kept() { kept_after_ = env_.now(); }
+  bool keeps(const Inode& inode, RequestTime asked) const;
+  void drop_cached() { kept_after_ = env_.now(); }
 
  private:
   using Known = std::map<InodeId, std::weak_ptr<Inode>>;

@@ -19,8 +19,8 @@ class FilePlaces;
 namespace dogfs::mount {
 
 // The changes of one log entry.
-struct Batch {
-  explicit Batch(Env& env) : begun(env.now()), settled(env), done(env) {}
+struct WriteBatch {
+  explicit WriteBatch(Env& env) : begun(env.now()), settled(env), done(env) {}
 
   DirtyRanges bytes;
   bool appends = false;     // the offsets of the bytes count from the end of the file
@@ -42,7 +42,7 @@ struct Batch {
   bool is_sealed = false;
   Instant unsealed_until = {};     // the kernel may yet send the rest of its last append
   Instant waiting_since = kNever;  // since when it waits for missing or unresponsive servers
-  std::optional<Failure> failure;
+  std::optional<MountFailure> failure;
   uint64_t copied = 0;
   Event settled;  // set when the batch is committed or has failed
   Event done;     // set when the merges that the batch caused have also ended
@@ -50,7 +50,7 @@ struct Batch {
   // Whether programs were already told that these changes succeeded.
   bool has_accepted_changes() const { return !is_awaited && changed.has_value(); }
 };
-using BatchPointer = std::shared_ptr<Batch>;
+using BatchPointer = std::shared_ptr<WriteBatch>;
 
 struct OpenState {
   OpenState(Env& env, uint64_t token) : opened(env.now()), writer(token), claim_changed(env) {}

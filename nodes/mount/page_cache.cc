@@ -51,16 +51,16 @@ Stat PageCache::for_program(Inode& inode, Stat stat) {
 }
 
 void PageCache::keep_pages(Inode& inode, uint64_t length) {
-  if (!inode.in_kernel.has_doubtful_pages)
+  if (!inode.in_kernel.has_suspect_pages)
     inode.in_kernel.sparing_replies = length / kBytesPerSparingReply;
 }
 
-void PageCache::give_up_pages(Inode& inode) {
+void PageCache::drop_cached_pages(Inode& inode) {
   inode.in_kernel.sparing_replies = 0;
-  inode.in_kernel.has_doubtful_pages = true;
+  inode.in_kernel.has_suspect_pages = true;
 }
 
-bool PageCache::hides_change(const Inode& inode) {
+bool PageCache::hides_remote_change(const Inode& inode) {
   return inode.open && inode.invalidated_changes != inode.foreign_changes &&
          (inode.status->length != inode.in_kernel.length ||
           inode.status->modified != inode.in_kernel.modified);
@@ -68,8 +68,8 @@ bool PageCache::hides_change(const Inode& inode) {
 
 // Linux sets a new length before it drops the pages, and another reader may come between. It
 // also discards a reply that an invalidation has overtaken, and reads pages that are yet to go.
-Task<> PageCache::uncover_change(InodePointer inode) {
-  if (hides_change(*inode)) co_await calls_.settle_caches(std::move(inode));
+Task<> PageCache::reveal_remote_change(InodePointer inode) {
+  if (hides_remote_change(*inode)) co_await calls_.settle_caches(std::move(inode));
 }
 
 // A read that begins from now on brings the appended bytes.
@@ -77,11 +77,11 @@ Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
   if (!std::exchange(inode->in_kernel.may_have_last_page, false) ||
       MUTANT("M3502", "a cached page keeps zeros where bytes were appended"))
     co_return;
-  struct Uncover {
+  struct RevealChangeGuard {
     InodePointer inode;
     std::shared_ptr<OpenState> state;
     bool is_dropped = false;
-    ~Uncover() {
+    ~RevealChangeGuard() {
       state->length_shown_max = UINT64_MAX;
       if (!is_dropped) inode->in_kernel.may_have_last_page = true;
     }

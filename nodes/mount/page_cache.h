@@ -22,14 +22,14 @@ class PageCache {
   static Stat after_change(Inode& inode, Stat stat);
 
   // Whether another client has written to an open file, and the kernel still has the old pages.
-  static bool hides_change(const Inode& inode);
+  static bool hides_remote_change(const Inode& inode);
   // Makes the kernel drop pages that hide another client's write. Call before sending attributes.
-  Task<> uncover_change(InodePointer inode);
+  Task<> reveal_remote_change(InodePointer inode);
 
   // Call after a change that the kernel has also made in its pages.
   static void keep_pages(Inode& inode, uint64_t length);
   // For any other change: the kernel drops its pages before its next read.
-  static void give_up_pages(Inode& inode);
+  static void drop_cached_pages(Inode& inode);
   // Call after an append that has bypassed the pages, and before the reply to it.
   Task<> drop_last_page(InodePointer inode, uint64_t old_length);
 

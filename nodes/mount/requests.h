@@ -20,7 +20,7 @@ namespace dogfs::mount {
 
 // A result, or an errno.
 template <class T = void>
-using Outcome = std::expected<T, int>;
+using ErrnoResult = std::expected<T, int>;
 
 // The kernel's name of an inode: its id in the cluster, except for the mounted directory.
 using NodeNumber = uint64_t;
@@ -53,7 +53,7 @@ struct Stat {
 };
 
 // The result of a name lookup. The kernel holds the node until it calls forget().
-struct Entry {
+struct KernelEntry {
   NodeNumber node = 0;
   Stat stat;
   Duration valid_for{};
@@ -61,7 +61,8 @@ struct Entry {
 
 struct DirectoryEntry {
   std::string_view name;
-  Entry entry;  // with node 0 it has only the inode and the type, and the kernel keeps nothing
+  KernelEntry
+      entry;  // with node 0 it has only the inode and the type, and the kernel keeps nothing
   uint64_t next_offset = 0;
 };
 
@@ -94,7 +95,7 @@ struct WritePlace {
 };
 
 struct Created {
-  Entry entry;
+  KernelEntry entry;
   Opened opened;
 };
 
@@ -107,7 +108,7 @@ struct StatChange {
   std::optional<WallTime> modified = {};
 };
 
-struct Space {
+struct FileSystemSpace {
   uint64_t bytes = 0;
   uint64_t free_bytes = 0;
   uint64_t entries = 0;
@@ -140,8 +141,8 @@ class Accounts {
   enum class Kind : uint8_t { kUser, kGroup };
   virtual ~Accounts() = default;
   // Returns an errno if the name service has failed.
-  virtual Task<Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) = 0;
-  virtual Task<Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) = 0;
+  virtual Task<ErrnoResult<std::optional<std::string>>> name_of(Kind kind, uint32_t id) = 0;
+  virtual Task<ErrnoResult<std::optional<uint32_t>>> id_of(Kind kind, std::string name) = 0;
   // The supplementary groups of a caller; none if the thread is unknown.
   virtual Task<std::vector<uint32_t>> groups_of(uint32_t thread) = 0;
 };

@@ -25,7 +25,7 @@ void take_if_set(std::optional<T>& to, const std::optional<T>& from) {
 
 }  // namespace
 
-WriteBack::WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, Fence& fence,
+WriteBack::WriteBack(MountParts& parts, ClusterCalls& calls, OpenFileLeases& claims, Fence& fence,
                      FileReads& reads, size_t memory_bytes)
     : parts_(parts),
       calls_(calls),
@@ -61,20 +61,20 @@ metadata::InodeStatus WriteBack::shown_status(const Inode& inode) {
 }
 
 // The log entry enforces the quota. This check only lets write(2) fail instead of a later call.
-Task<Attempt<>> WriteBack::check_quota(InodePointer inode, uint64_t length) {
+Task<MountResult<>> WriteBack::check_quota(InodePointer inode, uint64_t length) {
   const std::shared_ptr<OpenState> state = inode->open;
   if (!inode->layout || !inode->layout->has_quota || length <= inode->status->length)
-    co_return Attempt<>();
+    co_return MountResult<>();
   const Instant asked = parts_.env.now();
   if (length <= state->length_allowed && asked - state->quota_asked < parts_.options.cache_for)
-    co_return Attempt<>();
+    co_return MountResult<>();
   CO_TRY(found, co_await calls_.inspect(inode, {.room = true}));
   state->quota_asked = asked;
   state->length_allowed = limits::kFileBytesMax;
   if (found.bytes && found.bytes->left < limits::kFileBytesMax)
     state->length_allowed = found.status.length + found.bytes->left;
   if (length > state->length_allowed) co_return refuse(EDQUOT);
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 Duration WriteBack::stalled_for(const Inode& inode) const {
@@ -84,7 +84,7 @@ Duration WriteBack::stalled_for(const Inode& inode) const {
 }
 
 // The timeout does not count while bytes are being stored, however slowly.
-Task<Attempt<>> WriteBack::await_settled(InodePointer inode, BatchPointer batch) {
+Task<MountResult<>> WriteBack::await_settled(InodePointer inode, BatchPointer batch) {
   const Duration timeout = parts_.options.timeout;
   for (Duration wait = timeout; !co_await batch->settled.wait_for(wait); wait = kStallPollEvery) {
     if (batch->settled.is_set() || stalled_for(*inode) < timeout) continue;
@@ -92,10 +92,10 @@ Task<Attempt<>> WriteBack::await_settled(InodePointer inode, BatchPointer batch)
                              metadata::shown(inode->path()));
     co_return refuse(Code::kUnavailable);
   }
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool appends) {
+Task<MountResult<>> WriteBack::await_buffer_space(InodePointer inode, size_t memory, bool appends) {
   const std::shared_ptr<OpenState> state = inode->open;
   const auto& batches = state->batches;
   const auto is_stalled = [this](const auto& file) {
@@ -105,12 +105,12 @@ Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool ap
     if (!batches.empty() && !batches.back()->bytes.empty() && batches.back()->appends != appends)
       seal(inode);
     const bool is_open = !batches.empty() && !batches.back()->is_sealed;
-    if (is_open && parts_.env.now() < batches.back()->unsealed_until) co_return Attempt<>();
+    if (is_open && parts_.env.now() < batches.back()->unsealed_until) co_return MountResult<>();
     if (batches.size() >= kBatchesPerFile && !is_open) {
       CO_TRY_VOID(co_await await_settled(inode, batches.front()));
       continue;
     }
-    if (budget_.has_room(memory)) co_return Attempt<>();
+    if (budget_.has_space(memory)) co_return MountResult<>();
     if (parts_.env.now() >= deadline && std::ranges::any_of(claims_.open_files(), is_stalled))
       co_return refuse(Code::kUnavailable);
     for (const auto& [id, other] : claims_.open_files())
@@ -121,22 +121,23 @@ Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool ap
   }
 }
 
-Task<Attempt<>> WriteBack::write(Users users, InodePointer inode, std::optional<uint64_t> offset,
-                                 Buffer bytes, bool may_continue) {
+Task<MountResult<>> WriteBack::write(UserIds users, InodePointer inode,
+                                     std::optional<uint64_t> offset, Buffer bytes,
+                                     bool may_continue) {
   const std::shared_ptr<OpenState> state = inode->open;
   const uint64_t begin = offset ? *offset : shown_status(*inode).length;
   if (begin > limits::kFileBytesMax - bytes.size()) co_return refuse(EFBIG);
   const uint64_t losses = state->losses;
   CO_TRY_VOID(co_await check_quota(inode, begin + bytes.size()));
   const size_t memory = bytes.size() + kBytesPerWrite;
-  CO_TRY_VOID(co_await await_room(inode, memory, !offset));
+  CO_TRY_VOID(co_await await_buffer_space(inode, memory, !offset));
   if (state->losses != losses) co_return refuse(state->last_error);
-  if (std::ranges::any_of(users, [this](uint32_t user) { return fence_.stops(user); }))
+  if (std::ranges::any_of(users, [this](uint32_t user) { return fence_.fences_off(user); }))
     co_return refuse(metadata::Obstacle::kClaimLost);
 
   parts_.records.mark_dirty(inode->file.file);
   const uint64_t length = shown_status(*inode).length;
-  Batch& batch = open_batch(inode);
+  WriteBatch& batch = open_batch(inode);
   batch.users.merge(users);
   budget_.take(memory);
   batch.memory_bytes += memory;
@@ -146,16 +147,16 @@ Task<Attempt<>> WriteBack::write(Users users, InodePointer inode, std::optional<
   batch.attributes.modified = batch.changed = parts_.clock.now();
   state->has_written = true;
   batch.unsealed_until = may_continue ? parts_.env.now() + kAppendContinuesWithin : Instant();
-  if (may_continue) co_return Attempt<>();
+  if (may_continue) co_return MountResult<>();
   if (batch.memory_bytes >= batch_bytes_ || batch.bytes.range_count() >= kRangesPerBatch)
     seal(inode);
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 void WriteBack::defer(uint32_t user, const InodePointer& inode,
                       const metadata::AttributeChange& change) {
   parts_.records.mark_dirty(inode->file.file);
-  Batch& batch = open_batch(inode);
+  WriteBatch& batch = open_batch(inode);
   batch.users.insert(user);
   take_if_set(batch.attributes.owner, change.owner);
   take_if_set(batch.attributes.group, change.group);
@@ -165,11 +166,12 @@ void WriteBack::defer(uint32_t user, const InodePointer& inode,
   batch.changed = parts_.clock.now();
 }
 
-Task<Attempt<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer inode, Immediate change) {
-  if (fence_.stops(user)) co_return refuse(metadata::Obstacle::kClaimLost);
+Task<MountResult<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer inode,
+                                                  ImmediateChange change) {
+  if (fence_.fences_off(user)) co_return refuse(metadata::Obstacle::kClaimLost);
   OpenState& state = claims_.open(inode);
   seal(inode);
-  const auto batch = std::make_shared<Batch>(parts_.env);
+  const auto batch = std::make_shared<WriteBatch>(parts_.env);
   batch->reshape = std::move(change.reshape);
   batch->source = std::move(change.source);
   batch->attributes = std::move(change.attributes);
@@ -195,8 +197,8 @@ void WriteBack::end_append(Inode& inode) {
   if (!inode.open->batches.empty()) inode.open->batches.back()->unsealed_until = {};
 }
 
-Task<Attempt<>> WriteBack::drain(InodePointer inode) {
-  if (!inode->open || inode->open->batches.empty()) co_return Attempt<>();
+Task<MountResult<>> WriteBack::drain(InodePointer inode) {
+  if (!inode->open || inode->open->batches.empty()) co_return MountResult<>();
   const BatchPointer last = inode->open->batches.back();
   last->is_drained = true;
   while (!last->is_sealed && parts_.env.now() < last->unsealed_until)
@@ -206,7 +208,7 @@ Task<Attempt<>> WriteBack::drain(InodePointer inode) {
   const auto earlier = inode->open ? inode->open->batches : std::deque<BatchPointer>();
   for (const BatchPointer& batch : earlier)
     if (batch->is_sealed) CO_TRY_VOID(co_await await_settled(inode, batch));
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 // A batch that is not committed yet may begin a version.
@@ -218,10 +220,10 @@ void WriteBack::close(const InodePointer& inode) {
   seal(inode);
 }
 
-Batch& WriteBack::open_batch(const InodePointer& inode) {
+WriteBatch& WriteBack::open_batch(const InodePointer& inode) {
   auto& batches = inode->open->batches;
   if (batches.empty() || batches.back()->is_sealed) {
-    batches.push_back(std::make_shared<Batch>(parts_.env));
+    batches.push_back(std::make_shared<WriteBatch>(parts_.env));
     parts_.spawn(seal_later(inode, batches.back()));
   }
   return *batches.back();

@@ -4,45 +4,45 @@
 // outlasts any outage. When the cluster refuses a batch, the batches behind it fail, too, and the
 // FileRecords note the loss. Owned by the FileSystem; one thread; any number of calls at a time.
 
+#include "nodes/mount/buffer_budget.h"
 #include "nodes/mount/file_reads.h"
-#include "nodes/mount/locks/claims.h"
 #include "nodes/mount/locks/fence.h"
-#include "nodes/mount/memory_budget.h"
+#include "nodes/mount/locks/open_file_leases.h"
 #include "nodes/mount/merge_budget.h"
-#include "nodes/mount/payloads.h"
+#include "nodes/mount/payload_writer.h"
 
 namespace dogfs::mount {
 
 class WriteBack {
  public:
-  WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, Fence& fence, FileReads& reads,
-            size_t memory_bytes);
+  WriteBack(MountParts& parts, ClusterCalls& calls, OpenFileLeases& claims, Fence& fence,
+            FileReads& reads, size_t memory_bytes);
 
   // Buffers the bytes once memory is free. Without an offset they go to the end of the file.
   // EDQUOT: they would exceed a quota. An append that `may_continue` is committed together with the
   // next append, if that comes soon.
-  Task<Attempt<>> write(Users users, InodePointer inode, std::optional<uint64_t> offset,
-                        Buffer bytes, bool may_continue);
+  Task<MountResult<>> write(UserIds users, InodePointer inode, std::optional<uint64_t> offset,
+                            Buffer bytes, bool may_continue);
   // Adds attributes to the next commit of an open file.
   void defer(uint32_t user, const InodePointer& inode, const metadata::AttributeChange& change);
 
   // A change that is committed at once, after all earlier changes. A copy returns its byte count.
-  struct Immediate {
+  struct ImmediateChange {
     std::optional<metadata::ContentChange> reshape = {};
     InodePointer source = nullptr;  // a copy's source, whose name is resolved at sending
     metadata::AttributeChange attributes = {};
   };
-  Task<Attempt<uint64_t>> commit_now(uint32_t user, InodePointer inode, Immediate change);
+  Task<MountResult<uint64_t>> commit_now(uint32_t user, InodePointer inode, ImmediateChange change);
 
   // Ends when all earlier changes are committed or lost. kUnavailable: the cluster was missing for
   // the mount's timeout, and the changes go on waiting.
-  Task<Attempt<>> drain(InodePointer inode);
+  Task<MountResult<>> drain(InodePointer inode);
   // Call when the last writable descriptor is closed, which ends a version of the file.
   void close(const InodePointer& inode);
   // No more bytes of the file's last append will come.
   static void end_append(Inode& inode);
   // Fails the batches that are not yet sent, in all files that these users have changed.
-  void fail_changes_of(const Users& users);
+  void fail_changes_of(const UserIds& users);
 
   // The status with the changes that are not committed.
   static metadata::InodeStatus shown_status(const Inode& inode);
@@ -51,36 +51,36 @@ class WriteBack {
  private:
   // How long the file's oldest change has been waiting for the cluster.
   Duration stalled_for(const Inode& inode) const;
-  Task<Attempt<>> check_quota(InodePointer inode, uint64_t length);
-  Task<Attempt<>> await_room(InodePointer inode, size_t memory, bool appends);
-  Task<Attempt<>> await_settled(InodePointer inode, BatchPointer batch);
-  Batch& open_batch(const InodePointer& inode);
+  Task<MountResult<>> check_quota(InodePointer inode, uint64_t length);
+  Task<MountResult<>> await_buffer_space(InodePointer inode, size_t memory, bool appends);
+  Task<MountResult<>> await_settled(InodePointer inode, BatchPointer batch);
+  WriteBatch& open_batch(const InodePointer& inode);
   void seal(const InodePointer& inode);
   Task<> seal_later(InodePointer inode, BatchPointer batch);
   Task<> commit(InodePointer inode, BatchPointer batch, BatchPointer before);
-  Task<Attempt<metadata::InodeChanged>> store_and_send(InodePointer inode, BatchPointer batch,
-                                                       BatchPointer before);
-  Task<Attempt<metadata::InodeChanged>> send(InodePointer inode, BatchPointer batch,
-                                             metadata::WriteInode operation);
-  Task<Attempt<metadata::InodeChanged>> commit_through_outages(InodePointer inode,
-                                                               BatchPointer batch,
-                                                               BatchPointer before);
-  Task<Attempt<metadata::InodeChanged>> find_outcome(InodePointer inode, BatchPointer batch,
-                                                     metadata::InodeStatus before);
-  Task<Attempt<bool>> holds_bytes(InodePointer inode, metadata::FileRange range, Buffer bytes);
-  bool persists(const Batch& batch) const;
-  Task<Attempt<Way>> first_way(InodePointer inode, BatchPointer batch);
-  void settle(Inode& inode, Batch& batch, std::optional<Failure> failure);
-  void fail_waiting(Inode& inode, Failure failure);
+  Task<MountResult<metadata::InodeChanged>> store_and_send(InodePointer inode, BatchPointer batch,
+                                                           BatchPointer before);
+  Task<MountResult<metadata::InodeChanged>> send(InodePointer inode, BatchPointer batch,
+                                                 metadata::WriteInode operation);
+  Task<MountResult<metadata::InodeChanged>> commit_through_outages(InodePointer inode,
+                                                                   BatchPointer batch,
+                                                                   BatchPointer before);
+  Task<MountResult<metadata::InodeChanged>> find_outcome(InodePointer inode, BatchPointer batch,
+                                                         metadata::InodeStatus before);
+  Task<MountResult<bool>> holds_bytes(InodePointer inode, metadata::FileRange range, Buffer bytes);
+  bool persists(const WriteBatch& batch) const;
+  Task<MountResult<StorageMethod>> first_storage_method(InodePointer inode, BatchPointer batch);
+  void settle(Inode& inode, WriteBatch& batch, std::optional<MountFailure> failure);
+  void fail_waiting(Inode& inode, MountFailure failure);
   Task<> merge(InodePointer inode, std::vector<metadata::FileRange> crowded);
 
   MountParts& parts_;
   ClusterCalls& calls_;
-  Claims& claims_;
+  OpenFileLeases& claims_;
   Fence& fence_;
   FileReads& reads_;
-  Payloads payloads_;
-  MemoryBudget budget_;
+  PayloadWriter payloads_;
+  BufferBudget budget_;
   MergeBudget merge_budget_;
   const size_t batch_bytes_;
 };

@@ -17,7 +17,9 @@ constexpr int kPayloadAttemptsMax = 6;
 // A smaller batch fills about as quickly as its upload starts.
 constexpr size_t kReserveBatchBytesMin = 16 * limits::kMiB;
 
-Way way_after(Way way) { return way == Way::kInline ? Way::kPack : Way::kUpload; }
+StorageMethod next_storage_method(StorageMethod way) {
+  return way == StorageMethod::kInline ? StorageMethod::kPack : StorageMethod::kUpload;
+}
 
 // Every error that write(2) and close(2) are not known to have is EIO.
 int errno_of_loss(int error) {
@@ -46,7 +48,7 @@ Task<> WriteBack::commit(InodePointer inode, BatchPointer batch, BatchPointer be
   claims_.close_if_idle(inode);
 }
 
-void WriteBack::settle(Inode& inode, Batch& batch, std::optional<Failure> failure) {
+void WriteBack::settle(Inode& inode, WriteBatch& batch, std::optional<MountFailure> failure) {
   if (batch.settled.is_set()) return;
   OpenState& state = *inode.open;
   batch.failure = failure;
@@ -67,12 +69,12 @@ void WriteBack::settle(Inode& inode, Batch& batch, std::optional<Failure> failur
     parts_.env.log().warning("changes of {} are lost; its next fsync will report error {}",
                              metadata::shown(inode.path()), state.last_error);
   }
-  if (std::ranges::none_of(state.batches, &Batch::has_accepted_changes))
+  if (std::ranges::none_of(state.batches, &WriteBatch::has_accepted_changes))
     parts_.records.mark_clean(inode.file.file);
 }
 
 // A sealed batch gives its memory back when its task ends.
-void WriteBack::fail_waiting(Inode& inode, Failure failure) {
+void WriteBack::fail_waiting(Inode& inode, MountFailure failure) {
   OpenState& state = *inode.open;
   const std::vector<BatchPointer> batches(state.batches.begin() + (state.is_committing ? 1 : 0),
                                           state.batches.end());
@@ -84,27 +86,28 @@ void WriteBack::fail_waiting(Inode& inode, Failure failure) {
   parts_.spawn(calls_.settle_caches(parts_.inodes.get(inode.file)));
 }
 
-void WriteBack::fail_changes_of(const Users& users) {
+void WriteBack::fail_changes_of(const UserIds& users) {
   const auto files = claims_.open_files();
   for (const auto& [id, inode] : files) {
     for (const BatchPointer& batch : inode->open->batches)
       batch->is_fenced |= std::ranges::find_first_of(users, batch->users) != users.end();
-    if (std::ranges::any_of(inode->open->batches, &Batch::is_fenced))
-      fail_waiting(*inode, Failure(Obstacle::kClaimLost));
+    if (std::ranges::any_of(inode->open->batches, &WriteBatch::is_fenced))
+      fail_waiting(*inode, MountFailure(Obstacle::kClaimLost));
     claims_.close_if_idle(inode);
   }
 }
 
-Task<Attempt<Way>> WriteBack::first_way(InodePointer inode, BatchPointer batch) {
+Task<MountResult<StorageMethod>> WriteBack::first_storage_method(InodePointer inode,
+                                                                 BatchPointer batch) {
   CO_TRY(inline_bytes, co_await payloads_.inline_bytes());
   const bool is_small = shown_status(*inode).length <= inline_bytes &&
                         (batch->appends ? batch->append_end : batch->bytes.end()) <= inline_bytes;
-  co_return is_small ? Way::kInline : Way::kPack;
+  co_return is_small ? StorageMethod::kInline : StorageMethod::kPack;
 }
 
-Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer inode,
-                                                                BatchPointer batch,
-                                                                BatchPointer before) {
+Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer inode,
+                                                                    BatchPointer batch,
+                                                                    BatchPointer before) {
   metadata::WriteInode operation{.bytes = batch->reshape,
                                  .change = batch->attributes,
                                  .changed = batch->changed,
@@ -121,7 +124,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     const BatchPointer oldest = batches.front();
     co_await oldest->settled.wait();
   }
-  CO_TRY(way, co_await first_way(inode, batch));
+  CO_TRY(way, co_await first_storage_method(inode, batch));
   if (!batch->appends && MUTANT("M503", "a file grows before its bytes are there"))
     std::ignore = co_await calls_.change({inode}, [&]() -> metadata::Operation {
       return metadata::WriteInode{.inode = inode->full_name(),
@@ -143,10 +146,11 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error().is(Code::kUnknown)))
       stored.lease->hand_over();
     // A pack's receipt may be refused because the key that signed it has been replaced.
-    const bool leaves_pack = !done && done.error().is(Code::kDenied) && stored.way == Way::kPack;
+    const bool leaves_pack =
+        !done && done.error().is(Code::kDenied) && stored.way == StorageMethod::kPack;
     // The lease of an upload may have ended while the entry waited.
     const bool lost_upload =
-        !done && stored.way == Way::kUpload &&
+        !done && stored.way == StorageMethod::kUpload &&
         (done.error().is(Code::kNotFound) || done.error().is(Code::kPrecondition));
     // Lasting refusals have those codes, too. Only a lost lease is an outage, which has no limit.
     if (lost_upload && stored.lease && attempt + 1 == kPayloadAttemptsMax) {
@@ -154,15 +158,15 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
       if (!co_await parts_.puts.session.execute(renewal)) co_return refuse(Code::kUnavailable);
     }
     if (obstacle == Obstacle::kNeedsBlocks || leaves_pack)
-      way = way_after(stored.way);
+      way = next_storage_method(stored.way);
     else if (obstacle != Obstacle::kNeedsKey && !lost_upload)
       co_return done;
   }
   co_return refuse(EIO);
 }
 
-Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchPointer batch,
-                                                      metadata::WriteInode operation) {
+Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchPointer batch,
+                                                          metadata::WriteInode operation) {
   const std::shared_ptr<OpenState> state = inode->open;
   batch->waiting_since = std::min(batch->waiting_since, parts_.env.now());
   if (batch->is_fenced) co_return refuse(Obstacle::kClaimLost);
@@ -172,7 +176,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   std::vector<InodePointer> named{inode};
   if (batch->source) named.push_back(batch->source);
   const metadata::InodeStatus before = *inode->status;
-  const Asked asked = parts_.inodes.now();
+  const RequestTime asked = parts_.inodes.now();
   state->is_committing = true;
   auto done = co_await fence_.change(
       batch->users, named,
@@ -217,7 +221,8 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
     auto version = co_await reads_.read_version(inode, ranges);
     const auto inline_bytes = co_await payloads_.inline_bytes();
     if (!version || !inline_bytes) co_return;
-    const Way way = inode->status->length <= *inline_bytes ? Way::kInline : Way::kPack;
+    const StorageMethod way =
+        inode->status->length <= *inline_bytes ? StorageMethod::kInline : StorageMethod::kPack;
     auto stored = co_await payloads_.store(inode, std::move(version->bytes), way);
     if (!stored) co_return;
     metadata::WriteInode operation{

@@ -11,14 +11,14 @@
 
 namespace dogfs::mount {
 
-bool WriteBack::persists(const Batch& batch) const {
+bool WriteBack::persists(const WriteBatch& batch) const {
   return (!batch.is_awaited || parts_.options.hard) &&
          !MUTANT("M3501", "an outage drops dirty bytes");
 }
 
-Task<Attempt<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePointer inode,
-                                                                        BatchPointer batch,
-                                                                        BatchPointer before) {
+Task<MountResult<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePointer inode,
+                                                                            BatchPointer batch,
+                                                                            BatchPointer before) {
   for (Backoff backoff = ClusterCalls::kOutageBackoff;;) {
     const Instant begun = parts_.env.now();
     auto done = co_await store_and_send(inode, batch, before);
@@ -31,9 +31,9 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePoi
 
 // The cluster has ended the mount's session, and with it the memory of this entry. So the file has
 // to tell. kUnavailable: send the batch again.
-Task<Attempt<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode,
-                                                              BatchPointer batch,
-                                                              metadata::InodeStatus before) {
+Task<MountResult<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode,
+                                                                  BatchPointer batch,
+                                                                  metadata::InodeStatus before) {
   // Unlike a query, an entry also bars late copies of the session's earlier requests.
   const auto no_change = [&]() -> metadata::Operation {
     return metadata::WriteInode{.inode = inode->full_name(), .writer = inode->open->writer};
@@ -65,8 +65,8 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode
   co_return refuse(Code::kUnavailable);
 }
 
-Task<Attempt<bool>> WriteBack::holds_bytes(InodePointer inode, metadata::FileRange range,
-                                           Buffer bytes) {
+Task<MountResult<bool>> WriteBack::holds_bytes(InodePointer inode, metadata::FileRange range,
+                                               Buffer bytes) {
   const uint64_t step = std::max<uint64_t>(bytes.size(), limits::kMiB);
   const std::string_view wanted = bytes.text();
   const std::boyer_moore_horspool_searcher searcher(wanted.begin(), wanted.end());

@@ -4,7 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/crypto/signing.h"
-#include "core/env/complaint.h"
+#include "core/env/repeated_warning.h"
 #include "core/proto/trust.pb.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
@@ -27,7 +27,7 @@ bool may_pass(const Error& error) {
   return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kNotLeader);
 }
 
-std::string_view way_back(Role role) {
+std::string_view rejoin_advice(Role role) {
   if (role == Role::kChunk)
     return "start the server with a new --token, which dogfs admin token create prints";
   return "start the server with a new --token, which dogfs admin token create prints; if no other "
@@ -43,7 +43,7 @@ ServerTrust::ServerTrust(Env& env, Role role, TrustOptions options,
       options_(std::move(options)),
       file_(std::move(directories)),
       saved_(env),
-      news_(env) {}
+      state_changed_(env) {}
 
 std::vector<Address> ServerTrust::with_token_servers(std::vector<Address> given) const {
   if (!options_.token && given.empty() && env_.trust() != nullptr)
@@ -63,7 +63,7 @@ Task<Result<void>> ServerTrust::load() {
   }
   if (!read)
     co_return fail(read.error().code, "{}. It holds this server's key: {}", read.error().message,
-                   way_back(role_));
+                   rejoin_advice(role_));
   ServerCredentials own = read->value_or(ServerCredentials{.seed = env_.secret_key()});
   if (env_.trust() != nullptr)
     trust().replace(std::move(own));
@@ -75,15 +75,15 @@ Task<Result<void>> ServerTrust::load() {
 }
 
 // Held during a write of the trust file, which allows one call at a time.
-class ServerTrust::SavingTurn {
+class ServerTrust::SaveLock {
  public:
-  explicit SavingTurn(ServerTrust& owner) : owner_(owner) { owner_.saving_ = true; }
-  ~SavingTurn() {
+  explicit SaveLock(ServerTrust& owner) : owner_(owner) { owner_.saving_ = true; }
+  ~SaveLock() {
     owner_.saving_ = false;
     owner_.saved_.notify();
   }
-  SavingTurn(const SavingTurn&) = delete;
-  SavingTurn& operator=(const SavingTurn&) = delete;
+  SaveLock(const SaveLock&) = delete;
+  SaveLock& operator=(const SaveLock&) = delete;
 
  private:
   ServerTrust& owner_;
@@ -92,7 +92,7 @@ class ServerTrust::SavingTurn {
 Task<> ServerTrust::copy_to_all_disks() {
   if (!is_certified() || !file_.lacks_copies()) co_return;
   while (saving_) co_await saved_.wait();
-  const SavingTurn turn(*this);
+  const SaveLock turn(*this);
   co_await file_.add_missing_copies();
 }
 
@@ -100,7 +100,7 @@ Task<> ServerTrust::copy_to_all_disks() {
 // write, so `change` is applied again afterwards.
 Task<Result<void>> ServerTrust::keep(Change change) {
   while (saving_) co_await saved_.wait();
-  const SavingTurn turn(*this);
+  const SaveLock turn(*this);
   ServerCredentials next = trust().credentials();
   change(next);
   const uint64_t stamp = next.state.stamp();
@@ -117,9 +117,10 @@ Task<Result<void>> ServerTrust::keep_secret(crypto::Key cluster_secret) {
   co_return co_await keep([&](ServerCredentials& own) { own.cluster_secret = cluster_secret; });
 }
 
-Task<Result<void>> ServerTrust::found(trust::Foundation foundation, Self self) {
+Task<Result<void>> ServerTrust::self_certify(trust::BootstrapSecrets foundation, Self self) {
   if (is_certified()) co_return Result<void>();
-  const trust::State state = trust::founded(foundation, trust::Mode::kRequire, env_.wall_now());
+  const trust::State state =
+      trust::bootstrap_state(foundation, trust::Mode::kRequire, env_.wall_now());
   std::vector<std::string> chain = foundation.chain;
   chain.insert(chain.begin(),
                trust::certify_server(foundation.seed, {.role = role_,
@@ -139,7 +140,7 @@ bool ServerTrust::is_to_join() const {
 }
 
 Task<Result<void>> ServerTrust::join(MetadataCalls& metadata, Self self) {
-  for (Complaint complaint(env_); is_to_join(); co_await env_.sleep(kTrustRetryAfter)) {
+  for (RepeatedWarning complaint(env_); is_to_join(); co_await env_.sleep(kTrustRetryAfter)) {
     auto joined = co_await enrol(metadata, self);
     if (!joined && is_certified() && is_to_join())
       env_.log().warning("this server could not use its token: {}", joined.error().message);
@@ -196,7 +197,7 @@ Task<Result<void>> ServerTrust::offer_key(MetadataCalls& metadata, Self self) {
     request.set_new_key(std::string(crypto::view(crypto::public_key(*next))));
     request.set_new_key_proof(crypto::sign(*next, crypto::view(trust().identity()->proof.key)));
   }
-  trust().heard_of(trust::Mode::kAllow, false);
+  trust().note_cluster_mode(trust::Mode::kAllow, false);
   co_return co_await ask_for_certificate(metadata, std::move(request));
 }
 
@@ -253,7 +254,7 @@ Task<Result<bool>> ServerTrust::fetch(MetadataCalls& metadata, Self self) {
 void ServerTrust::forget_old_capability_key() {
   const trust::ServerKey* const pin = trust().server_key(trust().identity()->proof.key);
   if (trust().capability_keys().size() < 2 || pin == nullptr ||
-      pin->standing != trust::Standing::kConfirmed)
+      pin->standing != trust::KeyStatus::kConfirmed)
     return;
   ServerCredentials own = trust().credentials();
   if (own.renewed_epoch == 0) own.renewed_epoch = own.state.capability_epoch;
@@ -290,17 +291,17 @@ Task<> ServerTrust::catch_up(MetadataCalls& metadata, Self self, uint64_t stamp)
 }
 
 Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
-  std::optional<Complaint> complaint;
+  std::optional<RepeatedWarning> complaint;
   for (;;) {
-    if (!is_secure()) co_await news_.wait();
-    news_.reset();
+    if (!is_secure()) co_await state_changed_.wait();
+    state_changed_.reset();
     if (!is_secure()) continue;
     if (!complaint && !is_certified() && !is_to_join() && trust().mode() == trust::Mode::kRequire)
-      env_.log().error("this server has no certificate: {}", way_back(role_));
+      env_.log().error("this server has no certificate: {}", rejoin_advice(role_));
     const auto stepped = co_await step(metadata, self);
     if (stepped) {
       complaint.reset();
-      co_await news_.wait_for(kReportEvery);
+      co_await state_changed_.wait_for(kReportEvery);
       continue;
     }
     if (!complaint) complaint.emplace(env_);
@@ -312,12 +313,12 @@ Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
 
 void ServerTrust::heard(uint64_t stamp) {
   leader_stamp_ = stamp;
-  if (stamp != trust().stamp()) news_.set();
+  if (stamp != trust().stamp()) state_changed_.set();
 }
 
 void ServerTrust::adopt(trust::State state) {
   trust().adopt(std::move(state));
-  news_.set();
+  state_changed_.set();
 }
 
 }  // namespace dogfs::nodes

@@ -36,7 +36,7 @@ class ServerTrust {
   Task<Result<void>> load();
   // A metadata server without a certificate signs its own with the bootstrap secrets. kIo,
   // kNoSpace.
-  Task<Result<void>> found(trust::Foundation foundation, Self self);
+  Task<Result<void>> self_certify(trust::BootstrapSecrets foundation, Self self);
   // Whether there is a token that was not used yet.
   bool is_to_join() const;
   // Gets a certificate with the token. Retries for as long as it takes, unless the server has a
@@ -60,7 +60,7 @@ class ServerTrust {
   std::vector<Address> with_token_servers(std::vector<Address> given) const;
 
  private:
-  class SavingTurn;
+  class SaveLock;
   using Change = std::function<void(trust::ServerCredentials&)>;
   trust::Trust& trust() const { return *env_.trust(); }
   bool is_certified() const { return !trust().credentials().chain.empty(); }
@@ -81,7 +81,7 @@ class ServerTrust {
   uint64_t saved_stamp_ = 0;
   bool saving_ = false;
   Event saved_;
-  Event news_;
+  Event state_changed_;
 };
 
 }  // namespace dogfs::nodes

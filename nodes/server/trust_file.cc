@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kTrustMagic = "DogFS trust 1\n";
 constexpr size_t kTrustFileBytesMax = 16 << 20;
 constexpr int kTrustReadAttempts = 3;
-constexpr uint64_t kTrustRoomFactor = 3;  // the file grows with the cluster's keys
+constexpr uint64_t kTrustReserveFactor = 3;  // the file grows with the cluster's keys
 
 struct SavedTrust {
   uint64_t saves = 0;
@@ -67,9 +67,9 @@ Task<Result<SavedTrust>> read_saved(Disk& disk, std::string path) {
 }
 
 // Preallocates space for the next save, as far as the disk allows.
-Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) {
+Task<Result<void>> reserve_file_space(Disk& disk, std::string path, uint64_t file_bytes) {
   CO_TRY(file, co_await disk.open(std::move(path), OpenMode::kAlways));
-  const uint64_t wanted = kTrustRoomFactor * file_bytes;
+  const uint64_t wanted = kTrustReserveFactor * file_bytes;
   for (uint64_t held = 0, step = wanted; held < wanted && step > 0;) {
     const auto grown = co_await file->extend(held, std::min(held + step, wanted));
     if (!grown && !grown.error().is(Code::kNoSpace)) co_return grown;
@@ -92,7 +92,7 @@ Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string 
   CO_TRY_VOID(co_await file->sync());
   CO_TRY_VOID(co_await disk.rename(unfinished, std::move(path)));
   CO_TRY_VOID(co_await disk.sync_directory(std::move(directory)));
-  (void)co_await hold_room(disk, unfinished, file_bytes);
+  (void)co_await reserve_file_space(disk, unfinished, file_bytes);
   co_return Result<void>();
 }
 

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "core/trust/foundation.h"
+#include "core/trust/bootstrap_secrets.h"
 #include "core/trust/token.h"
 
 namespace dogfs::nodes {
@@ -14,7 +14,7 @@ struct TrustOptions {
   std::optional<trust::JoinToken> token{};
   // For a metadata server that creates or restores a secure cluster, and so certifies itself.
   // Ignored once the server has a certificate.
-  std::optional<trust::Foundation> foundation{};
+  std::optional<trust::BootstrapSecrets> foundation{};
   // A capability is valid for one to two such periods, as long as the cluster has a leader.
   Duration capability_period = std::chrono::minutes(10);
 };

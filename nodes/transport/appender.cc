@@ -44,7 +44,8 @@ bool is_final(const Error& error) {
 // Whether a disk of the server may have so much free. What the metadata log knows of that is up to
 // an eighth old.
 bool has_room(const placement::Node& node, uint64_t bytes) {
-  return placement::free_for(node, placement::RoomUse::kNewData) / std::max(1u, node.disks) >=
+  return placement::free_bytes_for(node, placement::SpaceUse::kNewData) /
+             std::max(1u, node.disks) >=
          bytes + bytes / 7;
 }
 

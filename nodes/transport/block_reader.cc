@@ -38,7 +38,7 @@ bool is_silent(const metadata::LocatedShard& shard) {
 bool gives_no_parity(const metadata::LocatedBlock& block) {
   const auto is_part = [](const metadata::LocatedShard& shard) {
     if (shard.capability.empty()) return false;
-    const auto claims = capability::claims_of(shard.capability);
+    const auto claims = capability::decode_unverified(shard.capability);
     return claims && claims->kind == capability::Kind::kPart;
   };
   return block.policy.data_shards() > 1 && std::ranges::any_of(block.shards, is_part);
@@ -481,7 +481,7 @@ Error BlockReader::too_few(const Progress& progress) const {
           fmt::format("block {} {}: {} of its {} shards can be, {} are needed{}", block_.block,
                       for_good ? "is lost and will never be read again" : "cannot be read now",
                       readable, layout_.shape().shard_count(), k, troubles),
-          progress.overloaded ? Reason::kOverloaded : Reason::kNone};
+          progress.overloaded ? ErrorReason::kOverloaded : ErrorReason::kNone};
 }
 
 const metadata::LocatedShard* BlockReader::shard(uint32_t index) const {

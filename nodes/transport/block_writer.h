@@ -37,7 +37,7 @@ struct BlockFormat {
   size_t needed = 0;                      // shards that must be durable; 0: what the policy says
   size_t queue_bytes = 4 * limits::kMiB;  // queued per server before write() blocks
   bool spares = false;  // a server without progress is given up even if no other is left
-  placement::RoomUse room_use = placement::RoomUse::kNewData;
+  placement::SpaceUse room_use = placement::SpaceUse::kNewData;
   // Not 0: the owner can write a failed block again on so many servers. Then even a needed server
   // is given up after `lag` without progress.
   size_t stand_in_servers = 0;

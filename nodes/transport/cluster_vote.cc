@@ -54,14 +54,15 @@ Task<> take_votes(Env& env, Nursery& children, std::vector<Address> servers, Dur
     co_await votes->changed.wait_until(end);
     if (!votes->by_cluster.empty() && std::exchange(first, false))
       end = std::min(
-          end, env.now() + ClusterVotes::second_opinion(std::min(env.now() - begun, limit) / 2));
+          end, env.now() + ClusterVotes::extra_vote_wait(std::min(env.now() - begun, limit) / 2));
   }
   votes->silent = votes->silent || votes->ended < servers.size();
 }
 
 }  // namespace
 
-Task<Result<ClusterId>> cluster_of_most(Env& env, std::vector<Address> servers, Duration limit) {
+Task<Result<ClusterId>> plurality_cluster_id(Env& env, std::vector<Address> servers,
+                                             Duration limit) {
   const auto votes = std::make_shared<OpenVote>(env);
   co_await nursery(env, [&](Nursery& children) {
     return take_votes(env, children, std::move(servers), limit, votes);
@@ -69,7 +70,7 @@ Task<Result<ClusterId>> cluster_of_most(Env& env, std::vector<Address> servers, 
   co_return votes->winner(limit);
 }
 
-Duration ClusterVotes::second_opinion(Duration round_trip) {
+Duration ClusterVotes::extra_vote_wait(Duration round_trip) {
   return waits::kGlance + 2 * round_trip;
 }
 

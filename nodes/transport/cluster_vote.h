@@ -24,9 +24,9 @@ struct ClusterVotes {
   bool silent = false;  // some server did not answer in time
 
   // How long to wait for further votes after the first.
-  static Duration second_opinion(Duration round_trip);
+  static Duration extra_vote_wait(Duration round_trip);
   size_t most() const;
-  // The cluster with the most votes. Results and errors are those of cluster_of_most().
+  // The cluster with the most votes. Results and errors are those of plurality_cluster_id().
   Result<ClusterId> winner(Duration limit) const;
 };
 
@@ -35,6 +35,7 @@ struct ClusterVotes {
 // Asks all servers at once. Returns when most agree, when all have answered, or a moment after the
 // first answer. 0: no server is there, or none belongs to a cluster. kPrecondition: a tie between
 // clusters. kUnavailable: no server named a cluster within `limit`, but some may still do so.
-Task<Result<ClusterId>> cluster_of_most(Env& env, std::vector<Address> servers, Duration limit);
+Task<Result<ClusterId>> plurality_cluster_id(Env& env, std::vector<Address> servers,
+                                             Duration limit);
 
 }  // namespace dogfs::nodes

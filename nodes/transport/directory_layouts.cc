@@ -39,7 +39,7 @@ Task<Result<DirectoryLayouts::Layout>> DirectoryLayouts::find(Session& session, 
   }
   CO_TRY_VOID(found);
   if (found->value.kind == metadata::EntryKind::kFile)
-    co_return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+    co_return fail(Code::kPrecondition, ErrorReason::kNotDirectory, "{} is a file, not a directory",
                    metadata::shown(directory));
   if (layouts_.size() >= kLayoutsMax) layouts_.clear();
   const Layout layout{.policy = found->value.policy,

@@ -10,18 +10,19 @@
 
 namespace dogfs::nodes {
 
-inline Error group_lost(GroupId group, std::string message) {
-  return {Code::kUnavailable, std::move(message), Reason::kGroupLost, group.value};
+inline Error group_lost_error(GroupId group, std::string message) {
+  return {Code::kUnavailable, std::move(message), ErrorReason::kGroupLost, group.value};
 }
 
 // Whether a server has answered that the request needs a group which it cannot reach.
-inline bool blames_group(const Error& error) {
-  return (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) && error.is(Reason::kGroupLost);
+inline bool reports_lost_group(const Error& error) {
+  return (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) &&
+         error.is(ErrorReason::kGroupLost);
 }
 
-// Whether blames_group() holds, or the caller has found no leader of a group.
+// Whether reports_lost_group() holds, or the caller has found no leader of a group.
 inline bool lacks_group(const Error& error) {
-  return blames_group(error) || error.is(Reason::kNoGroupLeader);
+  return reports_lost_group(error) || error.is(ErrorReason::kNoGroupLeader);
 }
 
 }  // namespace dogfs::nodes

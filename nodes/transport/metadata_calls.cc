@@ -42,7 +42,7 @@ constexpr Duration kAskMembersEveryMax = 10min;
 constexpr Duration kDistantLeader = 10ms;
 
 bool blames_other_group(const Error& error, GroupId asked) {
-  return blames_group(error) && error.group != asked.value;
+  return reports_lost_group(error) && error.group != asked.value;
 }
 
 bool worth_another_try(Code code) {
@@ -149,7 +149,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
     method = rpc::Method::kMetadataStaleQuery;
   const Instant deadline = env_.now() + limit;
   RetryBudget::Request budget(budgets_.try_emplace(group, env_).first->second, deadline);
-  if (!budget.has_place() && !co_await budget.wait())
+  if (!budget.may_send_now() && !co_await budget.wait())
     co_return fail(rpc::overload_refusal().in(leader_in_words(group)));
   Search search{
       .group = group,
@@ -256,7 +256,7 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
   const std::string leader = leader_in_words(search.group);
   const bool of_group = search.group != kRootGroup || routes_.partitioned();
   const Error cause =
-      of_group ? Error{code, {}, Reason::kNoGroupLeader, search.group.value} : search.last;
+      of_group ? Error{code, {}, ErrorReason::kNoGroupLeader, search.group.value} : search.last;
   if (may_be_done)
     return fail(Code::kUnknown, cause, "sent, but no {} confirmed it within {} ms: {}", leader,
                 to_ms(limit), search.last.message);
@@ -323,7 +323,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
 }
 
 // Decides where the search goes on.
-Task<Error> MetadataCalls::after_failure(Search& search, Address to, Ways::Outcome outcome) {
+Task<Error> MetadataCalls::after_failure(Search& search, Address to, ServerPaths::Outcome outcome) {
   const auto& [reply, next, relayed, transit] = outcome;
   const Error& error = reply.error();
   if (MUTANT("M34", "a client keeps asking a former leader") && leader(search.group) == to) {

@@ -34,7 +34,7 @@
 #include "nodes/transport/members/first_contact.h"
 #include "nodes/transport/members/known_members.h"
 #include "nodes/transport/overload/retry_budget.h"
-#include "nodes/transport/relay/ways.h"
+#include "nodes/transport/relay/server_paths.h"
 #include "nodes/transport/routes.h"
 
 namespace dogfs::rpc {
@@ -82,7 +82,7 @@ class MetadataCalls {
                                    GroupId group = kRootGroup, std::function<bool()> outdated = {});
 
   // Call before contacting a server directly: settles which cluster is meant, if that is not known
-  // and any of the servers says so. Errors of cluster_of_most.
+  // and any of the servers says so. Errors of plurality_cluster_id.
   Task<Result<void>> choose_cluster(Duration limit);
 
   void set_attempt_limit(Duration limit) { options_.attempt_limit = limit; }
@@ -94,7 +94,7 @@ class MetadataCalls {
   // Whether a leader has said lately that its group is short of memory.
   bool avoids_inline() const { return env_.now() < inline_avoided_until_; }
   // For calls to one particular metadata server.
-  Ways& ways() { return ways_; }
+  ServerPaths& ways() { return ways_; }
   Routes& routes() { return routes_; }
   Env& env() const { return env_; }
   const std::shared_ptr<KnownMembers>& members() const { return members_; }
@@ -114,7 +114,7 @@ class MetadataCalls {
   Task<> follow_members();
   Task<Result<Address>> ask_for_members(std::optional<Address> first);
   Task<Result<void>> make_contact(Search& search);
-  Task<Error> after_failure(Search& search, Address to, Ways::Outcome outcome);
+  Task<Error> after_failure(Search& search, Address to, ServerPaths::Outcome outcome);
   Duration limit_of_attempt(const Search& search) const;
   void note_answer(const Search& search, const Address& server);
   void note_failure(Search& search);
@@ -143,7 +143,7 @@ class MetadataCalls {
   Instant inline_avoided_until_ = Instant::min();
   std::vector<Address> strangers_;  // addresses that turned out not to be metadata servers
   size_t first_server_ = 0;         // where the next leader search starts; skips a failed server
-  Ways ways_;
+  ServerPaths ways_;
 };
 
 }  // namespace dogfs::nodes

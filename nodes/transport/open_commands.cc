@@ -17,7 +17,7 @@ Task<Result<metadata::Reply>> execute_openly(MetadataCalls& calls, metadata::Ope
       co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());
     CO_TRY(response, proto::decode_response(answer->body.text()));
-    if (!way.goes_on(response)) co_return std::move(response);
+    if (!way.follow_redirect(response)) co_return std::move(response);
   }
 }
 

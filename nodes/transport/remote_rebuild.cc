@@ -151,7 +151,7 @@ Task<Result<BlockBytes>> rebuild_remotely(BlockReader::Parts parts, metadata::Lo
                                           PartRead read) {
   const ec::ByteRange range = read.range;
   proto::BlockRebuildRequest request;
-  request.set_places(capability::encode_places(block));
+  request.set_places(capability::encode_shard_locations(block));
   request.set_trace(read.trace);
   BlockBytes out;
   for (uint64_t at = range.offset; at < range.end(); at += limits::kShardReadBytesMax) {

@@ -10,18 +10,19 @@ void RequestWindow::begin(RequestId request) { under_way_.emplace(request, begun
 
 void RequestWindow::end(RequestId request, bool settled) {
   under_way_.erase(request);
-  if (!settled) in_doubt_.insert(request);
-  in_doubt_.erase(in_doubt_.begin(),
-                  under_way_.empty() ? in_doubt_.end() : in_doubt_.lower_bound(oldest()));
+  if (!settled) outcome_unknown_.insert(request);
+  outcome_unknown_.erase(outcome_unknown_.begin(), under_way_.empty()
+                                                       ? outcome_unknown_.end()
+                                                       : outcome_unknown_.lower_bound(oldest()));
 }
 
 // Empty as long as oldest() alone keeps the group well below its limit of remembered answers.
 std::vector<uint64_t> RequestWindow::unsettled() const {
   std::vector<uint64_t> out;
   if (begun_ - under_way_.begin()->second <= limits::kSessionResultsMax / 2) return out;
-  out.reserve(under_way_.size() + in_doubt_.size());
+  out.reserve(under_way_.size() + outcome_unknown_.size());
   for (const auto& [request, before] : under_way_) out.push_back(request.value);
-  for (const RequestId request : in_doubt_) out.push_back(request.value);
+  for (const RequestId request : outcome_unknown_) out.push_back(request.value);
   std::ranges::sort(out);
   out.resize(std::min(out.size(), limits::kKeptAnswersMax));
   return out;

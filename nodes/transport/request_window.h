@@ -29,7 +29,7 @@ class RequestWindow {
  private:
   uint64_t begun_ = 0;
   std::map<RequestId, uint64_t> under_way_;  // each with the count of requests before it
-  std::set<RequestId> in_doubt_;  // ids above oldest() that ended with an unanswered attempt
+  std::set<RequestId> outcome_unknown_;  // ids above oldest() that ended with an unanswered attempt
 };
 
 }  // namespace dogfs::nodes

@@ -20,14 +20,14 @@ RoutedRequest::RoutedRequest(MetadataCalls& calls, Duration limit)
 
 Instant RoutedRequest::deadline() const { return deadline_ + calls_.transit_time(group_); }
 
-void RoutedRequest::turn_to(GroupId group) {
+void RoutedRequest::switch_to_group(GroupId group) {
   deadline_ = deadline() - calls_.transit_time(group);
   group_ = group;
 }
 
 void RoutedRequest::begin(RouteKey key) {
   key_ = std::move(key);
-  turn_to(calls_.routes().group_of(*key_));
+  switch_to_group(calls_.routes().group_of(*key_));
 }
 
 Task<Result<void>> RoutedRequest::greet() {
@@ -63,16 +63,16 @@ bool RoutedRequest::follows(const metadata::Elsewhere* referral, const Error* er
     return error != nullptr && error->is(Code::kUnsupported) && calls_.routes().partitioned();
   if (referral == nullptr || referrals_ > metadata::Route::kReferralsMax) return false;
   ++referrals_;
-  turn_to(calls_.routes().referred(*key_, *referral));
+  switch_to_group(calls_.routes().referred(*key_, *referral));
   return true;
 }
 
-bool RoutedRequest::goes_on(const metadata::Response& response) {
+bool RoutedRequest::follow_redirect(const metadata::Response& response) {
   return response ? follows(std::get_if<metadata::Elsewhere>(&*response), nullptr)
                   : follows(nullptr, &response.error());
 }
 
-bool RoutedRequest::goes_on(const metadata::QueryResponse& response) {
+bool RoutedRequest::follow_redirect(const metadata::QueryResponse& response) {
   if (!response) return follows(nullptr, &response.error());
   const auto* referral = std::get_if<metadata::Referral>(&*response);
   return follows(referral != nullptr ? &referral->to : nullptr, nullptr);

@@ -3,7 +3,7 @@
 // it. In a cluster with one group that takes one step. Lives in the caller's frame.
 //
 //   for (RoutedRequest way(calls, limit);;) {
-//     route = way.route(request);  ask way.group();  if (!way.goes_on(response)) break;
+//     route = way.route(request);  ask way.group();  if (!way.follow_redirect(response)) break;
 //   }
 
 #include <optional>
@@ -36,12 +36,12 @@ class RoutedRequest {
   Task<Result<MetadataAnswer>> ask(rpc::Method method, std::string message);
 
   // Whether the answer only says where to ask next. Then the request was not executed.
-  bool goes_on(const metadata::Response& response);
-  bool goes_on(const metadata::QueryResponse& response);
+  bool follow_redirect(const metadata::Response& response);
+  bool follow_redirect(const metadata::QueryResponse& response);
 
  private:
   void begin(RouteKey key);
-  void turn_to(GroupId group);
+  void switch_to_group(GroupId group);
   Instant deadline() const;
   bool follows(const metadata::Elsewhere* referral, const Error* error);
 

@@ -30,7 +30,7 @@ class Routes {
   bool partitioned() const { return seen_.size() > 1; }
   void learn(GroupId group);
   std::vector<GroupId> groups() const;  // in ascending order
-  GroupId group_of(Slot slot) const { return metadata::owner_in(seen_, slot)->first; }
+  GroupId group_of(Slot slot) const { return metadata::group_owning_slot(seen_, slot)->first; }
   GroupId group_of(const RouteKey& key) const;
   bool in_one_group(BlockId a, BlockId b) const {
     return group_of(slot_of(a)) == group_of(slot_of(b));

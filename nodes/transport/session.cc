@@ -181,7 +181,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     if (!registered->has_room(lane)) {
       if (co_await way.wait(lane.room)) continue;
       Error cause{Code::kUnavailable, {}};
-      if (route) cause = {Code::kUnavailable, {}, Reason::kNoGroupLeader, way.group().value};
+      if (route) cause = {Code::kUnavailable, {}, ErrorReason::kNoGroupLeader, way.group().value};
       co_return fail(Code::kUnavailable, cause,
                      "no {} answered the earlier requests of this client within {} ms; see: dogfs "
                      "status",
@@ -195,7 +195,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     if (route && answer->doubtful_attempts > 0 &&
         MUTANT("M318", "an unanswered request is resent with a new id"))
       continue;
-    if (decoded && way.goes_on(*decoded)) continue;
+    if (decoded && way.follow_redirect(*decoded)) continue;
     note(answer->index);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
     metadata::Response& response = *decoded;
@@ -219,7 +219,7 @@ Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query
       co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());
     auto response = proto::decode_answer(answer->body.text());
-    if (response && way.goes_on(*response)) continue;
+    if (response && way.follow_redirect(*response)) continue;
     note(answer->index);
     if (!response) co_return fail(std::move(response).error());
     if (!*response) co_return fail(std::move(*response).error());

@@ -55,11 +55,12 @@ struct ShardReads::Frame {
     mismatched = reader_verifies && call && call->mismatched();
     call.reset();
     if (mismatched) return;
-    if (auto shared_out = reply ? share_out(*reply) : fail(std::move(reply).error()); !shared_out)
+    if (auto shared_out = reply ? distribute_replies(*reply) : fail(std::move(reply).error());
+        !shared_out)
       members.front().outcome.emplace(fail(std::move(shared_out).error()));
   }
 
-  Result<void> share_out(const rpc::Reply& reply) {
+  Result<void> distribute_replies(const rpc::Reply& reply) {
     proto::ShardReadReply told;
     TRY_VOID(rpc::parse(reply.message, told));
     const auto served = [&](size_t i) {

@@ -50,7 +50,7 @@ class ShardSender {
     Address address;
     std::string capability{};  // set for a user, together with the ticket that renews it
     std::string ticket{};
-    placement::RoomUse room_use = placement::RoomUse::kNewData;
+    placement::SpaceUse room_use = placement::SpaceUse::kNewData;
   };
   struct Parts {
     Env& env;

@@ -130,7 +130,7 @@ void check_appends(const AppendHistory& history, const std::vector<AppendedRead>
       if (before.path == read.path) check_grows(before, read, violations);
   }
   for (const std::string& path : paths)
-    violations.add(dated(Oracle::kDurability, path, lost_at),
+    violations.add(violation_with_loss_time(Oracle::kDurability, path, lost_at),
                    "{} was appended to and cannot be read", path);
   check_append_reads(history, violations);
 }

@@ -68,7 +68,7 @@ class Replay {
     // Positions of different groups do not compare. The history is in the order of time, and that
     // orders all changes of a path that were not contended.
     const auto of_root = [](const Operation* change) {
-      return metadata::group_at(change->position) == kRootGroup;
+      return metadata::group_of_position(change->position) == kRootGroup;
     };
     if (std::ranges::all_of(done, of_root)) std::ranges::sort(done, {}, &Operation::position);
     const std::vector<bool> contended = find_contended(done);
@@ -150,11 +150,11 @@ void check_durability(const History& history, const FinalReads& reads, Violation
     if (read == reads.end()) {
       violations.add(Oracle::kDurability, "{} was acknowledged and not read at the end", path);
     } else if (!read->second) {
-      violations.add(dated(Oracle::kDurability, path, lost_at),
+      violations.add(violation_with_loss_time(Oracle::kDurability, path, lost_at),
                      "{} was acknowledged ({} bytes) and is not readable: {}", path, content.length,
                      read->second.error());
     } else if (*read->second != content) {
-      violations.add(dated(Oracle::kDurability, path, lost_at),
+      violations.add(violation_with_loss_time(Oracle::kDurability, path, lost_at),
                      "{} was acknowledged with {} bytes and reads as other {}", path,
                      content.length, read->second->length);
     }

@@ -15,7 +15,7 @@ class Comparison {
     below(tree.root(), "");
     for (const auto& [path, entry] : found_)
       if (tree.find(path) == nullptr)
-        violations_.add(dated(Oracle::kLinearizability, path, lost_at_),
+        violations_.add(violation_with_loss_time(Oracle::kLinearizability, path, lost_at_),
                         "{} is there at the end, and nobody made it", path);
   }
   uint64_t files() const { return files_; }
@@ -31,9 +31,10 @@ class Comparison {
   void entry(const TreeModel::Entry& expected, const std::string& path) {
     const auto found = found_.find(path);
     if (found == found_.end())
-      violations_.add(dated(Oracle::kDurability, path, lost_at_), "{} is missing at the end", path);
+      violations_.add(violation_with_loss_time(Oracle::kDurability, path, lost_at_),
+                      "{} is missing at the end", path);
     else if (found->second.is_directory != expected.is_directory)
-      violations_.add(dated(Oracle::kLinearizability, path, lost_at_),
+      violations_.add(violation_with_loss_time(Oracle::kLinearizability, path, lost_at_),
                       "{} is of the other kind at the end", path);
     else if (!expected.is_directory)
       file(expected, path, found->second);
@@ -41,15 +42,15 @@ class Comparison {
   void file(const TreeModel::Entry& expected, const std::string& path, const FoundEntry& found) {
     ++files_;
     if (found.length != expected.length) {
-      violations_.add(dated(Oracle::kDurability, path, lost_at_),
+      violations_.add(violation_with_loss_time(Oracle::kDurability, path, lost_at_),
                       "{} has {} bytes at the end, not {}", path, found.length, expected.length);
     } else if (!found.content) {
       if (demand_ == Demand::kReadable)
-        violations_.add(dated(Oracle::kDurability, path, lost_at_),
+        violations_.add(violation_with_loss_time(Oracle::kDurability, path, lost_at_),
                         "{} ({} bytes) is not readable at the end: {}", path, expected.length,
                         found.content.error());
     } else if (!may_read(expected, *found.content)) {
-      violations_.add(dated(Oracle::kDurability, path, lost_at_),
+      violations_.add(violation_with_loss_time(Oracle::kDurability, path, lost_at_),
                       "{} reads as other {} bytes at the end ({:016x})", path,
                       found.content->length, found.content->digest);
     }

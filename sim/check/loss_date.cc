@@ -32,7 +32,7 @@ std::optional<Instant> first_read_like_last(const History& history, const std::s
   return get ? get : first_like_last(history, path, Act::kStat);
 }
 
-Violation dated(Oracle oracle, const std::string& path, const LostAt& lost_at) {
+Violation violation_with_loss_time(Oracle oracle, const std::string& path, const LostAt& lost_at) {
   return {.oracle = oracle, .when = lost_at ? lost_at(path) : std::nullopt};
 }
 

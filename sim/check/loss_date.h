@@ -20,6 +20,6 @@ using LostAt = std::function<std::optional<Instant>(const std::string& path)>;
 std::optional<Instant> first_read_like_last(const History& history, const std::string& path);
 
 // A violation that concerns the path, with the time of the loss if that is known.
-Violation dated(Oracle oracle, const std::string& path, const LostAt& lost_at);
+Violation violation_with_loss_time(Oracle oracle, const std::string& path, const LostAt& lost_at);
 
 }  // namespace dogfs::sim

@@ -14,11 +14,11 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr uint64_t kBurstsDrawn = 1000;
+constexpr uint64_t kBurstSamples = 1000;
 
 // The hypergeometric distribution: for each n, the probability that n of the `shards`, each on a
 // different one of the `servers`, are on `dead` servers.
-struct Strike {
+struct HitDistribution {
   uint32_t servers = 0;
   uint32_t dead = 0;
 
@@ -57,7 +57,7 @@ class ZoneWalk {
         const auto others = std::upper_bound(zone, shape.end(), *zone, std::greater());
         Overlap::Counts rest = shape;
         rest.erase(rest.begin() + (zone - shape.begin()));
-        const std::vector<double> hits = Strike{servers_of_zone_, dead}.hits_among(*zone);
+        const std::vector<double> hits = HitDistribution{servers_of_zone_, dead}.hits_among(*zone);
         for (uint32_t i = 0; i < hits.size(); ++i)
           (missing + i > spared_ ? lost_ : ways_[{rest, missing + i}]) +=
               each * static_cast<double>(others - zone) * hits[i];
@@ -81,12 +81,12 @@ double chance_of_any_block(double blocks, double each) {
 }
 
 // Samples bursts. Maps each distribution of dead servers over zones to its frequency.
-std::map<Overlap::Counts, double> draw_bursts(const Hardware& hardware, uint32_t dead,
-                                              Random random) {
+std::map<Overlap::Counts, double> sample_bursts(const Hardware& hardware, uint32_t dead,
+                                                Random random) {
   std::vector<uint32_t> servers(hardware.servers);
   std::iota(servers.begin(), servers.end(), 0);
   std::map<Overlap::Counts, double> bursts;
-  for (uint64_t drawn = 0; drawn < kBurstsDrawn; ++drawn) {
+  for (uint64_t drawn = 0; drawn < kBurstSamples; ++drawn) {
     Overlap::Counts by_zone(hardware.zones);
     for (uint32_t i = 0; i < dead; ++i) {
       std::swap(servers[i], servers[random.between(i, servers.size() - 1)]);
@@ -94,7 +94,7 @@ std::map<Overlap::Counts, double> draw_bursts(const Hardware& hardware, uint32_t
     }
     std::erase(by_zone, 0U);
     std::ranges::sort(by_zone, std::greater());
-    bursts[by_zone] += 1.0 / kBurstsDrawn;
+    bursts[by_zone] += 1.0 / kBurstSamples;
   }
   return bursts;
 }
@@ -104,7 +104,8 @@ std::map<Overlap::Counts, double> draw_bursts(const Hardware& hardware, uint32_t
 BurstLoss estimate_burst(const DurabilityModel& model, double share, uint64_t seed) {
   const Hardware& hardware = model.hardware;
   const auto dead = static_cast<uint32_t>(std::max(1.0, std::round(share * hardware.servers)));
-  const std::vector<double> hits = Strike{hardware.servers, dead}.hits_among(model.policy.width());
+  const std::vector<double> hits =
+      HitDistribution{hardware.servers, dead}.hits_among(model.policy.width());
   const double each = std::reduce(hits.begin() + model.policy.parity_shards() + 1, hits.end());
   BurstLoss loss{dead, model.blocks * each, chance_of_any_block(model.blocks, each)};
   // Zones leave the mean as it is, but gather the losses in fewer bursts.
@@ -113,14 +114,14 @@ BurstLoss estimate_burst(const DurabilityModel& model, double share, uint64_t se
   if (one_zone_each || each == 0) return loss;
   const Overlap overlap(hardware, model.policy);
   double any = 0;
-  for (const auto& [by_zone, bursts] : draw_bursts(hardware, dead, Random(seed))) {
+  for (const auto& [by_zone, bursts] : sample_bursts(hardware, dead, Random(seed))) {
     ZoneWalk walk(model, overlap);
     for (const uint32_t dead_in_zone : by_zone)
       if (model.blocks * walk.lost() < kCertainBlocks) walk.pass_zone(dead_in_zone);
     any += bursts * chance_of_any_block(model.blocks, walk.lost());
   }
   // A loss is possible, even if no sampled burst had one.
-  loss.any = std::min(loss.any, any > 0 ? any : 1.0 / kBurstsDrawn);
+  loss.any = std::min(loss.any, any > 0 ? any : 1.0 / kBurstSamples);
   return loss;
 }
 

@@ -4,8 +4,8 @@
 
 namespace dogfs::sim {
 
-DurabilityModel one_stripe(const placement::Policy& policy, double failures_per_disk_year,
-                           double repair_seconds) {
+DurabilityModel single_stripe_model(const placement::Policy& policy, double failures_per_disk_year,
+                                    double repair_seconds) {
   return {.hardware = {.servers = policy.width()},
           .policy = policy,
           .failures_per_disk_year = failures_per_disk_year,

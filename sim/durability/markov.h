@@ -7,10 +7,10 @@
 
 namespace dogfs::sim {
 
-DurabilityModel one_stripe(const placement::Policy& policy, double failures_per_disk_year,
-                           double repair_seconds);
+DurabilityModel single_stripe_model(const placement::Policy& policy, double failures_per_disk_year,
+                                    double repair_seconds);
 
-// Returns the yearly probability of data loss. `model` must come from one_stripe().
+// Returns the yearly probability of data loss. `model` must come from single_stripe_model().
 double markov_yearly_loss(const DurabilityModel& model);
 
 }  // namespace dogfs::sim

@@ -9,7 +9,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr uint64_t kPlacementsDrawn = 200;
+constexpr uint64_t kPlacementSamples = 200;
 
 std::vector<uint32_t> sorted_counts(const std::map<uint32_t, uint32_t>& by_zone) {
   std::vector<uint32_t> counts;
@@ -20,7 +20,7 @@ std::vector<uint32_t> sorted_counts(const std::map<uint32_t, uint32_t>& by_zone)
 }
 
 // The falling factorial n (n - 1) ... (n - k + 1).
-double falling(double n, size_t k) {
+double falling_factorial(double n, size_t k) {
   double product = 1;
   for (size_t i = 0; i < k; ++i) product *= std::max(0.0, n - static_cast<double>(i));
   return product;
@@ -33,7 +33,7 @@ double matchings(std::span<const uint32_t> wanted, std::map<uint32_t, uint32_t>&
   double ways = 0;
   for (auto& [shards, count] : zones) {
     if (count == 0 || shards < wanted.front()) continue;
-    const double choices = count-- * falling(shards, wanted.front());
+    const double choices = count-- * falling_factorial(shards, wanted.front());
     ways += choices * matchings(wanted.subspan(1), zones);
     ++count;
   }
@@ -61,13 +61,13 @@ placement::ClusterMap Hardware::map() const {
 
 Overlap::Overlap(const Hardware& hardware, const placement::Policy& policy) : hardware_(hardware) {
   const placement::ClusterMap map = hardware.map();
-  for (uint64_t block = 1; block <= kPlacementsDrawn; ++block) {
+  for (uint64_t block = 1; block <= kPlacementSamples; ++block) {
     const auto nodes = placement::place_block(placement::WeightedSpread(), map, policy, block);
     CHECK(nodes, "{}", nodes.error());
     std::map<uint32_t, uint32_t> by_zone;
     for (const NodeId node : *nodes)
       ++by_zone[hardware.zone_of(static_cast<uint32_t>(node.value - 1))];
-    shapes_[sorted_counts(by_zone)] += 1.0 / kPlacementsDrawn;
+    shapes_[sorted_counts(by_zone)] += 1.0 / kPlacementSamples;
   }
 }
 
@@ -94,9 +94,9 @@ double Overlap::chance_of_all(const std::vector<uint32_t>& disks) {
 double Overlap::chance_of(const Counts& wanted) const {
   const uint32_t zones = hardware_.zones == 0 ? hardware_.servers : hardware_.zones;
   const uint32_t servers_of_zone = hardware_.servers / zones;
-  double choices = falling(zones, wanted.size());
+  double choices = falling_factorial(zones, wanted.size());
   for (const uint32_t count : wanted) {
-    choices *= falling(servers_of_zone, count);
+    choices *= falling_factorial(servers_of_zone, count);
     for (uint32_t i = 0; i < count; ++i) choices *= hardware_.disks;
   }
   double ways = 0;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "core/repair/need.h"
+#include "core/repair/repair_need.h"
 
 namespace dogfs::sim {
 namespace {
@@ -35,9 +35,9 @@ std::vector<int> margins_of(const placement::Policy& policy) {
   return margins;
 }
 
-class Episodes {
+class FailureEpisodes {
  public:
-  Episodes(const DurabilityModel& model, uint64_t seed)
+  FailureEpisodes(const DurabilityModel& model, uint64_t seed)
       : model_(model),
         overlap_(model.hardware, model.policy),
         margins_(margins_of(model.policy)),
@@ -54,7 +54,7 @@ class Episodes {
   }
 
   // Simulates one episode, and returns its weighted contribution to the loss probability.
-  double draw() {
+  double sample_episode() {
     state_ = {.cohorts = {{.blocks = model_.blocks}}};
     weight_ = 1;
     double lost = 0;
@@ -67,7 +67,7 @@ class Episodes {
   }
 
  private:
-  struct Cohort {
+  struct BlockCohort {
     std::vector<uint32_t> disks;  // the failed disks that held these blocks' shards, if any
     std::vector<double> noticed;  // when each disk's failure is detected; ascending
     double blocks = 0;
@@ -78,12 +78,12 @@ class Episodes {
     }
   };
   struct State {
-    std::vector<Cohort> cohorts;
+    std::vector<BlockCohort> cohorts;
     double now = 0;  // seconds since the episode began
 
     size_t most_missing() const {
       size_t most = 0;
-      for (const Cohort& cohort : cohorts) most = std::max(most, cohort.disks.size());
+      for (const BlockCohort& cohort : cohorts) most = std::max(most, cohort.disks.size());
       return most;
     }
   };
@@ -105,14 +105,14 @@ class Episodes {
     return (static_cast<double>(random.next() >> 12) + 0.5) * 0x1p-52;
   }
   double uniform() { return uniform(random_); }
-  int margin_of(const Cohort& cohort) const { return margins_[cohort.disks.size()]; }
+  int margin_of(const BlockCohort& cohort) const { return margins_[cohort.disks.size()]; }
   double rounds_for(double blocks) const { return std::max(1.0, blocks / model_.repairs_at_once); }
   static double chance_of_any(double blocks, double each) {
     return each >= 1 ? 1 : -std::expm1(blocks * std::log1p(-each));
   }
 
   // Samples a binomial count by the gaps between hits; with `at_least_one`, conditional on a hit.
-  double draw_hits(double blocks, double each, bool at_least_one) {
+  double sample_hits(double blocks, double each, bool at_least_one) {
     if (each >= 1 || each <= 0 || blocks * each > kCountedMax) return std::round(blocks * each);
     const auto gap = [&](double most) {
       return std::floor(std::log1p(-uniform() * most) / std::log1p(-each)) + 1;
@@ -128,15 +128,15 @@ class Episodes {
 
   double force_hits(double blocks, double each) {
     const double any = chance_of_any(blocks, each);
-    if (any >= kForcedShare) return draw_hits(blocks, each, false);
+    if (any >= kForcedShare) return sample_hits(blocks, each, false);
     const bool hit = uniform() < kForcedShare;
     weight_ *= hit ? any / kForcedShare : (1 - any) / (1 - kForcedShare);
-    return hit ? draw_hits(blocks, each, true) : 0;
+    return hit ? sample_hits(blocks, each, true) : 0;
   }
 
   // Returns the weighted probability that the failure loses a block, then continues without loss.
   double fail_disk(uint32_t disk) {
-    std::vector<Cohort>& cohorts = state_.cohorts;
+    std::vector<BlockCohort>& cohorts = state_.cohorts;
     std::vector<double> chances(cohorts.size());
     double lost = 0;
     for (size_t i = 0; i < cohorts.size(); ++i) {
@@ -154,10 +154,10 @@ class Episodes {
     for (size_t i = 0; i < chances.size(); ++i) {
       if (chances[i] == 0) continue;
       const double hits = i == forced ? force_hits(cohorts[i].blocks, chances[i])
-                                      : draw_hits(cohorts[i].blocks, chances[i], false);
+                                      : sample_hits(cohorts[i].blocks, chances[i], false);
       if (hits == 0) continue;
       cohorts[i].blocks -= hits;
-      Cohort hit{cohorts[i].disks, cohorts[i].noticed, hits};
+      BlockCohort hit{cohorts[i].disks, cohorts[i].noticed, hits};
       hit.disks.push_back(disk);
       hit.noticed.push_back(state_.now + model_.detection_seconds);
       cohorts.push_back(std::move(hit));
@@ -168,13 +168,13 @@ class Episodes {
 
   static void drop_empty(State& state) {
     std::erase_if(state.cohorts,
-                  [](const Cohort& each) { return !each.disks.empty() && each.blocks < 1; });
+                  [](const BlockCohort& each) { return !each.disks.empty() && each.blocks < 1; });
   }
 
   // Repair starts with the blocks that have the least known redundancy.
   Phase next_phase(const State& state, Random& random) const {
     Phase phase{.until = std::numeric_limits<double>::infinity()};
-    for (const Cohort& cohort : state.cohorts) {
+    for (const BlockCohort& cohort : state.cohorts) {
       const ptrdiff_t known = cohort.known(state.now);
       if (known < std::ssize(cohort.noticed))
         phase.until = std::min(phase.until, cohort.noticed[static_cast<size_t>(known)]);
@@ -195,16 +195,16 @@ class Episodes {
     const double rounds =
         std::min((phase.until - state.now) / model_.repair_seconds, rounds_for(phase.blocks) - 1);
     const double share = phase.completes ? 1 : rounds * model_.repairs_at_once / phase.blocks;
-    std::vector<Cohort>& cohorts = state.cohorts;
+    std::vector<BlockCohort>& cohorts = state.cohorts;
     for (size_t i = 1, count = cohorts.size(); phase.known > 0 && i < count; ++i) {
-      Cohort& cohort = cohorts[i];
+      BlockCohort& cohort = cohorts[i];
       if (cohort.known(state.now) != phase.known) continue;
-      Cohort repaired{
+      BlockCohort repaired{
           .disks = {cohort.disks.begin() + phase.known, cohort.disks.end()},
           .noticed = {cohort.noticed.begin() + phase.known, cohort.noticed.end()},
           .blocks = std::min(cohort.blocks, std::floor(cohort.blocks * share + uniform(random)))};
       cohort.blocks -= repaired.blocks;
-      const auto same = std::ranges::find_if(cohorts, [&](const Cohort& other) {
+      const auto same = std::ranges::find_if(cohorts, [&](const BlockCohort& other) {
         return other.disks == repaired.disks && other.noticed == repaired.noticed;
       });
       if (same == cohorts.end())
@@ -217,7 +217,7 @@ class Episodes {
   }
 
   // Returns a time window for each repair phase, assuming that no further disk fails.
-  std::vector<Window> foresee(State state, Random random) const {
+  std::vector<Window> predict_repair_windows(State state, Random random) const {
     const size_t most_missing = state.most_missing();
     std::vector<Window> windows;
     for (double quiet = 1; state.cohorts.size() > 1; quiet -= windows.back().chance) {
@@ -230,7 +230,8 @@ class Episodes {
     return windows;
   }
 
-  // Replays foresee() with the same random numbers: `phases` whole phases, then `seconds` more.
+  // Replays predict_repair_windows() with the same random numbers: `phases` whole phases, then
+  // `seconds` more.
   void advance(Random random, size_t phases, double seconds) {
     for (size_t i = 0; i < phases; ++i) repair(state_, next_phase(state_, random), random);
     Phase last = next_phase(state_, random);
@@ -242,7 +243,7 @@ class Episodes {
   // Repairs until the next failure, forced to precede the end. Returns false if the episode ends.
   bool await_failure(bool may_end) {
     const Random of_repair(random_.next());
-    const std::vector<Window> windows = foresee(state_, of_repair);
+    const std::vector<Window> windows = predict_repair_windows(state_, of_repair);
     double in_time = 0;
     double urgent = 0;
     for (const Window& window : windows) {
@@ -280,7 +281,7 @@ class Episodes {
 }  // namespace
 
 Result<LossEstimate> estimate_loss(const DurabilityModel& model, uint64_t seed) {
-  Episodes episodes(model, seed);
+  FailureEpisodes episodes(model, seed);
   LossEstimate estimate{.repair_seconds = episodes.seconds_for_one_disk()};
   const double busy = episodes.failures_per_second() * estimate.repair_seconds;
   if (busy > kBusyShareMax)
@@ -294,7 +295,7 @@ Result<LossEstimate> estimate_loss(const DurabilityModel& model, uint64_t seed) 
   double error = 1;
   while (error > kErrorWanted && estimate.episodes < kEpisodesMax) {
     for (uint64_t i = 0; i < kEpisodesAtOnce; ++i, ++estimate.episodes) {
-      const long double share = episodes.draw();
+      const long double share = episodes.sample_episode();
       sum += share;
       squares += share * share;
     }

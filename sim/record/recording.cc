@@ -8,21 +8,21 @@
 namespace dogfs::sim {
 namespace {
 
-std::string asked_in(const Operation& operation) {
+std::string request_text_of(const Operation& operation) {
   std::string text = fmt::format("{} {}", act_name(operation.act), operation.path);
   if (!operation.to.empty()) text += " to " + operation.to;
   if (operation.act == Act::kPut) text += ", " + size_in_words(operation.content.length);
   return text;
 }
 
-std::string told_in(const Operation& operation) {
+std::string result_text_of(const Operation& operation) {
   if (operation.outcome == Outcome::kRefused && operation.code)
     return std::string(code_name(*operation.code));
   if (operation.outcome != Outcome::kDone) return "";
   const std::string read =
       operation.act == Act::kGet ? size_in_words(operation.read.length) + ", " : "";
   if (!operation.position) return read + "from several groups";
-  const GroupId group = metadata::group_at(operation.position);
+  const GroupId group = metadata::group_of_position(operation.position);
   return fmt::format("{}at log entry {}{}", read, metadata::index_at(operation.position),
                      group == kRootGroup ? "" : fmt::format(" of group {}", group));
 }
@@ -35,7 +35,7 @@ uint32_t Recording::node(std::string_view name) {
   return numbers_[nodes_.back()] = static_cast<uint32_t>(nodes_.size() - 1);
 }
 
-bool Recording::has_room() {
+bool Recording::has_capacity() {
   left_out_ += events() < kEventsMax ? 0 : 1;
   return events() < kEventsMax;
 }
@@ -62,24 +62,24 @@ void Recording::add_operation(std::string_view name, Interval time, Outcome outc
 void Recording::add_history(const History& history) {
   for (const Operation& operation : history.operations())
     add_operation(operation.client == 0 ? "checker" : fmt::format("client-{}", operation.client),
-                  {operation.began, operation.ended}, operation.outcome, asked_in(operation),
-                  told_in(operation), !was_not_served(operation));
+                  {operation.began, operation.ended}, operation.outcome, request_text_of(operation),
+                  result_text_of(operation), !was_not_served(operation));
 }
 
 void Recording::add_note(std::string_view name, Instant at, bool warning, std::string text) {
-  if (has_room()) notes_.push_back({node(name), at, warning, std::move(text)});
+  if (has_capacity()) notes_.push_back({node(name), at, warning, std::move(text)});
 }
 
 void Recording::add_message(std::string_view from, std::string_view to, Interval time,
                             std::string text) {
-  if (has_room()) messages_.push_back({node(from), node(to), time, std::move(text)});
+  if (has_capacity()) messages_.push_back({node(from), node(to), time, std::move(text)});
 }
 
 void Recording::set_state(std::string_view name, Instant at, const std::string& topic,
                           std::string text) {
   const std::pair key(node(name), topic);
   const auto last = last_states_.find(key);
-  if ((last != last_states_.end() && states_[last->second].text == text) || !has_room()) return;
+  if ((last != last_states_.end() && states_[last->second].text == text) || !has_capacity()) return;
   last_states_[key] = states_.size();
   states_.push_back({key.first, at, topic, std::move(text)});
 }

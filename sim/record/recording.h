@@ -102,7 +102,7 @@ class Recording {
   std::vector<Violation> violations;
 
  private:
-  bool has_room();
+  bool has_capacity();
 
   std::vector<std::string> nodes_;
   std::map<std::string, uint32_t, std::less<>> numbers_;

@@ -11,7 +11,7 @@
 #include "sim/rehearsal/scale.h"
 #include "sim/run/cluster/image_disk.h"
 #include "sim/run/faults/injector.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -19,18 +19,18 @@ namespace {
 using Fate = Rehearsal::Fate;
 
 constexpr Duration kLookEvery = 250ms;
-constexpr Duration kSurveyEvery = 1s;
+constexpr Duration kScanEvery = 1s;
 constexpr Duration kAtRestAfter = 3s;        // time without a shard move, with nothing left to do
 constexpr Duration kGivenUpAfter = 90s;      // time without a shard move
 constexpr Duration kSlowForGoodAfter = 30s;  // time without a shard move
 constexpr Duration kFaultsWithin = 8s;       // counted from the first shard move
 constexpr uint32_t kWriters = 16;
-// The overhead that room_for() adds to each shard, which does not scale with the shard.
+// The overhead that space_level_for() adds to each shard, which does not scale with the shard.
 constexpr uint64_t kFileOverhead = 16 << 10;
 
-class Play {
+class RehearsalRun {
  public:
-  Play(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options)
+  RehearsalRun(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options)
       : rehearsal_(rehearsal),
         scale_(rehearsal),
         stage_(seed, shape(), true, options, tuning()),
@@ -43,10 +43,12 @@ class Play {
   RunResult run() {
     stage_.cluster().start();
     outcome_.end = RehearsalEnd::kUnfinished;
-    if (stage_.perform("fills the copy", [this](Desk desk) { return fill(desk); })) {
+    if (stage_.perform("fills the copy", [this](OperatorClients desk) { return fill(desk); })) {
       scale_servers();
       stage_.world().run_for(2s);  // until heartbeats have reported the free space
-      if (stage_.perform("takes the step", [this](Desk desk) { return take_step(desk); })) judge();
+      if (stage_.perform("takes the step",
+                         [this](OperatorClients desk) { return take_step(desk); }))
+        check_outcome();
     }
     RunResult result = stage_.result();
     outcome_.put_into(result.tally);
@@ -77,7 +79,7 @@ class Play {
   Cluster::Tuning tuning() const {
     return {.metadata =
                 [this](nodes::MetadataNodeOptions& options) {
-                  options.repair.survey_every = kSurveyEvery;
+                  options.repair.scan_every = kScanEvery;
                   options.repair.again_after = std::max<Duration>(
                       1s, std::chrono::round<Duration>(options.repair.again_after / scale_.time));
                   options.report_every = 1000h;
@@ -98,7 +100,7 @@ class Play {
            rehearsal_.servers.begin();
   }
 
-  Task<> fill(Desk desk) {
+  Task<> fill(OperatorClients desk) {
     const size_t present = rehearsal_.servers.size() - count(Fate::kAdded);
     const auto has_told = [](const auto& entry) { return entry.second.capacity_bytes > 0; };
     while (std::cmp_less(std::ranges::count_if(stage_.state().cluster_map().nodes(), has_told),
@@ -112,7 +114,7 @@ class Play {
       co_await desk.env.sleep(kLookEvery);
   }
 
-  Task<> write_files(Desk desk, uint32_t writer) {
+  Task<> write_files(OperatorClients desk, uint32_t writer) {
     for (uint64_t block = writer; block < scale_.blocks; block += kWriters) {
       const std::string path = fmt::format("/file-{}", block);
       const Buffer bytes = make_bytes(rehearsal_.policy.data_shards() * Scale::kShardBytes, block);
@@ -126,7 +128,8 @@ class Play {
   }
 
   // Calls `visit` with each block and the zero-based numbers of the servers that store it.
-  void visit_blocks(const std::function<void(const Holding&, const std::vector<size_t>&)>& visit) {
+  void visit_blocks(
+      const std::function<void(const StoredBlockShards&, const std::vector<size_t>&)>& visit) {
     std::vector<const DurableDisk*> disks;
     std::map<NodeId, size_t> numbers;
     for (const auto& disk : disks_) {
@@ -134,7 +137,7 @@ class Play {
         numbers[node->id] = disks.size();
       disks.push_back(disk.get());
     }
-    for (const auto& [block, holding] : take_holdings(stage_.state(), disks)) {
+    for (const auto& [block, holding] : scan_stored_shards(stage_.state(), disks)) {
       std::vector<size_t> servers;
       for (const NodeId holder : holding.holders)
         if (numbers.contains(holder)) servers.push_back(numbers.at(holder));
@@ -145,7 +148,7 @@ class Play {
   void scale_servers() {
     const bool any_leaves = count(Fate::kDrained) + count(Fate::kLost) > 0;
     uint64_t shards = 0;
-    visit_blocks([&](const Holding&, const std::vector<size_t>& servers) {
+    visit_blocks([&](const StoredBlockShards&, const std::vector<size_t>& servers) {
       for (const size_t server : servers)
         shards += !any_leaves || rehearsal_.servers[server].fate != Fate::kStays ? 1 : 0;
     });
@@ -157,14 +160,14 @@ class Play {
       const uint64_t taken = image.capacity() - image.space().free_bytes;
       const uint64_t used = std::max(taken, scale_.simulated_bytes(server.used_bytes));
       // The reserve does not shrink with the disk, so only the space for repairs is scaled.
-      constexpr auto kRepair = placement::RoomUse::kRepair;
+      constexpr auto kRepair = placement::SpaceUse::kRepair;
       const uint64_t usable =
-          server.capacity_bytes - placement::kept_from(kRepair, server.capacity_bytes);
+          server.capacity_bytes - placement::reserved_bytes_for(kRepair, server.capacity_bytes);
       const uint64_t free = usable - std::min(usable, server.used_bytes);
       const uint64_t scaled = used + scale_.simulated_bytes(free) + kFileOverhead;
       uint64_t capacity = scaled;
-      while (capacity < scaled + placement::kept_from(kRepair, capacity))
-        capacity = scaled + placement::kept_from(kRepair, capacity);
+      while (capacity < scaled + placement::reserved_bytes_for(kRepair, capacity))
+        capacity = scaled + placement::reserved_bytes_for(kRepair, capacity);
       image.add_foreign_bytes(used - taken);
       image.set_capacity(capacity);
       hosts()[i]->disk_model().set_timing(
@@ -187,12 +190,12 @@ class Play {
           {.at = at, .kind = kind, .victim = victim, .peer = {}, .duration = lasts});
       at += lasts;
     }
-    calm_from_ = Instant(at);
+    fault_free_from_ = Instant(at);
     injector_.start();
   }
 
   // Returns false if the cluster refuses the drain.
-  Task<bool> begin_step(Desk desk) {
+  Task<bool> begin_step(OperatorClients desk) {
     std::vector<std::string> drained;
     for (size_t i = 0; i < hosts().size(); ++i) {
       Host* host = hosts()[i];
@@ -205,8 +208,8 @@ class Play {
     const auto begun =
         co_await desk.admin.change_servers(drained, nodes::GroupAdmin::ServersAction::kEmpty);
     if (!begun)
-      outcome_.end =
-          begun.error().is(Code::kNoSpace) ? RehearsalEnd::kNoRoom : RehearsalEnd::kTooFewServers;
+      outcome_.end = begun.error().is(Code::kNoSpace) ? RehearsalEnd::kOutOfSpace
+                                                      : RehearsalEnd::kTooFewServers;
     co_return begun.has_value();
   }
 
@@ -216,20 +219,21 @@ class Play {
     });
   }
 
-  Task<> take_step(Desk desk) {
+  Task<> take_step(OperatorClients desk) {
     began_ = moved_ = now();
     commands_seen_ = stage_.commands().size();
     if (!co_await begin_step(desk)) co_return;
     if (with_faults_) plan_faults();
     if (count(Fate::kLost) > 0)
-      calm_from_ = std::max(calm_from_, began_ + Scale::kDeadAfter + scale_.rebuild_after);
-    keep_looking();
+      fault_free_from_ =
+          std::max(fault_free_from_, began_ + Scale::kDeadAfter + scale_.rebuild_after);
+    sampling_loop();
     for (; now() - moved_ < kGivenUpAfter; co_await desk.env.sleep(2 * kLookEvery)) {
-      if (now() < std::max(moved_, calm_from_) + kAtRestAfter) continue;
+      if (now() < std::max(moved_, fault_free_from_) + kAtRestAfter) continue;
       // Moves can make their target count as slow. They pause then, and go on when it has
       // recovered.
       if (count(Fate::kAdded) > 0 && has_slow_server() && now() - moved_ < kSlowForGoodAfter) {
-        calm_from_ = now();
+        fault_free_from_ = now();
         continue;
       }
       const auto view = co_await desk.admin.view();
@@ -237,20 +241,20 @@ class Play {
       const proto::RepairReport& report = view->repair;
       const uint64_t beyond_help = report.without_place + report.lost + report.unreadable;
       if (report.blocks + report.moving + report.balancing > beyond_help) continue;
-      outcome_.end = report.without_room > 0    ? RehearsalEnd::kNoRoom
+      outcome_.end = report.without_room > 0    ? RehearsalEnd::kOutOfSpace
                      : report.without_place > 0 ? RehearsalEnd::kTooFewServers
                                                 : RehearsalEnd::kDone;
       break;
     }
   }
 
-  void keep_looking() {
+  void sampling_loop() {
     if (judged_) return;
     count_moves();
     bool degraded = false;
     bool without_margin = false;
     outcome_.blocks_lost = 0;
-    visit_blocks([&](const Holding& holding, const std::vector<size_t>& servers) {
+    visit_blocks([&](const StoredBlockShards& holding, const std::vector<size_t>& servers) {
       const auto kept = std::ranges::count_if(
           servers, [&](size_t server) { return rehearsal_.servers[server].fate != Fate::kLost; });
       const auto running =
@@ -264,7 +268,7 @@ class Play {
         to_ms(scale_.real_time(since + kLookEvery) - scale_.real_time(since)));
     outcome_.ms_degraded += degraded ? real_ms : 0;
     outcome_.ms_without_margin += without_margin ? real_ms : 0;
-    stage_.world().after(kLookEvery, [this] { keep_looking(); });
+    stage_.world().after(kLookEvery, [this] { sampling_loop(); });
   }
 
   void count_moves() {
@@ -278,7 +282,7 @@ class Play {
     }
   }
 
-  void judge() {
+  void check_outcome() {
     judged_ = true;
     outcome_.blocks = scale_.blocks;
     outcome_.ms = static_cast<uint64_t>(to_ms(scale_.real_time(moved_ - began_)));
@@ -293,14 +297,14 @@ class Play {
   const Rehearsal& rehearsal_;
   Scale scale_;
   Scenario faults_;
-  DrillStage stage_;
+  DrillFixture stage_;
   Injector injector_;
   const bool with_faults_;
   std::vector<std::unique_ptr<ImageDisk>> disks_;
   RehearsalOutcome outcome_;
   Instant began_;
-  Instant moved_;      // when the last shard was moved
-  Instant calm_from_;  // when faults and the wait for lost servers are over
+  Instant moved_;            // when the last shard was moved
+  Instant fault_free_from_;  // when faults and the wait for lost servers are over
   size_t commands_seen_ = 0;
   uint64_t shards_moved_ = 0;
   bool judged_ = false;
@@ -309,7 +313,7 @@ class Play {
 }  // namespace
 
 RunResult rehearse(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options) {
-  return Play(rehearsal, seed, options).run();
+  return RehearsalRun(rehearsal, seed, options).run();
 }
 
 }  // namespace dogfs::sim

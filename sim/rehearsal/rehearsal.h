@@ -36,7 +36,7 @@ struct Rehearsal {
   uint64_t bytes_concerned() const;
 };
 
-enum class RehearsalEnd : uint8_t { kDone, kNoRoom, kTooFewServers, kUnfinished };
+enum class RehearsalEnd : uint8_t { kDone, kOutOfSpace, kTooFewServers, kUnfinished };
 
 // The result of a rehearsal, scaled to the bytes and times of the real cluster.
 struct RehearsalOutcome {

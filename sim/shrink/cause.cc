@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kCauseWordsMax = 9;
 
 // Names, paths and numbers differ from seed to seed.
-std::string plain_words(std::string_view text) {
+std::string seed_independent_words(std::string_view text) {
   std::vector<std::string_view> words;
   for (const auto part : std::views::split(text, ' ')) {
     const std::string_view word(part);
@@ -26,9 +26,10 @@ std::string plain_words(std::string_view text) {
 }
 
 // "CHECK failed: a < b at core/raft/log.cc:71: ..." has the place "log.cc:71".
-std::string place_of_crash(std::string_view text) {
+std::string crash_location(std::string_view text) {
   const size_t check = text.rfind("CHECK failed");
-  if (check == std::string_view::npos) return plain_words(text.substr(0, text.find(':')));
+  if (check == std::string_view::npos)
+    return seed_independent_words(text.substr(0, text.find(':')));
   const size_t suffix = std::min(text.find(".cc:", check), text.find(".h:", check));
   if (suffix == std::string_view::npos) return "a CHECK failed";
   const size_t begin = text.find_last_of("/ ", suffix) + 1;
@@ -40,7 +41,8 @@ std::string place_of_crash(std::string_view text) {
 std::string unexplained_operation(std::string_view text) {
   constexpr std::string_view kBeforeAsker = " ms: ";
   const size_t times = text.find(kBeforeAsker);
-  if (!text.starts_with("no order of") || times == std::string_view::npos) return plain_words(text);
+  if (!text.starts_with("no order of") || times == std::string_view::npos)
+    return seed_independent_words(text);
   auto words =
       text.substr(times + kBeforeAsker.size()) | std::views::split(' ') | std::views::drop(1);
   std::string cause = "no order explains";
@@ -49,9 +51,9 @@ std::string unexplained_operation(std::string_view text) {
 }
 
 std::string words_of_cause(const Violation& violation) {
-  if (violation.oracle == Oracle::kCrash) return place_of_crash(violation.text);
+  if (violation.oracle == Oracle::kCrash) return crash_location(violation.text);
   if (violation.oracle == Oracle::kS3Model) return unexplained_operation(violation.text);
-  return plain_words(violation.text);
+  return seed_independent_words(violation.text);
 }
 
 }  // namespace

@@ -14,14 +14,14 @@ namespace dogfs::sim {
 using Candidates = std::vector<Scenario>;
 
 // `things` lists a scenario's removable elements; `without` removes the given elements.
-struct Removal {
+struct ScenarioRemoval {
   std::vector<std::string> (*things)(const Scenario&, const Violation& wanted);
   Scenario (*without)(const Scenario&, const std::vector<std::string>& things);
 };
-extern const Removal kParts;       // kinds of clients, operators, security, groups, the drill
-extern const Removal kFaultKinds;  // all faults of one kind and victim
-extern const Removal kFaults;
-extern const Removal kSettings;  // cluster settings, and kinds of operations
+extern const ScenarioRemoval kParts;  // kinds of clients, operators, security, groups, the drill
+extern const ScenarioRemoval kFaultKinds;  // all faults of one kind and victim
+extern const ScenarioRemoval kFaults;
+extern const ScenarioRemoval kSettings;  // cluster settings, and kinds of operations
 
 using Reduction = Candidates (*)(const Scenario&, const Violation& wanted);
 // Ends the scenario soon after the violation. The run is unchanged up to that point.

@@ -10,7 +10,7 @@ namespace dogfs::sim {
 namespace {
 
 using nlohmann::ordered_json;
-using Things = std::vector<std::string>;
+using RemovableItems = std::vector<std::string>;
 
 // Without writers there is always a gap between writes, and another load gets other service.
 bool needs_its_load(const Violation& wanted) {
@@ -18,9 +18,9 @@ bool needs_its_load(const Violation& wanted) {
 }
 
 // Parts and settings are members of the scenario's file, named by JSON pointers.
-Things parts_in(const Scenario& scenario, const Violation& wanted) {
+RemovableItems parts_in(const Scenario& scenario, const Violation& wanted) {
   const ordered_json file = json_of(scenario);
-  Things parts;
+  RemovableItems parts;
   for_each_load([&](const char* name, auto) {
     if (file.contains(name)) parts.push_back(fmt::format("/{}", name));
   });
@@ -36,9 +36,9 @@ Things parts_in(const Scenario& scenario, const Violation& wanted) {
   return parts;
 }
 
-Things settings_in(const Scenario& scenario, const Violation& wanted) {
+RemovableItems settings_in(const Scenario& scenario, const Violation& wanted) {
   const ordered_json file = json_of(scenario);
-  Things settings;
+  RemovableItems settings;
   const auto add = [&](const std::string& object, std::initializer_list<std::string_view> kept) {
     const ordered_json::json_pointer pointer(object);
     if (!file.contains(pointer)) return;
@@ -63,7 +63,7 @@ void leave_sites(Scenario& scenario) {
 }
 
 // Removes members from last to first, so that the remaining list indexes stay valid.
-Scenario without_members(const Scenario& scenario, const Things& pointers) {
+Scenario without_members(const Scenario& scenario, const RemovableItems& pointers) {
   ordered_json file = json_of(scenario);
   for (auto pointer = pointers.rbegin(); pointer != pointers.rend(); ++pointer)
     file.patch_inplace({{{"op", "remove"}, {"path", *pointer}}});
@@ -83,23 +83,23 @@ std::string kind_of(const Fault& fault) {
                      fault.victim.substr(0, fault.victim.find_first_of(":-")).substr(0, 4));
 }
 
-Things fault_kinds_in(const Scenario& scenario, const Violation&) {
-  Things kinds;
+RemovableItems fault_kinds_in(const Scenario& scenario, const Violation&) {
+  RemovableItems kinds;
   for (const Fault& fault : scenario.faults) kinds.push_back(kind_of(fault));
   std::ranges::sort(kinds);
   kinds.erase(std::ranges::unique(kinds).begin(), kinds.end());
   return kinds;
 }
 
-Scenario without_fault_kinds(const Scenario& scenario, const Things& kinds) {
+Scenario without_fault_kinds(const Scenario& scenario, const RemovableItems& kinds) {
   Scenario smaller = scenario;
   std::erase_if(smaller.faults,
                 [&](const Fault& fault) { return std::ranges::count(kinds, kind_of(fault)) > 0; });
   return smaller;
 }
 
-Things faults_in(const Scenario& scenario, const Violation&) {
-  Things faults;
+RemovableItems faults_in(const Scenario& scenario, const Violation&) {
+  RemovableItems faults;
   for (size_t i = 0; i < scenario.faults.size(); ++i)
     faults.push_back(fmt::format("/faults/{}", i));
   return faults;
@@ -107,9 +107,9 @@ Things faults_in(const Scenario& scenario, const Violation&) {
 
 }  // namespace
 
-const Removal kParts{parts_in, without_members};
-const Removal kFaultKinds{fault_kinds_in, without_fault_kinds};
-const Removal kFaults{faults_in, without_members};
-const Removal kSettings{settings_in, without_members};
+const ScenarioRemoval kParts{parts_in, without_members};
+const ScenarioRemoval kFaultKinds{fault_kinds_in, without_fault_kinds};
+const ScenarioRemoval kFaults{faults_in, without_members};
+const ScenarioRemoval kSettings{settings_in, without_members};
 
 }  // namespace dogfs::sim

@@ -5,7 +5,7 @@
 
 #include "core/base/digest.h"
 #include "sim/run/scenario/format/scenario_json.h"
-#include "sim/run/scenario/format/sense.h"
+#include "sim/run/scenario/format/scenario_validator.h"
 #include "sim/shrink/reductions.h"
 
 namespace dogfs::sim {
@@ -27,10 +27,11 @@ void expect_only(const Violation& wanted, Expectation& expect) {
 
 class Shrinker {
  public:
-  Shrinker(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk)
+  Shrinker(FailingRun failing, CandidateRunner& judge,
+           const std::function<void(const FailingRun&)>& shrunk)
       : best_(std::move(failing)), judge_(judge), shrunk_(shrunk) {}
 
-  Finding run() {
+  FailingRun run() {
     for (const uint64_t events : kEventsPerCandidate) {
       events_per_candidate_ = events;
       for (uint64_t before = UINT64_MAX; before != steps_ && !judge_.is_tired();) {
@@ -64,13 +65,13 @@ class Shrinker {
   }
 
   // Delta debugging: removes all elements at once, then halves, quarters, and at last each alone.
-  void remove(const Removal& removal) {
+  void remove(const ScenarioRemoval& removal) {
     for (size_t size = removal.things(best_.capsule.scenario, best_.violation).size(); size > 0;
          size = size == 1 ? 0 : (size + 1) / 2)
       sweep([&] { return without_each(removal, size); });
   }
 
-  Candidates without_each(const Removal& removal, size_t size) const {
+  Candidates without_each(const ScenarioRemoval& removal, size_t size) const {
     const std::vector<std::string> things = removal.things(best_.capsule.scenario, best_.violation);
     Candidates candidates;
     for (auto first = things.begin(); first != things.end();) {
@@ -91,7 +92,7 @@ class Shrinker {
     const uint64_t seeds =
         std::clamp<uint64_t>(events_per_candidate_ / std::max<uint64_t>(best_.result.events, 1), 1,
                              kSeedsPerCandidateMax);
-    std::vector<Capsule> capsules;
+    std::vector<Reproducer> capsules;
     std::vector<std::pair<size_t, uint64_t>> origins;  // the candidate, and the capsule's digest
     for (size_t place = first; place < candidates.size(); ++place) {
       Scenario& candidate = candidates[place];
@@ -117,9 +118,9 @@ class Shrinker {
     return origins.back().first;
   }
 
-  Finding best_;
-  Judge& judge_;
-  const std::function<void(const Finding&)>& shrunk_;
+  FailingRun best_;
+  CandidateRunner& judge_;
+  const std::function<void(const FailingRun&)>& shrunk_;
   std::set<uint64_t> tried_;
   uint64_t events_per_candidate_ = 0;
   uint64_t steps_ = 0;
@@ -132,7 +133,8 @@ uint64_t operations_of(const RunResult& result) {
   return found == result.tally.end() ? 0 : found->second;
 }
 
-Finding shrink(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk) {
+FailingRun shrink(FailingRun failing, CandidateRunner& judge,
+                  const std::function<void(const FailingRun&)>& shrunk) {
   return Shrinker(std::move(failing), judge, shrunk).run();
 }
 

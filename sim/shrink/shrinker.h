@@ -1,7 +1,7 @@
 #pragma once
 // shrink: makes a failing run smaller for as long as it breaks the same guarantee (README.md). It
-// runs nothing itself: a Judge does, so that a run that crashes costs only a worker. Given the same
-// verdicts it makes the same steps.
+// runs nothing itself: a CandidateRunner does, so that a run that crashes costs only a worker.
+// Given the same verdicts it makes the same steps.
 
 #include <cstdint>
 #include <functional>
@@ -13,13 +13,13 @@
 namespace dogfs::sim {
 
 // A scenario and a seed, which together determine a run.
-struct Capsule {
+struct Reproducer {
   Scenario scenario;
   uint64_t seed = 0;
 };
 
-struct Finding {
-  Capsule capsule;
+struct FailingRun {
+  Reproducer capsule;
   RunResult result;
   Violation violation;  // the violation in `result` that shrinking must preserve
 };
@@ -27,21 +27,22 @@ struct Finding {
 // Counts the operations of all kinds of clients, excluding the checkers.
 uint64_t operations_of(const RunResult& result);
 
-class Judge {
+class CandidateRunner {
  public:
   struct Verdict {
     size_t index = 0;
-    Finding finding;
+    FailingRun finding;
   };
-  virtual ~Judge() = default;
+  virtual ~CandidateRunner() = default;
   // Runs the candidates, and returns the first that breaks the same guarantee as `best`.
-  virtual std::optional<Verdict> first_failing(const std::vector<Capsule>& capsules,
-                                               const Finding& best) = 0;
+  virtual std::optional<Verdict> first_failing(const std::vector<Reproducer>& capsules,
+                                               const FailingRun& best) = 0;
   // Returning true stops the shrinking at the smallest failing run so far.
   virtual bool is_tired() const = 0;
 };
 
 // `shrunk` is called after each successful reduction.
-Finding shrink(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk);
+FailingRun shrink(FailingRun failing, CandidateRunner& judge,
+                  const std::function<void(const FailingRun&)>& shrunk);
 
 }  // namespace dogfs::sim

@@ -25,7 +25,7 @@ Duration cubic_time(uint64_t bytes) {
 
 }  // namespace
 
-void CongestionWindow::note_flight(uint64_t bytes) {
+void CongestionWindow::note_bytes_in_flight(uint64_t bytes) {
   round_.flight_max = std::max(round_.flight_max, bytes);
 }
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "sim/world/link_trouble.h"
+#include "sim/world/link_impairment.h"
 
 namespace dogfs::sim {
 
@@ -17,7 +17,7 @@ class CongestionWindow {
   uint64_t bytes() const { return bytes_; }
 
   // A window grows only while the sender uses it.
-  void note_flight(uint64_t bytes);
+  void note_bytes_in_flight(uint64_t bytes);
   // `sent`: when these bytes left.
   void acknowledge(uint64_t bytes, Instant sent, Instant now);
   // The losses of one round trip count once.

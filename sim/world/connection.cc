@@ -147,7 +147,7 @@ void Connection::prepare_flow(Side to) {
       Flow::Ends{.owner = weak_from_this(),
                  .deliver = [this, to](std::string bytes) { take_from_flow(to, std::move(bytes)); },
                  .unread = [&target] { return target.window_used; },
-                 .made_room = wake_writer});
+                 .freed_space = wake_writer});
 }
 
 void Connection::take_from_flow(Side to, std::string bytes) {
@@ -193,7 +193,7 @@ void Connection::dispatch(Side to, Piece piece) {
 void Connection::arrive(Side to) {
   End& target = end(to);
   while (!target.incoming.empty() && target.incoming.front().arrives <= fabric_.world_.now()) {
-    const LinkTrouble& trouble = target.path->trouble;
+    const LinkImpairment& trouble = target.path->trouble;
     if (is_held_back(to)) return start_timeout(to);
     if (trouble.lost_per_million > 0 && waits_for_retransmission(to)) return;
     Piece piece = std::move(target.incoming.front());

@@ -22,7 +22,7 @@ namespace dogfs::sim {
 class Fabric;
 class Flow;
 class Process;
-struct LinkTrouble;
+struct LinkImpairment;
 struct Path;
 
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -116,12 +116,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void send(Side to, Kind kind, std::string bytes);
   void dispatch(Side to, Piece piece);
   void arrive(Side to);
-  // These three (connection_trouble.cc) concern the first piece in flight. True: it comes later.
+  // These three (connection_impairment.cc) concern the first piece in flight. True: it comes later.
   bool is_held_back(Side to);
   bool waits_for_retransmission(Side to);
   void postpone(Side to, Instant until);
   // Returns whether it changed any.
-  bool change_bytes(std::string& bytes, const LinkTrouble& trouble);
+  bool change_bytes(std::string& bytes, const LinkImpairment& trouble);
   void accept_piece(Side to, Piece piece);
   void serve_reader(Side side);
   void serve_writer(Side side);

@@ -360,8 +360,8 @@ HostLink Fabric::link_of(const Host& host) {
   return {port.up.bytes_per_second, port.down.bytes_per_second, port.latency, port.up.queue};
 }
 
-void Fabric::set_trouble(const Host& from, const Host& to, LinkTrouble trouble) {
-  const LinkTrouble before = std::exchange(path(from.id(), to.id()).trouble, std::move(trouble));
+void Fabric::set_trouble(const Host& from, const Host& to, LinkImpairment trouble) {
+  const LinkImpairment before = std::exchange(path(from.id(), to.id()).trouble, std::move(trouble));
   if (before.packet_bytes_max > 0) unblocked(from.id(), to.id());
 }
 

@@ -21,7 +21,7 @@
 #include "core/base/time.h"
 #include "core/env/network.h"
 #include "sim/world/connection.h"
-#include "sim/world/link_trouble.h"
+#include "sim/world/link_impairment.h"
 #include "sim/world/path.h"
 
 namespace dogfs::sim {
@@ -95,7 +95,7 @@ class Fabric {
   // By its name or its present address; null if there is none.
   Host* host_at(const std::string& address) const;
   // Replaces what the link from `from` to `to` does to packets.
-  void set_trouble(const Host& from, const Host& to, LinkTrouble trouble);
+  void set_trouble(const Host& from, const Host& to, LinkImpairment trouble);
   // Connections to this port stand for HTTPS, although they make no handshake.
   void count_as_tls(uint16_t port) { tls_ports_.insert(port); }
   // Resets one connection at random (both ends see it); false if there is none.

@@ -131,7 +131,7 @@ void Flow::retransmit_first() {
 void Flow::transmit(uint64_t offset) {
   segment(offset).sent = last_sent_ = now();
   in_flight_ += segment(offset).bytes;
-  window_.note_flight(in_flight_);
+  window_.note_bytes_in_flight(in_flight_);
   fabric_.counts_.pieces_queued += there_.trouble.bottlenecks.empty() ? 0 : 1;
   enqueue(offset, 0);
 }
@@ -197,7 +197,7 @@ void Flow::acknowledge(const Receipt& receipt) {
   buffer_bytes_ =
       std::clamp(kSendBufferWindows * window_.bytes(), buffer_bytes_, kSendBufferBytesMax);
   send_more();
-  ends_.made_room();
+  ends_.freed_space();
 }
 
 }  // namespace dogfs::sim

@@ -30,7 +30,7 @@ class Flow {
     std::weak_ptr<void> owner;
     std::function<void(std::string bytes)> deliver;
     std::function<size_t()> unread;  // written bytes that the receiver has not read
-    std::function<void()> made_room;
+    std::function<void()> freed_space;
   };
 
   Flow(Fabric& fabric, Path& there, Path& back, Ends ends);

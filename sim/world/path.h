@@ -9,7 +9,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include "core/base/time.h"
-#include "sim/world/link_trouble.h"
+#include "sim/world/link_impairment.h"
 
 namespace dogfs::sim {
 
@@ -53,7 +53,7 @@ struct Path {
   std::shared_ptr<Bottleneck> trunk;
   bool blocked = false;
   Duration extra{};
-  LinkTrouble trouble;
+  LinkImpairment trouble;
   PathTraffic traffic;
 };
 

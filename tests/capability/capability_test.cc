@@ -4,10 +4,10 @@
 
 #include "core/crypto/signing.h"
 #include "core/namespace/state_machine.h"
-#include "nodes/capability/guard.h"
+#include "nodes/capability/capability_guard.h"
 #include "nodes/capability/places.h"
 #include "nodes/capability/receipt.h"
-#include "nodes/metadata/security/issuer.h"
+#include "nodes/metadata/security/capability_issuer.h"
 
 #include "tests/secure_cluster.h"
 
@@ -43,11 +43,11 @@ class Servers {
     }
   }
 
-  Issuer issuer(const trust::Principal& caller) const {
+  CapabilityIssuer issuer(const trust::Principal& caller) const {
     return {leader_.get(), machine_.tables(), caller};
   }
   trust::Trust& chunk(uint32_t shard) const { return *chunk_[shard]; }
-  Guard guard(uint32_t shard, const trust::Principal& caller = kEve) const {
+  CapabilityGuard guard(uint32_t shard, const trust::Principal& caller = kEve) const {
     return {&chunk(shard), caller};
   }
   metadata::FileLocation granted(std::vector<LocatedBlock> blocks,
@@ -146,13 +146,14 @@ TEST_CASE("capability: a rebuild keeps to the part, and to the places that the l
   const Servers servers;
   LocatedBlock part = servers.granted({located("rs-3-2", 30, {10, 5})}).blocks.front();
   const auto allowed = [&](ec::ByteRange range) {
-    const std::string places = encode_places(part);
-    const Use use{Operation::kRebuild, {part.block, 4, part.generation}, range, places};
+    const std::string places = encode_shard_locations(part);
+    const CapabilityUse use{Operation::kRebuild, {part.block, 4, part.generation}, range, places};
     return servers.guard(4).check(part.shards[4].capability, use).has_value();
   };
   CHECK(allowed({10, 5}));
   CHECK_FALSE(allowed({10, 6}));
-  CHECK_EQ(encode_places(decode_places(encode_places(part)).value()), encode_places(part));
+  CHECK_EQ(encode_shard_locations(decode_shard_locations(encode_shard_locations(part)).value()),
+           encode_shard_locations(part));
   part.shards[0].address = "elsewhere:1";
   CHECK_FALSE(allowed({10, 5}));
 }
@@ -233,7 +234,7 @@ TEST_CASE("capability: a receipt proves one range of one block for one client") 
 
 TEST_CASE("capability: a user's digest gets no block, and is not believed") {
   const Servers servers;
-  const Issuer issuer = servers.issuer(kEve);
+  const CapabilityIssuer issuer = servers.issuer(kEve);
   CHECK_FALSE(issuer.check(metadata::UseBlocks{}).has_value());
   metadata::CommitBlocks commit{.blocks = {{.digest = Sha256::of("a claim")}}};
   CHECK_FALSE(issuer.check(commit).has_value());

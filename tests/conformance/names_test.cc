@@ -18,7 +18,7 @@
 namespace {
 
 std::atomic<bool> is_silent = false;  // whether the name server of "silent.test" hangs
-std::atomic<int> silent_look_ups = 0;
+std::atomic<int> unanswered_look_ups = 0;
 
 const std::map<std::string_view, const char*> kKnown = {{"machine.test", "127.0.1.1"},
                                                         {"local.test", "127.0.0.1"}};
@@ -31,7 +31,7 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
       reinterpret_cast<decltype(&getaddrinfo)>(dlsym(RTLD_NEXT, "getaddrinfo"));
   const std::string_view name = host == nullptr ? "" : host;
   if (name == "silent.test") {
-    ++silent_look_ups;
+    ++unanswered_look_ups;
     is_silent.wait(true);
     return EAI_AGAIN;
   }
@@ -57,7 +57,7 @@ Task<> connect_by_name(Env& env, Address address, Duration limit, std::vector<st
 
 TEST_CASE("a name whose server is silent holds up no other, nor the end of the program") {
   is_silent = true;
-  silent_look_ups = 0;
+  unanswered_look_ups = 0;
   std::vector<std::string> ended;
   {
     const auto world = make_real_world();
@@ -67,12 +67,12 @@ TEST_CASE("a name whose server is silent holds up no other, nor the end of the p
     const uint16_t port = (*listener)->address().port;
     for (int i = 0; i < 3; ++i)
       start_root(node.env(), connect_by_name(node.env(), {"silent.test", port}, 1h, ended), {});
-    world->run_until([] { return silent_look_ups > 0; });
+    world->run_until([] { return unanswered_look_ups > 0; });
     world->run(node, connect_by_name(node.env(), {"local.test", port}, 1h, ended));
     world->run(node, connect_by_name(node.env(), {"silent.test", port}, 1ms, ended));
     CHECK((ended ==
            std::vector<std::string>{"local.test: connected", "silent.test: not done within 1 ms"}));
-    CHECK_EQ(silent_look_ups, 1);  // all wait for one answer
+    CHECK_EQ(unanswered_look_ups, 1);  // all wait for one answer
     node.kill();
   }
   answer();

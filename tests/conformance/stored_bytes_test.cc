@@ -19,7 +19,7 @@ namespace {
 constexpr uint32_t kStoredOffset = 1000;
 constexpr uint32_t kStoredLength = 1'000'001;
 
-struct StoredScene {
+struct StoredBytesFixture {
   Env& env;
   rpc::Server server{env, {.cluster = ClusterId(1), .node = NodeId(1)}};
   rpc::Client client{env, {}};
@@ -28,7 +28,7 @@ struct StoredScene {
   Buffer bytes;
 };
 
-Task<> store_noise(StoredScene& scene, Node& node) {
+Task<> store_noise(StoredBytesFixture& scene, Node& node) {
   std::string noise(kStoredLength, '\0');
   for (size_t i = 0; i < noise.size(); ++i) noise[i] = static_cast<char>(1 + i % 251);
   scene.bytes = Buffer::take(std::move(noise));
@@ -38,7 +38,7 @@ Task<> store_noise(StoredScene& scene, Node& node) {
 }
 
 // Says how many of the calls got the bytes. Together they are more than a socket takes.
-Task<size_t> count_intact_replies(StoredScene& scene) {
+Task<size_t> count_intact_replies(StoredBytesFixture& scene) {
   Event ended(scene.env);
   std::vector<std::unique_ptr<rpc::PendingCall>> calls(8);
   for (auto& each : calls)
@@ -55,7 +55,7 @@ Task<size_t> count_intact_replies(StoredScene& scene) {
   co_return intact;
 }
 
-Task<> harm_stored_file(Nursery& children, StoredScene& scene, Node& node) {
+Task<> harm_stored_file(Nursery& children, StoredBytesFixture& scene, Node& node) {
   scene.server.handle_directly(
       rpc::Method::kShardRead, [&](const rpc::Call&, rpc::Responder respond) {
         if (scene.file) scene.file->can_send(kStoredOffset, kStoredLength);
@@ -83,14 +83,14 @@ Task<> harm_stored_file(Nursery& children, StoredScene& scene, Node& node) {
 }
 
 Task<> serve_stored_bytes(Node& node) {
-  StoredScene scene{.env = node.env()};
+  StoredBytesFixture scene{.env = node.env()};
   co_await store_noise(scene, node);
   co_await nursery(scene.env,
                    [&](Nursery& children) { return harm_stored_file(children, scene, node); });
 }
 
 Task<> send_file_to_nobody(Node& node) {
-  StoredScene scene{.env = node.env()};
+  StoredBytesFixture scene{.env = node.env()};
   co_await store_noise(scene, node);
   const auto listener = scene.env.network().listen({node.host(), 0}).value();
   Stream stream = (co_await scene.env.network().connect(listener->address())).value();
@@ -101,7 +101,7 @@ Task<> send_file_to_nobody(Node& node) {
 
 // A hole has no pages until somebody reads it.
 Task<> send_missing_pages(Node& node) {
-  StoredScene scene{.env = node.env()};
+  StoredBytesFixture scene{.env = node.env()};
   co_await store_noise(scene, node);
   constexpr uint64_t kLength = 4'000'000;
   (co_await scene.file->truncate(kLength)).value();

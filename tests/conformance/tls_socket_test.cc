@@ -14,8 +14,8 @@
 #include "core/base/random.h"
 #include "core/base/thread_work.h"
 #include "net/tls/mutual_tls.h"
-#include "net/tls/tls_carrier.h"
 #include "net/tls/tls_memory.h"
+#include "net/tls/tls_transport.h"
 
 #include "tests/conformance/connected.h"
 
@@ -81,7 +81,7 @@ struct TlsPipe {
   asio::const_buffer lent = {};
 };
 
-class PipeCarrier final : public net::TlsCarrier {
+class PipeCarrier final : public net::TlsTransport {
  public:
   PipeCarrier(TlsPipe& in, TlsPipe& out) : in_(in), out_(out) {}
 

@@ -103,7 +103,7 @@ IN_BOTH_WORLDS("bytes cross TLS whole and in order, and the end follows them") {
 }
 
 // Fills the stream as a gateway does whose client has paused.
-Task<> write_into_room(Stream& stream, size_t& written, error_code& ended) {
+Task<> write_while_space(Stream& stream, size_t& written, error_code& ended) {
   while (!ended) {
     if (const size_t room = stream.room(1); room > 0) {
       ended = co_await write_bytes(stream, std::string(room, 'w'));
@@ -119,7 +119,7 @@ IN_BOTH_WORLDS("a stream with TLS can be closed while its writer waits for room"
   pair.shake_hands(world, tls_identity(1, false), tls_identity(2, true));
   size_t written = 0;
   error_code ended;
-  start_root(pair.server.env(), write_into_room(pair.server_stream, written, ended), {});
+  start_root(pair.server.env(), write_while_space(pair.server_stream, written, ended), {});
   for (size_t before = SIZE_MAX; std::exchange(before, written) != written;) world.run_for(50ms);
   REQUIRE_FALSE(ended);
   pair.server_stream.close();

@@ -18,13 +18,13 @@ TEST_CASE("the closed form is the textbook's for two copies") {
   // (3 lambda + mu) / (2 lambda^2), with a repair of a hundredth of a year.
   const double years = (3 * 0.02 + 100) / (2 * 0.02 * 0.02);
   const double yearly =
-      markov_yearly_loss(one_stripe(policy_named("rep-2"), 0.02, kSecondsPerYear / 100));
+      markov_yearly_loss(single_stripe_model(policy_named("rep-2"), 0.02, kSecondsPerYear / 100));
   CHECK(std::abs(yearly * years - 1) < 1e-4);
 }
 
 TEST_CASE("for one stripe the planner's interval holds the closed form") {
   for (const char* policy : {"rep-3", "rs-6-3", "rs-10-4"}) {
-    const DurabilityModel model = one_stripe(policy_named(policy), 0.02, 140'000);
+    const DurabilityModel model = single_stripe_model(policy_named(policy), 0.02, 140'000);
     const auto estimate = estimate_loss(model, 1);
     REQUIRE(estimate);
     CHECK_MESSAGE(estimate->low <= markov_yearly_loss(model), policy);
@@ -34,7 +34,7 @@ TEST_CASE("for one stripe the planner's interval holds the closed form") {
 }
 
 TEST_CASE("the planner holds when repair is busy a third of the time") {
-  const DurabilityModel model = one_stripe(policy_named("rs-4-2"), 0.15, 14'000'000);
+  const DurabilityModel model = single_stripe_model(policy_named("rs-4-2"), 0.15, 14'000'000);
   const auto estimate = estimate_loss(model, 1);
   REQUIRE(estimate);
   CHECK(std::abs(estimate->yearly / markov_yearly_loss(model) - 1) < 0.03);
@@ -61,7 +61,7 @@ TEST_CASE(
 TEST_CASE("a further failure does not put off the detection of earlier ones") {
   constexpr double kRate = 0.004;
   constexpr double kYears = 0.02;
-  DurabilityModel model = one_stripe(policy_named("rs-17-3"), kRate, 1);
+  DurabilityModel model = single_stripe_model(policy_named("rs-17-3"), kRate, 1);
   model.detection_seconds = kYears * kSecondsPerYear;
   const auto estimate = estimate_loss(model, 1);
   REQUIRE(estimate);
@@ -101,7 +101,7 @@ TEST_CASE("servers that die at once lose what the product's placements show") {
 }
 
 TEST_CASE("a cluster whose repair cannot keep up gets no figure") {
-  CHECK(!estimate_loss(one_stripe(policy_named("rs-4-2"), 0.5, kSecondsPerYear), 1));
+  CHECK(!estimate_loss(single_stripe_model(policy_named("rs-4-2"), 0.5, kSecondsPerYear), 1));
 }
 
 TEST_CASE("the overlap of disks is what the product's placements show") {

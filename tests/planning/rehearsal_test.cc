@@ -49,7 +49,7 @@ TEST_CASE("a rehearsed drain moves the server's bytes at about the speed of its 
 TEST_CASE("a rehearsal foretells that the other servers lack room") {
   Rehearsal rehearsal = cluster_with(18);
   rehearsal.servers[0].fate = Fate::kDrained;
-  CHECK(played(rehearsal).end == RehearsalEnd::kNoRoom);
+  CHECK(played(rehearsal).end == RehearsalEnd::kOutOfSpace);
 }
 
 TEST_CASE("the loss of a zone takes the margin away, and that of two takes the data") {

@@ -270,7 +270,7 @@ TEST_CASE("a benchmark that is interrupted leaves nothing behind") {
   for (const int signal : {SIGINT, SIGTERM}) {
     Running bench(scratch, {"bench", "data", "--dir", place, "--size", "64MiB", "--rounds", "100"});
     // The benchmark stores through the yardstick.
-    REQUIRE(comes_true([&] { return fs::exists(fs::path(place) / "null.0.1"); }));
+    REQUIRE(eventually([&] { return fs::exists(fs::path(place) / "null.0.1"); }));
     bench.signal(signal);
     CHECK_EQ(bench.wait().exit_code, 128 + signal);
     CHECK(!fs::exists(place));

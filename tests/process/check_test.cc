@@ -56,7 +56,7 @@ TEST_CASE("a shard that is not where it should be is told, found and made anew")
                        std::to_string(kPatience.count()) + "s"})
                .exit_code,
            0);
-  CHECK(comes_true([&] { return cluster.dogfs({"fsck"}).exit_code == 0; }));
+  CHECK(eventually([&] { return cluster.dogfs({"fsck"}).exit_code == 0; }));
   CHECK((cluster.get("/f") == content));
 }
 
@@ -71,7 +71,7 @@ TEST_CASE("a deep check finds rotten bytes, and then every check knows, in the t
     write_file(file.path(), bytes);
   }
   CHECK_EQ(summary_of(cluster.dogfs({"fsck", "--deep", "--json"})).at("files_lost"), 1);
-  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("DATA_LOST"); }));
+  CHECK(eventually([&] { return cluster.dogfs({"status"}).out.contains("DATA_LOST"); }));
   CHECK_EQ(cluster.dogfs({"why", "/f", "--json"}).lines().at(0).at("waits_for"), "disks");
   CHECK_EQ(summary_of(cluster.dogfs({"fsck", "--json"})).at("files_lost"), 1);
   CHECK_EQ(cluster.dogfs({"trash", "1d"}).exit_code, 0);
@@ -90,8 +90,8 @@ TEST_CASE("a small file whose copies are gone is named, until it is removed") {
     fs::remove_all(fs::path(cluster.directory()) / server / "data" / "appends");
   }
   cluster.up();
-  CHECK(comes_true([&] { return cluster.dogfs({"fsck"}).out.contains("LOST"); }));
-  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("/small"); }));
+  CHECK(eventually([&] { return cluster.dogfs({"fsck"}).out.contains("LOST"); }));
+  CHECK(eventually([&] { return cluster.dogfs({"status"}).out.contains("/small"); }));
   CHECK_EQ(cluster.dogfs({"rm", "/small"}).exit_code, 0);
   CHECK_EQ(cluster
                .dogfs({"status", "--wait", "healthy", "--timeout",
@@ -114,7 +114,7 @@ TEST_CASE("files whose shards are on dead servers are named") {
   const Outcome why = cluster.dogfs({"why", "/lost"});
   CHECK_NE(why.out.find("does not answer"), std::string::npos);
   CHECK_EQ(cluster.dogfs({"why", "/nothing"}).exit_code, 3);
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const auto status = cluster.dogfs({"status", "--json"}).lines().at(0);
     return status.at("unreadable_files") == nlohmann::json({"/lost"});
   }));
@@ -124,7 +124,7 @@ TEST_CASE("files are read without a leader, when old answers will do") {
   const Cluster cluster({"--meta", "3", "--chunk", "3", "--policy", "rs-2-1"});
   const std::string content = noise(300'000, 3);
   CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
-  CHECK(comes_true([&] {  // until every metadata server knows
+  CHECK(eventually([&] {  // until every metadata server knows
     return cluster.dogfs({"admin", "group", "--json"}).exit_code == 0;
   }));
   const std::string leader = cluster.leader();

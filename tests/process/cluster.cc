@@ -81,7 +81,7 @@ std::string Cluster::leader() const {
   Outcome status;
   std::string name;
   // On a busy machine an election may be under way.
-  const bool found = comes_true([&] {
+  const bool found = eventually([&] {
     status = control({"status", "--json"});
     for (const auto& line : status.lines())
       if (name.empty() && line.value("role", "") == "leader") name = line.at("name");

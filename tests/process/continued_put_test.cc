@@ -38,7 +38,7 @@ struct Store {
   // Stores a part of the local file, and is killed.
   void cut_off() const {
     Running running(cluster.scratch(), throttled_put(there()));
-    REQUIRE(comes_true([&] { return !names().empty(); }));
+    REQUIRE(eventually([&] { return !names().empty(); }));
     running.signal(SIGKILL);
     CHECK_EQ(running.wait().exit_code, 128 + SIGKILL);
     REQUIRE_FALSE(names().empty());
@@ -79,7 +79,7 @@ TEST_CASE("a put that is interrupted says what is kept, and a whole one removes 
     const auto lines = store.cluster.dogfs({"ls", "/dir", "--json"}).lines();
     return std::ranges::any_of(lines, [](const auto& line) { return line.at("bytes") > 8 * kMiB; });
   };
-  REQUIRE(comes_true(has_two_pieces));
+  REQUIRE(eventually(has_two_pieces));
   running.signal(SIGINT);
   const Outcome cut = running.wait();
   REQUIRE_EQ(cut.exit_code, 128 + SIGINT);

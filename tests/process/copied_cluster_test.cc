@@ -47,7 +47,7 @@ std::vector<std::string> addresses(const std::string& directory) {
 
 // A running server may rename a file between its listing and its copy.
 void copy_running(const Cluster& cluster, const Directory& target) {
-  REQUIRE(comes_true([&] {
+  REQUIRE(eventually([&] {
     fs::remove_all(target.path());
     std::error_code error;
     fs::copy(cluster.directory(), target.path(), fs::copy_options::recursive, error);

@@ -62,7 +62,7 @@ TEST_CASE("a disk is emptied, and stays so across a restart until that is cancel
         0);
     return shard_files(emptied);
   };
-  REQUIRE(comes_true([&] { return put() >= 3; }));
+  REQUIRE(eventually([&] { return put() >= 3; }));
   CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:nowhere"}).exit_code, 3);
   const Outcome plan = cluster.dogfs({"admin", "drain", "chunk-2:data-2", "--plan", "--json"});
   CHECK_GE(plan.lines().at(1).at("bytes"), 300'000);
@@ -74,7 +74,7 @@ TEST_CASE("a disk is emptied, and stays so across a restart until that is cancel
   cluster.up();
   for (int i = 0; i < 10; ++i) CHECK_EQ(put(), 0u);
   CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:data-2", "--cancel"}).exit_code, 0);
-  CHECK(comes_true([&] { return put() > 0; }));
+  CHECK(eventually([&] { return put() > 0; }));
   cluster.kill("chunk-1");
   for (size_t i = 1; i <= files; ++i)
     CHECK((cluster.get("/f" + std::to_string(i)) == noise(200'000, i)));
@@ -98,14 +98,14 @@ TEST_CASE("a disk that fails in use takes down its shards, and its server goes o
   const fs::path server = fs::path(cluster.directory()) / "chunk-2";
   CHECK_EQ(shard_files(server / "data") + shard_files(server / "data-2"), 12u);
   CHECK_GT(shard_files(server / "data-2"), 0u);
-  REQUIRE(comes_true([&] { return disks_of(cluster, "chunk-2").size() == 2; }));
+  REQUIRE(eventually([&] { return disks_of(cluster, "chunk-2").size() == 2; }));
   CHECK_FALSE(disks_of(cluster, "chunk-2").at("data-2").failed);
 
   // Nothing can be written or read there any more.
   fs::rename(server / "data-2" / "shards", server / "shards-of-a-dead-disk");
   write_file(server / "data-2" / "shards", "not a directory");
   for (int i = 0; i < 8; ++i) put();
-  REQUIRE(comes_true([&] { return disks_of(cluster, "chunk-2").at("data-2").failed; }));
+  REQUIRE(eventually([&] { return disks_of(cluster, "chunk-2").at("data-2").failed; }));
   const auto disks = disks_of(cluster, "chunk-2");
   CHECK_FALSE(disks.at("data").failed);
   CHECK_GT(disks.at("data").shards, 0u);
@@ -123,7 +123,7 @@ TEST_CASE("a disk that fails in use takes down its shards, and its server goes o
       fs::rename(server / "shards-of-a-dead-disk", server / "data-2" / "shards");
     }
     cluster.up();
-    CHECK(comes_true([&] {
+    CHECK(eventually([&] {
       const auto row = disks_of(cluster, "chunk-2");
       return row.size() == 2 && row.at("data-2").failed != mended;
     }));
@@ -142,7 +142,7 @@ TEST_CASE("a blank directory is taken for a new disk, not in the place of one th
   const fs::path lost = server / (on_second ? "data-2" : "data");
   fs::rename(lost, server / "elsewhere");
   cluster.up();
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const auto row = disks_of(cluster, "chunk-1");
     return row.size() == 2 && row.at(lost.filename()).failed;
   }));
@@ -166,7 +166,7 @@ TEST_CASE("a blank directory is taken for a new disk, not in the place of one th
   CHECK_EQ(refused.exit_code, 4);
   CHECK_NE(refused.err.find("give each server its own directories"), std::string::npos);
   cluster.up();
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const auto row = disks_of(cluster, "chunk-1");
     return row.size() == 2 && !row.at("data").failed && !row.at("data-2").failed;
   }));
@@ -186,10 +186,10 @@ TEST_CASE("a disk that is mounted after the start of its server is used without 
     const auto rows = disks_of(cluster, "chunk-1");
     return rows.contains(late.filename()) && rows.at(late.filename()).failed;
   };
-  REQUIRE(comes_true(has_failed));
+  REQUIRE(eventually(has_failed));
   fs::rename(late, server / "mount-point");
   fs::rename(server / "elsewhere", late);
-  CHECK(comes_true([&] { return !has_failed(); }));
+  CHECK(eventually([&] { return !has_failed(); }));
   CHECK((cluster.get("/f") == content));
   CHECK(fs::is_empty(server / "mount-point"));
 }
@@ -205,7 +205,7 @@ TEST_CASE("what lies in a directory that was not given cannot be read now, and i
   config.erase("more_data");
   write_file(cluster.scratch() / "forgetful.json", config.dump());
   Running forgetful(cluster.scratch(), {"chunk", "--config", cluster.scratch() / "forgetful.json"});
-  REQUIRE(comes_true([&] { return disks_of(cluster, "chunk-1").contains("(not given)"); }));
+  REQUIRE(eventually([&] { return disks_of(cluster, "chunk-1").contains("(not given)"); }));
   CHECK(disks_of(cluster, "chunk-1").at("(not given)").failed);
   const Outcome got = cluster.dogfs({"get", "/f", cluster.scratch() / "copy"});
   CHECK_EQ(got.exit_code, 6);
@@ -236,7 +236,7 @@ TEST_CASE("a server whose disk is not mounted is refused, and loses nothing") {
   write_file(cluster.scratch() / "replacing.json", config.dump());
   {
     Running blank(cluster.scratch(), {"chunk", "--config", cluster.scratch() / "replacing.json"});
-    CHECK(comes_true([&] { return cluster.put("/g", content, {"--no-pack"}).exit_code == 0; }));
+    CHECK(eventually([&] { return cluster.put("/g", content, {"--no-pack"}).exit_code == 0; }));
     blank.signal(SIGTERM);
     CHECK_EQ(blank.wait().exit_code, 0);
   }
@@ -249,7 +249,7 @@ TEST_CASE("a server whose disk is not mounted is refused, and loses nothing") {
 
 TEST_CASE("a blank server does not wait for the name of one that runs") {
   const Cluster cluster({"--meta", "1", "--chunk", "2", "--policy", "rep-2"});
-  REQUIRE(comes_true([&] { return node_state(cluster, "chunk-2") == "live"; }));
+  REQUIRE(eventually([&] { return node_state(cluster, "chunk-2") == "live"; }));
   const fs::path server = fs::path(cluster.directory()) / "chunk-2";
   auto config = nlohmann::json::parse(read_file(server / "server.json"));
   const std::string address = config.at("listen");
@@ -319,8 +319,8 @@ TEST_CASE("flipped bits in shard files are never read, and are mended") {
   cluster.kill_all();
   cluster.up();
   all_right();
-  CHECK(comes_true([&] { return found() >= 2; }));  // footers are read at the start
-  CHECK(comes_true([&] { return narrow() == 0; }));
+  CHECK(eventually([&] { return found() >= 2; }));  // footers are read at the start
+  CHECK(eventually([&] { return narrow() == 0; }));
   all_right();
 }
 

@@ -226,7 +226,7 @@ void check_growing(const Cluster& cluster) {
   Running tail(cluster.scratch(), {"tail", "-f", "/growing"},
                {.environment = "DOGFS_CLUSTER=" + cluster.directory(), .output = printed});
   const auto wait_for = [&](const std::string& text) {
-    REQUIRE(comes_true([&] { return read_file(printed) == text; }));
+    REQUIRE(eventually([&] { return read_file(printed) == text; }));
   };
   wait_for("first\n");
   append("second\n");
@@ -250,7 +250,7 @@ void check_growing_both(const Cluster& cluster) {
   std::string all;
   const auto wait_for = [&](const std::string& more) {
     all += more;
-    REQUIRE(comes_true([&] { return read_file(printed) == all; }));
+    REQUIRE(eventually([&] { return read_file(printed) == all; }));
   };
   wait_for("==> /one <==\n1\n\n==> /two <==\n2\n");
   append("more of 1\n", "/one");

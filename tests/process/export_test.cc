@@ -23,7 +23,7 @@ void found_anew(const Cluster& cluster) {
     fs::remove_all(fs::path(cluster.directory()) / name / "data");
   for (const char* name : {"meta-1", "meta-2", "meta-3"})
     CHECK_EQ(cluster.control({"start", name}).exit_code, 0);
-  REQUIRE(comes_true([&] { return cluster.dogfs({"ls", "/"}).exit_code == 0; }));
+  REQUIRE(eventually([&] { return cluster.dogfs({"ls", "/"}).exit_code == 0; }));
 }
 
 TEST_CASE("the inline size is lowered and raised, and larger inline files survive an export") {
@@ -128,9 +128,9 @@ TEST_CASE("an export is good after every shard has moved to a server that it doe
     return (said = cluster.dogfs(words)).lines().at(0);
   };
   const bool adopted =
-      comes_true([&] { return ask({"status", "--json"}).dump().contains("SERVER_DEAD"); }) &&
-      comes_true([&] { return ask({"why", "/file", "--json"}).at("there") == 3; }) &&
-      comes_true([&] { return ask({"status", "--json"}).at("blocks_to_repair") == 0; });
+      eventually([&] { return ask({"status", "--json"}).dump().contains("SERVER_DEAD"); }) &&
+      eventually([&] { return ask({"why", "/file", "--json"}).at("there") == 3; }) &&
+      eventually([&] { return ask({"status", "--json"}).at("blocks_to_repair") == 0; });
   CHECK_MESSAGE(adopted, said.out);
   CHECK((cluster.get("/file") == bytes));
 }
@@ -145,7 +145,7 @@ TEST_CASE("an export is good after the open pack of its small files was converte
   REQUIRE_EQ(block().at("waits_for"), "appends");
   const std::string holder = block().at("shards").at(1).at("server");
   cluster.kill(holder);  // which has the pack sealed
-  REQUIRE(comes_true([&] { return block().at("waits_for") == "nothing"; }));
+  REQUIRE(eventually([&] { return block().at("waits_for") == "nothing"; }));
   const std::string lost_too = block().at("shards").at(0).at("server");
 
   REQUIRE_EQ(cluster.control({"down"}).exit_code, 0);
@@ -158,7 +158,7 @@ TEST_CASE("an export is good after the open pack of its small files was converte
     fs::remove_all(logs);
     REQUIRE_EQ(cluster.control({"start", name}).exit_code, 0);
   }
-  CHECK(comes_true([&] { return block().at("waits_for") == "nothing"; }));
+  CHECK(eventually([&] { return block().at("waits_for") == "nothing"; }));
   CHECK((cluster.get("/small") == bytes));
 }
 
@@ -184,7 +184,7 @@ TEST_CASE("a server that is given the lost cluster's id takes its chunk servers 
     options.environment = "DOGFS_CLUSTER=" + address;
     return run(cluster.scratch(), arguments, options);
   };
-  REQUIRE(comes_true([&] { return ask({"ls", "/"}).exit_code == 0; }));
+  REQUIRE(eventually([&] { return ask({"ls", "/"}).exit_code == 0; }));
   const Outcome imported = ask({"admin", "import", text});
   CAPTURE(imported.err);
   REQUIRE_EQ(imported.exit_code, 0);

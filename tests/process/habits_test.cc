@@ -13,11 +13,11 @@
 namespace dogfs::test {
 namespace {
 
-class Habits {
+class HabitsFixture {
  public:
   const Cluster cluster{{"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"}};
 
-  Habits() {
+  HabitsFixture() {
     says({"mkdir", "-p", "/tree/private", "/other"}, 0);
     for (const std::string path : {"/tree/a", "/tree/private/b", "/tree/private/c", "/a"})
       REQUIRE_EQ(cluster.put(path, "of " + path).exit_code, 0);
@@ -51,7 +51,7 @@ class Habits {
 }  // namespace
 
 TEST_CASE("no command takes a place on another machine for a path") {
-  const Habits habits;
+  const HabitsFixture habits;
   for (const std::string place : {"s3://box/a", "nas:/a", "ada@nas:a", "[::1]:a"})
     for (Arguments words : std::vector<Arguments>{{"sync", "dogfs:/tree"},
                                                   {"get", "-r", "/tree"},
@@ -74,7 +74,7 @@ TEST_CASE("no command takes a place on another machine for a path") {
 }
 
 TEST_CASE("a command refuses or names an argument that has no effect") {
-  const Habits habits;
+  const HabitsFixture habits;
   for (Arguments words : std::vector<Arguments>{{"sum", "/a"},
                                                 {"find", "/", "--name"},
                                                 {"trash"},
@@ -90,7 +90,7 @@ TEST_CASE("a command refuses or names an argument that has no effect") {
 }
 
 TEST_CASE("the trash lists a file that was just appended to with all its bytes") {
-  const Habits habits;
+  const HabitsFixture habits;
   const std::string record = habits.local("out") + "/record";
   habits.says({"get", "/a", record}, 0);
   habits.says({"trash", "1d"}, 0);
@@ -100,7 +100,7 @@ TEST_CASE("the trash lists a file that was just appended to with all its bytes")
 }
 
 TEST_CASE("a path that is meant for the other side is refused") {
-  const Habits habits;
+  const HabitsFixture habits;
   habits.says({"cp", "dogfs:/tree/a", "."}, 2, "dogfs put or dogfs get");
   habits.says({"cp", "/tree/a", "."}, 2, "looks like a local path");
   habits.says({"cp", "dogfs:/tree/a", "/a"}, 2, "looks like a local path");
@@ -117,7 +117,7 @@ TEST_CASE("a path that is meant for the other side is refused") {
 }
 
 TEST_CASE("a dot at the end means what is in a directory") {
-  const Habits habits;
+  const HabitsFixture habits;
   habits.says({"cp", "-r", "/tree/.", "/other"}, 0);
   CHECK_EQ(habits.cluster.get("/other/private/b"), "of /tree/private/b");
   habits.check_private("/other/private");
@@ -130,7 +130,7 @@ TEST_CASE("a dot at the end means what is in a directory") {
 }
 
 TEST_CASE("a pipe among several files holds up none, and no name is left out in silence") {
-  const Habits habits;
+  const HabitsFixture habits;
   const std::string here = habits.local("here");
   REQUIRE_EQ(::mkfifo((here + "/b").c_str(), 0600), 0);
   for (const Arguments& arguments : {Arguments{"sync", "dogfs:/tree/private", here},
@@ -153,7 +153,7 @@ TEST_CASE("a pipe among several files holds up none, and no name is left out in 
 }
 
 TEST_CASE("a removed directory comes back part by part") {
-  const Habits habits;
+  const HabitsFixture habits;
   habits.says({"trash", "1d"}, 0);
   habits.says({"rm", "-r", "/tree"}, 0);
   habits.says({"trash", "restore", "/tree/private/b"}, 0);

@@ -80,7 +80,7 @@ class GuardedTree {
     ::kill(chunk_server(), SIGSTOP);
     auto running = start(arguments);
     const auto is_written = [](const fs::path& path) { return read_file(path) == "second"; };
-    REQUIRE(comes_true(
+    REQUIRE(eventually(
         [&] { return std::ranges::count_if(temporaries_below(copy), is_written) >= 2; }));
     return running;
   }

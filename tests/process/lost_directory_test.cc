@@ -21,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Three servers, each at an address of loopback that no other process of these tests has.
-class Three {
+class ThreeServers {
  public:
   static constexpr int kServers = 3;
 
@@ -98,8 +98,8 @@ bool keeps_a_log(const fs::path& directory) {
 }  // namespace
 
 TEST_CASE("a founder whose disk is not mounted joins its own cluster, and again with its disk") {
-  Three three;
-  for (int server = 1; server <= Three::kServers; ++server) three.start(server);
+  ThreeServers three;
+  for (int server = 1; server <= ThreeServers::kServers; ++server) three.start(server);
   const Outcome early = three.dogfs({"ls", "/"});
   CHECK_EQ(early.exit_code, 6);
   const Outcome init = run(three.scratch, {"admin", "init", three.address(1), "--policy", "rep-1"});
@@ -156,16 +156,16 @@ TEST_CASE("a metadata directory that lost a part, or all and has no peers, is re
 }
 
 TEST_CASE("a server between two clusters says how to get out, once a minute") {
-  Three three;
+  ThreeServers three;
   for (const int founder : {1, 2}) {
     three.start(founder, true);
-    REQUIRE(comes_true([&] {
+    REQUIRE(eventually([&] {
       return run(three.scratch, {"admin", "group", "--cluster", three.address(founder)})
                  .exit_code == 0;
     }));
   }
   three.start(3);
-  REQUIRE(comes_true([&] { return three.said("move its data directory away"); }));
+  REQUIRE(eventually([&] { return three.said("move its data directory away"); }));
   std::this_thread::sleep_for(std::chrono::seconds(2));
   const std::string log = three.stop(3).err;
   CAPTURE(log);

@@ -60,7 +60,7 @@ TEST_CASE(
   CHECK((voters(cluster) == std::set<std::string>{"meta-1", "meta-2", "meta-4"}));
 
   const auto fifth = start(cluster.scratch(), 5, join);
-  REQUIRE(comes_true([&] { return voters(cluster).contains("meta-5"); }));
+  REQUIRE(eventually([&] { return voters(cluster).contains("meta-5"); }));
   const Outcome add = cluster.dogfs({"admin", "add", address(5)});
   CHECK_EQ(add.exit_code, 4);
   CHECK(add.err.find("meta-5 is a member of the group already") != std::string::npos);

@@ -85,7 +85,7 @@ TEST_CASE("all chunk servers are wiped one after the other, each once ok-to-stop
     const std::string server = "chunk-" + std::to_string(i);
     CAPTURE(server);
     REQUIRE(
-        comes_true([&] { return cluster.dogfs({"admin", "ok-to-stop", server}).exit_code == 0; }));
+        eventually([&] { return cluster.dogfs({"admin", "ok-to-stop", server}).exit_code == 0; }));
     lose(cluster, server);
     CHECK_EQ(cluster.control({"start", server, "--replace-lost"}).exit_code, 0);
     // Only repair is running, so a shard that is missing now was missing when status said healthy.
@@ -131,7 +131,7 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   CHECK_EQ(cluster.control({"up"}).exit_code, 0);
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // the server is still running
   cluster.kill("chunk-2");
-  CHECK(comes_true([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));
+  CHECK(eventually([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));
   CHECK(cluster.control({"status"}).out.contains("chunk-2 is down: the cluster does without it"));
   wait_until_healthy(cluster);
   check_without_two(cluster, stored);
@@ -144,7 +144,7 @@ TEST_CASE("a small file whose open pack loses two of its three servers is repair
   const auto block = [&] { return cluster.dogfs({"why", "/small", "--json"}).lines().at(0); };
   const auto copies = block().at("shards");
   for (const size_t i : {1, 2}) lose(cluster, copies.at(i).at("server"));
-  CHECK(comes_true([&] { return finds(health(cluster), "BLOCKS_AT_RISK"); }));
+  CHECK(eventually([&] { return finds(health(cluster), "BLOCKS_AT_RISK"); }));
   wait_until_healthy(cluster);
   CHECK_EQ(block().at("there"), 4);
   CHECK((cluster.get("/small") == bytes));
@@ -164,10 +164,10 @@ TEST_CASE("status tells of blocks that are lost for good") {
   for (const char* server : {"chunk-1", "chunk-2"}) lose(cluster, server);
   CHECK_EQ(cluster.control({"up", "--replace-lost"}).exit_code, 0);
   nlohmann::json status = health(cluster);
-  CHECK(comes_true([&] { return finds(status = health(cluster), "DATA_LOST"); }));
+  CHECK(eventually([&] { return finds(status = health(cluster), "DATA_LOST"); }));
   CHECK_EQ(status.at("blocks_lost"), stored.size());
   CHECK_FALSE(status.at("healthy"));
-  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("/file-0"); }));
+  CHECK(eventually([&] { return cluster.dogfs({"status"}).out.contains("/file-0"); }));
 }
 
 TEST_CASE("a lost file of appends is called lost, and can be replaced") {
@@ -183,10 +183,10 @@ TEST_CASE("a lost file of appends is called lost, and can be replaced") {
   SUBCASE("its servers are removed") {
     for (const size_t i : {0, 1}) {
       const Arguments remove{"admin", "remove", copies.at(i).at("server"), "--lost"};
-      CHECK(comes_true([&] { return cluster.dogfs(remove).exit_code == 0; }));
+      CHECK(eventually([&] { return cluster.dogfs(remove).exit_code == 0; }));
     }
   }
-  CHECK(comes_true([&] { return finds(health(cluster), "DATA_LOST"); }));
+  CHECK(eventually([&] { return finds(health(cluster), "DATA_LOST"); }));
   CHECK_EQ(cluster.dogfs({"cat", "/log"}).exit_code, 7);
   CHECK_EQ(cluster.dogfs({"cp", "/log", "/copy"}).exit_code, 7);
   CHECK_EQ(cluster.dogfs({"append", "-", "/log"}, {.input = "more\n"}).exit_code, 7);

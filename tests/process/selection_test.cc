@@ -18,7 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class Selecting {
+class SelectionFixture {
  public:
   const Cluster cluster{{"--meta", "1", "--chunk", "1", "--policy", "rep-1"}};
   const std::string here = cluster.scratch() / "here";
@@ -56,7 +56,7 @@ class Selecting {
 };
 
 TEST_CASE("a slip in a filter or a limit is refused before anything is removed") {
-  const Selecting s;
+  const SelectionFixture s;
   s.store({"/data/keep/a", "/data/p[1].jpg"});
   s.make_local({"new"});
   for (const char* pattern :
@@ -73,7 +73,7 @@ TEST_CASE("a slip in a filter or a limit is refused before anything is removed")
 }
 
 TEST_CASE("no walk and no pattern takes the cluster's bookkeeping for files") {
-  const Selecting s;
+  const SelectionFixture s;
   const std::string versions = "/box/" + std::string(metadata::kOldVersions);
   const Arguments records{versions + "/a/1", "/box/" + std::string(metadata::kUploads) + "/id/1",
                           "/box/%s3-future", "/.users/keys/k"};
@@ -113,7 +113,7 @@ TEST_CASE("no walk and no pattern takes the cluster's bookkeeping for files") {
 }
 
 TEST_CASE("put, get, cp and rm take only the files that the filters select") {
-  const Selecting s;
+  const SelectionFixture s;
   s.make_local({"a.jpg", "b.tmp", "cache/c.jpg", "d/e.jpg", "d/f.tmp"});
   fs::create_directory_symlink("d", s.here + "/link");
   s.ends(0, {"put", "-r", s.here, "/all", "--exclude", "link"});
@@ -138,7 +138,7 @@ TEST_CASE("put, get, cp and rm take only the files that the filters select") {
 }
 
 TEST_CASE("sync removes no excluded file, and no more files than it is allowed") {
-  const Selecting s;
+  const SelectionFixture s;
   s.make_local({"a", "b.keep"});
   s.store({"/t/old/1", "/t/old/2", "/t/old/deep/x.keep", "/t/gone/3"});
   const auto sync = [&](int exit_code, const std::string& most) {
@@ -157,7 +157,7 @@ TEST_CASE("sync removes no excluded file, and no more files than it is allowed")
 }
 
 TEST_CASE("links and pipes that sync leaves out spare their own copies, and no other file") {
-  const Selecting s;
+  const SelectionFixture s;
   s.make_local({"lib/a"});
   s.store({"/t/old", "/t/lib64/a", "/t/broken", "/t/pipe"});
   fs::create_directory_symlink("lib", s.here + "/lib64");
@@ -169,7 +169,7 @@ TEST_CASE("links and pipes that sync leaves out spare their own copies, and no o
 }
 
 TEST_CASE("a dry run of sync reports the errors of the real run") {
-  const Selecting s;
+  const SelectionFixture s;
   const auto agree = [&](int exit_code, const std::string& from, const std::string& to) {
     const Outcome dry = s.ends(exit_code, {"sync", from, to, "--delete", "--dry-run"});
     const Outcome real = s.ends(exit_code, {"sync", from, to, "--delete"});
@@ -186,7 +186,7 @@ TEST_CASE("a dry run of sync reports the errors of the real run") {
 }
 
 TEST_CASE("all files of a transfer together keep to --bwlimit, and a terminal sees a bar") {
-  const Selecting s;
+  const SelectionFixture s;
   fs::create_directory(s.here);
   for (const char* name : {"/a", "/b", "/c"}) write_file(s.here + name, noise(100 << 10, 1));
   for (Arguments command : {Arguments{"put", "-r", s.here, "/t"}, {"sync", "dogfs:/t", s.back}}) {
@@ -202,7 +202,7 @@ TEST_CASE("all files of a transfer together keep to --bwlimit, and a terminal se
 }
 
 TEST_CASE("no bytes in a name, owner or label abort a command or reach a terminal") {
-  const Selecting s;
+  const SelectionFixture s;
   const std::string name = "a\x1b[2J\xc2\x9b\x7f\r\u202e\u202c\nforged";
   const std::string path = "/d/" + name + "/" + name;
   s.store({path});

@@ -224,12 +224,12 @@ TEST_CASE("an operator sees the group, moves its leadership and is refused what 
   CHECK(dry.out.find("nothing was done") != std::string::npos);
   CHECK_EQ(cluster.leader(), leader);
   CHECK_EQ(cluster.dogfs({"admin", "transfer", heir}).exit_code, 0);
-  REQUIRE(comes_true([&] { return cluster.leader() == heir; }));
+  REQUIRE(eventually([&] { return cluster.leader() == heir; }));
   const std::string down = leader;
   const std::string third = leader == "meta-3" || heir == "meta-3" ? "meta-2" : "meta-3";
   cluster.kill(down);
   Outcome refused;
-  REQUIRE(comes_true([&] {  // until the killed server is missed
+  REQUIRE(eventually([&] {  // until the killed server is missed
     refused = cluster.dogfs({"admin", "remove", third, "--dry-run"});
     return refused.exit_code != 0;
   }));
@@ -253,9 +253,9 @@ TEST_CASE("two servers never share a data directory, and one that is asked to st
     cluster.kill(name);
     Running alone(cluster.scratch(), serve);
     REQUIRE(
-        comes_true([&] { return cluster.dogfs({"put", "/dev/null", "/" + kind}).exit_code == 0; }));
+        eventually([&] { return cluster.dogfs({"put", "/dev/null", "/" + kind}).exit_code == 0; }));
     // An empty file needs no chunk server, which may not handle signals yet.
-    REQUIRE(comes_true([&] {
+    REQUIRE(eventually([&] {
       const std::string status = read_file("/proc/" + std::to_string(alone.pid()) + "/status");
       const auto caught = std::stoull(status.substr(status.find("SigCgt:") + 7), nullptr, 16);
       return (caught >> (SIGTERM - 1) & 1) != 0;
@@ -357,7 +357,7 @@ TEST_CASE("up starts a server, too, that was killed a moment ago and is only not
   const std::string printed = cluster.scratch() / "printed";
   Running starting(cluster.scratch(), {"cluster", "up", "--json", "--dir", cluster.directory()},
                    {.output = printed});
-  CHECK(comes_true([&] { return read_file(printed).contains("chunk-1"); }));
+  CHECK(eventually([&] { return read_file(printed).contains("chunk-1"); }));
   ::kill(dying, SIGKILL);
   Outcome up = starting.wait();
   up.out = read_file(printed);

@@ -39,7 +39,7 @@ std::string with_text_replaced(std::string text, const std::string& from, const 
   return text.replace(at, from.size(), to);
 }
 
-struct SettingSlip {
+struct SettingMistake {
   std::string from, to, said;
 };
 
@@ -47,7 +47,7 @@ struct SettingSlip {
 std::string log_until_ready(const Cluster& cluster, const Arguments& words,
                             const std::string& variable, const fs::path& data) {
   Running server(cluster.scratch(), words, {.environment = variable});
-  CHECK(comes_true([&] { return fs::exists(data / "identity"); }));
+  CHECK(eventually([&] { return fs::exists(data / "identity"); }));
   server.signal(SIGTERM);
   return server.wait().err;
 }
@@ -134,7 +134,7 @@ TEST_CASE("a slip in server.json is refused with its key, and an unknown key is 
   cluster.kill("chunk-1");
   const std::string good = read_file(cluster.directory() + "/chunk-1/server.json");
   const std::string file = cluster.scratch() / "server.json";
-  for (const SettingSlip& slip : std::vector<SettingSlip>{
+  for (const SettingMistake& slip : std::vector<SettingMistake>{
            {"{", R"({"zone": "b",)", "the key \"zone\" appears twice"},
            {R"("id": 1)", R"("id": 1, "id": 2)", "the key \"id\" appears twice"},
            {R"("id": 1)", R"("id": 4294967297)", "\"metadata[0].id\" must be from 1 to"},
@@ -171,7 +171,7 @@ TEST_CASE("a slip in cluster.json is refused with its key, and an unknown key is
   const Cluster cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1"});
   const std::string file = cluster.directory() + "/cluster.json";
   const std::string good = read_file(file);
-  for (const SettingSlip& slip : std::vector<SettingSlip>{
+  for (const SettingMistake& slip : std::vector<SettingMistake>{
            {"{", R"({"disks": 2,)", "the key \"disks\" appears twice"},
            {R"("disks": 1)", R"("disks": -1)", "\"disks\" must be a whole number"},
            {"\"rep-1\"", "\"rep-1 \"", "\"policy\" is not valid"},

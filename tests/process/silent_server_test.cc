@@ -19,7 +19,7 @@ using nlohmann::json;
 // Returns each server's row, once `silent` is the only server shown as unresponsive.
 std::vector<json> disks_without(const Cluster& cluster, const std::string& silent) {
   std::vector<json> rows;
-  REQUIRE(comes_true([&] {
+  REQUIRE(eventually([&] {
     rows = cluster.dogfs({"admin", "disks", "--json"}).lines();
     return rows.size() == 3 && std::ranges::all_of(rows, [&](const json& row) {
              return row.value("answers", true) == (row.value("server", "") != silent);

@@ -38,7 +38,7 @@ TEST_CASE("status names cause, margin and outlook, and --check exits as monitori
   const std::regex summary(R"(^chunk-3 is \w+ since \d\d:\d\d UTC\. The data survives 3 more )"
                            R"(failures\. )"
                            R"(Rebuilding waits for another chunk server\.)");
-  CHECK(comes_true([&] { return std::regex_search(cluster.dogfs({"status"}).out, summary); }));
+  CHECK(eventually([&] { return std::regex_search(cluster.dogfs({"status"}).out, summary); }));
   cluster.kill("chunk-1");
   cluster.kill("chunk-2");
   CHECK_EQ(status_check(cluster), 2);
@@ -48,7 +48,7 @@ TEST_CASE("status names cause, margin and outlook, and --check exits as monitori
 
 TEST_CASE("the leader learns the memory and the limit of every metadata server") {
   const Cluster cluster({"--meta", "3", "--chunk", "1", "--policy", "rep-1"});
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     size_t reporting = 0;
     const nlohmann::json group = cluster.dogfs({"admin", "group", "--json"}).lines().at(0);
     for (const auto& member : group.at("members")) {
@@ -69,7 +69,7 @@ TEST_CASE("a data directory that is emptied under its running server is noticed"
     for (const auto& entry : std::filesystem::directory_iterator(data))
       std::filesystem::remove_all(entry.path());
   }
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const std::string said = cluster.dogfs({"status"}).out;
     return said.contains("chunk-1 is ") && said.contains("meta-2 does not answer");
   }));
@@ -92,9 +92,9 @@ TEST_CASE("a dry run of remove --lost says no when a file would be lost") {
   const std::string second = copies.at(1).at("server");
   cluster.kill(first);
   cluster.kill(second);
-  REQUIRE(comes_true(
+  REQUIRE(eventually(
       [&] { return cluster.dogfs({"admin", "remove", first, "--lost"}).exit_code == 0; }));
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const Outcome dry = cluster.dogfs({"admin", "remove", second, "--lost", "--dry-run"});
     return dry.exit_code == 4 && dry.err.contains("1 block would be lost for good");
   }));
@@ -104,7 +104,7 @@ TEST_CASE("the plan of a removal warns when puts would fail") {
   const Cluster cluster({"--meta", "1", "--chunk", "4", "--policy", "rs-2-2"});
   REQUIRE_EQ(cluster.put("/f", noise(2 * kMiB, 1)).exit_code, 0);
   cluster.kill("chunk-3");
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     const Outcome dry = cluster.dogfs({"admin", "remove", "chunk-3", "--lost", "--dry-run"});
     return dry.exit_code == 0 && dry.out.contains("puts fail until");
   }));

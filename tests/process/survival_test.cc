@@ -126,7 +126,7 @@ class Load {
   Load& operator=(const Load&) = delete;
 
   void wait_for(size_t files) {
-    REQUIRE(comes_true([&] { return acknowledged().size() >= files; }));
+    REQUIRE(eventually([&] { return acknowledged().size() >= files; }));
   }
   void stop() {
     stopped_ = true;
@@ -173,7 +173,7 @@ TEST_CASE("after kill -9 of every process under load, what was acknowledged read
     Load load(cluster, 3);
     load.wait_for(12);
     cluster.kill_all();
-    REQUIRE(comes_true([&] { return !load.doubtful().empty(); }));
+    REQUIRE(eventually([&] { return !load.doubtful().empty(); }));
     load.stop();
     acknowledged = load.acknowledged();
     doubtful = load.doubtful();

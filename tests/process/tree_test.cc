@@ -323,11 +323,11 @@ TEST_CASE("an empty directory, as of a disk that is not mounted, empties no othe
 }
 
 // Two trees in which x and y are each a file on one side and a directory on the other.
-struct Crossed {
+struct ConflictingTrees {
   const Trees trees;
   const fs::path here = trees.here / "here";
 
-  Crossed() {
+  ConflictingTrees() {
     fs::create_directories(here / "x/below");
     write_file(here / "x/below/1", "new");
     write_file(here / "y", "new");
@@ -341,7 +341,7 @@ struct Crossed {
 };
 
 TEST_CASE("sync removes what is in the way once the other has come, and not before") {
-  const Crossed crossed;
+  const ConflictingTrees crossed;
   const Trees& trees = crossed.trees;
   const Arguments up{"sync", crossed.here, "dogfs:/there", "--delete"};
   const Arguments down{"sync", "dogfs:/there", crossed.here, "--delete"};

@@ -39,7 +39,7 @@ Outcome raise_version(const Cluster& cluster, const Arguments& more = {}) {
 // A server says which build it runs within a second or two of its start.
 Outcome refused_by_build(const Cluster& cluster) {
   Outcome refused;
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     refused = raise_version(cluster);
     return !refused.err.contains("has not said");
   }));
@@ -48,7 +48,7 @@ Outcome refused_by_build(const Cluster& cluster) {
 
 Outcome raised_at_last(const Cluster& cluster, const Arguments& more = {}) {
   Outcome raised;
-  CHECK(comes_true([&] {
+  CHECK(eventually([&] {
     raised = raise_version(cluster, more);
     return raised.exit_code == 0;
   }));
@@ -105,7 +105,7 @@ TEST_CASE("servers are upgraded one by one under an old version, which is raised
   // An old build is not let in again: it does not understand the log, and stops.
   cluster.kill("meta-1");
   (void)cluster.control({"start", "meta-1"}, kOld);
-  CHECK(comes_true([&] { return !runs(cluster, "meta-1"); }));
+  CHECK(eventually([&] { return !runs(cluster, "meta-1"); }));
   CHECK_EQ(cluster.put("/without-the-old-one", "bytes").exit_code, 0);
 }
 

@@ -135,7 +135,7 @@ std::string bucket_policy(const std::string& who, const std::string& action,
          R"("}]})";
 }
 
-bool lies_in_files(const std::string& directory, const std::string& text) {
+bool occurs_in_files(const std::string& directory, const std::string& text) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory))
     if (entry.is_regular_file() && read_file(entry.path()).find(text) != std::string::npos)
       return true;
@@ -178,8 +178,8 @@ TEST_CASE("a user may do what its policies allow, and all with its own buckets")
 
   // The cluster's stored data must not contain the secret key.
   const std::string kept = cluster.directory() + "/meta-1/data";
-  CHECK(lies_in_files(kept, alice.id));
-  CHECK_FALSE(lies_in_files(kept, alice.secret));
+  CHECK(occurs_in_files(kept, alice.id));
+  CHECK_FALSE(occurs_in_files(kept, alice.secret));
 }
 
 TEST_CASE("a bucket says who else may use it") {

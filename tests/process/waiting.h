@@ -1,5 +1,5 @@
 #pragma once
-// comes_true(): blocks the calling thread and polls a condition. False means a hang: the condition
+// eventually(): blocks the calling thread and polls a condition. False means a hang: the condition
 // did not hold within kPatience.
 
 #include <chrono>
@@ -10,7 +10,7 @@
 namespace dogfs::test {
 
 template <class Condition>
-bool comes_true(Condition condition) {
+bool eventually(Condition condition) {
   const auto end = std::chrono::steady_clock::now() + kPatience;
   while (!condition()) {
     if (std::chrono::steady_clock::now() >= end) return false;

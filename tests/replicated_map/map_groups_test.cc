@@ -61,17 +61,17 @@ MapClusterOptions moving_options(uint64_t seed) {
 void move_away(MapCluster& cluster) {
   for (const char* key : {"k2", "k4"}) cluster.groups.want_split(key);
   REQUIRE(cluster.run_until([&] { return cluster.all_vote_everywhere(); }, 30s));
-  cluster.groups.want_away(3);
+  cluster.groups.request_move_away(3);
   REQUIRE(cluster.run_until([&] { return cluster.groups.states_dropped() > 0; }, 30s));
 }
 
 bool move_back(MapCluster& cluster) {
-  cluster.groups.want_back();
+  cluster.groups.request_move_back();
   return cluster.run_until([&] { return cluster.all_vote_everywhere(); }, 15s);
 }
 
 // How many states server 3 drops when it has returned, is cut off, and hears only stale reports.
-size_t dropped_by_old_news() {
+size_t dropped_by_stale_report() {
   MapCluster cluster(moving_options(1));
   move_away(cluster);
   cluster.world.run_for(2s);
@@ -103,7 +103,7 @@ TEST_CASE("a group takes its snapshot along and can return, whenever the power f
 }
 
 TEST_CASE("old news takes no state from a member that has returned" * doctest::skip(kSkipGroups)) {
-  CHECK_EQ(dropped_by_old_news(), 0);
+  CHECK_EQ(dropped_by_stale_report(), 0);
 }
 
 TEST_CASE("groups that split and move keep the map's promises under faults" *
@@ -195,7 +195,7 @@ TEST_CASE("planted M295: without the votes of blank members a new group stays wi
 
 TEST_CASE("planted M437: a member drops its state on news from before its return") {
   mutation::plant("M437");
-  const size_t dropped = dropped_by_old_news();
+  const size_t dropped = dropped_by_stale_report();
   mutation::plant("");
   CHECK(dropped > 0);
 }

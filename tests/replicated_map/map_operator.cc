@@ -27,13 +27,13 @@ Task<uint64_t> snapshot_bytes_of_groups(Env& env, RaftServer& raft) {
 
 }  // namespace
 
-void MapOperator::want_away(int server) {
+void MapOperator::request_move_away(int server) {
   const std::scoped_lock lock(mutex_);
   leaver_ = NodeId(static_cast<uint32_t>(server));
   away_ = true;
 }
 
-void MapOperator::want_back() {
+void MapOperator::request_move_back() {
   const std::scoped_lock lock(mutex_);
   away_ = false;
 }
@@ -74,7 +74,7 @@ Task<> MapOperator::attend(Env& env, RaftServer& raft) {
     if (moves_groups()) report.snapshot_bytes = co_await snapshot_bytes_of_groups(env, raft);
     if (files) note(raft, report);
     for (RaftHost* host : raft.groups().hosts()) {
-      pass_news(*host);
+      send_status_report(*host);
       if (!host->leading()) continue;
       split(*host);
       raft::Membership wanted = membership(host->core());
@@ -107,7 +107,7 @@ raft::Membership MapOperator::membership(const raft::Core& core) const {
   return wanted;
 }
 
-void MapOperator::pass_news(RaftHost& host) {
+void MapOperator::send_status_report(RaftHost& host) {
   const raft::Core& core = host.core();
   const GroupId group = core.options().group;
   const std::scoped_lock lock(mutex_);

@@ -21,16 +21,17 @@ class MapOperator {
   size_t groups_wanted() const;
 
   // All groups but the root group leave this server, or return to it.
-  void want_away(int server);
-  void want_back();
-  // How often the server given to want_away() has dropped a group's state.
+  void request_move_away(int server);
+  void request_move_back();
+  // How often the server given to request_move_away() has dropped a group's state.
   size_t states_dropped() const;
 
   struct Report {
     size_t groups = 0;  // groups in which the server is a voter that has applied entries
     size_t log_segments = 0;
     uint64_t frames_sent = 0;
-    uint64_t snapshot_bytes = 0;  // for all groups but the root group; counted after want_away()
+    uint64_t snapshot_bytes =
+        0;  // for all groups but the root group; counted after request_move_away()
   };
   Report report(int server) const;
 
@@ -45,14 +46,14 @@ class MapOperator {
   void split(RaftHost& host) const;
   raft::Membership membership(const raft::Core& core) const;
   void note(RaftServer& raft, Report report);
-  void pass_news(RaftHost& host);
+  void send_status_report(RaftHost& host);
   bool moves_groups() const;
 
   mutable std::mutex mutex_;
   std::map<std::string, Wanted> splits_;
   std::map<NodeId, StoreId> stores_;
   std::map<NodeId, Report> reports_;
-  NodeId leaver_;  // stays set after want_back()
+  NodeId leaver_;  // stays set after request_move_back()
   bool away_ = false;
   // The latest committed index without the leaving server. Resent forever, to test stale reports.
   std::map<GroupId, LogIndex> absent_at_;

@@ -18,7 +18,7 @@
 #include "nodes/client/client.h"
 #include "tools/bench/data/loopback.h"
 #include "tools/bench/data/pattern.h"
-#include "tools/bench/mount/mount_trips.h"
+#include "tools/bench/mount/mount_round_trips.h"
 #include "tools/bench/mount/null_mount.h"
 #include "tools/bench/timed_command.h"
 #include "tools/bench/workplace.h"
@@ -89,16 +89,16 @@ class MountBench {
     return cost.seconds;
   }
 
-  Result<MountTrips> trips_since(MountTrips before) const {
-    TRY(now, trips_of_mount(metrics_port_));
-    return MountTrips{now.queries - before.queries, now.entries - before.entries};
+  Result<MountRoundTrips> round_trips_since(MountRoundTrips before) const {
+    TRY(now, round_trips_of_mount(metrics_port_));
+    return MountRoundTrips{now.queries - before.queries, now.entries - before.entries};
   }
 
   Result<void> compare(std::string_view work, const Words& own, std::string_view yardstick,
                        const Words& other, const Words& on_floor = {}) {
-    TRY(before, trips_of_mount(metrics_port_));
+    TRY(before, round_trips_of_mount(metrics_port_));
     TRY(seconds, time(own));
-    TRY(trips, trips_since(before));
+    TRY(trips, round_trips_since(before));
     TRY(other_seconds, time(other));
     nlohmann::json row({{"bench", "mount"},
                         {"work", work},
@@ -200,7 +200,7 @@ class MountBench {
   }
 
   // The rows of the metadata are the lines of an export.
-  Result<void> report_random(double small_rate, double large_rate, MountTrips trips) {
+  Result<void> report_random(double small_rate, double large_rate, MountRoundTrips trips) {
     const std::filesystem::path rows_file = place_ / "rows.jsonl";
     TRY_VOID(time(dogfs({"admin", "export", rows_file})));
     std::ifstream text(rows_file);
@@ -235,10 +235,10 @@ class MountBench {
     TRY_VOID(fill(mounted_ / "small", options_.small_bytes));
     TRY_VOID(fill(mounted_ / "large", options_.large_bytes));
     for (round_ = 1; round_ <= options_.rounds; ++round_) {
-      TRY(before, trips_of_mount(metrics_port_));
+      TRY(before, round_trips_of_mount(metrics_port_));
       TRY(small_rate, write_randomly(mounted_ / "small", options_.small_bytes));
       TRY(large_rate, write_randomly(mounted_ / "large", options_.large_bytes));
-      TRY(trips, trips_since(before));
+      TRY(trips, round_trips_since(before));
       TRY_VOID(report_random(small_rate, large_rate, trips));
     }
     return {};

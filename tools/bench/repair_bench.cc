@@ -70,9 +70,9 @@ class RepairBench {
 
   Result<void> run() {
     TRY_VOID(store());
-    TRY_VOID(repair_alone());
+    TRY_VOID(repair_without_load());
     TRY_VOID(start_lost());
-    return repair_beside_gets();
+    return repair_during_gets();
   }
 
  private:
@@ -150,7 +150,7 @@ class RepairBench {
     return {};
   }
 
-  Task<bool> look_until(Env& env, nodes::Client& client, std::function<bool()> over) {
+  Task<bool> poll_until(Env& env, nodes::Client& client, std::function<bool()> over) {
     if (progress_.lost == Instant{}) progress_.lost = env.now();
     co_await look(env, client, progress_);
     co_return over();
@@ -179,7 +179,7 @@ class RepairBench {
     co_return progress.ended;
   }
 
-  Result<void> repair_alone() {
+  Result<void> repair_without_load() {
     TRY(bytes, lose());
     Progress progress;
     TRY_VOID(wait(progress));
@@ -221,7 +221,7 @@ class RepairBench {
     co_return Result<void>();
   }
 
-  Result<void> repair_beside_gets() {
+  Result<void> repair_during_gets() {
     const Operation get_any = [&](nodes::Client& client, uint32_t, uint64_t) {
       return get(client, ++gets_);
     };
@@ -232,7 +232,7 @@ class RepairBench {
       Effort effort{.clients = kReaders, .together = true, .seconds = seconds, .per_second = rate};
       if (over)
         effort.over = [this, over](Env& env, nodes::Client& client) {
-          return look_until(env, client, over);
+          return poll_until(env, client, over);
         };
       return work(effort, get_any);
     };

@@ -58,7 +58,7 @@ class StreamSink final : public nodes::ByteSink {
   std::ostream& stream_;
 };
 
-BlockingClient::Entry entry_of(FileFacts facts) {
+BlockingClient::Entry entry_of(FileDetails facts) {
   return {.name = std::move(facts.name),
           .directory = facts.directory,
           .bytes = facts.bytes,
@@ -164,7 +164,7 @@ std::vector<BlockingClient::Entry> BlockingClient::list_page(const std::string& 
     Reply page = worker_->call(requests::list(path, entries.empty() ? after : entries.back().name,
                                               count - entries.size(), snapshot_));
     more = page.number != 0 && !page.entries.empty();
-    for (FileFacts& facts : page.entries) entries.push_back(entry_of(std::move(facts)));
+    for (FileDetails& facts : page.entries) entries.push_back(entry_of(std::move(facts)));
   }
   return entries;
 }
@@ -174,10 +174,10 @@ BlockingClient::Entry BlockingClient::stat(const std::string& path) {
 }
 
 std::string BlockingClient::version(const std::string& path) {
-  FileFacts facts = std::move(worker_->call(requests::stat(path, snapshot_)).entries.front());
+  FileDetails facts = std::move(worker_->call(requests::stat(path, snapshot_)).entries.front());
   if (facts.directory)
     throw Failure(Code::kPrecondition, fmt::format("{:?} is a directory, not a file", path),
-                  Reason::kIsDirectory);
+                  ErrorReason::kIsDirectory);
   return std::move(facts.version);
 }
 
@@ -239,7 +239,7 @@ std::vector<BlockingClient::Snapshot> BlockingClient::snapshots(const std::strin
   const Reply listed = worker_->call(requests::list_snapshots(path));
   std::vector<Snapshot> out;
   out.reserve(listed.entries.size());
-  for (const FileFacts& facts : listed.entries)
+  for (const FileDetails& facts : listed.entries)
     out.push_back({facts.link_target, facts.name, facts.modified.seconds()});
   return out;
 }

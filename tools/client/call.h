@@ -22,7 +22,7 @@ namespace dogfs {
 
 class Nursery;
 
-struct FileFacts {
+struct FileDetails {
   std::string name;
   bool directory = false;
   uint64_t bytes = 0;
@@ -37,7 +37,7 @@ struct Reply {
   uint64_t number = 0;
   std::string text = {};
   std::vector<Buffer> bytes = {};
-  std::vector<FileFacts> entries = {};
+  std::vector<FileDetails> entries = {};
 };
 
 struct Request {

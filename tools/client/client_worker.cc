@@ -21,11 +21,11 @@ Result<std::shared_ptr<T>> find_handle(const std::map<uint64_t, std::shared_ptr<
 }  // namespace
 
 // Ends its call when it is destroyed, whether the call was performed, cancelled or never begun.
-class BlockingClient::Worker::EndsCall {
+class BlockingClient::Worker::CallEndGuard {
  public:
-  explicit EndsCall(std::shared_ptr<Call> ended) : call(std::move(ended)) {}
-  EndsCall(EndsCall&&) = default;
-  ~EndsCall() {
+  explicit CallEndGuard(std::shared_ptr<Call> ended) : call(std::move(ended)) {}
+  CallEndGuard(CallEndGuard&&) = default;
+  ~CallEndGuard() {
     if (!call) return;
     call->performer = nullptr;
     if (!call->outcome && call->request.changes)
@@ -40,7 +40,8 @@ class BlockingClient::Worker::EndsCall {
 
 std::shared_ptr<Call> BlockingClient::Worker::begin(Request request) {
   auto call = std::make_shared<Call>(std::move(request));
-  if (!enter([this, ends = EndsCall(call)]() mutable { children_->spawn(run(std::move(ends))); }))
+  if (!enter(
+          [this, ends = CallEndGuard(call)]() mutable { children_->spawn(run(std::move(ends))); }))
     throw Failure(Code::kClosed, "the client is closed; connect again");
   return call;
 }
@@ -172,7 +173,7 @@ Task<> BlockingClient::Worker::run_actions(Nursery& children) {
 }
 
 // A nursery of its own lets the call be cancelled alone.
-Task<> BlockingClient::Worker::run(EndsCall ends) {
+Task<> BlockingClient::Worker::run(CallEndGuard ends) {
   if (ends.call->cancelled) co_return;
   co_await nursery(env(), [&](Nursery& performer) {
     ends.call->performer = &performer;

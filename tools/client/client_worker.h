@@ -80,7 +80,7 @@ class BlockingClient::Worker {
   virtual void post(std::function<void()> action) = 0;
 
  private:
-  class EndsCall;
+  class CallEndGuard;
   using Action = std::move_only_function<void()>;
 
   // Queues an action for the loop. Returns false if the client accepts no more calls.
@@ -88,7 +88,7 @@ class BlockingClient::Worker {
   std::vector<Action> take_actions();
   Task<> serve();
   Task<> run_actions(Nursery& children);
-  Task<> run(EndsCall ends);
+  Task<> run(CallEndGuard ends);
   Task<> perform(std::shared_ptr<Call> call);
 
   const nodes::ClientOptions options_;

@@ -33,9 +33,9 @@ class LentBytes final : public nodes::ByteSource {
 };
 
 // Writes into the caller's buffer, which must be large enough for the whole read.
-class LentMemory final : public nodes::ByteSink {
+class CallerBuffer final : public nodes::ByteSink {
  public:
-  explicit LentMemory(char* into) : into_(into) {}
+  explicit CallerBuffer(char* into) : into_(into) {}
 
   Task<Result<void>> write(Buffer bytes) override {
     into_ += bytes.text().copy(into_, bytes.size());
@@ -67,7 +67,7 @@ std::string directory_above(std::string_view path) {
   return slash == 0 || slash == std::string_view::npos ? "/" : std::string(path.substr(0, slash));
 }
 
-FileFacts facts_of(std::string name, const metadata::Attributes& attributes) {
+FileDetails facts_of(std::string name, const metadata::Attributes& attributes) {
   const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
   return {.name = std::move(name),
           .directory = directory,
@@ -113,7 +113,7 @@ Task<Result<void>> prepare_directory(Worker& worker, std::string path, bool pare
   const std::string directory = directory_above(path);
   const auto found = co_await worker.client().attributes(directory);
   if (found && found->kind != metadata::EntryKind::kDirectory)
-    co_return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+    co_return fail(Code::kPrecondition, ErrorReason::kNotDirectory, "{} is a file, not a directory",
                    metadata::shown(directory));
   // A user may have the right to write a file without the right to see its directory.
   if (found || found.error().is(Code::kDenied)) co_return Result<void>();
@@ -154,7 +154,8 @@ Outcome begin_upload(Worker& worker, std::string path, WriteOptions given) {
   CO_TRY(options, put_options_of(given));
   const auto found = co_await worker.client().attributes(path);
   if (found && found->kind == metadata::EntryKind::kDirectory)
-    co_return fail(Code::kExists, Reason::kIsDirectory, "{} is a directory", metadata::shown(path));
+    co_return fail(Code::kExists, ErrorReason::kIsDirectory, "{} is a directory",
+                   metadata::shown(path));
   if (found && given.if_absent)
     co_return fail(Code::kExists, "{} exists already", metadata::shown(path));
   if (!found && found.error().is(Code::kNotFound))
@@ -215,7 +216,7 @@ Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options,
   co_return reply;
 }
 
-Outcome read_file(Worker& worker, uint64_t handle, Range range, LentMemory into) {
+Outcome read_file(Worker& worker, uint64_t handle, Range range, CallerBuffer into) {
   CO_TRY(file, worker.file(handle));
   CO_TRY(got, co_await file->read(range.offset, range.length, into));
   co_return Reply{.number = got.bytes};
@@ -246,7 +247,7 @@ Outcome list_page(Worker& worker, std::string path, std::string after, size_t co
 }
 
 // Whether a missing directory above `to` was the cause of a refusal, and is there now.
-Task<bool> has_made_way(Worker& worker, std::string from, std::string to) {
+Task<bool> created_missing_parents(Worker& worker, std::string from, std::string to) {
   if (!co_await worker.client().attributes(std::move(from))) co_return false;
   co_return (co_await prepare_directory(worker, std::move(to), true)).has_value();
 }
@@ -257,7 +258,7 @@ Outcome rename_path(Worker& worker, std::string from, std::string to, WriteOptio
     co_return fail(Code::kInvalid, "cannot move {} into itself, to {}", metadata::shown(from),
                    metadata::shown(to));
   auto moved = co_await worker.client().rename(from, to, given.if_absent);
-  if (may_lack_directory(moved, given) && co_await has_made_way(worker, from, to))
+  if (may_lack_directory(moved, given) && co_await created_missing_parents(worker, from, to))
     moved = co_await worker.client().rename(from, to, given.if_absent);
   CO_TRY_VOID(moved);
   co_return Reply{.text = std::move(moved->warning)};
@@ -277,7 +278,7 @@ Outcome copy_file(Worker& worker, std::string from, std::string to, WriteOptions
                                                            : PublishCondition::kOverwrite,
                             .version = options.version.value_or(metadata::FileVersion())};
   auto copied = co_await worker.client().copy(copy);
-  if (may_lack_directory(copied, given) && co_await has_made_way(worker, from, to))
+  if (may_lack_directory(copied, given) && co_await created_missing_parents(worker, from, to))
     copied = co_await worker.client().copy(copy);
   CO_TRY_VOID(copied);
   co_return Reply();
@@ -343,7 +344,8 @@ Request open(std::string path, bool hold, std::string customer_key, std::string 
 
 Request read(uint64_t file, uint64_t offset, char* into, size_t length) {
   return {.verb = "read", .perform = [=](Worker& worker) {
-            return read_file(worker, file, {.offset = offset, .length = length}, LentMemory(into));
+            return read_file(worker, file, {.offset = offset, .length = length},
+                             CallerBuffer(into));
           }};
 }
 

@@ -93,12 +93,12 @@ ForkState& fork_state() {
 
 }  // namespace
 
-RestsDuringForks::RestsDuringForks(net::Loop& loop, size_t compute_threads) : loop_(loop) {
+ForkPauseHook::ForkPauseHook(net::Loop& loop, size_t compute_threads) : loop_(loop) {
   const std::scoped_lock lock(fork_state().mutex);
   fork_state().loops[&loop] = compute_threads;
 }
 
-RestsDuringForks::~RestsDuringForks() {
+ForkPauseHook::~ForkPauseHook() {
   const std::scoped_lock lock(fork_state().mutex);
   fork_state().loops.erase(&loop_);
 }

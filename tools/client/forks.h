@@ -13,12 +13,12 @@ class Loop;
 }
 
 // The loop and its pool pause during each fork while this object lives.
-class RestsDuringForks {
+class ForkPauseHook {
  public:
-  RestsDuringForks(net::Loop& loop, size_t compute_threads);
-  ~RestsDuringForks();
-  RestsDuringForks(const RestsDuringForks&) = delete;
-  RestsDuringForks& operator=(const RestsDuringForks&) = delete;
+  ForkPauseHook(net::Loop& loop, size_t compute_threads);
+  ~ForkPauseHook();
+  ForkPauseHook(const ForkPauseHook&) = delete;
+  ForkPauseHook& operator=(const ForkPauseHook&) = delete;
 
  private:
   net::Loop& loop_;

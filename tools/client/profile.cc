@@ -21,14 +21,14 @@ constexpr size_t kProfileBytesMax = 64 << 10;
 
 // Quotes keep a part of the value from being read as a comment.
 std::string as_profile_value(const std::string& value) {
-  if (saved_value(value) == value) return value;
+  if (trim_secret_value(value) == value) return value;
   const std::string quoted = '"' + value + '"';
-  return saved_value(quoted) == value ? quoted : '\'' + value + '\'';
+  return trim_secret_value(quoted) == value ? quoted : '\'' + value + '\'';
 }
 
 // Earlier builds wrote a passphrase such as "my #1 dog ..." without quotes.
 std::string_view profile_value(std::string_view name, std::string_view text) {
-  const std::string_view value = saved_value(text);
+  const std::string_view value = trim_secret_value(text);
   return name == "secret_key" && value.size() < trust::kSecretLettersMin ? without_padding(text)
                                                                          : value;
 }
@@ -66,7 +66,7 @@ Result<void> read_lines(Profile& profile) {
   std::string text(kProfileBytesMax, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
-  const auto lines = saved_lines(text);
+  const auto lines = parse_text_lines(text);
   if (!lines) return fail(lines.error().in("the profile " + profile.source()));
   size_t wrong = 0;
   for (const auto& [number, whole] : *lines) {

@@ -27,7 +27,8 @@ std::string missing_server_lines(const std::filesystem::path& file,
   std::string lines;
   for (const Address& member : members) {
     const std::string text = member.to_string();
-    if (profile && std::ranges::count(profile->servers, member) == 0 && saved_value(text) == text)
+    if (profile && std::ranges::count(profile->servers, member) == 0 &&
+        trim_secret_value(text) == text)
       lines += fmt::format("server = {}\n", text);
   }
   return lines;

@@ -75,7 +75,7 @@ class ThreadWorker final : public BlockingClient::Worker {
   std::mutex ending_;
   std::unique_ptr<net::Process> process_;
   std::thread thread_;
-  std::optional<RestsDuringForks> rests_;
+  std::optional<ForkPauseHook> rests_;
 };
 
 }  // namespace

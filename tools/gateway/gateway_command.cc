@@ -213,7 +213,7 @@ Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTa
                       .use = trust::KeyUse::kGateway,
                       .follows = !request.secure && !root.secure};
   const auto signal = run_gateway(std::move(options), std::move(plan));
-  tell_service_manager("STOPPING=1");
+  notify_service_manager("STOPPING=1");
   TRY_VOID(signal);
   return kOk;
 }

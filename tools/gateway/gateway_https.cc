@@ -84,7 +84,7 @@ Task<Result<void>> GatewayHttps::start(Nursery& children) {
     const Error& error = renewed.error();
     if (!error.is(Code::kUnavailable) && !error.is(Code::kUnknown) && !error.is(Code::kDeadline))
       co_return fail(error.in("--tls-from-cluster"));
-    complain(error);
+    report_problem(error);
     co_await env_.sleep(kCertificateCheckEvery);
   }
   children.spawn(keep_current());
@@ -114,11 +114,11 @@ Task<> GatewayHttps::keep_current() {
     co_await env_.sleep(kCertificateCheckEvery);
     server_.refresh();
     if (plan_.names.empty()) continue;
-    if (const auto renewed = co_await renew(); !renewed) complain(renewed.error());
+    if (const auto renewed = co_await renew(); !renewed) report_problem(renewed.error());
   }
 }
 
-void GatewayHttps::complain(const Error& error) {
+void GatewayHttps::report_problem(const Error& error) {
   if (env_.now() < next_complaint_) return;
   next_complaint_ = env_.now() + kCertificateComplaintEvery;
   env_.log().warning("tls: the cluster gives no certificate, and is asked again: {}", error);

@@ -41,7 +41,7 @@ class GatewayHttps {
  private:
   Task<Result<void>> renew();
   Task<> keep_current();
-  void complain(const Error& error);
+  void report_problem(const Error& error);
 
   Env& env_;
   const HttpsPlan plan_;

@@ -35,17 +35,18 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
     output.line("not copied: " + terminal_text(failure, LineBreaks::kEscaped));
   output.line(fmt::format("{} copied ({}), {} {} there already, {} failed",
                           counted(counts.objects, "object"), size_in_words(counts.bytes),
-                          counts.left_alone, agreeing(counts.left_alone, "was", "were"),
+                          counts.left_alone, singular_or_plural(counts.left_alone, "was", "were"),
                           counts.failed));
   if (counts.unlocked > 0)
-    output.line(
-        fmt::format("{} {} locked in the other store but not here; use put-object-retention or "
-                    "put-object-legal-hold",
-                    counted(counts.unlocked, "object"), agreeing(counts.unlocked, "is", "are")));
+    output.line(fmt::format(
+        "{} {} locked in the other store but not here; use put-object-retention or "
+        "put-object-legal-hold",
+        counted(counts.unlocked, "object"), singular_or_plural(counts.unlocked, "is", "are")));
   if (counts.without_digest > 0)
     output.line(fmt::format(
         "{} {} compared by length only: the other store has no MD5 of multipart uploads",
-        counted(counts.without_digest, "object"), agreeing(counts.without_digest, "was", "were")));
+        counted(counts.without_digest, "object"),
+        singular_or_plural(counts.without_digest, "was", "were")));
 }
 
 Task<Result<void>> import_s3(Context context, ImportS3Request request) {
@@ -66,7 +67,8 @@ Task<Result<void>> import_s3(Context context, ImportS3Request request) {
   tell(context.output, counts);
   if (counts.failed == 0) co_return Result<void>();
   co_return fail(Code::kUnavailable, "{} {} not copied; run the same command to try again",
-                 counted(counts.failed, "object"), agreeing(counts.failed, "was", "were"));
+                 counted(counts.failed, "object"),
+                 singular_or_plural(counts.failed, "was", "were"));
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/rpc/client.h"
 #include "nodes/gateway/auth/key_dates.h"
 #include "tools/dogfs/cli/text/quantity.h"
@@ -17,13 +17,13 @@ struct KeyExpiryRequest {
   std::string after;
 };
 
-std::string last_use_words(const nlohmann::json& key) {
+std::string last_use_text(const nlohmann::json& key) {
   if (!key.contains("last_used")) return "last use unknown";
   if (key.at("last_used").is_null()) return "no use recorded";
   return fmt::format("used {} ({})", key.value("last_used", ""), key.value("last_used_by", ""));
 }
 
-std::string expiry_words(const nlohmann::json& key) {
+std::string expiry_text(const nlohmann::json& key) {
   if (key.at("expires").is_null()) return "never expires";
   return (key.value("expired", false) ? "expired " : "expires ") + key.value("expires", "");
 }
@@ -54,8 +54,8 @@ Task<Result<void>> list_access_keys(Context context) {
   for (const nodes::UserKey& key : keys) {
     const nlohmann::json row = nodes::key_dates_json(key, uses, context.env.wall_now());
     context.output.object(row);
-    table.add({key.key.id, key.user, "created " + row.value("created", ""), last_use_words(row),
-               expiry_words(row)});
+    table.add({key.key.id, key.user, "created " + row.value("created", ""), last_use_text(row),
+               expiry_text(row)});
   }
   table.print(context.output);
   co_return Result<void>();

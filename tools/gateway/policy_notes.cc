@@ -25,9 +25,9 @@ std::string bucket_argument(std::string_view name) {
   return std::string(plain ? name : "BUCKET");
 }
 
-class PolicySurvey {
+class PolicyScan {
  public:
-  explicit PolicySurvey(Context context)
+  explicit PolicyScan(Context context)
       : client_(context.client), users_(context.env, context.client, "") {}
 
   Task<Result<void>> run() {
@@ -40,7 +40,7 @@ class PolicySurvey {
         const auto text = find_label(entry.attributes.inode.labels, metadata::LabelKind::kXattr,
                                      metadata::kPolicyLabel);
         if (text && !text->empty() && entry.attributes.kind == metadata::EntryKind::kDirectory)
-          CO_TRY_VOID(co_await check_bucket(s3::Policy::stored_of_bucket(*text, entry.name)));
+          CO_TRY_VOID(co_await check_bucket(s3::Policy::load_bucket_policy(*text, entry.name)));
       }
     }
     co_return Result<void>();
@@ -63,7 +63,7 @@ class PolicySurvey {
   Task<Result<void>> check_user_policies() {
     CO_TRY(policies, co_await users_.list_policies());
     for (const nodes::UserPolicy& stored : policies) {
-      const s3::Policy policy = s3::Policy::stored_of_user(stored.text, stored.name);
+      const s3::Policy policy = s3::Policy::load_user_policy(stored.text, stored.name);
       if (policy.flaw().empty()) continue;
       add(
           fmt::format("the access policy {0} cannot be enforced as written. {1}. {2}: "
@@ -110,7 +110,7 @@ class PolicySurvey {
 }  // namespace
 
 Task<std::vector<std::string>> policy_notes(Context context) {
-  PolicySurvey survey(context);
+  PolicyScan survey(context);
   // One read shows how far away the leader and its quorum are.
   const Instant asked = context.env.now();
   std::ignore = co_await within(context.env, waits::kAnswer, context.client.stat("/"));

@@ -6,7 +6,7 @@
 
 namespace dogfs::tool {
 
-Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::Pair root) {
+Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::KeyPair root) {
   nodes::Users users(context.env, context.client, root.secret, root.id);
   CO_TRY(published, co_await users.publish_keys());
   std::vector<std::string> notes;

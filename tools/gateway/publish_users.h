@@ -13,6 +13,6 @@
 namespace dogfs::tool {
 
 // Returns notes for a person: what was done, and which keys serve S3 only.
-Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::Pair root);
+Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::KeyPair root);
 
 }  // namespace dogfs::tool

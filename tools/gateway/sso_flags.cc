@@ -30,7 +30,7 @@ Result<std::string> read_provider_group(std::string_view text) {
       Code::kInvalid,
       "--oidc-groups: {} is a piece of an LDAP name, or has a lone %; in a provider's group "
       "write %2C for a comma and %25 for a percent sign: cn=staff%2Cdc=org=staff",
-      oidc::cited(text));
+      oidc::quoted_for_message(text));
 }
 
 // "staff" or "Domain Admins=admins". The provider's name may have an equals sign itself.
@@ -48,7 +48,7 @@ Result<std::multimap<std::string, std::string>> read_groups(const std::vector<st
       return fail(Code::kInvalid,
                   "--oidc-groups: {} names no group of the cluster; write GROUP or "
                   "PROVIDER_GROUP=GROUP, with a name as for dogfs admin user-group add",
-                  oidc::cited(item));
+                  oidc::quoted_for_message(item));
     groups.emplace(theirs, ours);
   }
   return groups;
@@ -124,7 +124,7 @@ Result<std::string> SsoFlags::read_client_secret() const {
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kClientSecretBytesMax) return checked_secret(text, secret_file);
-  const auto secret = saved_secret(text);
+  const auto secret = parse_secret_text(text);
   if (!secret) return fail(secret.error().in(secret_file));
   return checked_secret(*secret, secret_file);
 }

@@ -63,8 +63,8 @@ void add_name(NameList& names, const std::string& name) {
 }
 
 // How the secret of a new key is stored.
-struct SecretKeeping {
-  RootKey::Pair root;       // empty: the secret is sealed for the public keys in `trusted`
+struct SecretStorage {
+  RootKey::KeyPair root;    // empty: the secret is sealed for the public keys in `trusted`
   trust::RootKeys trusted;  // empty in an open cluster
 };
 
@@ -74,7 +74,7 @@ Task<Result<void>> learn_root_keys(nodes::SecurityAdmin& admin, trust::RootKeys&
   co_return Result<void>();
 }
 
-Task<Result<SecretKeeping>> secret_keeping(Context context, UserRequest request) {
+Task<Result<SecretStorage>> secret_storage(Context context, UserRequest request) {
   CO_TRY(target, find_cluster(request.cluster));
   CO_TRY(profile, target.profile());
   trust::RootKeys trusted;
@@ -85,7 +85,7 @@ Task<Result<SecretKeeping>> secret_keeping(Context context, UserRequest request)
   if (profile && request.root_key.empty() && !trusted.counts(identity_of(key_in(*profile)))) {
     CO_TRY(status, co_await context.client.cluster_status());
     if (status.settings.cluster_version >= metadata::kKeyReplacementVersion)
-      co_return SecretKeeping{{}, trusted};
+      co_return SecretStorage{{}, trusted};
   }
   CO_TRY(found, find_root_key(request.root_key, target, {.trusted = trusted}));
   if (found.root.key.id == request.access_key)
@@ -94,7 +94,7 @@ Task<Result<SecretKeeping>> secret_keeping(Context context, UserRequest request)
     CO_TRY_VOID(co_await with_root_keys(
         context.env, context.client, target.client_options(),
         [&](RootKeySession session) { return check_found_key(session, found); }));
-  co_return SecretKeeping{found.root.key, trusted};
+  co_return SecretStorage{found.root.key, trusted};
 }
 
 // DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY are the variables of --access-key and --secret-key, too.
@@ -157,9 +157,9 @@ std::optional<nodes::AccessKey> given_key(const UserRequest& request) {
 
 // Nothing is made when a name is wrong.
 Task<Result<void>> add_user(Context context, UserRequest request) {
-  CO_TRY(keeping, co_await secret_keeping(context, request));
+  CO_TRY(keeping, co_await secret_storage(context, request));
   Users users(context.env, context.client, keeping.root.secret, keeping.root.id);
-  users.secrets().assume(keeping.trusted);
+  users.secrets().assume_root_keys(keeping.trusted);
   const NameList policies = split_names(request.policies);
   const NameList groups = split_names(request.groups);
   for (const std::string& policy : policies) CO_TRY_VOID(co_await users.find_policy(policy));
@@ -202,9 +202,9 @@ Task<Result<void>> enable_user(Context context, UserRequest request) {
 Task<Result<void>> list_keys(Context context, UserRequest) { return list_access_keys(context); }
 
 Task<Result<void>> add_key(Context context, UserRequest request) {
-  CO_TRY(keeping, co_await secret_keeping(context, request));
+  CO_TRY(keeping, co_await secret_storage(context, request));
   Users users(context.env, context.client, keeping.root.secret, keeping.root.id);
-  users.secrets().assume(keeping.trusted);
+  users.secrets().assume_root_keys(keeping.trusted);
   CO_TRY(expires, parse_key_expiry(context.env, request.expires_in));
   CO_TRY(key, co_await users.add_key(request.name, given_key(request), expires));
   show_new_key(context.output, key);

@@ -44,7 +44,7 @@ void HostWorker::check_program_lives() {
 // A file is closed without the lock, by its destructor.
 void HostWorker::post(std::function<void()> action) {
   std::unique_lock held(stage_->turns, std::defer_lock);
-  if (!stage_->turns.is_held_here()) held.lock();
+  if (!stage_->turns.is_held_by_this_thread()) held.lock();
   stage_->world.after(0s, [serves = serves_, action = std::move(action)] {
     if (*serves) action();
   });
@@ -64,7 +64,7 @@ Task<Result<Reply>> HostWorker::perform_with_loss(Request request, Loss loss) {
                    to_ms(options().operation_limit));
   }
   stage_->record_call(*host_, began,
-                      fmt::format("{} {}{}", request.verb, request.path, words_of_loss(loss)),
+                      fmt::format("{} {}{}", request.verb, request.path, describe_loss(loss)),
                       outcome ? nullptr : &outcome.error(), loss);
   co_return outcome;
 }

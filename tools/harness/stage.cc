@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "nodes/gateway/gateway.h"
-#include "sim/run/scenario/format/sense.h"
+#include "sim/run/scenario/format/scenario_validator.h"
 #include "sim/run/scenario/node_sets.h"
 #include "sim/world/fabric.h"
 #include "tools/client/client_worker.h"
@@ -167,18 +167,18 @@ void SimulatedCluster::Stage::run_together(const std::vector<std::function<void(
 
 // A killed program may turn Killed into any other exception, or into none.
 bool SimulatedCluster::Stage::ran_to_end(const std::function<void()>& program) {
-  take_death();
+  take_killed_flag();
   try {
     program();
   } catch (...) {
-    if (take_death()) return false;
+    if (take_killed_flag()) return false;
     throw;
   }
-  return !take_death();
+  return !take_killed_flag();
 }
 
 // A program that runs alone may have made its calls on other threads, or at an endpoint.
-bool SimulatedCluster::Stage::take_death() {
+bool SimulatedCluster::Stage::take_killed_flag() {
   const std::scoped_lock held(turns);
   return refused_calls_.erase(std::this_thread::get_id()) > 0 ||
          (!turns.in_program() && programs.any_dead());
@@ -297,7 +297,7 @@ void SimulatedCluster::Stage::sleep_until(Instant when) {
 }
 
 void SimulatedCluster::Stage::await_answers() {
-  await_probe([this](Env& env, nodes::Client& client) { return ask_until_whole(env, client); });
+  await_probe([this](Env& env, nodes::Client& client) { return poll_until_repaired(env, client); });
 }
 
 void SimulatedCluster::Stage::make_bucket(const std::string& name) {
@@ -326,7 +326,7 @@ Task<> SimulatedCluster::Stage::probe_main(Env& env, Probe probe) {
   });
 }
 
-Task<> SimulatedCluster::Stage::ask_until_whole(Env& env, nodes::Client& client) {
+Task<> SimulatedCluster::Stage::poll_until_repaired(Env& env, nodes::Client& client) {
   const bool some_stay = std::ranges::any_of(faults_, [](const sim::Fault& fault) {
     return !fault.duration || fault.kind == sim::FaultKind::kLostDisk;
   });

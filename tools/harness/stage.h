@@ -22,8 +22,8 @@
 #include "sim/world/world.h"
 #include "tools/harness/dogfs/sim.h"
 #include "tools/harness/endpoint/program_clock.h"
-#include "tools/harness/programs.h"
-#include "tools/harness/turns.h"
+#include "tools/harness/program_hosts.h"
+#include "tools/harness/program_scheduler.h"
 
 namespace dogfs {
 
@@ -56,7 +56,7 @@ class SimulatedCluster::Stage {
   bool run(const std::function<void()>& program);
   void run_together(const std::vector<std::function<void()>>& together);
   // Whether the program of this thread was killed since this was last asked.
-  bool take_death();
+  bool take_killed_flag();
   void restart_programs();
   void before_request(const std::string& endpoint);
   std::vector<std::string> broken_promises();
@@ -89,9 +89,9 @@ class SimulatedCluster::Stage {
   sim::RaftWatch watch;
   sim::Cluster cluster;
   sim::Injector injector;
-  sim::Turns turns;
+  sim::ProgramScheduler turns;
   std::optional<sim::Recorder> recorder;
-  sim::Programs programs;
+  sim::ProgramHosts programs;
   sim::ProgramClock program_clock;
 
  private:
@@ -99,7 +99,7 @@ class SimulatedCluster::Stage {
   using Probe = std::function<Task<>(Env&, nodes::Client&)>;
   void await_probe(const Probe& probe);
   Task<> probe_main(Env& env, Probe probe);
-  Task<> ask_until_whole(Env& env, nodes::Client& client);
+  Task<> poll_until_repaired(Env& env, nodes::Client& client);
   void check_runs() const;
   [[noreturn]] void refuse_killed();
   bool ran_to_end(const std::function<void()>& program);

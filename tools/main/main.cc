@@ -113,6 +113,6 @@ int main(int argc, char** argv) {
   return dogfs::tool::run_program({.name = "dogfs",
                                    .what = "DogFS: a distributed file and object store",
                                    .add_commands = dogfs::tool::add_commands,
-                                   .hand_over = dogfs::tool::become_companion},
+                                   .hand_over = dogfs::tool::exec_companion},
                                   argc, argv);
 }

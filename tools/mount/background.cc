@@ -19,7 +19,7 @@ namespace dogfs::tool {
 namespace {
 
 // Inherited descriptors would keep the caller's pipes open and its locks held.
-[[noreturn]] void supervise_apart(const MountPlan& plan, int log, int report) {
+[[noreturn]] void supervise_detached(const MountPlan& plan, int log, int report) {
   constexpr int kLog = 3;
   constexpr int kReport = 4;
   std::ignore = ::chdir("/");
@@ -67,7 +67,7 @@ Result<void> mount_in_background(const MountPlan& plan, const Descriptor& log) {
   TRY(channel, ReportChannel::make());
   const pid_t child = ::fork();
   if (child < 0) return fail_errno(errno, "cannot start the mount's process");
-  if (child == 0) supervise_apart(plan, log.get(), channel.sender.get());
+  if (child == 0) supervise_detached(plan, log.get(), channel.sender.get());
   channel.sender.close();
   return receive_report(channel.receiver);
 }

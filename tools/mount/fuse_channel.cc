@@ -50,7 +50,7 @@ FuseChannel::FuseChannel(net::Loop& loop, net::Process& process, Descriptor devi
       device_(loop.io(), device.release()),
       invalidations_(kInvalidationThreadsMax, std::make_shared<net::Gate>(process, loop.io())) {}
 
-Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
+Task<Result<void>> FuseChannel::open(FuseDispatcher& shell, Handshake& handshake) {
   CO_TRY(spare,
          clone_fuse_device(Descriptor(::fcntl(device_.native_handle(), F_DUPFD_CLOEXEC, 0))));
   spare_device_ = std::move(spare);
@@ -59,7 +59,7 @@ Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
   shell.keep_bytes = [this](ByteView bytes) { return keep(bytes); };
   fuse_args arguments = FUSE_ARGS_INIT(0, nullptr);
   ::fuse_opt_add_arg(&arguments, "dogfs");
-  const fuse_lowlevel_ops operations = FuseShell::operations();
+  const fuse_lowlevel_ops operations = FuseDispatcher::operations();
   session_ = ::fuse_session_new(&arguments, &operations, sizeof operations, &shell);
   ::fuse_opt_free_args(&arguments);
   // libfuse takes such a path for a device that is mounted already.

@@ -18,7 +18,7 @@
 #include "nodes/mount/requests.h"
 #include "tools/mount/descriptor.h"
 #include "tools/mount/fuse_device.h"
-#include "tools/mount/fuse_shell.h"
+#include "tools/mount/fuse_dispatcher.h"
 
 namespace dogfs::tool {
 
@@ -28,7 +28,7 @@ class FuseChannel final : public mount::KernelCaches {
 
   // Begins a session of libfuse with the kernel's first request, which it reads unless an earlier
   // worker has.
-  Task<Result<void>> open(FuseShell& shell, Handshake& handshake);
+  Task<Result<void>> open(FuseDispatcher& shell, Handshake& handshake);
   // Ends when the file system is unmounted, or by cancellation.
   Task<> serve();
 
@@ -52,7 +52,7 @@ class FuseChannel final : public mount::KernelCaches {
   Descriptor spare_device_;  // a clone from which no request is read
   net::BlockingPool invalidations_;
   fuse_session* session_ = nullptr;
-  FuseShell* shell_ = nullptr;
+  FuseDispatcher* shell_ = nullptr;
   Handshake* handshake_ = nullptr;
   bool maps_direct_files_ = false;
   MutableBuffer memory_;

@@ -1,6 +1,6 @@
 #pragma once
 // libfuse's callbacks for flock(2) and the byte ranges of fcntl(2).
-// They run on the worker's event loop, and answer through the FuseShell.
+// They run on the worker's event loop, and answer through the FuseDispatcher.
 
 #include "tools/mount/fuse_library.h"
 

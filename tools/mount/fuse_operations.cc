@@ -1,5 +1,5 @@
-// FuseShell: libfuse's callbacks. Their arguments are valid only until they return, so each copies
-// what its task needs.
+// FuseDispatcher: libfuse's callbacks. Their arguments are valid only until they return, so each
+// copies what its task needs.
 #include <algorithm>
 #include <cerrno>
 #include <climits>
@@ -14,25 +14,25 @@
 #include <sys/uio.h>
 #include <sys/xattr.h>
 
+#include "tools/mount/fuse_dispatcher.h"
 #include "tools/mount/fuse_locks.h"
-#include "tools/mount/fuse_shell.h"
 #include "tools/mount/fuse_values.h"
 
 namespace dogfs::tool {
 namespace {
 
-using mount::Outcome;
+using mount::ErrnoResult;
 
 constexpr unsigned kBackgroundRequestsMax = 128;
 // About four times the memory that the mount needs for each inode that the kernel holds.
 constexpr size_t kBudgetBytesPerInode = 4096;
 
-int reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
+int reply_entry(fuse_req_t request, const ErrnoResult<mount::KernelEntry>& entry) {
   const fuse_entry_param values = fuse_entry(*entry);
   return ::fuse_reply_entry(request, &values);
 }
 
-void reply_stat(fuse_req_t request, const Outcome<mount::Stat>& stat) {
+void reply_stat(fuse_req_t request, const ErrnoResult<mount::Stat>& stat) {
   const struct stat values = fuse_stat(*stat);
   ::fuse_reply_attr(request, &values, fuse_seconds(stat->valid_for));
 }
@@ -49,7 +49,7 @@ void reply_sized(fuse_req_t request, const std::string& value, size_t size) {
 
 fuse_file_info file_info_of(mount::Opened opened) {
   fuse_file_info file{};
-  file.fh = FuseShell::kernel_handle(opened);
+  file.fh = FuseDispatcher::kernel_handle(opened);
   file.direct_io = opened.direct;
   file.keep_cache = true;
   return file;
@@ -65,10 +65,10 @@ void on_init(void* shell, fuse_conn_info* connection) {
   // A default ACL overrides the umask. FUSE_CAP_POSIX_ACL makes the kernel check modes, too;
   // without it the kernel still passes ACLs on, and the cluster enforces them.
   connection->want |= connection->capable & FUSE_CAP_DONT_MASK;
-  if (static_cast<FuseShell*>(shell)->kernel_checks_modes)
+  if (static_cast<FuseDispatcher*>(shell)->kernel_checks_modes)
     connection->want |= connection->capable & FUSE_CAP_POSIX_ACL;
   // A snapshot's files cannot be leased, so the kernel keeps their locks by itself.
-  if (static_cast<FuseShell*>(shell)->files.shows_snapshot())
+  if (static_cast<FuseDispatcher*>(shell)->files.shows_snapshot())
     connection->want &= ~(FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
   connection->max_write = kFuseTransferBytesMax;
   connection->max_background = kBackgroundRequestsMax;
@@ -78,13 +78,13 @@ void on_init(void* shell, fuse_conn_info* connection) {
 // --- Names ---
 
 void on_lookup(fuse_req_t request, fuse_ino_t parent, const char* name) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "lookup", parent}, shell.files.look_up(parent, name, caller_of(request)),
                reply_entry);
 }
 
 void on_forget_multi(fuse_req_t request, size_t count, fuse_forget_data* nodes) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   for (const fuse_forget_data& node : std::span(nodes, count))
     shell.files.forget(node.ino, node.nlookup);
   ::fuse_reply_none(request);
@@ -95,8 +95,8 @@ void on_forget(fuse_req_t request, fuse_ino_t node, uint64_t lookups) {
   on_forget_multi(request, 1, &one);
 }
 
-void make_inode(FuseShell::Request asked, const char* name, mount::NewInode inode) {
-  FuseShell& shell = shell_of(asked.request);
+void make_inode(FuseDispatcher::Request asked, const char* name, mount::NewInode inode) {
+  FuseDispatcher& shell = dispatcher_of(asked.request);
   shell.answer(asked,
                shell.files.make(caller_of(asked.request), asked.directory, name, std::move(inode)),
                reply_entry);
@@ -119,26 +119,26 @@ void on_symlink(fuse_req_t request, const char* target, fuse_ino_t parent, const
 }
 
 void on_link(fuse_req_t request, fuse_ino_t node, fuse_ino_t parent, const char* name) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "link", parent, node},
                shell.files.link(caller_of(request), node, parent, name), reply_entry);
 }
 
 void on_unlink(fuse_req_t request, fuse_ino_t parent, const char* name) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "unlink", parent},
                shell.files.remove(caller_of(request), parent, name, false));
 }
 
 void on_rmdir(fuse_req_t request, fuse_ino_t parent, const char* name) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "rmdir", parent},
                shell.files.remove(caller_of(request), parent, name, true));
 }
 
 void on_rename(fuse_req_t request, fuse_ino_t parent, const char* name, fuse_ino_t to_parent,
                const char* to_name, unsigned flags) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   if (flags != 0 && flags != RENAME_NOREPLACE)
     ::fuse_reply_err(request, EINVAL);
   else
@@ -148,9 +148,9 @@ void on_rename(fuse_req_t request, fuse_ino_t parent, const char* name, fuse_ino
 }
 
 void on_readlink(fuse_req_t request, fuse_ino_t node) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "readlink"}, shell.files.read_link(node),
-               [](fuse_req_t asked, const Outcome<std::string>& target) {
+               [](fuse_req_t asked, const ErrnoResult<std::string>& target) {
                  ::fuse_reply_readlink(asked, target->c_str());
                });
 }
@@ -158,11 +158,11 @@ void on_readlink(fuse_req_t request, fuse_ino_t node) {
 // --- Listings ---
 
 void on_opendir(fuse_req_t request, fuse_ino_t node, fuse_file_info* /*file*/) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "opendir", node}, shell.files.open_directory(node),
-               [&shell](fuse_req_t asked, const Outcome<mount::HandleNumber>& handle) {
+               [&shell](fuse_req_t asked, const ErrnoResult<mount::HandleNumber>& handle) {
                  fuse_file_info file{};
-                 file.fh = FuseShell::kernel_handle({*handle});
+                 file.fh = FuseDispatcher::kernel_handle({*handle});
                  if (::fuse_reply_open(asked, &file) != 0) shell.files.release_directory(*handle);
                });
 }
@@ -170,7 +170,7 @@ void on_opendir(fuse_req_t request, fuse_ino_t node, fuse_file_info* /*file*/) {
 // The kernel holds each inode that it is given, so beyond the budget it gets only names.
 void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
                     fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   const auto page = std::make_shared<std::string>();
   const auto held = std::make_shared<std::vector<mount::NodeNumber>>();
   const auto add = [request, size, page, held](const mount::DirectoryEntry& entry) {
@@ -187,16 +187,16 @@ void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t 
   };
   const bool plus = shell.files.counts().inodes < shell.options.memory_bytes / kBudgetBytesPerInode;
   shell.answer({request, "readdir"},
-               shell.files.read_directory(FuseShell::own_handle(*file), offset, plus, add),
-               [&shell, page, held](fuse_req_t asked, const Outcome<>&) {
+               shell.files.read_directory(FuseDispatcher::own_handle(*file), offset, plus, add),
+               [&shell, page, held](fuse_req_t asked, const ErrnoResult<>&) {
                  if (::fuse_reply_buf(asked, page->data(), page->size()) == 0) return;
                  for (const mount::NodeNumber node : *held) shell.files.forget(node, 1);
                });
 }
 
 void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  shell.files.release_directory(FuseShell::own_handle(*file));
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.files.release_directory(FuseDispatcher::own_handle(*file));
   ::fuse_reply_err(request, 0);
 }
 
@@ -204,30 +204,30 @@ void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file
 
 // The kernel names a handle before a read or a seek, and never for stat(2) or fstat(2).
 void on_getattr(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "getattr", node},
-               shell.files.stat(node, file != nullptr ? FuseShell::own_handle(*file) : 0),
+               shell.files.stat(node, file != nullptr ? FuseDispatcher::own_handle(*file) : 0),
                reply_stat);
 }
 
 void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat* values, int to_set,
                 fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  const mount::HandleNumber handle = file == nullptr ? 0 : FuseShell::own_handle(*file);
+  FuseDispatcher& shell = dispatcher_of(request);
+  const mount::HandleNumber handle = file == nullptr ? 0 : FuseDispatcher::own_handle(*file);
   const mount::StatChange change = stat_change_of(*values, to_set, shell.files.now());
   shell.answer({request, "setattr", node},
                shell.files.set_stat(caller_of(request), node, change, handle), reply_stat);
 }
 
 void on_access(fuse_req_t request, fuse_ino_t node, int mask) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "access", node}, shell.files.access(node, mask));
 }
 
 void on_statfs(fuse_req_t request, fuse_ino_t node) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "statfs", node}, shell.files.space(node == 0 ? mount::kRootNode : node),
-               [](fuse_req_t asked, const Outcome<mount::Space>& space) {
+               [](fuse_req_t asked, const ErrnoResult<mount::FileSystemSpace>& space) {
                  const struct statvfs values = fuse_space(*space);
                  ::fuse_reply_statfs(asked, &values);
                });
@@ -235,20 +235,20 @@ void on_statfs(fuse_req_t request, fuse_ino_t node) {
 
 // The kernel asks for security.capability before each write, which is not worth a task.
 void on_getxattr(fuse_req_t request, fuse_ino_t node, const char* name, size_t size) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   if (shell.files.lacks_xattr(node, name))
     ::fuse_reply_err(request, ENODATA);
   else
     shell.answer({request, "getxattr", node}, shell.files.get_xattr(node, name),
-                 [size](fuse_req_t asked, const Outcome<std::string>& value) {
+                 [size](fuse_req_t asked, const ErrnoResult<std::string>& value) {
                    reply_sized(asked, *value, size);
                  });
 }
 
 void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t size) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "listxattr", node}, shell.files.list_xattrs(node),
-               [size](fuse_req_t asked, const Outcome<std::vector<std::string>>& names) {
+               [size](fuse_req_t asked, const ErrnoResult<std::vector<std::string>>& names) {
                  std::string all;
                  for (const std::string& name : *names) all.append(name).push_back('\0');
                  reply_sized(asked, all, size);
@@ -257,7 +257,7 @@ void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t size) {
 
 void on_setxattr(fuse_req_t request, fuse_ino_t node, const char* name, const char* value,
                  size_t size, int flags) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   std::optional<bool> exists;
   if (flags != 0) exists = (flags & XATTR_REPLACE) != 0;
   shell.answer(
@@ -266,7 +266,7 @@ void on_setxattr(fuse_req_t request, fuse_ino_t node, const char* name, const ch
 }
 
 void on_removexattr(fuse_req_t request, fuse_ino_t node, const char* name) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "removexattr", node},
                shell.files.set_xattr(node, name, {}, {}, caller_of(request)));
 }
@@ -274,10 +274,10 @@ void on_removexattr(fuse_req_t request, fuse_ino_t node, const char* name) {
 // --- Open files ---
 
 void on_open(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "open"},
                shell.files.open(caller_of(request), node, open_mode_of(file->flags)),
-               [](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
+               [](fuse_req_t asked, const ErrnoResult<mount::Opened>& opened) {
                  const fuse_file_info values = file_info_of(*opened);
                  return ::fuse_reply_open(asked, &values);
                });
@@ -285,11 +285,11 @@ void on_open(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
 
 void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t mode,
                fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer(
       {request, "create", parent},
       shell.files.create(caller_of(request), parent, name, mode, open_mode_of(file->flags)),
-      [](fuse_req_t asked, const Outcome<mount::Created>& made) {
+      [](fuse_req_t asked, const ErrnoResult<mount::Created>& made) {
         const fuse_entry_param entry = fuse_entry(made->entry);
         const fuse_file_info values = file_info_of(made->opened);
         return ::fuse_reply_create(asked, &entry, &values);
@@ -297,7 +297,7 @@ void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t m
 }
 
 // The answer has one more part, its header.
-void reply_bytes(fuse_req_t request, Outcome<std::vector<Buffer>>& bytes) {
+void reply_bytes(fuse_req_t request, ErrnoResult<std::vector<Buffer>>& bytes) {
   if (bytes->size() >= IOV_MAX) *bytes = {Buffer::join(*bytes)};
   std::vector<iovec> parts;
   parts.reserve(bytes->size());
@@ -308,13 +308,13 @@ void reply_bytes(fuse_req_t request, Outcome<std::vector<Buffer>>& bytes) {
 
 void on_read(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
              fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  shell.answer({request, "read"}, shell.files.read(FuseShell::own_handle(*file), offset, size),
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.answer({request, "read"}, shell.files.read(FuseDispatcher::own_handle(*file), offset, size),
                reply_bytes);
 }
 
-Task<Outcome<>> write_and_sync(FuseShell& shell, mount::HandleNumber handle,
-                               Task<Outcome<>> write) {
+Task<ErrnoResult<>> write_and_sync(FuseDispatcher& shell, mount::HandleNumber handle,
+                                   Task<ErrnoResult<>> write) {
   const auto written = co_await std::move(write);
   if (!written) co_return written;
   co_return co_await shell.files.sync(handle);
@@ -323,67 +323,67 @@ Task<Outcome<>> write_and_sync(FuseShell& shell, mount::HandleNumber handle,
 // The flags are those that the descriptor has now, after any fcntl(2).
 void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
               fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   const mount::WritePlace at{.offset = static_cast<uint64_t>(offset),
                              .appends = (file->flags & O_APPEND) != 0 && file->writepage == 0,
                              .mapped = file->writepage != 0};
   Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
-  const mount::HandleNumber handle = FuseShell::own_handle(*file);
+  const mount::HandleNumber handle = FuseDispatcher::own_handle(*file);
   auto write = shell.files.write(handle, at, std::move(kept));
   // Only a write through the kernel's pages is followed by a request to sync.
-  const bool syncs = FuseShell::is_direct(*file) && (file->flags & O_DSYNC) != 0;
+  const bool syncs = FuseDispatcher::is_direct(*file) && (file->flags & O_DSYNC) != 0;
   shell.answer({request, "write"},
                syncs ? write_and_sync(shell, handle, std::move(write)) : std::move(write),
-               [size](fuse_req_t asked, const Outcome<>&) { ::fuse_reply_write(asked, size); });
+               [size](fuse_req_t asked, const ErrnoResult<>&) { ::fuse_reply_write(asked, size); });
 }
 
 void on_flush(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  shell.files.note_flush(FuseShell::own_handle(*file), file->lock_owner);
-  shell.answer({.request = request, .name = "flush", .handle = FuseShell::own_handle(*file)},
-               shell.files.flush(FuseShell::own_handle(*file), file->lock_owner));
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.files.note_flush(FuseDispatcher::own_handle(*file), file->lock_owner);
+  shell.answer({.request = request, .name = "flush", .handle = FuseDispatcher::own_handle(*file)},
+               shell.files.flush(FuseDispatcher::own_handle(*file), file->lock_owner));
 }
 
 void on_fsync(fuse_req_t request, fuse_ino_t /*node*/, int /*only_data*/, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  shell.answer({request, "fsync"}, shell.files.sync(FuseShell::own_handle(*file)));
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.answer({request, "fsync"}, shell.files.sync(FuseDispatcher::own_handle(*file)));
 }
 
-Task<Outcome<>> without_errors(Task<> work) {
+Task<ErrnoResult<>> without_errors(Task<> work) {
   co_await std::move(work);
-  co_return Outcome<>();
+  co_return ErrnoResult<>();
 }
 
 void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
-  shell.files.note_release(FuseShell::own_handle(*file));
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.files.note_release(FuseDispatcher::own_handle(*file));
   std::optional<uint64_t> flock_owner;
   if (file->flock_release) flock_owner = file->lock_owner;
   // Releases that wait for the cluster would use up the kernel's requests for reading ahead.
   ::fuse_reply_err(request, 0);
-  shell.answer({.request = nullptr, .name = "release", .handle = FuseShell::own_handle(*file)},
-               without_errors(shell.files.release(FuseShell::own_handle(*file), flock_owner)));
+  shell.answer({.request = nullptr, .name = "release", .handle = FuseDispatcher::own_handle(*file)},
+               without_errors(shell.files.release(FuseDispatcher::own_handle(*file), flock_owner)));
 }
 
 void on_fallocate(fuse_req_t request, fuse_ino_t /*node*/, int mode, off_t offset, off_t length,
                   fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   constexpr int kZeroes = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
   const metadata::FileRange range{static_cast<uint64_t>(offset), static_cast<uint64_t>(length)};
   if ((mode & ~(kZeroes | FALLOC_FL_KEEP_SIZE)) != 0)
     ::fuse_reply_err(request, EOPNOTSUPP);
   else
     shell.answer({request, "fallocate"},
-                 shell.files.allocate(FuseShell::own_handle(*file), range, (mode & kZeroes) != 0,
-                                      (mode & FALLOC_FL_KEEP_SIZE) != 0));
+                 shell.files.allocate(FuseDispatcher::own_handle(*file), range,
+                                      (mode & kZeroes) != 0, (mode & FALLOC_FL_KEEP_SIZE) != 0));
 }
 
 void on_lseek(fuse_req_t request, fuse_ino_t /*node*/, off_t offset, int whence,
               fuse_file_info* file) {
-  FuseShell& shell = shell_of(request);
+  FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "lseek"},
-               shell.files.seek(FuseShell::own_handle(*file), offset, whence == SEEK_DATA),
-               [](fuse_req_t asked, const Outcome<uint64_t>& found) {
+               shell.files.seek(FuseDispatcher::own_handle(*file), offset, whence == SEEK_DATA),
+               [](fuse_req_t asked, const ErrnoResult<uint64_t>& found) {
                  ::fuse_reply_lseek(asked, static_cast<off_t>(*found));
                });
 }
@@ -391,18 +391,20 @@ void on_lseek(fuse_req_t request, fuse_ino_t /*node*/, off_t offset, int whence,
 void on_copy_file_range(fuse_req_t request, fuse_ino_t /*from_node*/, off_t from_offset,
                         fuse_file_info* from, fuse_ino_t to_node, off_t to_offset,
                         fuse_file_info* to, size_t length, int /*flags*/) {
-  FuseShell& shell = shell_of(request);
-  shell.answer(
-      {request, "copy_file_range", to_node},
-      shell.files.copy_range(FuseShell::own_handle(*from), from_offset, FuseShell::own_handle(*to),
-                             {static_cast<uint64_t>(to_offset), length}),
-      [](fuse_req_t asked, const Outcome<uint64_t>& bytes) { ::fuse_reply_write(asked, *bytes); });
+  FuseDispatcher& shell = dispatcher_of(request);
+  shell.answer({request, "copy_file_range", to_node},
+               shell.files.copy_range(FuseDispatcher::own_handle(*from), from_offset,
+                                      FuseDispatcher::own_handle(*to),
+                                      {static_cast<uint64_t>(to_offset), length}),
+               [](fuse_req_t asked, const ErrnoResult<uint64_t>& bytes) {
+                 ::fuse_reply_write(asked, *bytes);
+               });
 }
 
 }  // namespace
 
 // Each change of names is durable when it is answered, so there is no fsyncdir.
-fuse_lowlevel_ops FuseShell::operations() {
+fuse_lowlevel_ops FuseDispatcher::operations() {
   return {.init = on_init,
           .lookup = on_lookup,
           .forget = on_forget,

@@ -73,7 +73,7 @@ struct stat fuse_stat(const mount::Stat& stat) {
 }
 
 // The cluster never uses an id again, so generations are not needed.
-fuse_entry_param fuse_entry(const mount::Entry& entry) {
+fuse_entry_param fuse_entry(const mount::KernelEntry& entry) {
   return {.ino = entry.node,
           .generation = 0,
           .attr = fuse_stat(entry.stat),
@@ -81,7 +81,7 @@ fuse_entry_param fuse_entry(const mount::Entry& entry) {
           .entry_timeout = fuse_seconds(entry.valid_for)};
 }
 
-struct statvfs fuse_space(const mount::Space& space) {
+struct statvfs fuse_space(const mount::FileSystemSpace& space) {
   struct statvfs out{};
   out.f_bsize = out.f_frsize = kSpaceUnitBytes;
   out.f_blocks = space.bytes / kSpaceUnitBytes;
@@ -150,7 +150,7 @@ metadata::FileLock range_lock_of(const struct flock& lock, uint64_t owner) {
   return out;
 }
 
-metadata::FileLock whole_lock_of(int operation, uint64_t owner) {
+metadata::FileLock whole_file_lock_of(int operation, uint64_t owner) {
   metadata::FileLock out{.owner = owner, .whole = true};
   if ((operation & LOCK_SH) != 0) out.type = LockType::kShared;
   if ((operation & LOCK_EX) != 0) out.type = LockType::kExclusive;

@@ -17,8 +17,8 @@ namespace dogfs::tool {
 
 double fuse_seconds(Duration duration);
 struct stat fuse_stat(const mount::Stat& stat);
-fuse_entry_param fuse_entry(const mount::Entry& entry);
-struct statvfs fuse_space(const mount::Space& space);
+fuse_entry_param fuse_entry(const mount::KernelEntry& entry);
+struct statvfs fuse_space(const mount::FileSystemSpace& space);
 // The result has the type F_UNLCK if there is no conflicting lock.
 struct flock fuse_lock(const std::optional<metadata::FileLock>& lock);
 
@@ -28,6 +28,6 @@ mount::OpenMode open_mode_of(int flags);
 std::optional<mount::NewInode> new_inode_of(mode_t mode, dev_t device);
 mount::StatChange stat_change_of(const struct stat& values, int to_set, WallTime now);
 metadata::FileLock range_lock_of(const struct flock& lock, uint64_t owner);
-metadata::FileLock whole_lock_of(int operation, uint64_t owner);
+metadata::FileLock whole_file_lock_of(int operation, uint64_t owner);
 
 }  // namespace dogfs::tool

@@ -16,7 +16,8 @@ constexpr size_t kAccountRecordBytesMax = 64 * limits::kMiB;
 
 // `find` is getpwuid_r(3) or a sibling, whose manual lists the errors that mean "not found".
 template <class Value, class Record, class Member>
-mount::Outcome<std::optional<Value>> look_up_account(auto find, auto key, Member Record::* member) {
+mount::ErrnoResult<std::optional<Value>> look_up_account(auto find, auto key,
+                                                         Member Record::* member) {
   for (size_t size = 4 * limits::kKiB;; size *= 4) {
     std::vector<char> strings(size);
     Record record{};
@@ -31,14 +32,16 @@ mount::Outcome<std::optional<Value>> look_up_account(auto find, auto key, Member
 
 }  // namespace
 
-Task<mount::Outcome<std::optional<std::string>>> MachineAccounts::name_of(Kind kind, uint32_t id) {
+Task<mount::ErrnoResult<std::optional<std::string>>> MachineAccounts::name_of(Kind kind,
+                                                                              uint32_t id) {
   return offload(env_.operations(), threads_, 0, [kind, id] {
     return kind == Kind::kUser ? look_up_account<std::string>(::getpwuid_r, id, &passwd::pw_name)
                                : look_up_account<std::string>(::getgrgid_r, id, &group::gr_name);
   });
 }
 
-Task<mount::Outcome<std::optional<uint32_t>>> MachineAccounts::id_of(Kind kind, std::string name) {
+Task<mount::ErrnoResult<std::optional<uint32_t>>> MachineAccounts::id_of(Kind kind,
+                                                                         std::string name) {
   return offload(env_.operations(), threads_, 0, [kind, name = std::move(name)] {
     return kind == Kind::kUser
                ? look_up_account<uint32_t>(::getpwnam_r, name.c_str(), &passwd::pw_uid)

@@ -17,8 +17,8 @@ class MachineAccounts final : public mount::Accounts {
  public:
   MachineAccounts(Env& env, Compute& threads) : env_(env), threads_(threads) {}
 
-  Task<mount::Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) override;
-  Task<mount::Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) override;
+  Task<mount::ErrnoResult<std::optional<std::string>>> name_of(Kind kind, uint32_t id) override;
+  Task<mount::ErrnoResult<std::optional<uint32_t>>> id_of(Kind kind, std::string name) override;
   Task<std::vector<uint32_t>> groups_of(uint32_t thread) override;
 
  private:

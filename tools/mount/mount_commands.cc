@@ -68,7 +68,7 @@ struct MountRequest {
   std::string flags;
 };
 
-bool lies_in(const std::filesystem::path& path, const std::filesystem::path& directory) {
+bool is_under_directory(const std::filesystem::path& path, const std::filesystem::path& directory) {
   std::error_code ignored;
   const auto relative =
       std::filesystem::weakly_canonical(path, ignored).lexically_relative(directory);
@@ -142,7 +142,7 @@ Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& targ
   plan.trust = std::move(trust);
 
   TRY(directory, free_mount_point(request.directory));
-  if (target.local && lies_in(target.local->directory(), directory))
+  if (target.local && is_under_directory(target.local->directory(), directory))
     return fail(Code::kInvalid, "{} holds the cluster's own files; mount at an empty directory",
                 request.directory);
   plan.directory = std::move(directory);
@@ -166,7 +166,7 @@ Result<void> await_mountable(const MountRequest& request, MountPlan& plan, Outpu
   }
 }
 
-Result<void> mount_as_asked(const MountRequest& request, Output& output) {
+Result<void> run_mount_command(const MountRequest& request, Output& output) {
   TRY(target, find_cluster(request.cluster));
   TRY(plan, plan_of(request, target));
   TRY_VOID(check_fuse_device());
@@ -194,7 +194,7 @@ Result<void> mount_as_asked(const MountRequest& request, Output& output) {
   std::ignore = ::chdir("/");
   return supervise_mount(plan, [&] {
     output.object(answer);
-    tell_service_manager("READY=1");
+    notify_service_manager("READY=1");
   });
 }
 
@@ -228,7 +228,8 @@ void add_mount_command(CLI::App& app, Output& output) {
       .option("--flags", request->flags,
               "Flags of mount(8): suid, dev, noexec [default: nosuid,nodev]")
       .on_run([&output, request] {
-        if (const auto done = mount_as_asked(*request, output); !done) output.error(done.error());
+        if (const auto done = run_mount_command(*request, output); !done)
+          output.error(done.error());
       });
 }
 
@@ -237,7 +238,7 @@ struct UnmountRequest {
   bool force = false;
 };
 
-Result<void> unmount_as_asked(const UnmountRequest& request, Output& output) {
+Result<void> run_unmount_command(const UnmountRequest& request, Output& output) {
   TRY(directory, resolve_mount_point(request.directory));
   TRY_VOID(unmount(directory, request.force));
   output.object({{"unmounted", directory.string()}});
@@ -254,7 +255,8 @@ void add_mount_commands(CLI::App& app, Output& output) {
   command.argument("DIR", request->directory, "Where DogFS is mounted")
       .flag("-f,--force", request->force, "Unmount even if in use; programs get errors")
       .on_run([&output, request] {
-        if (const auto done = unmount_as_asked(*request, output); !done) output.error(done.error());
+        if (const auto done = run_unmount_command(*request, output); !done)
+          output.error(done.error());
       });
 }
 

@@ -12,7 +12,7 @@
 namespace dogfs::tool {
 namespace {
 
-std::string mount_metrics_text(const FuseShell& shell) {
+std::string mount_metrics_text(const FuseDispatcher& shell) {
   Metrics metrics;
   for (const auto& [name, counts] : shell.counts)
     metrics.add("dogfs_mount", counts, metric_label("operation", name));
@@ -46,7 +46,7 @@ std::string mount_metrics_text(const FuseShell& shell) {
   return metrics.text();
 }
 
-Task<> answer_scrape(FuseShell& shell, nodes::HttpExchange& exchange) {
+Task<> answer_scrape(FuseDispatcher& shell, nodes::HttpExchange& exchange) {
   const nodes::HttpRequest& request = exchange.request();
   const bool is_scrape = request.method == "GET" && request.path == "/metrics";
   nodes::HttpResponse response{.status = is_scrape ? 200 : 404};
@@ -57,7 +57,7 @@ Task<> answer_scrape(FuseShell& shell, nodes::HttpExchange& exchange) {
 
 }  // namespace
 
-Task<> serve_mount_metrics(FuseShell& shell, std::unique_ptr<Listener> listener) {
+Task<> serve_mount_metrics(FuseDispatcher& shell, std::unique_ptr<Listener> listener) {
   nodes::HttpServer server(shell.env, {.connections = 16}, [&shell](nodes::HttpExchange& exchange) {
     return answer_scrape(shell, exchange);
   });

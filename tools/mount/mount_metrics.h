@@ -6,11 +6,11 @@
 
 #include "core/env/network.h"
 #include "core/env/task.h"
-#include "tools/mount/fuse_shell.h"
+#include "tools/mount/fuse_dispatcher.h"
 
 namespace dogfs::tool {
 
 // Answers GET /metrics. Ends only by cancellation; the shell outlives it.
-Task<> serve_mount_metrics(FuseShell& shell, std::unique_ptr<Listener> listener);
+Task<> serve_mount_metrics(FuseDispatcher& shell, std::unique_ptr<Listener> listener);
 
 }  // namespace dogfs::tool

@@ -59,9 +59,9 @@ class MountSupervisor {
     if (outcome) {
       log_.info("mounted {} at {}", plan_.source, plan_.directory.string());
       on_ready();
-      outcome = keep_served();
+      outcome = keep_worker_running();
     }
-    take_out();
+    detach_mount();
     if (worker_ != 0) ::kill(worker_, SIGKILL);
     device_.close();
     if (generation_ > 0 && entry_) log_.info("unmounted {}", plan_.directory.string());
@@ -107,7 +107,7 @@ class MountSupervisor {
     return receive_report(channel.receiver, kStopLimit);
   }
 
-  Result<void> keep_served() {
+  Result<void> keep_worker_running() {
     for (;;) {
       const std::optional<int> status = await_worker();
       const bool is_over = stop_by_ || (status && is_unmounted());
@@ -124,7 +124,7 @@ class MountSupervisor {
               ? std::string(" by SIG") + ::sigabbrev_np(WTERMSIG(*status))
               : "");
       if (SupervisorClock::now() - started_ < kRestartsApart) ::poll(nullptr, 0, kLookEveryMs);
-      if (!status) take_out();
+      if (!status) detach_mount();
       const auto started = status ? start_worker() : mount_and_start();
       if (!started && !started.error().is(Code::kClosed)) return started;
     }
@@ -160,7 +160,7 @@ class MountSupervisor {
     if (signal.ssi_signo == SIGCHLD) return true;
     // A second signal does not wait for the cluster.
     stop_by_ = SupervisorClock::now() + (stop_by_ ? 0s : kStopLimit);
-    take_out();
+    detach_mount();
     ::kill(worker_, SIGTERM);
     ::kill(worker_, SIGCONT);
     return true;
@@ -172,7 +172,7 @@ class MountSupervisor {
   }
 
   // After an unmount, a later mount may have the same directory and the same device number.
-  void take_out() {
+  void detach_mount() {
     const auto now = find_mount(plan_.directory);
     if (!now || !entry_ || now->device != entry_->device) return;
     if (is_unmounted() && !is_dead_mount(*now)) return;

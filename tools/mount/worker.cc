@@ -23,7 +23,7 @@
 #include "tools/client/client_program.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/mount/fuse_channel.h"
-#include "tools/mount/fuse_shell.h"
+#include "tools/mount/fuse_dispatcher.h"
 #include "tools/mount/machine_accounts.h"
 #include "tools/mount/mount_metrics.h"
 #include "tools/mount/reports.h"
@@ -151,7 +151,7 @@ class MountWorker {
   MachineAccounts accounts_{env_, account_threads_};
   nodes::Client client_;
   mount::FileSystem files_;
-  FuseShell shell_;
+  FuseDispatcher shell_;
 };
 
 }  // namespace

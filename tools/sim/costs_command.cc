@@ -51,7 +51,7 @@ bool report_costs(Output& output, const sim::CostRow& ceilings, const CostsBySca
   sim::CostRow row{.operation = ceilings.operation, .groups = ceilings.groups};
   for (size_t i = 0; i < counted.size(); ++i) {
     const Result<sim::Costs>& costs = counted[i].at(row.operation);
-    const bool within = costs && sim::excesses(*costs, ceilings.costs[i]).empty();
+    const bool within = costs && sim::counts_above_ceilings(*costs, ceilings.costs[i]).empty();
     all_within = all_within && within;
     row.costs[i] = costs.value_or(sim::Costs{});
     nlohmann::json object = {{"type", "costs"},      {"operation", row.operation},
@@ -87,7 +87,7 @@ Result<void> check_request_work(Output& output, bool table) {
       return other.request == row.request && other.part == row.part;
     });
     const sim::Costs most = found == ceilings.end() ? sim::Costs{} : found->work;
-    const bool within = sim::excesses(row.work, most).empty();
+    const bool within = sim::counts_above_ceilings(row.work, most).empty();
     above += within ? 0 : 1;
     output.object({{"type", "request_work"},
                    {"request", row.request},

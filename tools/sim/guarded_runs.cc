@@ -25,7 +25,7 @@ constexpr uint64_t kRunsForHugePages = 4;
 const sim::World* volatile running_world = nullptr;
 volatile int worlds_of_run = 0;
 
-void tell_time_of_crash(int number) {
+void report_crash_time(int number) {
   if (running_world != nullptr) {
     std::array<char, 64> text{};
     char* end = std::ranges::copy(kCrashMark, text.data()).out;
@@ -44,7 +44,7 @@ void catch_crashes() {
   const stack_t stack{.ss_sp = spare.data(), .ss_flags = 0, .ss_size = spare.size()};
   ::sigaltstack(&stack, nullptr);
   struct sigaction action{};
-  action.sa_handler = tell_time_of_crash;
+  action.sa_handler = report_crash_time;
   action.sa_flags = SA_ONSTACK;
   for (const int fatal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP})
     ::sigaction(fatal, &action, nullptr);
@@ -69,7 +69,7 @@ RunLine line_of_crash(Error error) {
 
 }  // namespace
 
-Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunTold& told) {
+Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunCallback& told) {
   if (runs.count == 0) return {};
   return run_jobs(
       {.workers = runs.workers, .first = 0, .last = runs.count - 1, .deadline = runs.deadline},
@@ -95,7 +95,7 @@ Result<RunLine> run_guarded(const std::function<RunLine()>& make) {
   return result;
 }
 
-RunLine run_capsule(const sim::Capsule& capsule, const std::string& mutant,
+RunLine run_capsule(const sim::Reproducer& capsule, const std::string& mutant,
                     sim::RunOptions options) {
   plant(mutant);
   worlds_of_run = options.drill_alone ? 1 : 0;

@@ -13,25 +13,25 @@
 
 namespace dogfs::tool {
 
-using Deadline = std::optional<std::chrono::steady_clock::time_point>;
+using RunDeadline = std::optional<std::chrono::steady_clock::time_point>;
 
 struct GuardedRuns {
   uint32_t workers = 1;
   uint64_t count = 1;
-  Deadline deadline = {};  // runs still in flight at this time are abandoned
+  RunDeadline deadline = {};  // runs still in flight at this time are abandoned
 };
 
 // In a worker: makes the run of this number, from 0.
 using MakeRun = std::function<RunLine(uint64_t number)>;
 // Called in the parent process as each run ends. Returning false stops all runs.
-using RunTold = std::function<bool(uint64_t number, RunLine line)>;
+using RunCallback = std::function<bool(uint64_t number, RunLine line)>;
 
 // kIo when no process can be made.
-Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunTold& told);
+Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunCallback& told);
 Result<RunLine> run_guarded(const std::function<RunLine()>& make);
 
 // For a MakeRun: plants the mutant, if one is named, and runs the capsule.
-RunLine run_capsule(const sim::Capsule& capsule, const std::string& mutant,
+RunLine run_capsule(const sim::Reproducer& capsule, const std::string& mutant,
                     sim::RunOptions options = {});
 
 }  // namespace dogfs::tool

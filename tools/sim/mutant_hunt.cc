@@ -14,10 +14,11 @@ namespace {
 // More seeds to choose from save little.
 constexpr uint64_t kSeedsOfRoundMax = 48;
 
-class Hunt {
+class MutantHunt {
  public:
-  Hunt(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants, const HuntNews& news)
-      : seeds_(seeds), news_(news) {
+  MutantHunt(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants,
+             const HuntCallbacks& news)
+      : seeds_(seeds), callbacks_(news) {
     for (HuntedMutant& hunted : mutants)
       living_.push_back({.hunted = &hunted, .choice = sim::SeedChoice(*hunted.mutant)});
   }
@@ -25,21 +26,22 @@ class Hunt {
   Result<void> run() {
     while (!living_.empty()) {
       TRY_VOID(run_clean());
-      const std::vector<Trial> trials = choose_trials();
-      if (trials.empty() && !has_more_seeds()) break;
-      TRY_VOID(run_trials(trials));
-      std::erase_if(living_, [](const Quarry& one) { return one.hunted->killed_by_seed > 0; });
+      const std::vector<MutantRun> mutant_runs = choose_mutant_runs();
+      if (mutant_runs.empty() && !has_more_seeds()) break;
+      TRY_VOID(execute_mutant_runs(mutant_runs));
+      std::erase_if(living_,
+                    [](const TargetMutant& one) { return one.hunted->killed_by_seed > 0; });
     }
-    for (const Quarry& quarry : living_) quarry.hunted->seeds = seeds_.count();
+    for (const TargetMutant& quarry : living_) quarry.hunted->seeds = seeds_.count();
     return {};
   }
 
  private:
-  struct Quarry {
+  struct TargetMutant {
     HuntedMutant* hunted;
     sim::SeedChoice choice;
   };
-  struct Trial {
+  struct MutantRun {
     HuntedMutant* hunted;
     uint64_t seed;
   };
@@ -55,9 +57,9 @@ class Hunt {
         }));
     for (RunLine& line : lines) {
       line.result.seed = seeds_.seed_at(done_++);
-      news_.ran_clean(line.result);
+      callbacks_.ran_clean(line.result);
       if (!line.result.ok()) continue;  // its failure would prove nothing
-      for (Quarry& quarry : living_)
+      for (TargetMutant& quarry : living_)
         quarry.choice.add(line.result,
                           line.mutants_reached[std::string(quarry.hunted->mutant->id)]);
       clean_tallies_[line.result.seed] = std::move(line.result.tally);
@@ -66,22 +68,23 @@ class Hunt {
   }
 
   // A mutant gets several seeds only as far as the workers need it: all but one may be in vain.
-  std::vector<Trial> choose_trials() {
-    std::vector<Trial> trials;
+  std::vector<MutantRun> choose_mutant_runs() {
+    std::vector<MutantRun> mutant_runs;
     for (size_t asked = 0; asked < seeds_.workers; asked += living_.size())
-      for (Quarry& quarry : living_)
+      for (TargetMutant& quarry : living_)
         if (const auto seed = quarry.choice.take(has_more_seeds()))
-          trials.push_back({.hunted = quarry.hunted, .seed = *seed});
-    return trials;
+          mutant_runs.push_back({.hunted = quarry.hunted, .seed = *seed});
+    return mutant_runs;
   }
 
-  Result<void> run_trials(const std::vector<Trial>& trials) {
-    TRY(lines, run_all(trials.size(), [&](uint64_t number) {
-          const auto& [hunted, seed] = trials[number];
+  Result<void> execute_mutant_runs(const std::vector<MutantRun>& mutant_runs) {
+    TRY(lines, run_all(mutant_runs.size(), [&](uint64_t number) {
+          const auto& [hunted, seed] = mutant_runs[number];
           return run_capsule({scenario_of(seeds_, seed), seed}, std::string(hunted->mutant->id));
         }));
-    for (size_t i = 0; i < trials.size(); ++i)
-      if (trials[i].hunted->killed_by_seed == 0) note(*trials[i].hunted, trials[i].seed, lines[i]);
+    for (size_t i = 0; i < mutant_runs.size(); ++i)
+      if (mutant_runs[i].hunted->killed_by_seed == 0)
+        note(*mutant_runs[i].hunted, mutant_runs[i].seed, lines[i]);
     return {};
   }
 
@@ -112,12 +115,12 @@ class Hunt {
     hunted.seeds = (seed - seeds_.seeds.first) / seeds_.step + 1;
     hunted.oracle = sim::oracle_name(meant->oracle);
     for (const auto& one : violations) hunted.fired.emplace(sim::oracle_name(one.oracle));
-    news_.killed(hunted);
+    callbacks_.killed(hunted);
   }
 
   const SeedRunsOptions& seeds_;
-  const HuntNews& news_;
-  std::vector<Quarry> living_;
+  const HuntCallbacks& callbacks_;
+  std::vector<TargetMutant> living_;
   std::map<uint64_t, sim::Tally> clean_tallies_;  // by seed
   uint64_t done_ = 0;                             // seeds that have run without a planted bug
 };
@@ -125,8 +128,8 @@ class Hunt {
 }  // namespace
 
 Result<void> hunt_mutants(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants,
-                          const HuntNews& news) {
-  return Hunt(seeds, mutants, news).run();
+                          const HuntCallbacks& news) {
+  return MutantHunt(seeds, mutants, news).run();
 }
 
 }  // namespace dogfs::tool

@@ -25,13 +25,13 @@ struct HuntedMutant {
   uint64_t fault = 0;  // how often the fault came that it needs
 };
 
-struct HuntNews {
+struct HuntCallbacks {
   std::function<void(const sim::RunResult&)> ran_clean;
   std::function<void(const HuntedMutant&)> killed;
 };
 
 // Ends when all mutants are dead, or the seeds are used up. kIo when no process can be made.
 Result<void> hunt_mutants(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants,
-                          const HuntNews& news);
+                          const HuntCallbacks& news);
 
 }  // namespace dogfs::tool

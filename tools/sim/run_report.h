@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "tools/sim/seed_runs.h"
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 
 namespace dogfs::tool {
 
@@ -40,7 +40,7 @@ class RunReport {
 
  private:
   Output& output_;
-  const Subject subject_;
+  const SelectedRun subject_;
   std::map<uint64_t, std::vector<sim::Violation>> failures_;  // by seed, bounded
   uint64_t failed_ = 0;
   sim::ServiceTable service_;  // client service over the runs of a scenario file

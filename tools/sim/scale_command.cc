@@ -14,7 +14,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint32_t kYardstickServers = 3;
+constexpr uint32_t kBaselineServers = 3;
 constexpr uint64_t kScaleServers = 60;
 
 struct ScaleRequest {
@@ -44,10 +44,10 @@ Result<double> report_scale(Output& output, const sim::ScaleShape& shape, double
 
 Result<void> compare_scales(Output& output, const ScaleRequest& request) {
   const uint64_t servers = request.servers.value_or(kScaleServers);
-  if (servers <= kYardstickServers || servers > limits::kGroupMembersMax / 2)
-    return fail(Code::kInvalid, "--servers must be from {} to {}, not {}", kYardstickServers + 1,
+  if (servers <= kBaselineServers || servers > limits::kGroupMembersMax / 2)
+    return fail(Code::kInvalid, "--servers must be from {} to {}, not {}", kBaselineServers + 1,
                 limits::kGroupMembersMax / 2, servers);
-  sim::ScaleShape shape{.servers = kYardstickServers};
+  sim::ScaleShape shape{.servers = kBaselineServers};
   shape.seed = request.seed.value_or(shape.seed);
   TRY(yardstick, report_scale(output, shape, 0));
   shape.servers = static_cast<uint32_t>(servers);

@@ -22,7 +22,7 @@ bool parse_number(std::string_view text, uint64_t& into) {
 }  // namespace
 
 RunLine run_seed(const SeedRunsOptions& options, uint64_t seed) {
-  const sim::Capsule capsule{scenario_of(options, seed), seed};
+  const sim::Reproducer capsule{scenario_of(options, seed), seed};
   sim::RunOptions run_options;
   run_options.service_table = options.service_table;
   RunLine line = run_capsule(capsule, options.mutant, run_options);

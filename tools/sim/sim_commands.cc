@@ -104,7 +104,7 @@ LogLevel level_of(const std::string& name) {
 Result<void> replay_command_run(Output& output, const SimOptions& options) {
   // A replay line from a build with mutants also works in a build without.
   const std::string mutant = kBugsCanBePlanted ? options.mutant : "";
-  TRY(capsule, (Subject{options.scenario, options.seed, mutant}.load()));
+  TRY(capsule, (SelectedRun{options.scenario, options.seed, mutant}.load()));
   sim::RunOptions run_options;
   if (!output.json()) {
     TRY(before, run_guarded([&] { return run_capsule(capsule, mutant); }));

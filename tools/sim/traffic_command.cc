@@ -54,7 +54,7 @@ Result<void> report_traffic(Output& output, const TrafficRequest& request) {
   TRY(shape, traffic_shape_of(request));
   TRY(figures, sim::measure_traffic(shape));
   const auto seconds = static_cast<uint64_t>(to_ms(sim::kTrafficMeasured) / 1000);
-  for (const sim::TrafficFigures::Server& server : figures.servers) {
+  for (const sim::TrafficMeasurements::Server& server : figures.servers) {
     output.object({{"type", "server"},
                    {"name", server.name},
                    {"leads_root", server.leads_root},

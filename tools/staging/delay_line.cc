@@ -82,7 +82,7 @@ uint64_t bytes_on_wire(std::string_view frame) {
 
 }  // namespace
 
-std::string DelayLine::station_of(uint8_t host) {
+std::string DelayLine::mac_address_of(uint8_t host) {
   return fmt::format("02:00:00:00:01:{:02x}", host);
 }
 
@@ -152,7 +152,7 @@ void DelayLine::choose_offloads() {
   ::ioctl(device_, TUNSETOFFLOAD, offloads);
 }
 
-bool DelayLine::has_rule_for(Way way) {
+bool DelayLine::has_rule_for(DirectedLink way) {
   const std::scoped_lock lock(mutex_);
   return std::ranges::any_of(rules_,
                              [&](const auto& rule) { return rule.second.ways.contains(way); });
@@ -203,19 +203,21 @@ void DelayLine::take(std::string_view bytes) {
   if (bytes.size() <= kToHost || !bytes.substr(kEthernet).starts_with(kStationPrefix) ||
       bytes[kToStation] != kOwnNumber)
     return;
-  const Way way(static_cast<uint8_t>(bytes[kFromHost]), static_cast<uint8_t>(bytes[kToHost]));
+  const DirectedLink way(static_cast<uint8_t>(bytes[kFromHost]),
+                         static_cast<uint8_t>(bytes[kToHost]));
   Frame frame{.bytes = std::string(bytes), .wire_bytes = bytes_on_wire(bytes)};
   frame.bytes[kToStation] = bytes[kToHost];
   frame.bytes[kFromStation] = kOwnNumber;
   const std::scoped_lock lock(mutex_);
   auto leaves = uplinks_[way.first].pass(Moment::clock::now(), frame.wire_bytes);
-  if (leaves && !rules_.empty()) leaves = suffer_faults(frame, way, *leaves);
+  if (leaves && !rules_.empty()) leaves = apply_link_faults(frame, way, *leaves);
   if (!leaves) return;
   frames_.emplace(*leaves + distances_[way], std::move(frame));
   ++frames_delayed_;
 }
 
-std::optional<DelayLine::Moment> DelayLine::suffer_faults(Frame& frame, Way way, Moment at) {
+std::optional<DelayLine::Moment> DelayLine::apply_link_faults(Frame& frame, DirectedLink way,
+                                                              Moment at) {
   Moment leaves = at;
   std::map<sim::FaultKind, uint64_t> worst;
   for (auto& [number, rule] : rules_) {

@@ -27,7 +27,7 @@ namespace dogfs::tool {
 class DelayLine {
  public:
   // The hardware address of the host whose IPv4 address ends with this number.
-  static std::string station_of(uint8_t host);
+  static std::string mac_address_of(uint8_t host);
   static constexpr uint8_t kOwnNumber = 0;
 
   // Makes the device in the calling thread's network. kDenied, kNotFound: no /dev/net/tun.
@@ -36,19 +36,19 @@ class DelayLine {
   DelayLine(const DelayLine&) = delete;
   DelayLine& operator=(const DelayLine&) = delete;
 
-  using Way = std::pair<uint8_t, uint8_t>;  // the numbers of two hosts: from, to
+  using DirectedLink = std::pair<uint8_t, uint8_t>;  // the numbers of two hosts: from, to
   // A fault of links (sim::degrades_links) on these host pairs, which share a limit of bandwidth.
   // Where rules overlap, the worst of each kind holds.
   struct Rule {
     sim::FaultKind kind;
     uint64_t amount = 0;
-    std::set<Way> ways;
+    std::set<DirectedLink> ways;
     std::chrono::steady_clock::time_point busy_until{};
   };
   // Returns the number for remove().
   uint64_t add(Rule rule);
   void remove(uint64_t rule);
-  bool has_rule_for(Way way);
+  bool has_rule_for(DirectedLink way);
   void count(sim::Tally& tally);
   // Adds a fixed latency to the frames from one host to the other, on top of other delays.
   void add_distance(uint8_t from, uint8_t to, Duration distance);
@@ -88,7 +88,7 @@ class DelayLine {
   void relay(const std::stop_token& stop);
   void take(std::string_view bytes);
   // Applies the path's faults to the frame. Returns its delivery time, or nothing if it is lost.
-  std::optional<Moment> suffer_faults(Frame& frame, Way way, Moment at);
+  std::optional<Moment> apply_link_faults(Frame& frame, DirectedLink way, Moment at);
   void pass_on_due_frames();
   void choose_offloads();
 
@@ -98,7 +98,7 @@ class DelayLine {
   uint64_t next_rule_ = 0;
   Random random_{1};
   sim::Tally tally_;
-  std::map<Way, Duration> distances_;
+  std::map<DirectedLink, Duration> distances_;
   std::map<uint8_t, Lane> uplinks_;
   std::map<uint8_t, Lane> downlinks_;
   uint64_t frames_delayed_ = 0;

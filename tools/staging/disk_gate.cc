@@ -63,12 +63,12 @@ void answer_call(int listener, uint64_t id, int error) {
   (void)::ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &response);
 }
 
-bool lies_in(const std::filesystem::path& file, const std::filesystem::path& directory) {
+bool is_under_directory(const std::filesystem::path& file, const std::filesystem::path& directory) {
   return std::ranges::mismatch(directory, file).in1 == directory.end();
 }
 
 // True if the call reads a bad sector. A write over the sector repairs it.
-bool meets_bad_sector(const seccomp_notif& call, const std::string& descriptor,
+bool reads_bad_sector(const seccomp_notif& call, const std::string& descriptor,
                       std::vector<DiskGate::BadSector>& sectors) {
   struct stat file{};
   if (sectors.empty() || ::stat(descriptor.c_str(), &file) != 0) return false;
@@ -87,9 +87,9 @@ DiskGate::~DiskGate() {
 }
 
 // A seccomp filter cannot be removed, so a throwaway thread installs it.
-Result<void> DiskGate::start_behind(const std::string& server,
-                                    std::vector<std::filesystem::path> disks,
-                                    const std::function<Result<void>()>& start) {
+Result<void> DiskGate::start_gated(const std::string& server,
+                                   std::vector<std::filesystem::path> disks,
+                                   const std::function<Result<void>()>& start) {
   std::error_code missing;
   for (auto& disk : disks) disk = std::filesystem::weakly_canonical(disk, missing);
   {
@@ -110,7 +110,7 @@ Result<void> DiskGate::start_behind(const std::string& server,
   return started;
 }
 
-void DiskGate::change(const std::string& server, const std::function<void(Trouble&)>& how) {
+void DiskGate::change(const std::string& server, const std::function<void(DiskBehaviour&)>& how) {
   const std::scoped_lock lock(mutex_);
   how(servers_[server].trouble);
 }
@@ -149,10 +149,10 @@ void DiskGate::serve(const std::stop_token& stop) {
 void DiskGate::receive(int listener) {
   seccomp_notif call{};
   if (::ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) return;
-  if (const auto error = judge(listener, call)) answer_call(listener, call.id, *error);
+  if (const auto error = errno_for_call(listener, call)) answer_call(listener, call.id, *error);
 }
 
-std::optional<int> DiskGate::judge(int listener, const seccomp_notif& call) {
+std::optional<int> DiskGate::errno_for_call(int listener, const seccomp_notif& call) {
   auto& [disks, trouble] = servers_.at(listeners_.at(listener));
   const bool holds = trouble.stalls > 0 || trouble.trap_after || trouble.slow_factor > 1;
   if (!holds && trouble.errors_per_million == 0 && trouble.syncs_to_fail == 0 &&
@@ -163,7 +163,7 @@ std::optional<int> DiskGate::judge(int listener, const seccomp_notif& call) {
   std::error_code gone;
   const std::filesystem::path file = std::filesystem::read_symlink(descriptor, gone);
   const auto disk =
-      std::ranges::find_if(disks, [&](const auto& each) { return lies_in(file, each); });
+      std::ranges::find_if(disks, [&](const auto& each) { return is_under_directory(file, each); });
   if (disk == disks.end()) return 0;
   // A read from the cache, by a thread that must not wait. The server then asks again with pread.
   if (call.data.nr == SYS_preadv2) return EAGAIN;
@@ -177,7 +177,7 @@ std::optional<int> DiskGate::judge(int listener, const seccomp_notif& call) {
       trouble.errors_per_million / (syncs || call.data.nr == SYS_pwrite64 ? 1 : 4);
   const bool fails = trouble.dead_disk == static_cast<size_t>(disk - disks.begin()) ||
                      random_.chance(rate, 1'000'000) ||
-                     meets_bad_sector(call, descriptor, trouble.bad_sectors);
+                     reads_bad_sector(call, descriptor, trouble.bad_sectors);
   effects_ += fails || holds ? 1 : 0;
   if (fails || !holds) return fails ? EIO : 0;
   if (trouble.trap_after > 0U) --*trouble.trap_after;
@@ -189,7 +189,7 @@ std::optional<int> DiskGate::judge(int listener, const seccomp_notif& call) {
 
 void DiskGate::release_due() {
   std::erase_if(held_, [this, now = Clock::now()](const Held& held) {
-    const Trouble& trouble = servers_.at(listeners_.at(held.listener)).trouble;
+    const DiskBehaviour& trouble = servers_.at(listeners_.at(held.listener)).trouble;
     const bool early = held.until > now && trouble.slow_factor > 1;
     if (early || trouble.stalls > 0 || trouble.trap_after == 0U) return false;
     answer_call(held.listener, held.id, 0);

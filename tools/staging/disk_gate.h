@@ -30,7 +30,7 @@ class DiskGate {
     uint64_t offset = 0;
   };
   // The faults currently injected into the disks of one server.
-  struct Trouble {
+  struct DiskBehaviour {
     uint64_t errors_per_million = 0;
     uint64_t syncs_to_fail = 0;  // how many of the next file syncs fail
     uint64_t slow_factor = 1;
@@ -47,9 +47,9 @@ class DiskGate {
 
   // Puts the process that `start` launches behind the gate, as `server` with its data in `disks`.
   // kUnsupported: the kernel lacks seccomp notifications. Other errors come from `start`.
-  Result<void> start_behind(const std::string& server, std::vector<std::filesystem::path> disks,
-                            const std::function<Result<void>()>& start);
-  void change(const std::string& server, const std::function<void(Trouble&)>& how);
+  Result<void> start_gated(const std::string& server, std::vector<std::filesystem::path> disks,
+                           const std::function<Result<void>()>& start);
+  void change(const std::string& server, const std::function<void(DiskBehaviour&)>& how);
   void heal_all();
   // The number of operations that failed or waited so far.
   uint64_t effects();
@@ -58,7 +58,7 @@ class DiskGate {
   using Clock = std::chrono::steady_clock;
   struct Server {
     std::vector<std::filesystem::path> disks;
-    Trouble trouble;
+    DiskBehaviour trouble;
   };
   struct Held {
     int listener = -1;
@@ -69,7 +69,7 @@ class DiskGate {
   void serve(const std::stop_token& stop);
   void receive(int listener);
   // The errno for the call, 0 to let it pass now, or nothing if it is held.
-  std::optional<int> judge(int listener, const seccomp_notif& call);
+  std::optional<int> errno_for_call(int listener, const seccomp_notif& call);
   void release_due();
 
   std::mutex mutex_;

@@ -23,7 +23,7 @@ GroupWatch::GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluste
 Task<> GroupWatch::run() {
   co_await nursery(env_, [this](Nursery& children) {
     children.spawn(admin_.run());
-    if (partitioned_) children.spawn(look_at_groups());
+    if (partitioned_) children.spawn(poll_groups());
     return look();
   });
 }
@@ -39,7 +39,7 @@ Task<> GroupWatch::look() {
   }
 }
 
-Task<> GroupWatch::look_at_groups() {
+Task<> GroupWatch::poll_groups() {
   for (;; co_await env_.sleep(4 * kLookEvery)) {
     const auto shown = co_await sim::ask_about_groups(calls_, proto::ChangeGroupsRequest());
     if (!shown) continue;

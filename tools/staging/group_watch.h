@@ -32,7 +32,7 @@ class GroupWatch {
 
  private:
   Task<> look();
-  Task<> look_at_groups();
+  Task<> poll_groups();
 
   Env& env_;
   nodes::GroupAdmin admin_;

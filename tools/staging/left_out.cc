@@ -34,7 +34,7 @@ bool names_clients(const sim::Scenario& scenario, const std::string& victim) {
 const char* spares_clients(const sim::Fault& fault, const sim::Scenario& scenario) {
   if (!names_clients(scenario, fault.victim) && !names_clients(scenario, fault.peer))
     return nullptr;
-  if (!strikes_links(fault.kind)) return "the clients and gateways are one process";
+  if (!is_link_fault(fault.kind)) return "the clients and gateways are one process";
   return clients_with_hosts(scenario).empty() ? "more than 32 clients share one address" : nullptr;
 }
 
@@ -44,13 +44,13 @@ bool is_of_clients(const std::string& node) {
   return node.starts_with("client") || node.starts_with("gateway") || node.starts_with("mount");
 }
 
-bool strikes_links(FaultKind kind) {
+bool is_link_fault(FaultKind kind) {
   return kind == FaultKind::kPartition || sim::degrades_links(kind);
 }
 
 std::vector<std::string> clients_with_hosts(const sim::Scenario& scenario) {
   const auto strikes_clients = [&scenario](const sim::Fault& fault) {
-    return strikes_links(fault.kind) &&
+    return is_link_fault(fault.kind) &&
            (names_clients(scenario, fault.victim) || names_clients(scenario, fault.peer));
   };
   std::vector<std::string> clients = sim::client_hosts(scenario);
@@ -67,7 +67,7 @@ bool fills_disks(const sim::Scenario& scenario) {
          !has_fault(scenario, {FaultKind::kLostDisk, FaultKind::kMissingMount});
 }
 
-bool troubles_disks(const sim::Scenario& scenario) {
+bool has_disk_faults(const sim::Scenario& scenario) {
   const auto is_trap = [](const sim::Fault& fault) {
     return (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss) &&
            fault.amount > 0;

@@ -19,12 +19,12 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario, bool 
 // Whether disks are made full: StagedCluster::mount_own_disks has to come first.
 bool fills_disks(const sim::Scenario& scenario);
 // Whether a fault needs the DiskGate.
-bool troubles_disks(const sim::Scenario& scenario);
+bool has_disk_faults(const sim::Scenario& scenario);
 
 // Whether a node name or a role refers to clients. Gateways count as clients.
 bool is_of_clients(const std::string& node);
 // Whether this kind of fault affects network links. Only such faults can be applied to clients.
-bool strikes_links(sim::FaultKind kind);
+bool is_link_fault(sim::FaultKind kind);
 // The clients and gateways that get a host in the staged network: all, or none if no link of theirs
 // differs from the others or they are too many.
 std::vector<std::string> clients_with_hosts(const sim::Scenario& scenario);

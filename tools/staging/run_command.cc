@@ -109,7 +109,7 @@ Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const st
   auto result = [&]() -> Result<StagedResult> {
     StagedCluster cluster(std::move(laid_out), *network);
     if (fills_disks(scenario)) TRY_VOID(cluster.mount_own_disks());
-    if (troubles_disks(scenario)) cluster.gate_disks(Random(seed));
+    if (has_disk_faults(scenario)) cluster.gate_disks(Random(seed));
     if (scenario.cluster.older_build && !request.older_program.empty())
       cluster.begin_with_older(fs::absolute(request.older_program).string());
     return run_staged(scenario, cluster, options);

@@ -33,7 +33,7 @@ std::vector<std::string> service_cells(const ServiceValues& values, std::string 
           std::move(name)};
 }
 
-bool fared_worse(const ServiceValues& kind, const ServiceValues& all) {
+bool performed_worse(const ServiceValues& kind, const ServiceValues& all) {
   if (kind.share && all.share && *kind.share < *all.share / 2) return true;
   if (kind.median && all.median && *kind.median > 10 * *all.median + 50ms) return true;
   return kind.pause > 2 * all.pause + 1s;
@@ -79,7 +79,7 @@ void print_service(Output& output, const sim::ServiceTable& table) {
     if (all == kinds.end()) continue;
     lines.add(service_cells(all->second, name));
     for (const auto& [kind, values] : kinds)
-      if (fared_worse(values, all->second)) lines.add(service_cells(values, "  only " + kind));
+      if (performed_worse(values, all->second)) lines.add(service_cells(values, "  only " + kind));
   }
   if (!lines.empty()) {
     output.line(table.runs == 1

@@ -100,7 +100,7 @@ Result<void> StagedCluster::start(const LocalNode& node) {
                           state.older ? older_program_ : "");
   };
   return network_.within(node.name, [&] {
-    return gate_ ? gate_->start_behind(node.name, disks(node), start) : start();
+    return gate_ ? gate_->start_gated(node.name, disks(node), start) : start();
   });
 }
 
@@ -128,7 +128,7 @@ void StagedCluster::hold_back(const std::string& server) {
   ++states_[server].down;
 }
 
-Result<size_t> StagedCluster::look_after() {
+Result<size_t> StagedCluster::supervise_servers() {
   const std::lock_guard lock(mutex_);
   size_t ended = 0;
   for (const auto& node : cluster_.nodes()) {
@@ -200,7 +200,7 @@ Result<void> StagedCluster::lose_disk(const std::string& server) {
   for (const auto& disk : disks(node)) TRY_VOID(erase_all(disk));
   states_[server].lost = true;
   if (gate_)
-    gate_->change(server, [](DiskGate::Trouble& trouble) {
+    gate_->change(server, [](DiskGate::DiskBehaviour& trouble) {
       trouble.dead_disk.reset();
       trouble.bad_sectors.clear();
     });
@@ -255,7 +255,7 @@ Result<void> StagedCluster::make_unreadable(const std::string& server, uint64_t 
     const DiskGate::BadSector sector{file.st_ino,
                                      random.below(static_cast<uint64_t>(file.st_size))};
     gate_->change(server,
-                  [&](DiskGate::Trouble& trouble) { trouble.bad_sectors.push_back(sector); });
+                  [&](DiskGate::DiskBehaviour& trouble) { trouble.bad_sectors.push_back(sector); });
   }
   return {};
 }

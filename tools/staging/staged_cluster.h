@@ -39,7 +39,7 @@ class StagedCluster {
   // Keeps start_all() from starting this server. bring_back() starts it later.
   void hold_back(const std::string& server);
   // Restarts servers that exited by themselves, as a service manager would. Returns their number.
-  Result<size_t> look_after();
+  Result<size_t> supervise_servers();
   Result<void> stop_all();
 
   Result<void> take_down(const std::string& server);  // kill -9
@@ -64,8 +64,8 @@ class StagedCluster {
   // Before start_all(): the servers start behind a gate, which lets their disks fail.
   void gate_disks(Random random) { gate_.emplace(random); }
   // Changes the faults of the server's disks. Requires gate_disks().
-  void trouble_disks(const std::string& server,
-                     const std::function<void(DiskGate::Trouble&)>& how) {
+  void inject_disk_fault(const std::string& server,
+                         const std::function<void(DiskGate::DiskBehaviour&)>& how) {
     gate_->change(server, how);
   }
   Result<void> make_unreadable(const std::string& server, uint64_t sectors, Random random);

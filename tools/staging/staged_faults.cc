@@ -6,7 +6,7 @@
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
-#include "sim/run/cluster/builds.h"
+#include "sim/run/cluster/server_builds.h"
 #include "sim/run/scenario/node_sets.h"
 #include "tools/staging/left_out.h"
 
@@ -33,7 +33,8 @@ bool takes_down(FaultKind kind) {
 
 StagedFaults::StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& cluster,
                            GroupWatch& watch, const sim::Scenario& scenario,
-                           sim::Recording& recording, sim::FaultLog& log, Random random, Tell tell)
+                           sim::Recording& recording, sim::FaultLog& log, Random random,
+                           EventCallback tell)
     : env_(env),
       clock_(clock),
       cluster_(cluster),
@@ -112,7 +113,8 @@ Task<> StagedFaults::stage(Fault planned, Duration at) {
   if (fault.kind == FaultKind::kReset)
     co_return co_await stage_on(planned, fault, std::string(sim::Recording::kNetwork));
   co_await nursery(env_, [&](Nursery& children) {
-    for (auto& victim : aim(fault)) children.spawn(stage_on(planned, fault, std::move(victim)));
+    for (auto& victim : choose_victims(fault))
+      children.spawn(stage_on(planned, fault, std::move(victim)));
     return children.join();
   });
 }
@@ -129,7 +131,8 @@ Task<> StagedFaults::stage_on(Fault planned, Fault fault, std::string victim) {
   const size_t strike = comes ? log_.begin(planned, began) : 0;
   const End end = comes ? co_await begin(fault, victim) : End();
   if (trap) {
-    cluster_.trouble_disks(victim, [](DiskGate::Trouble& disks) { disks.trap_after.reset(); });
+    cluster_.inject_disk_fault(victim,
+                               [](DiskGate::DiskBehaviour& disks) { disks.trap_after.reset(); });
     trapped_.erase(victim);
   }
   if (!comes) co_return;
@@ -146,13 +149,14 @@ Task<> StagedFaults::stage_on(Fault planned, Fault fault, std::string victim) {
 }
 
 Task<bool> StagedFaults::await_trap(std::string victim, uint64_t operations) {
-  cluster_.trouble_disks(victim, [=](DiskGate::Trouble& disks) { disks.trap_after = operations; });
+  cluster_.inject_disk_fault(
+      victim, [=](DiskGate::DiskBehaviour& disks) { disks.trap_after = operations; });
   const Instant end = std::min(clock_.now() + kTrapPatience, Instant(scenario_.faults_until));
   bool sprung = false;
   while (!sprung && clock_.now() < end) {
     co_await env_.sleep(5ms);
-    cluster_.trouble_disks(victim,
-                           [&](DiskGate::Trouble& disks) { sprung = disks.trap_after == 0U; });
+    cluster_.inject_disk_fault(
+        victim, [&](DiskGate::DiskBehaviour& disks) { sprung = disks.trap_after == 0U; });
   }
   co_return sprung;
 }
@@ -166,13 +170,13 @@ Task<StagedFaults::End> StagedFaults::begin(Fault fault, std::string victim) {
       co_await offload(env_, 0, [this, &fault, victim, random = random_.fork("act", begun_)] {
         return act(fault, victim, random);
       });
-  if (!begun) troubles_.push_back(begun.error());
+  if (!begun) staging_errors_.push_back(begun.error());
   co_return begun.value_or(End());
 }
 
 Task<> StagedFaults::end(End end) {
   if (auto ended = co_await offload(env_, 0, std::move(end)); !ended)
-    troubles_.push_back(ended.error());
+    staging_errors_.push_back(ended.error());
 }
 
 Task<> StagedFaults::begin_lasting() {
@@ -185,7 +189,7 @@ Task<> StagedFaults::begin_lasting() {
       fault.peer = peers.front();
       excused_.insert(fault.peer);
     }
-    for (const auto& victim : aim(fault)) {
+    for (const auto& victim : choose_victims(fault)) {
       excused_.insert(victim);
       recording_.begin(victim, sim::Recording::Kind::kFault, clock_.now(), fault_in_words(planned));
       log_.begin(planned, clock_.now());
@@ -239,7 +243,7 @@ Result<StagedFaults::End> StagedFaults::act(const Fault& fault, const std::strin
     case FaultKind::kPowerLoss:
       TRY_VOID(cluster.take_down(victim));
       return [&cluster, victim] { return cluster.bring_back(victim); };
-    default: return trouble_disks(fault, victim, random);
+    default: return inject_disk_fault(fault, victim, random);
   }
 }
 
@@ -248,8 +252,9 @@ DutyCycle& StagedFaults::slow_down(const std::string& victim, uint64_t factor) {
   return cycles_.emplace_back(cluster_, victim, factor);
 }
 
-Result<StagedFaults::End> StagedFaults::trouble_disks(const Fault& fault, const std::string& victim,
-                                                      Random random) {
+Result<StagedFaults::End> StagedFaults::inject_disk_fault(const Fault& fault,
+                                                          const std::string& victim,
+                                                          Random random) {
   if (fault.kind == FaultKind::kSectorErrors) {
     TRY_VOID(cluster_.make_unreadable(victim, fault.amount, random));
     return End();
@@ -258,7 +263,7 @@ Result<StagedFaults::End> StagedFaults::trouble_disks(const Fault& fault, const 
   const bool dies = fault.kind == FaultKind::kDeadDisk;
   if (dies && (scenario_.cluster.disks < 2 || !victim.starts_with(kChunk))) return End();
   const auto set = [this, fault, victim, disk = random.below(scenario_.cluster.disks)](bool on) {
-    cluster_.trouble_disks(victim, [&](DiskGate::Trouble& disks) {
+    cluster_.inject_disk_fault(victim, [&](DiskGate::DiskBehaviour& disks) {
       if (fault.kind == FaultKind::kDiskErrors) disks.errors_per_million = on ? fault.amount : 0;
       if (fault.kind == FaultKind::kFailedSync) disks.syncs_to_fail = on ? fault.amount : 0;
       if (fault.kind == FaultKind::kDiskSlow) disks.slow_factor = on ? fault.amount : 1;
@@ -272,11 +277,12 @@ Result<StagedFaults::End> StagedFaults::trouble_disks(const Fault& fault, const 
   return dies && !fault.duration ? End() : [set] { return set(false); };
 }
 
-StagedNetwork::Ways StagedFaults::ways_of(const Fault& fault, const std::string& victim) {
+StagedNetwork::DirectedLinks StagedFaults::directed_links_of(const Fault& fault,
+                                                             const std::string& victim) {
   std::vector<std::string> others = peers_of(fault);
   std::ranges::replace(others, std::string(kProgram), std::string(StagedNetwork::kClients));
   std::erase(others, victim);
-  StagedNetwork::Ways ways;
+  StagedNetwork::DirectedLinks ways;
   for (const auto& other : others) {
     if (fault.direction != Direction::kOut) ways.emplace_back(other, victim);
     if (fault.direction != Direction::kIn) ways.emplace_back(victim, other);
@@ -287,9 +293,10 @@ StagedNetwork::Ways StagedFaults::ways_of(const Fault& fault, const std::string&
 // Each direction has a limit of bandwidth of its own.
 Result<StagedFaults::End> StagedFaults::degrade_links(const Fault& fault,
                                                       const std::string& victim) {
-  StagedNetwork::Ways in;
-  StagedNetwork::Ways out;
-  for (const auto& way : ways_of(fault, victim)) (way.first == victim ? out : in).push_back(way);
+  StagedNetwork::DirectedLinks in;
+  StagedNetwork::DirectedLinks out;
+  for (const auto& way : directed_links_of(fault, victim))
+    (way.first == victim ? out : in).push_back(way);
   TRY(end_in, cluster_.network().degrade(fault, in));
   TRY(end_out, cluster_.network().degrade(fault, out));
   return [end_in, end_out]() -> Result<void> {
@@ -299,7 +306,7 @@ Result<StagedFaults::End> StagedFaults::degrade_links(const Fault& fault,
 }
 
 Result<StagedFaults::End> StagedFaults::cut_off(const Fault& fault, const std::string& victim) {
-  const StagedNetwork::Ways ways = ways_of(fault, victim);
+  const StagedNetwork::DirectedLinks ways = directed_links_of(fault, victim);
   StagedNetwork& network = cluster_.network();
   for (const auto& [from, to] : ways) TRY_VOID(network.cut(from, to));
   return [&network, ways]() -> Result<void> {
@@ -314,9 +321,9 @@ std::vector<std::string> StagedFaults::all(std::string_view kind) const {
   return names;
 }
 
-std::vector<std::string> StagedFaults::aim(Fault& fault) {
+std::vector<std::string> StagedFaults::choose_victims(Fault& fault) {
   std::vector<std::string> struck = victims(fault.victim);
-  if (!strikes_links(fault.kind)) std::erase_if(struck, is_of_clients);
+  if (!is_link_fault(fault.kind)) std::erase_if(struck, is_of_clients);
   if (fault.kind != FaultKind::kPartition || !sim::is_node_set(fault.victim)) return struck;
   std::vector<std::string> far_side = peers_of(fault);
   for (const std::string& host : struck) std::erase(far_side, host);

@@ -24,11 +24,11 @@ namespace dogfs::tool {
 class StagedFaults {
  public:
   // Called with a description of each event as it happens.
-  using Tell = std::function<void(const std::string& what)>;
+  using EventCallback = std::function<void(const std::string& what)>;
   // All reference arguments must outlive this object.
   StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& cluster, GroupWatch& watch,
                const sim::Scenario& scenario, sim::Recording& recording, sim::FaultLog& log,
-               Random random, Tell tell);
+               Random random, EventCallback tell);
 
   // Returns when all faults have ended.
   Task<> run();
@@ -37,7 +37,7 @@ class StagedFaults {
   const std::set<std::string>& excused() const { return excused_; }
   uint64_t begun() const { return begun_; }
   // The errors that occurred while injecting faults.
-  const std::vector<Error>& troubles() const { return troubles_; }
+  const std::vector<Error>& staging_errors() const { return staging_errors_; }
 
  private:
   using End = std::function<Result<void>()>;
@@ -48,7 +48,7 @@ class StagedFaults {
   Task<> upgrade_at_once(std::vector<std::string> servers);
   Task<> repeat(sim::Fault fault);
   Task<> stage(sim::Fault planned, Duration at);
-  // `fault` is `planned` as adjusted by aim().
+  // `fault` is `planned` as adjusted by choose_victims().
   Task<> stage_on(sim::Fault planned, sim::Fault fault, std::string victim);
   // False: the victim made too few operations on its disks.
   Task<bool> await_trap(std::string victim, uint64_t operations);
@@ -56,13 +56,14 @@ class StagedFaults {
   Task<> end(End end);
   Result<End> act(const sim::Fault& fault, const std::string& victim, Random random);
   DutyCycle& slow_down(const std::string& victim, uint64_t factor);
-  Result<End> trouble_disks(const sim::Fault& fault, const std::string& victim, Random random);
-  StagedNetwork::Ways ways_of(const sim::Fault& fault, const std::string& victim);
+  Result<End> inject_disk_fault(const sim::Fault& fault, const std::string& victim, Random random);
+  StagedNetwork::DirectedLinks directed_links_of(const sim::Fault& fault,
+                                                 const std::string& victim);
   Result<End> degrade_links(const sim::Fault& fault, const std::string& victim);
   Result<End> cut_off(const sim::Fault& fault, const std::string& victim);
   // Returns the nodes that the fault can strike. If they are one side of a partition, the fault's
   // peer becomes the list of the other side.
-  std::vector<std::string> aim(sim::Fault& fault);
+  std::vector<std::string> choose_victims(sim::Fault& fault);
   std::vector<std::string> victims(const std::string& victim);
   std::vector<std::string> hosts_called(const std::string& name);
   std::vector<std::string> peers_of(const sim::Fault& fault);
@@ -76,9 +77,9 @@ class StagedFaults {
   sim::Recording& recording_;
   sim::FaultLog& log_;
   Random random_;
-  const Tell tell_;
+  const EventCallback tell_;
   std::set<std::string> excused_;
-  std::vector<Error> troubles_;
+  std::vector<Error> staging_errors_;
   std::set<std::string> trapped_;
   std::mutex cycles_mutex_;  // faults begin on threads of a pool
   std::list<DutyCycle> cycles_;

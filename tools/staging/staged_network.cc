@@ -67,7 +67,7 @@ std::vector<std::pair<unsigned, unsigned>> established_connections() {
   return ports;
 }
 
-int this_space() { return ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC); }
+int current_net_namespace() { return ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC); }
 
 void write_line(const char* path, const std::string& line) { std::ofstream(path) << line; }
 
@@ -101,9 +101,9 @@ StagedNetwork::~StagedNetwork() {
 }
 
 Result<void> StagedNetwork::set_up() {
-  spaces_[kClients] = this_space();
+  spaces_[kClients] = current_net_namespace();
   TRY_VOID(ip({"link", "set", "lo", "up"}));
-  TRY_VOID(ip({"link", "add", kBridge, "address", DelayLine::station_of(number_of(kClients)),
+  TRY_VOID(ip({"link", "add", kBridge, "address", DelayLine::mac_address_of(number_of(kClients)),
                "type", "bridge"}));
   TRY_VOID(ip({"address", "add", address_of(kClients) + "/24", "dev", kBridge}));
   TRY_VOID(ip({"link", "set", kBridge, "up"}));
@@ -114,7 +114,7 @@ Result<void> StagedNetwork::set_up() {
 Result<void> StagedNetwork::add(const std::string& host) {
   const int clients = spaces_.at(kClients);
   if (::unshare(CLONE_NEWNET) != 0) return fail_errno(errno, "a network namespace");
-  const int space = this_space();
+  const int space = current_net_namespace();
   if (space < 0 || ::setns(clients, CLONE_NEWNET) != 0)
     return fail_errno(errno, "a network namespace");
   spaces_[host] = space;
@@ -124,7 +124,8 @@ Result<void> StagedNetwork::add(const std::string& host) {
   return within(host, [&]() -> Result<void> {
     TRY_VOID(ip({"link", "set", "lo", "up"}));
     TRY_VOID(ip({"address", "add", address_of(host) + "/24", "dev", kInterface}));
-    return ip({"link", "set", kInterface, "address", DelayLine::station_of(number_of(host)), "up"});
+    return ip(
+        {"link", "set", kInterface, "address", DelayLine::mac_address_of(number_of(host)), "up"});
   });
 }
 
@@ -147,7 +148,7 @@ Result<void> StagedNetwork::within(const std::string& host,
 
 Result<void> StagedNetwork::set_neighbour(const std::string& from, const std::string& to) {
   const char* const port = from.empty() ? kBridge : kInterface;
-  const bool lost = cuts_[{from, to}] > 0;
+  const bool lost = partitions_[{from, to}] > 0;
   const bool degraded = delay_line_ && delay_line_->has_rule_for({number_of(from), number_of(to)});
   return within(from, [&]() -> Result<void> {
     if (!lost && !degraded && !distant_.contains({from, to}))
@@ -156,19 +157,19 @@ Result<void> StagedNetwork::set_neighbour(const std::string& from, const std::st
                  : Result<void>();
     diverted_.insert({from, to});
     return ip({"neighbour", "replace", address_of(to), "lladdr",
-               lost ? kNobody : DelayLine::station_of(DelayLine::kOwnNumber), "dev", port, "nud",
-               "permanent"});
+               lost ? kNobody : DelayLine::mac_address_of(DelayLine::kOwnNumber), "dev", port,
+               "nud", "permanent"});
   });
 }
 
 Result<void> StagedNetwork::cut(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
-  return cuts_[{from, to}]++ == 0 ? set_neighbour(from, to) : Result<void>();
+  return partitions_[{from, to}]++ == 0 ? set_neighbour(from, to) : Result<void>();
 }
 
 Result<void> StagedNetwork::join(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
-  return --cuts_[{from, to}] == 0 ? set_neighbour(from, to) : Result<void>();
+  return --partitions_[{from, to}] == 0 ? set_neighbour(from, to) : Result<void>();
 }
 
 Result<void> StagedNetwork::make_delay_line() {
@@ -217,7 +218,7 @@ DelayLine::Traffic StagedNetwork::traffic(const std::string& host) {
 }
 
 Result<std::function<Result<void>()>> StagedNetwork::degrade(const sim::Fault& fault,
-                                                             const Ways& ways) {
+                                                             const DirectedLinks& ways) {
   const std::lock_guard lock(mutex_);
   TRY_VOID(make_delay_line());
   DelayLine::Rule rule{.kind = fault.kind, .amount = fault.amount, .ways = {}};

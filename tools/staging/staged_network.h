@@ -47,10 +47,10 @@ class StagedNetwork {
   // Drops all packets from `from` to `to`, until join() has been called as often as cut().
   Result<void> cut(const std::string& from, const std::string& to);
   Result<void> join(const std::string& from, const std::string& to);
-  using Ways = std::vector<std::pair<std::string, std::string>>;  // from, to
+  using DirectedLinks = std::vector<std::pair<std::string, std::string>>;  // from, to
   // Applies a link fault (sim::degrades_links) to these host pairs, until the returned function is
   // called. Errors as DelayLine::make.
-  Result<std::function<Result<void>()>> degrade(const sim::Fault& fault, const Ways& ways);
+  Result<std::function<Result<void>()>> degrade(const sim::Fault& fault, const DirectedLinks& ways);
   // Adds a permanent latency from `from` to `to`, as between different sites.
   Result<void> add_distance(const std::string& from, const std::string& to, Duration distance);
   // Gives all hosts their links and distances, once. This program's own traffic bypasses them.
@@ -75,7 +75,7 @@ class StagedNetwork {
   const std::vector<std::string> hosts_;
   std::map<std::string, int> spaces_;  // descriptors, by host
   std::mutex mutex_;
-  std::map<std::pair<std::string, std::string>, int> cuts_;
+  std::map<std::pair<std::string, std::string>, int> partitions_;
   std::set<std::pair<std::string, std::string>> distant_;
   std::set<std::pair<std::string, std::string>> diverted_;  // links with a neighbour entry
   std::unique_ptr<DelayLine> delay_line_;                   // created when a link is first slowed

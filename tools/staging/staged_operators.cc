@@ -55,7 +55,7 @@ Task<Result<bool>> StagedOperators::bring_back(std::set<std::string> excused) {
     if (const std::string name = fmt::format("meta-{}", i); !excused.contains(name))
       members.push_back(name);
   if (scenario_.operator_every > 0s) co_await group_.bring_back(std::move(members));
-  co_await servers_.let_all_serve();
+  co_await servers_.cancel_all_drains();
   co_return true;
 }
 

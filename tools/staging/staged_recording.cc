@@ -8,7 +8,7 @@
 
 namespace dogfs::tool {
 
-void StagedRecorder::saw(Instant now, const nodes::GroupView& view) {
+void StagedRecorder::record_view(Instant now, const nodes::GroupView& view) {
   if (view.term < term_) return;
   if (view.term > term_) {
     if (!leader_.empty()) recording_.set_lead(leader_, 0, now, "");

@@ -18,7 +18,7 @@ class StagedRecorder {
   StagedRecorder(sim::Recording& recording, uint32_t full_margin)
       : recording_(recording), full_margin_(full_margin) {}
 
-  void saw(Instant now, const nodes::GroupView& view);
+  void record_view(Instant now, const nodes::GroupView& view);
   // Adds the servers' log lines since the start of the run to the recording.
   void read_logs(const LocalCluster& cluster, std::chrono::system_clock::time_point began);
 

@@ -78,10 +78,10 @@ class Run {
     TRY_VOID(done);
     TRY_VOID(stopped);
     if (signal != 0) return fail(Code::kUnavailable, "interrupted");
-    TRY_VOID(judge());
+    TRY_VOID(check_outcome());
     count();
     record();
-    sim::ServiceTable service = judge_service();
+    sim::ServiceTable service = verify_service();
     recording_.violations = violations_.kept();
     return StagedResult{violations_.kept(), std::move(tally_), std::move(recording_),
                         std::move(service)};
@@ -137,11 +137,12 @@ class Run {
     tell("the cluster stands");
     GroupWatch watch(env, cluster_.local().metadata_addresses(), cluster_.local().cluster(),
                      partitioned());
-    watch.on_view([this](const nodes::GroupView& view) { recorder_.saw(clock_.now(), view); });
+    watch.on_view(
+        [this](const nodes::GroupView& view) { recorder_.record_view(clock_.now(), view); });
     Result<void> result;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(watch.run());
-      children.spawn(look_after(env));
+      children.spawn(supervise_servers(env));
       return live(env, children, client, watch, result);
     });
     co_return result;
@@ -168,9 +169,9 @@ class Run {
   }
 
   // Servers that end by themselves come back, as on a machine with a service manager.
-  Task<> look_after(Env& env) {
+  Task<> supervise_servers(Env& env) {
     for (;; co_await env.sleep(kLookAfterEvery)) {
-      const auto ended = co_await offload(env, 0, [this] { return cluster_.look_after(); });
+      const auto ended = co_await offload(env, 0, [this] { return cluster_.supervise_servers(); });
       if (ended) tally_["servers_ended"] += *ended;
     }
   }
@@ -190,7 +191,8 @@ class Run {
       children.spawn(stage(env, faults, operators));
       return children.join();
     });
-    for (const Error& trouble : faults.troubles()) result = fail(trouble.in("staging a fault"));
+    for (const Error& trouble : faults.staging_errors())
+      result = fail(trouble.in("staging a fault"));
     tally_["faults"] = faults.begun();
     operators.count(tally_);
     if (!result) co_return;
@@ -259,12 +261,12 @@ class Run {
     }
   }
 
-  Result<void> judge() {
+  Result<void> check_outcome() {
     // Nothing tells in which order the entries of different groups were committed.
     Result<StagedLog> log = fail(Code::kNotFound, "the cluster has several logs");
     if (!partitioned()) log = read_committed(cluster_.local(), committed_);
     if (!log && !log.error().is(Code::kNotFound)) return fail(log.error());
-    workloads_.judge({.verified = verified_, .commands = log ? &log->commands : nullptr});
+    workloads_.find_violations({.verified = verified_, .commands = log ? &log->commands : nullptr});
     if (!log) {
       if (scenario_.expect.elections_max || scenario_.expect.riskiest_first)
         tell("elections_max and riskiest_first are not judged: " + log.error().message);
@@ -278,7 +280,7 @@ class Run {
   }
 
   // Call it after record(), which reads the servers' logs.
-  sim::ServiceTable judge_service() {
+  sim::ServiceTable verify_service() {
     sim::ServiceRecord service;
     service.samples = workloads_.samples();
     fault_log_.describe_in(service);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 
 namespace dogfs::tool {
 namespace {
@@ -10,15 +10,15 @@ namespace {
 constexpr ptrdiff_t kEventsBefore = 12;
 constexpr ptrdiff_t kEventsAfter = 6;
 
-struct Happening {
+struct NearbyEvent {
   Instant at;
   uint32_t node = 0;
   std::string text;
   size_t order = 0;  // among the events of one instant
 };
 
-std::vector<Happening> happenings_of(const sim::Recording& recording) {
-  std::vector<Happening> all;
+std::vector<NearbyEvent> nearby_events_of(const sim::Recording& recording) {
+  std::vector<NearbyEvent> all;
   for (const auto& note : recording.notes()) all.push_back({note.at, note.node, note.text});
   for (const auto& span : recording.spans()) {
     if (span.kind == SpanKind::kDown) continue;  // the notes report downtime
@@ -32,7 +32,8 @@ std::vector<Happening> happenings_of(const sim::Recording& recording) {
                      fmt::format("{}: {}", outcome_word(span.outcome), span.label)});
   }
   for (size_t i = 0; i < all.size(); ++i) all[i].order = i;
-  std::ranges::sort(all, {}, [](const Happening& each) { return std::pair(each.at, each.order); });
+  std::ranges::sort(all, {},
+                    [](const NearbyEvent& each) { return std::pair(each.at, each.order); });
   return all;
 }
 
@@ -44,13 +45,13 @@ std::string events_near(const sim::Recording& recording, Instant moment) {
     if (span.kind == SpanKind::kFault && span.time.from <= moment && moment < span.time.until)
       text += fmt::format("Fault active since {}: {}, {}\n", moment_text(span.time.from),
                           recording.nodes()[span.node], span.label);
-  const std::vector<Happening> all = happenings_of(recording);
+  const std::vector<NearbyEvent> all = nearby_events_of(recording);
   const auto add = [&](auto first, auto last) {
     for (; first != last; ++first)
       text += fmt::format("{:>10}  {:<10} {}\n", moment_text(first->at),
                           recording.nodes()[first->node], first->text);
   };
-  const auto next = std::ranges::upper_bound(all, moment, {}, &Happening::at);
+  const auto next = std::ranges::upper_bound(all, moment, {}, &NearbyEvent::at);
   add(next - std::min(kEventsBefore, next - all.begin()), next);
   text += fmt::format("{:>10}  >>>> INEVITABLE FROM HERE\n", moment_text(moment));
   add(next, next + std::min(kEventsAfter, all.end() - next));

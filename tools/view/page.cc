@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 #include "tools/view/svg.h"
 #include "tools/view/view.h"
 
@@ -29,7 +29,7 @@ std::string view_file(std::string_view name) {
 }
 
 // Each text is stored once in the page, and rows name it by its number.
-class Texts {
+class StringTable {
  public:
   size_t operator()(const std::string& text) {
     const auto [found, is_new] = numbers_.try_emplace(text, list_.size());
@@ -49,11 +49,11 @@ json end_json(const sim::Interval& time) {
 
 void add_events(const sim::Recording& recording, json& run) {
   constexpr uint32_t kRowsMax = 6;
-  const Lanes layout = lay_out_lanes(recording, kRowsMax);
-  Texts text;
+  const LaneLayout layout = lay_out_lanes(recording, kRowsMax);
+  StringTable text;
   for (const char* list : {"lanes", "spans", "notes", "messages", "states", "margins"})
     run[list] = json::array();
-  for (const Lanes::Lane& lane : layout.lanes) run["lanes"].push_back({lane.node, lane.rows});
+  for (const LaneLayout::Lane& lane : layout.lanes) run["lanes"].push_back({lane.node, lane.rows});
   for (size_t i = 0; i < recording.spans().size(); ++i) {
     const auto& span = recording.spans()[i];
     run["spans"].push_back({microseconds_of(span.time.from), end_json(span.time), span.node,

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 #include "tools/view/view.h"
 
 namespace dogfs::tool {
@@ -78,7 +78,7 @@ class TraceWriter {
          {"name", text}});
   }
   void write_spans() {
-    const Lanes layout = lay_out_lanes(recording_, kRowsMax);
+    const LaneLayout layout = lay_out_lanes(recording_, kRowsMax);
     for (size_t i = 0; i < recording_.spans().size(); ++i) {
       const auto& span = recording_.spans()[i];
       uint32_t track = std::to_underlying(Track::kFirstRow) + layout.rows[i];

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 #include "tools/view/service_charts.h"
 #include "tools/view/svg.h"
 #include "tools/view/view.h"
@@ -23,7 +23,7 @@ class Picture {
     svg_.text({kInset, 28}, headline_of(recording_), "strong");
     svg_.text({kInset, 48}, recording_.command, "quiet small");
     double bottom = kMarginTop + kMarginHeight;
-    for (const Lanes::Lane& lane : layout_.lanes) {
+    for (const LaneLayout::Lane& lane : layout_.lanes) {
       lanes_[lane.node] = {bottom, lane.rows * kRow + 6};
       svg_.line({kInset, bottom}, {kRight, bottom}, "");
       svg_.text({kInset, bottom + 16}, recording_.nodes()[lane.node], "");
@@ -141,7 +141,7 @@ class Picture {
   }
 
   const sim::Recording& recording_;
-  const Lanes layout_;
+  const LaneLayout layout_;
   Instant until_;
   std::optional<Instant> failed_;
   std::map<uint32_t, Svg::Point> lanes_;  // the top and the height of each node's lane

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 
 namespace dogfs::tool {
 namespace {

@@ -1,6 +1,6 @@
 #include "tools/view/view.h"
 
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 
 namespace dogfs::tool {
 

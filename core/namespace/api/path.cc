@@ -58,7 +58,7 @@ Result<> check_name(std::string_view name) {
                 "a name in the path is empty: two slashes follow each other, or one is at the end");
   }
   if (name.size() > limits::kNameBytesMax) {
-    return fail(Code::kTooLarge, Reason::kPathTooLong,
+    return fail(Code::kTooLarge, ErrorReason::kPathTooLong,
                 "the name {} has {} bytes; at most {} are allowed", shown(name), name.size(),
                 limits::kNameBytesMax);
   }
@@ -78,7 +78,7 @@ Result<> check_name(std::string_view name) {
 
 Result<std::vector<std::string_view>> parse_path(std::string_view path) {
   if (path.size() > limits::kPathBytesMax) {
-    return fail(Code::kTooLarge, Reason::kPathTooLong,
+    return fail(Code::kTooLarge, ErrorReason::kPathTooLong,
                 "the path {} has {} bytes; at most {} are allowed. To reach what lies deeper, move "
                 "a directory on the way to it up",
                 shown(path), path.size(), limits::kPathBytesMax);
@@ -101,7 +101,7 @@ Result<std::vector<std::string_view>> parse_path(std::string_view path) {
     at = end + 1;
   }
   if (names.size() > limits::kPathDepthMax) {
-    return fail(Code::kTooLarge, Reason::kPathTooLong,
+    return fail(Code::kTooLarge, ErrorReason::kPathTooLong,
                 "the path {} has {} levels; at most {} are allowed. To reach what lies deeper, "
                 "move a directory on the way to it up",
                 shown(path), names.size(), limits::kPathDepthMax);

@@ -49,16 +49,16 @@ inline Slot stripe_slot(SlotRange slots, InodeId directory, std::string_view nam
 // The entry of the group that owns the slot, as far as `groups` knows. `groups` is a map by group
 // id that includes the root group.
 template <class Groups>
-auto owner_in(Groups& groups, Slot slot) {
+auto group_owning_slot(Groups& groups, Slot slot) {
   return std::prev(groups.upper_bound(GroupId(slot.value)));
 }
 
 // The position of an answer names the group in its highest bits, and the log index in the others.
 inline constexpr int kPositionIndexBits = 48;
-inline LogIndex position_in(GroupId group, LogIndex index) {
+inline LogIndex make_group_position(GroupId group, LogIndex index) {
   return LogIndex(uint64_t{group.value} << kPositionIndexBits | index.value);
 }
-inline GroupId group_at(LogIndex position) {
+inline GroupId group_of_position(LogIndex position) {
   return GroupId(static_cast<uint32_t>(position.value >> kPositionIndexBits));
 }
 inline LogIndex index_at(LogIndex position) {

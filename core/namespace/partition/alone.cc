@@ -9,7 +9,7 @@
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/groups/group_credits.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/shared_settings.h"
 #include "core/namespace/store/tables.h"
 
@@ -17,15 +17,15 @@ namespace dogfs::metadata {
 namespace {
 
 // Allows access to the unlocked rows that this group holds, and records how to undo writes.
-class AloneGuard final : public RowGuard {
+class SingleGroupGuard final : public RowGuard {
  public:
-  AloneGuard(const Tables& tables, bool stale)
+  SingleGroupGuard(const Tables& tables, bool stale)
       : tables_(tables), slots_(tables.local().slots()), stale_(stale) {
     tables_.store().set_guard(this);
   }
-  ~AloneGuard() override { tables_.store().set_guard(nullptr); }
-  AloneGuard(const AloneGuard&) = delete;
-  AloneGuard& operator=(const AloneGuard&) = delete;
+  ~SingleGroupGuard() override { tables_.store().set_guard(nullptr); }
+  SingleGroupGuard(const SingleGroupGuard&) = delete;
+  SingleGroupGuard& operator=(const SingleGroupGuard&) = delete;
 
   void read(const std::string& key) override {
     if (!stale_) require_readable(tables_, key);
@@ -34,7 +34,7 @@ class AloneGuard final : public RowGuard {
     const SharedDirectory* shared = mark_of(*parsed);
     if (is_everywhere(*parsed, shared)) return;
     const Slot owner = owning_slot(*parsed, shared);
-    if (slots_.contains(owner)) return note_own(*parsed, key);
+    if (slots_.contains(owner)) return note_local_key(*parsed, key);
     if (!tables_.unguarded().tree().find(key) &&
         !MUTANT("M311", "another group's row counts as absent"))
       refer(*parsed, owner);
@@ -44,7 +44,7 @@ class AloneGuard final : public RowGuard {
     const key::Parsed where{
         .id = key::id_of(keys.begin), .tag = key::tag_of(keys.begin), .tail = {}};
     if (!slots_.contains(slots) && !is_everywhere(where, mark_of(where))) {
-      if (slots.meets(slots_)) hinder({});
+      if (slots.meets(slots_)) throw_conflict({});
       refer(where, Slot(slots.first));
     }
     at_home_ = true;
@@ -58,20 +58,20 @@ class AloneGuard final : public RowGuard {
     read(key::directory(directory));
     if (tables_.unguarded().shared(directory) != nullptr &&
         !MUTANT("M312", "a group's partial sum counts as the total"))
-      hinder({});
+      throw_conflict({});
     if (!stale_) require_sum_readable(tables_, directory);
   }
 
   void read_facts(FileHandle file) override {
     read(key::file(file));
-    if (tables_.unguarded().shared(file)) hinder({});
+    if (tables_.unguarded().shared(file)) throw_conflict({});
   }
 
   void read_backlog() override {}
 
   void write(const std::string& key, InodeId resized_in) override {
     const key::Parsed parsed = *key::parse(key);
-    if (parsed.tag != Tag::kSettings && !is_own(parsed)) hinder({});
+    if (parsed.tag != Tag::kSettings && !is_own(parsed)) throw_conflict({});
     at_home_ = true;
     const auto [known, is_new] = undo_.try_emplace(key);
     if (resized_in) known->second.resized_in = resized_in;
@@ -83,7 +83,7 @@ class AloneGuard final : public RowGuard {
     read(is_file ? key::file(entry.file()) : key::directory(entry.id));
     if (is_file ? tables_.unguarded().shared(entry.file()).has_value()
                 : tables_.unguarded().shared(entry.id) != nullptr)
-      hinder({});
+      throw_conflict({});
   }
 
   void count(InodeId directory) override {
@@ -91,23 +91,24 @@ class AloneGuard final : public RowGuard {
     if (tables_.unguarded().lends(directory))
       uses_before_.try_emplace(directory, tables_.unguarded().usage().below(directory));
   }
-  void give_out(uint64_t, Tag) override {}
+  void note_allocated_id(uint64_t, Tag) override {}
 
   // All growth is charged to the quota credits, even growth that no quota may refuse.
   void spend_credits(Tables& tables) const {
     for (const auto& [directory, before] : uses_before_)
       if (!spend_credit(tables, directory,
                         growth_between(before, tables.unguarded().usage().below(directory))))
-        hinder({});
+        throw_conflict({});
   }
 
   // Runs after the operation, when the new values of the written rows are known.
   void check_writes() const {
-    if (counted_locked_) hinder({.locked = true});
+    if (counted_locked_) throw_conflict({.locked = true});
     for (const auto& [key, before] : undo_) {
       if (key::tag_of(key) == Tag::kSettings) {
         require_readable(tables_, key::tunables());
-        if (differ_in_shared(*decode<SettingsRow>(*before.value), tables_.settings())) hinder({});
+        if (shared_settings_differ(*decode<SettingsRow>(*before.value), tables_.settings()))
+          throw_conflict({});
       } else if (!tables_.unguarded().groups().locks().empty()) {
         const auto row = before.value ? *before.value : tables_.unguarded().tree().find(key);
         require_writable(tables_, keys_to_lock(key, row));
@@ -115,7 +116,7 @@ class AloneGuard final : public RowGuard {
     }
   }
 
-  std::vector<RowWrite> take_undo() {
+  std::vector<RowWrite> take_undo_log() {
     std::vector<RowWrite> writes;
     writes.reserve(undo_.size());
     for (auto& [key, before] : undo_)
@@ -124,7 +125,7 @@ class AloneGuard final : public RowGuard {
   }
 
  private:
-  struct Before {
+  struct UndoRecord {
     std::optional<std::string> value;
     InodeId resized_in;
   };
@@ -146,7 +147,7 @@ class AloneGuard final : public RowGuard {
 
   // Notes that the operation used a row of this group. A path that only passes through shared
   // directories here may still be referred to another group.
-  void note_own(const key::Parsed& parsed, const std::string& key) {
+  void note_local_key(const key::Parsed& parsed, const std::string& key) {
     if (at_home_ || parsed.tag == Tag::kDirectory) return;
     if (parsed.tag == Tag::kDentry)
       own_names_.push_back(key);
@@ -162,7 +163,7 @@ class AloneGuard final : public RowGuard {
 
   [[noreturn]] void refer(const key::Parsed& key, Slot owner) const {
     const auto passes = [this](const std::string& name) { return leads_to_shared(name); };
-    if (at_home_ || !std::ranges::all_of(own_names_, passes)) hinder({});
+    if (at_home_ || !std::ranges::all_of(own_names_, passes)) throw_conflict({});
     Elsewhere elsewhere{.slot = owner.value, .directory = {}};
     if (is_name_key(key)) {
       const InodeId directory(key.id);
@@ -170,7 +171,7 @@ class AloneGuard final : public RowGuard {
       elsewhere = {owner.value, directory, tables_.unguarded().usage().depth(directory),
                    names.first, names.last};
     }
-    hinder({.elsewhere = elsewhere});
+    throw_conflict({.elsewhere = elsewhere});
   }
 
   const Tables& tables_;
@@ -180,31 +181,31 @@ class AloneGuard final : public RowGuard {
   std::vector<std::string> own_names_;
   bool counted_locked_ = false;
   std::map<InodeId, Use> uses_before_;  // for directories with quota credits
-  std::map<std::string, Before> undo_;
+  std::map<std::string, UndoRecord> undo_;
 };
 
 }  // namespace
 
-std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>& work) {
-  AloneGuard guard(tables, false);
-  auto hindrance = hindrance_of([&] {
+std::optional<Conflict> write_alone(Tables& tables, const std::function<void()>& work) {
+  SingleGroupGuard guard(tables, false);
+  auto conflict = catch_conflict([&] {
     if (!tables.unguarded().groups().locks().empty()) require_readable(tables, key::settings());
     work();
     guard.spend_credits(tables);
     guard.check_writes();
   });
   tables.store().set_guard(nullptr);
-  if (hindrance) tables.store().install(guard.take_undo());
-  return hindrance;
+  if (conflict) tables.store().install(guard.take_undo_log());
+  return conflict;
 }
 
-std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
-                                    bool stale) {
-  const AloneGuard guard(tables, stale);
+std::optional<Conflict> read_in_single_group(const Tables& tables,
+                                             const std::function<void()>& work, bool stale) {
+  const SingleGroupGuard guard(tables, stale);
   if (!stale && MUTANT("M5704", "reads wait for the root group's change of the settings"))
-    if (auto locked = hindrance_of([&] { require_readable(tables, key::tunables()); }))
+    if (auto locked = catch_conflict([&] { require_readable(tables, key::tunables()); }))
       return locked;
-  return hindrance_of(work);
+  return catch_conflict(work);
 }
 
 }  // namespace dogfs::metadata

@@ -5,16 +5,16 @@
 #include <functional>
 #include <optional>
 
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 
 namespace dogfs::metadata {
 
 class Tables;
 
 // Returns nothing if `work` completed. After a conflict, all writes of `work` are undone.
-std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>& work);
+std::optional<Conflict> write_alone(Tables& tables, const std::function<void()>& work);
 // Returns nothing if `work` completed. With `stale`, the locks of transactions are ignored.
-std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
-                                    bool stale = false);
+std::optional<Conflict> read_in_single_group(const Tables& tables,
+                                             const std::function<void()>& work, bool stale = false);
 
 }  // namespace dogfs::metadata

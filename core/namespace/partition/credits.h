@@ -16,18 +16,18 @@ class JointView;
 class Tables;
 
 // The increase of each usage counter that has grown. A view's counters may have wrapped around.
-Credit growth_between(const Use& before, const Use& after);
+QuotaCredit growth_between(const Use& before, const Use& after);
 
 // Charges an operation's growth to the quota credits, or redistributes them. Call it after the
 // operation. Throws a Hindrance if the view lacks rows.
 void settle_credits(JointView& view);
 
 // The quota credits to divide in a split, by directory. Call it before the split marks directories.
-std::map<InodeId, Credit> credits_to_split(const Tables& tables);
+std::map<InodeId, QuotaCredit> credits_to_split(const Tables& tables);
 // Divides quota credits between the halves of a split. Call it after shared directories are marked.
-void split_credits(Tables& tables, const std::map<InodeId, Credit>& credits, GroupId upper);
+void split_credits(Tables& tables, const std::map<InodeId, QuotaCredit>& credits, GroupId upper);
 
 // kCorrupt if credits exceed the unused part of their quota. `joined`: the state of all groups.
-Result<> check_credits(const Tables& joined, const std::map<InodeId, Credit>& totals);
+Result<> check_credits(const Tables& joined, const std::map<InodeId, QuotaCredit>& totals);
 
 }  // namespace dogfs::metadata

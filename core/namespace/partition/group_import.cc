@@ -10,7 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/mutation.h"
 #include "core/namespace/rules/cluster/import.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/row_check.h"
 
 namespace dogfs::metadata {
@@ -119,7 +119,7 @@ bool leads_to_rows(const Tables& tables, const key::Parsed& key, std::string_vie
 
 Result<> check_imported_share(const Tables& tables) {
   const SlotRange slots = tables.local().slots();
-  const Marks marks = tables.local().marks();
+  const SharingMarks marks = tables.local().marks();
   for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
     if (key.tag == Tag::kOldRow || (key.tag != Tag::kShared && !is_exported(key, at.value())))
@@ -171,7 +171,7 @@ Response import_at_target(Tables& tables, const EntryContext& entry, const Step&
               slots.group());
 }
 
-bool is_news(const Tables& tables, const placement::Node& node) {
+bool changes_node_row(const Tables& tables, const placement::Node& node) {
   const placement::Node* known = tables.map().find(node.id);
   return known == nullptr || known->changed < node.changed;
 }
@@ -196,7 +196,7 @@ std::optional<FollowImport> next_import_step(const Tables& group, const Tables& 
     return std::nullopt;
   std::vector<const placement::Node*> news;
   for (const auto& [id, node] : root.map().nodes())
-    if (is_news(group, node)) news.push_back(&node);
+    if (changes_node_row(group, node)) news.push_back(&node);
   std::ranges::sort(news, {}, &placement::Node::changed);
   FollowImport step{incarnation, {}, news.size() <= kNodesFollowedAtOnce};
   news.resize(std::min(news.size(), kNodesFollowedAtOnce));
@@ -211,7 +211,7 @@ Response apply(Tables& tables, const EntryContext&, const FollowImport& operatio
     return fail(Code::kPrecondition, "the group has no complete import that waits");
   for (const std::string& bytes : operation.nodes) TRY_VOID(placement::decode_node(bytes));
   for (const std::string& bytes : operation.nodes)
-    if (const placement::Node node = *placement::decode_node(bytes); is_news(tables, node))
+    if (const placement::Node node = *placement::decode_node(bytes); changes_node_row(tables, node))
       TRY_VOID(tables.store().restore(key::node(node.id), bytes));
   if (operation.last) end_import(tables);
   return Done{};

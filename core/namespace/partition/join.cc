@@ -5,7 +5,7 @@
 #include "core/base/check.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
@@ -25,7 +25,7 @@ std::optional<Mark> mark_among(const BTreeView& rows, const std::string& key) {
   return bytes ? std::optional(*unpack<Mark>(*bytes)) : std::nullopt;
 }
 
-Marks marks_among(const BTreeView& rows) {
+SharingMarks marks_among(const BTreeView& rows) {
   return {[&rows](InodeId id) { return mark_among<SharedDirectory>(rows, key::shared(id)); },
           [&rows](FileHandle id) { return mark_among<SharedFile>(rows, key::shared(id)); }};
 }
@@ -50,8 +50,8 @@ Result<> check_derived(const Tables& group) {
   return {};
 }
 
-void add_credit(Credit& total, std::string_view row) {
-  const Credit credit = *unpack<Credit>(row);
+void add_credit(QuotaCredit& total, std::string_view row) {
+  const QuotaCredit credit = *unpack<QuotaCredit>(row);
   total = {total.bytes + credit.bytes, total.entries + credit.entries};
 }
 
@@ -80,7 +80,7 @@ Result<> check_closed(const BTreeView& rows, SlotRange slots, const key::Parsed&
 
 }  // namespace
 
-BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups) {
+BTree rows_after_decisions(const Tables& group, const std::vector<const Tables*>& groups) {
   BTree rows;
   for (Cursor at = group.local().tree().seek(""); at.valid(); at.next())
     rows.put(at.key(), at.value());
@@ -88,7 +88,7 @@ BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups
     for (const auto& [id, lock] : group.local().groups().locks()) {
       if (!coordinator->local().groups().decisions().contains(id)) continue;
       const DecisionRow decision = *coordinator->local().decision(id);
-      for (const Outcome& outcome : decision.outcomes) {
+      for (const CommittedWrites& outcome : decision.outcomes) {
         if (outcome.group != group.local().slots().group() || outcome.since != lock.since) continue;
         for (const RowWrite& write : outcome.writes)
           write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
@@ -112,7 +112,7 @@ Tables join_groups(const std::vector<const Tables*>& groups) {
   Tables joined;
   for (const Tables* group : groups) {
     const SlotRange slots = group->local().slots();
-    const BTree rows = settled_rows(*group, groups);
+    const BTree rows = rows_after_decisions(*group, groups);
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
       if (key.tag == Tag::kShared || key.tag == Tag::kGroup || key.tag == Tag::kLock ||
@@ -132,7 +132,7 @@ Result<> check_groups(const std::vector<const Tables*>& groups) {
   for (const Tables* group : groups) {
     TRY_VOID(check_derived(*group));
     all.try_emplace(group->local().slots().first, group->local().slots(),
-                    settled_rows(*group, groups));
+                    rows_after_decisions(*group, groups));
   }
   uint32_t next = 0;
   for (const auto& [first, group] : all) {
@@ -140,17 +140,17 @@ Result<> check_groups(const std::vector<const Tables*>& groups) {
     next = uint32_t{group.first.last} + 1;
   }
   if (next != kSlots) return fail(Code::kCorrupt, "slot {} has no group", next);
-  std::map<InodeId, Credit> lent;
+  std::map<InodeId, QuotaCredit> lent;
 
   for (const auto& [first, group] : all) {
     const auto& [slots, rows] = group;
-    const Marks marks = marks_among(rows);
+    const SharingMarks marks = marks_among(rows);
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
       if (key.tag == Tag::kCredit) add_credit(lent[key::file_of(key.tail)], at.value());
       if (is_of_one_group(key.tag) || key.tag == Tag::kOldRow) continue;
       TRY_VOID(check_closed(rows, slots, key, at.value()));
-      const Holders holders = holders_of(key, at.value(), marks);
+      const HoldingGroups holders = holders_of(key, at.value(), marks);
       for (const auto& [other_first, other] : all) {
         const auto wanted = holders.include(other.first) ? std::optional(at.value()) : std::nullopt;
         if (const auto found = other.second.find(at.key()); found != wanted)

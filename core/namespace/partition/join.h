@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 
 // The rows of one group, after applying the decided outcomes that it still waits for.
-BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups);
+BTree rows_after_decisions(const Tables& group, const std::vector<const Tables*>& groups);
 
 // Whether the group of these slots owns the row. `rows` supplies the marks of shared directories.
 bool is_owned(const BTreeView& rows, SlotRange slots, const key::Parsed& key);

@@ -7,7 +7,7 @@
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/access/features.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/step_size.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
@@ -23,15 +23,16 @@ std::string mark_key(const key::Parsed& key) {
   return key.tag == Tag::kFile ? key::shared(file_in(key)) : "";
 }
 
-Want want_block(BlockId block) {
+WantedLock want_block(BlockId block) {
   return {SlotRange::of(slot_of(block)),
-          Want::Kind::kRows,
+          WantedLock::Kind::kRows,
           {key::block(block), key::all_of(block.value, Tag::kReferrer).end}};
 }
 
 }  // namespace
 
-JointView::JointView(const Sources& sources, Tables& tables) : sources_(sources), tables_(&tables) {
+JointView::JointView(const RowSources& sources, Tables& tables)
+    : sources_(sources), tables_(&tables) {
   known_.insert(key::settings());
   tables_->store().set_guard(this);
 }
@@ -56,10 +57,10 @@ void JointView::read(const std::string& key) {
   const Slot owner = owning_slot(*parsed, shared);
   const std::string mark = mark_key(*parsed);
   const auto found = sources_.find(key, mark, owner, is_everywhere(*parsed, shared));
-  if (!found) hinder({.wants = wants_for(*parsed, owner)});
+  if (!found) throw_conflict({.wants = locks_wanted_for(*parsed, owner)});
   // Stale groups need not agree. Operations stop the server if a name or an extent leads nowhere.
   if (sources_.stale() && !found->value && (!mark.empty() || parsed->tag == Tag::kBlock))
-    hinder({.changed = true});
+    throw_conflict({.changed = true});
   known_.insert(key);
   if (found->mark) tables_->store().load(mark, *found->mark);
   if (found->value) load(*parsed, key, *found->value);
@@ -81,9 +82,9 @@ void JointView::load(const key::Parsed& parsed, const std::string& key, std::str
 
 // Reads ahead: with a name come its versions, with a block the neighbouring blocks of its file, and
 // with a hard link or a span the others of its file.
-std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
+std::vector<WantedLock> JointView::locks_wanted_for(const key::Parsed& key, Slot owner) {
   const SlotRange slots = SlotRange::of(owner);
-  std::vector<Want> out{{slots, Want::Kind::kRows, KeyInterval::of(key::of(key))}};
+  std::vector<WantedLock> out{{slots, WantedLock::Kind::kRows, KeyInterval::of(key::of(key))}};
   if (is_name_key(key)) {
     const InodeId directory(key.id);
     const std::string name(name_in(key));
@@ -92,24 +93,24 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
           KeyInterval::of(key::dentry(directory, dormant_name(name))),
           key::all_of(key.id, Tag::kDentry, std::string(kVersionSign) + name + '\0'),
           key::all_of(key.id, Tag::kVersionId, name + '\0')})
-      out.push_back({slots, Want::Kind::kRows, keys});
+      out.push_back({slots, WantedLock::Kind::kRows, keys});
   } else if (key.tag == Tag::kFile) {
     for (const std::vector<FileHandle>& kin : kin_) {
       if (std::ranges::find(kin, file_in(key)) == kin.end()) continue;
       for (const FileHandle file : kin)
         if (const std::string row = key::file(file); !known_.contains(row))
           out.push_back(
-              {SlotRange::of(slot_of(file.file)), Want::Kind::kRows, KeyInterval::of(row)});
+              {SlotRange::of(slot_of(file.file)), WantedLock::Kind::kRows, KeyInterval::of(row)});
     }
   } else if (key.tag == Tag::kSlot) {
     // A counter is read only to be raised.
-    out.push_back({slots, Want::Kind::kWrite, out.front().keys});
-    if (shares_work(sources_.own())) out.push_back(want_intent(slots, {}));
+    out.push_back({slots, WantedLock::Kind::kWrite, out.front().keys});
+    if (shares_work(sources_.own())) out.push_back(intent_lock_of(slots, {}));
   } else if (key.tag == Tag::kBlock || key.tag == Tag::kReferrer) {
     // A block's read set includes only its first referrers.
-    const auto want = [&key](BlockId block) -> Want {
+    const auto want = [&key](BlockId block) -> WantedLock {
       if (key.tag == Tag::kBlock) return want_block(block);
-      return {SlotRange::of(slot_of(block)), Want::Kind::kRows,
+      return {SlotRange::of(slot_of(block)), WantedLock::Kind::kRows,
               KeyInterval::of(key::referrer(block, key::file_of(key.tail)))};
     };
     out.push_back(want(BlockId(key.id)));
@@ -119,7 +120,7 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
     const auto at = std::ranges::find(blocks_of_files_, BlockId(key.id)) - blocks_of_files_.begin();
     const size_t first = static_cast<size_t>(at) - std::min<size_t>(at, kBacklogAhead);
     for (size_t i = first; i < std::min(blocks_of_files_.size(), first + kBlocksWantedAhead); ++i)
-      if (Want more = want(blocks_of_files_[i]); !known_.contains(more.keys.begin))
+      if (WantedLock more = want(blocks_of_files_[i]); !known_.contains(more.keys.begin))
         out.push_back(std::move(more));
   }
   return out;
@@ -205,7 +206,7 @@ void JointView::count(InodeId directory) {
   counted_.insert(directory);
 }
 
-void JointView::give_out(uint64_t id, Tag kind) {
+void JointView::note_allocated_id(uint64_t id, Tag kind) {
   (kind == Tag::kBlock ? fresh_blocks_ : fresh_inodes_).insert(id);
 }
 

@@ -1,14 +1,14 @@
 #pragma once
 // JointView: makes empty tables seem to hold the rows of all groups. It loads each row from its
-// Sources when an operation first uses it. The operation writes to the view, and the view remembers
-// each row as it was before. Lives within one execution.
+// RowSources when an operation first uses it. The operation writes to the view, and the view
+// remembers each row as it was before. Lives within one execution.
 
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "core/namespace/partition/sources.h"
+#include "core/namespace/partition/row_sources.h"
 #include "core/namespace/store/groups/row_guard.h"
 #include "core/namespace/store/tables.h"
 
@@ -17,15 +17,15 @@ namespace dogfs::metadata {
 class JointView final : private RowGuard {
  public:
   // `tables` come from Tables::view_over(), and must outlive this object.
-  JointView(const Sources& sources, Tables& tables);
+  JointView(const RowSources& sources, Tables& tables);
   JointView(const JointView&) = delete;
   JointView& operator=(const JointView&) = delete;
 
   Tables& tables() { return *tables_; }
-  const Sources& sources() const { return sources_; }
+  const RowSources& sources() const { return sources_; }
 
   // The rows that were written, by key, with their former values.
-  const std::map<std::string, RowWrite>& former() const { return former_; }
+  const std::map<std::string, RowWrite>& previous_values() const { return former_; }
   // The directories whose usage the operation changed, and a directory's usage as it was loaded.
   const std::set<InodeId>& counted() const { return counted_; }
   Use loaded_use(InodeId directory) const;
@@ -43,12 +43,12 @@ class JointView final : private RowGuard {
   void write(const std::string& key, InodeId resized_in) override;
   void link(const DentryRow& entry) override;
   void count(InodeId directory) override;
-  void give_out(uint64_t id, Tag kind) override;
+  void note_allocated_id(uint64_t id, Tag kind) override;
 
   void load(const key::Parsed& parsed, const std::string& key, std::string_view value);
-  std::vector<Want> wants_for(const key::Parsed& key, Slot owner);
+  std::vector<WantedLock> locks_wanted_for(const key::Parsed& key, Slot owner);
 
-  const Sources& sources_;
+  const RowSources& sources_;
   Tables* const tables_;
   std::set<std::string> known_;  // loaded, written, or known not to exist
   std::map<std::string, RowWrite> former_;

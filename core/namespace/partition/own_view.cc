@@ -15,16 +15,16 @@ namespace {
 // A directory with more names is not searched for shared directories.
 constexpr size_t kNamesSearchedMax = 1024;
 
-class OwnGuard final : public RowGuard {
+class LocalReadGuard final : public RowGuard {
  public:
-  OwnGuard(const Tables& tables, const Moment& moment) : tables_(tables), moment_(moment) {
+  LocalReadGuard(const Tables& tables, const ReadPoint& moment) : tables_(tables), moment_(moment) {
     const bool has_changes = moment.since && tables.store().journal().any_change(*moment.since);
     if (has_changes || !tables.unguarded().groups().locks().empty())
       tables_.store().set_guard(this);
   }
-  ~OwnGuard() override { tables_.store().set_guard(nullptr); }
-  OwnGuard(const OwnGuard&) = delete;
-  OwnGuard& operator=(const OwnGuard&) = delete;
+  ~LocalReadGuard() override { tables_.store().set_guard(nullptr); }
+  LocalReadGuard(const LocalReadGuard&) = delete;
+  LocalReadGuard& operator=(const LocalReadGuard&) = delete;
 
   void read(const std::string& key) override { require_steady(tables_, moment_, key); }
   void read_first(const KeyInterval& keys, SlotRange) override {
@@ -47,11 +47,11 @@ class OwnGuard final : public RowGuard {
   void write(const std::string&, InodeId) override {}
   void link(const DentryRow&) override {}
   void count(InodeId) override {}
-  void give_out(uint64_t, Tag) override {}
+  void note_allocated_id(uint64_t, Tag) override {}
 
  private:
   const Tables& tables_;
-  const Moment moment_;
+  const ReadPoint moment_;
 };
 
 std::optional<InodeId> directory_at(const Tables& tables, std::string_view path) {
@@ -61,23 +61,23 @@ std::optional<InodeId> directory_at(const Tables& tables, std::string_view path)
 }
 
 // Ask the group that owns the directory's names first: it may hold the whole subtree.
-Spread spread_below(const Tables& tables, InodeId directory) {
+QueryFanOut fan_out_below(const Tables& tables, InodeId directory) {
   tables.directory(directory);
   const SharedDirectory* mark = tables.unguarded().shared(directory);
   if (mark == nullptr) return {tables.local().slots(), directory};
-  if (mark->naming == Naming::kAtHome) tables.dentry(directory, kReservedName);
+  if (mark->naming == NameSlotMapping::kAtHome) tables.dentry(directory, kReservedName);
   return {mark->scope, directory};
 }
 
-std::optional<Spread> spread_of_names(const Tables& tables, const ListQuery& query) {
+std::optional<QueryFanOut> spread_of_names(const Tables& tables, const ListQuery& query) {
   const auto directory = directory_at(tables, query.path);
   if (!directory || !tables.directory(*directory)) return std::nullopt;
   const SlotRange names = slots_of_names(*directory, tables.unguarded().shared(*directory));
   if (names.size() == 1 || !names.meets(tables.local().slots())) return std::nullopt;
-  return Spread{names, *directory};
+  return QueryFanOut{names, *directory};
 }
 
-std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& query) {
+std::optional<QueryFanOut> spread_of_keys(const Tables& tables, const ObjectsQuery& query) {
   const InodeId bucket = find_bucket(tables, query.bucket).id;
   const SharedDirectory* mark = bucket ? tables.unguarded().shared(bucket) : nullptr;
   if (mark == nullptr) return std::nullopt;
@@ -87,15 +87,15 @@ std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& q
   std::vector<std::string> names = directories_of_prefix(query.range.prefix);
   names.emplace_back(kLastPiece);
   const InodeId directory = place_of(tables, bucket, std::move(names)).parent();
-  return directory ? spread_below(tables, directory) : Spread{tables.local().slots(), {}};
+  return directory ? fan_out_below(tables, directory) : QueryFanOut{tables.local().slots(), {}};
 }
 
 }  // namespace
 
-std::optional<Hindrance> read_own(const Tables& tables, const Moment& moment,
-                                  const std::function<void()>& work) {
-  const OwnGuard guard(tables, moment);
-  return hindrance_of([&] {
+std::optional<Conflict> read_local_rows(const Tables& tables, const ReadPoint& moment,
+                                        const std::function<void()>& work) {
+  const LocalReadGuard guard(tables, moment);
+  return catch_conflict([&] {
     require_covered(tables, moment);
     work();
   });
@@ -113,7 +113,7 @@ bool may_spread(const Query& query) {
          std::holds_alternative<ObjectsQuery>(query) || std::holds_alternative<UploadsQuery>(query);
 }
 
-std::optional<Spread> spread_of(const Tables& tables, const Query& query) {
+std::optional<QueryFanOut> fan_out_of(const Tables& tables, const Query& query) {
   if (!shares_work(tables) || tables.settings().importing) return std::nullopt;
   if (const auto* list = std::get_if<ListQuery>(&query)) return spread_of_names(tables, *list);
   if (const auto* keys = std::get_if<ObjectsQuery>(&query)) return spread_of_keys(tables, *keys);
@@ -122,10 +122,10 @@ std::optional<Spread> spread_of(const Tables& tables, const Query& query) {
   if (const auto* uploads = std::get_if<UploadsQuery>(&query))
     directory = find_bucket(tables, uploads->bucket).id;
   if (!directory || tables.unguarded().shared(*directory) == nullptr) return std::nullopt;
-  return spread_below(tables, *directory);
+  return fan_out_below(tables, *directory);
 }
 
-bool is_all_here(const Tables& tables, const Spread& spread) {
+bool is_answer_local(const Tables& tables, const QueryFanOut& spread) {
   const SlotRange own = tables.local().slots();
   if (own.contains(spread.slots)) return true;
   if (!own.contains(slots_of_names(spread.directory, tables.unguarded().shared(spread.directory))))

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/namespace/api/queries.h"
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/partition/row_locks.h"
 
 namespace dogfs::metadata {
@@ -17,23 +17,23 @@ namespace dogfs::metadata {
 class Tables;
 
 // Returns nothing if `work` completed and every row that it read is unchanged since `moment`.
-std::optional<Hindrance> read_own(const Tables& tables, const Moment& moment,
-                                  const std::function<void()>& work);
+std::optional<Conflict> read_local_rows(const Tables& tables, const ReadPoint& moment,
+                                        const std::function<void()>& work);
 
 // The groups that contribute to the answer of a listing or a usage query.
-struct Spread {
+struct QueryFanOut {
   SlotRange slots;
   InodeId directory;  // contains all requested entries; 0: the directory does not exist
-  bool operator==(const Spread&) const = default;
+  bool operator==(const QueryFanOut&) const = default;
 };
 
 // The names along the path of the directory that contains all keys with this prefix.
 std::vector<std::string> directories_of_prefix(std::string_view prefix);
 bool may_spread(const Query& query);
-// Returns nothing if the query needs no partial answers from groups. Call it within read_alone(),
-// which may redirect the query to the group of its directory.
-std::optional<Spread> spread_of(const Tables& tables, const Query& query);
+// Returns nothing if the query needs no partial answers from groups. Call it within
+// read_in_single_group(), which may redirect the query to the group of its directory.
+std::optional<QueryFanOut> fan_out_of(const Tables& tables, const Query& query);
 // Whether this group's partial answer is the whole answer.
-bool is_all_here(const Tables& tables, const Spread& spread);
+bool is_answer_local(const Tables& tables, const QueryFanOut& spread);
 
 }  // namespace dogfs::metadata

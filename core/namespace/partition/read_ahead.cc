@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/snapshots/file_parts.h"
 #include "core/namespace/store/tables.h"
@@ -13,37 +13,37 @@ namespace {
 
 // Prefetches the usage totals of the shared directories that a removal step is about to drop.
 void read_ahead_of_sweep(const Tables& view, uint32_t limit) {
-  Hindrance all;
+  Conflict all;
   for (auto above = view.local().next_directory_to_sweep({}); above && limit > 0;
        above = view.local().next_directory_to_sweep(*above)) {
     for (auto child = view.local().first_own_entry(*above, ""); child && limit > 0;
          child = view.local().first_own_entry(*above, child->name + '\0'), --limit) {
       if (!view.local().is_shared_directory(child->dentry)) continue;
-      if (auto missing = hindrance_of([&] { view.use(child->dentry.id); }))
+      if (auto missing = catch_conflict([&] { view.use(child->dentry.id); }))
         std::ranges::move(missing->wants, std::back_inserter(all.wants));
     }
   }
-  if (!all.wants.empty()) hinder(std::move(all));
+  if (!all.wants.empty()) throw_conflict(std::move(all));
 }
 
 void read_ahead_of_move(const Tables& view, const MoveBytes& move) {
-  Hindrance all;
+  Conflict all;
   for (const MovedRange& range : move.ranges)
-    if (auto missing = hindrance_of([&] { view.file(range.file); }))
+    if (auto missing = catch_conflict([&] { view.file(range.file); }))
       std::ranges::move(missing->wants, std::back_inserter(all.wants));
-  if (!all.wants.empty()) hinder(std::move(all));
+  if (!all.wants.empty()) throw_conflict(std::move(all));
 }
 
 void read_ahead_of_part(const Tables& view, const CopyFromSnapshot& copy) {
-  Hindrance all;
+  Conflict all;
   for (const BlockId block : blocks_of_part(copy.part)) {
     const auto read = [&] {
       copy.upload ? void(view.referrer(block, copy.upload->file)) : void(view.block(block));
     };
-    if (auto missing = hindrance_of(read))
+    if (auto missing = catch_conflict(read))
       std::ranges::move(missing->wants, std::back_inserter(all.wants));
   }
-  if (!all.wants.empty()) hinder(std::move(all));
+  if (!all.wants.empty()) throw_conflict(std::move(all));
 }
 
 }  // namespace
@@ -57,9 +57,9 @@ void read_ahead(const Tables& view, const Operation& operation) {
   const auto* join = std::get_if<Concatenate>(&operation);
   if (join == nullptr) return;
   const auto target = entry_at(view, join->path);
-  Hindrance all;
+  Conflict all;
   const auto collect = [&all](const auto& read) {
-    if (auto missing = hindrance_of(read))
+    if (auto missing = catch_conflict(read))
       std::ranges::move(missing->wants, std::back_inserter(all.wants));
   };
   size_t blocks = 0;
@@ -78,12 +78,12 @@ void read_ahead(const Tables& view, const Operation& operation) {
     });
   }
   // Packed files share their blocks, and the first missing block brings its neighbours along.
-  const auto key = [](const Want& want) {
+  const auto key = [](const WantedLock& want) {
     return std::tie(want.keys, want.kind, want.slots.first);
   };
   std::ranges::sort(all.wants, {}, key);
   all.wants.erase(std::ranges::unique(all.wants, {}, key).begin(), all.wants.end());
-  if (!all.wants.empty()) hinder(std::move(all));
+  if (!all.wants.empty()) throw_conflict(std::move(all));
 }
 
 }  // namespace dogfs::metadata

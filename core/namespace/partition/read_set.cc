@@ -6,7 +6,7 @@
 
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/access/features.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -21,21 +21,21 @@ constexpr int kLevelsAhead = 8;
 constexpr size_t kChainRows = 2;         // one name, plus a row to prove that it is the only name
 constexpr size_t kChainStepsMax = 1024;  // total over all chains of one lock set
 
-class ClaimPlanner {
+class LockSetPlanner {
  public:
-  ClaimPlanner(const Tables& tables, Reach reach) : tables_(tables), reach_(reach) {}
+  LockSetPlanner(const Tables& tables, PrefetchLimits reach) : tables_(tables), reach_(reach) {}
 
-  void add(const Want& want) {
-    if (want.kind == Want::Kind::kWrite) return exclusive_.push_back(want.keys);
-    if (want.kind == Want::Kind::kSum) return take_sums(want.directory);
-    if (want.kind == Want::Kind::kAll) return shared_.push_back(all_keys());
-    const bool scans = want.kind == Want::Kind::kScan;
+  void add(const WantedLock& want) {
+    if (want.kind == WantedLock::Kind::kWrite) return exclusive_.push_back(want.keys);
+    if (want.kind == WantedLock::Kind::kSum) return take_sums(want.directory);
+    if (want.kind == WantedLock::Kind::kAll) return shared_.push_back(all_keys());
+    const bool scans = want.kind == WantedLock::Kind::kScan;
     rows_left_ = scans ? reach_.rows : kFewRows;
     take(want.keys, scans ? kLevelsAhead : 0);
   }
 
-  Claim finish() && {
-    Claim claim;
+  LockSet finish() && {
+    LockSet claim;
     claim.add({.shared = {std::move(shared_)},
                .exclusive = {std::move(exclusive_)},
                .sums = std::move(sums_)});
@@ -125,7 +125,7 @@ class ClaimPlanner {
   }
 
   const Tables& tables_;
-  const Reach reach_;
+  const PrefetchLimits reach_;
   size_t rows_left_ = 0;
   size_t bytes_ = 0;
   std::vector<KeyInterval> shared_;
@@ -169,14 +169,15 @@ Use ReadSet::sum(size_t index) const {
 
 KeyInterval all_keys() { return {"", std::string(sizeof(uint64_t) + 1, '\xff')}; }
 
-Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach) {
-  ClaimPlanner planner(tables, reach);
-  for (const Want& want : wants)
+LockSet plan_claim(const Tables& tables, const std::vector<WantedLock>& wants,
+                   PrefetchLimits reach) {
+  LockSetPlanner planner(tables, reach);
+  for (const WantedLock& want : wants)
     if (want.slots.meets(tables.local().slots())) planner.add(want);
   return std::move(planner).finish();
 }
 
-ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, Claim claim) {
+ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, LockSet claim) {
   ReadSet out{.slots = tables.local().slots(),
               .since = since,
               .clock = stamp_clock(tables),
@@ -197,10 +198,10 @@ ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since,
   return out;
 }
 
-ReadSet read_without_locks(const Tables& tables, const Moment& moment,
-                           const std::vector<Want>& wants, Reach reach) {
+ReadSet read_without_locks(const Tables& tables, const ReadPoint& moment,
+                           const std::vector<WantedLock>& wants, PrefetchLimits reach) {
   require_covered(tables, moment);
-  Claim claim = plan_claim(tables, wants, reach);
+  LockSet claim = plan_claim(tables, wants, reach);
   for (const auto& [begin, end] : claim.shared.intervals)
     require_steady(tables, moment, begin, end);
   for (const InodeId directory : claim.sums) require_steady_sum(tables, moment, directory);

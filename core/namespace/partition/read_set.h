@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/namespace/api/queries.h"
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/partition/row_locks.h"
 
 namespace dogfs::metadata {
@@ -34,7 +34,7 @@ struct ReadSet {
   LogIndex since;
   uint64_t clock = 0;
   uint64_t order = 0;
-  Claim claim;
+  LockSet claim;
   std::vector<Row> rows;  // all rows under the shared locks, with their marks
   std::vector<Use> sums;  // see set_sums()
   std::vector<Facts> facts;
@@ -61,7 +61,7 @@ struct Transaction {
 };
 
 // How far a participant reads ahead, so that a transaction needs few rounds.
-struct Reach {
+struct PrefetchLimits {
   uint32_t rows = 0;    // the most rows of one scan
   bool blocks = false;  // also the blocks of the files that a scan meets
   bool whole = false;   // the whole group is locked for reading, so further rows need no log entry
@@ -72,12 +72,13 @@ struct Reach {
 KeyInterval all_keys();
 
 // Plans the lock set that satisfies the lock requests `wants` in this group.
-Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach);
+LockSet plan_claim(const Tables& tables, const std::vector<WantedLock>& wants,
+                   PrefetchLimits reach);
 // Reads the rows of a lock set that is already held. `applied` is the tables' applied log index.
-ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, Claim claim);
-// Reads rows as of `moment`, without locking them. Throws a Hindrance if any is locked or newer.
-ReadSet read_without_locks(const Tables& tables, const Moment& moment,
-                           const std::vector<Want>& wants, Reach reach);
+ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, LockSet claim);
+// Reads rows as of `moment`, without locking them. Throws a Conflict if any is locked or newer.
+ReadSet read_without_locks(const Tables& tables, const ReadPoint& moment,
+                           const std::vector<WantedLock>& wants, PrefetchLimits reach);
 ReadSet::Facts facts_of(const Tables& tables, FileHandle file);
 
 }  // namespace dogfs::metadata

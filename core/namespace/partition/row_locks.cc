@@ -3,19 +3,19 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
-#include "core/namespace/partition/hindrance.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/partition/conflict.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
 
-void hinder(Hindrance hindrance) { throw std::move(hindrance); }
+void throw_conflict(Conflict conflict) { throw std::move(conflict); }
 
 void require_readable(const Tables& tables, std::string_view begin, std::string_view end) {
   if (MUTANT("M310", "readers ignore the locks of transactions")) return;
   for (const auto& [id, lock] : tables.unguarded().groups().locks())
-    if (lock.claim.exclusive.meets(begin, end)) hinder({.locked = true});
+    if (lock.claim.exclusive.meets(begin, end)) throw_conflict({.locked = true});
 }
 
 void require_readable(const Tables& tables, const std::string& key) {
@@ -26,41 +26,42 @@ void require_writable(const Tables& tables, const std::vector<KeyInterval>& keys
   for (const auto& [id, lock] : tables.unguarded().groups().locks())
     for (const auto& [begin, end] : keys)
       if (lock.claim.exclusive.meets(begin, end) || lock.claim.shared.meets(begin, end))
-        hinder({.locked = true});
+        throw_conflict({.locked = true});
 }
 
 void require_sum_readable(const Tables& tables, InodeId directory) {
   for (const auto& [id, lock] : tables.unguarded().groups().locks())
-    if (lock.claim.hides_sum(directory)) hinder({.locked = true});
+    if (lock.claim.may_change_sum(directory)) throw_conflict({.locked = true});
 }
 
-void require_covered(const Tables& tables, const Moment& moment) {
-  if (moment.since && !tables.store().journal().covers(*moment.since)) hinder({.changed = true});
+void require_covered(const Tables& tables, const ReadPoint& moment) {
+  if (moment.since && !tables.store().journal().covers(*moment.since))
+    throw_conflict({.changed = true});
 }
 
-void require_steady(const Tables& tables, const Moment& moment, std::string_view begin,
+void require_steady(const Tables& tables, const ReadPoint& moment, std::string_view begin,
                     std::string_view end) {
   if (!moment.stale) require_readable(tables, begin, end);
   if (moment.since && tables.store().journal().changed(begin, end, *moment.since))
-    hinder({.changed = true});
+    throw_conflict({.changed = true});
 }
 
-void require_steady(const Tables& tables, const Moment& moment, const std::string& key) {
+void require_steady(const Tables& tables, const ReadPoint& moment, const std::string& key) {
   if (moment.since || !tables.unguarded().groups().locks().empty())
     require_steady(tables, moment, key, key + '\0');
 }
 
-void require_steady_sum(const Tables& tables, const Moment& moment, InodeId directory) {
+void require_steady_sum(const Tables& tables, const ReadPoint& moment, InodeId directory) {
   if (!moment.stale) require_sum_readable(tables, directory);
   if (moment.since && tables.unguarded().usage().summary(directory).use_changed_at > *moment.since)
-    hinder({.changed = true});
+    throw_conflict({.changed = true});
 }
 
-void require_steady_holding(const Tables& tables, const Moment& moment, InodeId directory) {
+void require_steady_holding(const Tables& tables, const ReadPoint& moment, InodeId directory) {
   if (!moment.stale) require_sum_readable(tables, directory);
   if (moment.since &&
       tables.unguarded().usage().summary(directory).holding_changed_at > *moment.since)
-    hinder({.changed = true});
+    throw_conflict({.changed = true});
 }
 
 bool is_sum_locked(const Tables& tables, InodeId directory) {

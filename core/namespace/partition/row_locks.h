@@ -20,7 +20,7 @@ void require_sum_readable(const Tables& tables, InodeId directory);
 bool is_sum_locked(const Tables& tables, InodeId directory);
 
 // The point in time whose state a read must return.
-struct Moment {
+struct ReadPoint {
   // An index that the group had applied before the read point, so rows unchanged since this index
   // are valid for the read. Absent: read the current state.
   std::optional<LogIndex> since = {};
@@ -28,12 +28,12 @@ struct Moment {
 };
 
 // These checks are like require_readable(), and also throw if the data changed after `moment`.
-void require_covered(const Tables& tables, const Moment& moment);
-void require_steady(const Tables& tables, const Moment& moment, std::string_view begin,
+void require_covered(const Tables& tables, const ReadPoint& moment);
+void require_steady(const Tables& tables, const ReadPoint& moment, std::string_view begin,
                     std::string_view end);
-void require_steady(const Tables& tables, const Moment& moment, const std::string& key);
-void require_steady_sum(const Tables& tables, const Moment& moment, InodeId directory);
-void require_steady_holding(const Tables& tables, const Moment& moment, InodeId directory);
+void require_steady(const Tables& tables, const ReadPoint& moment, const std::string& key);
+void require_steady_sum(const Tables& tables, const ReadPoint& moment, InodeId directory);
+void require_steady_holding(const Tables& tables, const ReadPoint& moment, InodeId directory);
 
 // The keys that a writer of this row locks. `row` is its old or its new value. The versions of a
 // name, and the referrers of a block, are locked as a whole: their keys hold numbers that the

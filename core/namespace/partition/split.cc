@@ -11,7 +11,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/partition/credits.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/hidden_names.h"
@@ -29,7 +29,7 @@ class SplitMarks {
 
   void run(uint64_t stripe_names, const Stripes& stripes) {
     for (const auto& [directory, slots] : stripes) {
-      set_naming(directory, Naming::kStriped);
+      set_naming(directory, NameSlotMapping::kStriped);
       fresh_[directory].stripes = slots;
     }
     if (slots_.all()) choose_first_namings();
@@ -39,7 +39,7 @@ class SplitMarks {
     each_name([&](InodeId directory, std::string_view name, const DentryRow& entry) {
       const SharedDirectory* above = mark_of(directory);
       const Slot slot = slot_of_name(directory, above, name);
-      const bool everywhere = above != nullptr && above->naming == Naming::kEverywhere;
+      const bool everywhere = above != nullptr && above->naming == NameSlotMapping::kEverywhere;
       const bool apart = (slot < at_) != (slot_of(entry.id) < at_);
       if (entry.kind == EntryKind::kDirectory) {
         named_in_[entry.id] = slot;
@@ -67,7 +67,7 @@ class SplitMarks {
     return fresh != fresh_.end() ? &fresh->second : tables_.local().shared(directory);
   }
 
-  void set_naming(InodeId directory, Naming naming) {
+  void set_naming(InodeId directory, NameSlotMapping naming) {
     fresh_[directory] = {.scope = slots_, .named_in = {}, .naming = naming, .stripes = slots_};
   }
 
@@ -81,23 +81,23 @@ class SplitMarks {
          at = tables_.next_entry(kRootDirectory, at->name)) {
       const InodeId id = at->dentry.id;
       if (at->dentry.kind != EntryKind::kDirectory || mark_of(id) != nullptr) continue;
-      if (at->name == kTrashName) set_naming(id, Naming::kStamped);
+      if (at->name == kTrashName) set_naming(id, NameSlotMapping::kStamped);
       if (may_be_bucket(at->name) && tables_.local().usage().below(id).entries == 0)
-        set_naming(id, Naming::kStriped);
+        set_naming(id, NameSlotMapping::kStriped);
     }
   }
 
   void choose_first_namings() {
-    set_naming(kRootDirectory, Naming::kAtHome);
+    set_naming(kRootDirectory, NameSlotMapping::kAtHome);
     if (tables_.local().usage().packs())
-      set_naming(tables_.local().usage().packs(), Naming::kNumbered);
+      set_naming(tables_.local().usage().packs(), NameSlotMapping::kNumbered);
     if (will_share_work()) choose_top_namings();
     const auto users = tables_.dentry(kRootDirectory, kUsersDirectory.substr(1));
     if (!users || users->kind != EntryKind::kDirectory) return;
     for (std::vector<InodeId> left{users->id}; !left.empty();) {
       const InodeId directory = left.back();
       left.pop_back();
-      set_naming(directory, Naming::kEverywhere);
+      set_naming(directory, NameSlotMapping::kEverywhere);
       for (auto at = tables_.next_entry(directory, ""); at;
            at = tables_.next_entry(directory, at->name))
         if (at->dentry.kind == EntryKind::kDirectory) left.push_back(at->dentry.id);
@@ -123,7 +123,7 @@ class SplitMarks {
     for (const auto& [directory, count] : counts)
       if ((count.names >= stripe_names || 2 * count.in_stripes > count.names) &&
           mark_of(directory) == nullptr && !count.shared_files)
-        set_naming(directory, Naming::kStriped);
+        set_naming(directory, NameSlotMapping::kStriped);
   }
 
   void share_upwards(InodeId directory) {
@@ -148,7 +148,8 @@ class SplitMarks {
 };
 
 // Old rows go with their key: to its owner, and to the groups with a copy of its present row.
-Holders holders_of_old_row(const Tables& tables, const Marks& marks, std::string_view old) {
+HoldingGroups holders_of_old_row(const Tables& tables, const SharingMarks& marks,
+                                 std::string_view old) {
   if (MUTANT("M4504", "a split leaves old rows behind"))
     return {Slot(tables.local().slots().first), {}};
   const std::string key = key::old_key_of(old).key;
@@ -191,12 +192,12 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
     const auto restored = kept.store().restore(key, value);
     CHECK(restored.has_value(), "a row of the tables is refused: {}", restored.error());
   };
-  const Marks marks = tables.local().marks();
+  const SharingMarks marks = tables.local().marks();
   for (Cursor row = tables.local().tree().seek(""); row.valid(); row.next()) {
     const key::Parsed key = *key::parse(row.key());
     if (key.tag == Tag::kGroup) continue;
-    Holders holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
-                                              : holders_of(key, row.value(), marks);
+    HoldingGroups holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
+                                                    : holders_of(key, row.value(), marks);
     if (key.tag == Tag::kSession && !MUTANT("M425", "at a split the sessions go to one half only"))
       holders.copies = SlotRange();
     if (holders.include(lower.slots)) keep(row.key(), row.value());

@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kDroppedLocksKept = 64;
 
-void note_dropped(Tables& tables, const LockRow& lock) {
+void note_dropped_lock(Tables& tables, const LockRow& lock) {
   if (!shares_work(tables) || lock.claim.exclusive.empty()) return;
   GroupRow row = tables.local().group();
   std::vector<LogIndex>& dropped = row.traces.value.dropped_locks;
@@ -69,7 +69,7 @@ Response take_step(Tables& tables, const EntryContext& entry, UnlockRows step) {
     raise_order(tables, entry.index, step.outcome->order);
     raise_stamp_clock(tables, step.stamp_clock.value);
   } else if (!step.outcome) {
-    note_dropped(tables, lock->second);
+    note_dropped_lock(tables, lock->second);
   }
   tables.store().put_row(key::lock(tables.local().slots().group(), step.transaction), std::nullopt);
   return Done{};
@@ -119,7 +119,7 @@ Response take_step(Tables& tables, const EntryContext&, const SetAutomatic& step
 }  // namespace
 
 UnlockRows step_to_install(const Tables& coordinator, const TransactionId& transaction,
-                           Outcome outcome) {
+                           CommittedWrites outcome) {
   return {
       transaction, std::move(outcome), {shares_work(coordinator) ? stamp_clock(coordinator) : 0}};
 }

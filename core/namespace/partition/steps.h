@@ -19,14 +19,14 @@ class Tables;
 struct LockRows {
   TransactionId transaction;
   SlotRange slots;  // the group's slots when the lock set was planned
-  Claim claim;
+  LockSet claim;
   auto fields(this auto& self) { return std::tie(self.transaction, self.slots, self.claim); }
 };
 
 // Releases the locks of a transaction, after installing the writes of its outcome, if it has any.
 struct UnlockRows {
   TransactionId transaction;
-  std::optional<Outcome> outcome = {};
+  std::optional<CommittedWrites> outcome = {};
   Appended<uint64_t> stamp_clock = {};  // the coordinator's clock for trash names
   auto fields(this auto& self) {
     return std::tie(self.transaction, self.outcome, self.stamp_clock);
@@ -35,7 +35,7 @@ struct UnlockRows {
 
 // The step that installs an outcome. The participant answers kCorrupt if it has dropped its lock.
 UnlockRows step_to_install(const Tables& coordinator, const TransactionId& transaction,
-                           Outcome outcome);
+                           CommittedWrites outcome);
 
 // Erases the coordinator's decision, once every participant has its outcome.
 struct ForgetDecision {

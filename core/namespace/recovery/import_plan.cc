@@ -7,7 +7,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
-#include "core/namespace/recovery/reunion.h"
+#include "core/namespace/recovery/reconciled_groups.h"
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/store/hidden_names.h"

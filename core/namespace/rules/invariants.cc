@@ -340,7 +340,8 @@ Result<> check_extents(const Contents& all, const FileHandle& file, const FileRo
       row.content.size() > inline_bytes) {
     return broken("file {} has {} bytes inline", file.file, row.content.size());
   }
-  return segments_fit(row) ? Result<>() : broken("the segments of file {} do not fit", file.file);
+  return segments_match_length(row) ? Result<>()
+                                    : broken("the segments of file {} do not fit", file.file);
 }
 
 Result<> check_referrers(const Contents& all, const References& references) {

@@ -13,7 +13,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/hidden_names.h"
@@ -40,7 +40,7 @@ class ChangeFinder {
 
   SnapshotChanges page() && {
     std::string key = query_.files.empty() ? scan_old_rows() : scan_names();
-    if (!source_.wants().empty()) hinder({});
+    if (!source_.wants().empty()) throw_conflict({});
     const SlotRange slots = own_.local().slots();
     const SlotRange searched =
         query_.files.empty() ? SlotRange() : slots_of_names(top_, source_.mark(from_, top_));
@@ -63,7 +63,7 @@ class ChangeFinder {
     std::string compared;
     for (Cursor at = own_.unguarded().tree().seek(std::max(all.begin, query_.position.key));
          at.valid() && at.key() < all.end; at.next()) {
-      const SnapshotNumber number = key::number_of_old(at.key());
+      const SnapshotNumber number = key::old_row_snapshot_number(at.key());
       if (number >= from_ && number < query_.until) {
         const std::string key = key::old_key_of(at.key()).key;
         if (std::exchange(compared, key) != key) compare(key);

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/groups/packing.h"
@@ -23,20 +23,20 @@ class SnapshotRowSender {
   SnapshotRowSender(const Tables& tables, RowBudget budget)
       : tables_(tables), budget_(budget), out_{tables.local().slots()} {}
 
-  Result<SnapshotRows> send(std::vector<SnapshotWant> wants) && {
-    for (SnapshotWant& want : wants) {
+  Result<SnapshotRows> send(std::vector<SnapshotRowRequest> wants) && {
+    for (SnapshotRowRequest& want : wants) {
       if (!want.slots.meets(out_.slots)) continue;
       TRY_VOID(check(want));
       const bool is_first = out_.rows.empty() && out_.scans.empty();
-      if ((!has_room() && !is_first) || !serve(want)) out_.left.push_back(std::move(want));
+      if ((!has_capacity() && !is_first) || !serve(want)) out_.left.push_back(std::move(want));
     }
     return std::move(out_);
   }
 
  private:
-  bool has_room() const { return budget_.left() && bytes_ < kSnapshotRowsBytesMax; }
+  bool has_capacity() const { return budget_.left() && bytes_ < kSnapshotRowsBytesMax; }
 
-  Result<> check(const SnapshotWant& want) const {
+  Result<> check(const SnapshotRowRequest& want) const {
     const auto& [begin, end] = want.keys;
     const bool is_of_names = std::min(begin.size(), end.size()) > sizeof(uint64_t) &&
                              key::tag_of(begin) == Tag::kDentry && begin <= end &&
@@ -46,13 +46,13 @@ class SnapshotRowSender {
     if (want.snapshot != 0 && !tables_.local().snapshots().records.contains(want.snapshot))
       return fail(no_such_snapshot(want.snapshot));
     if (want.snapshot == 0 && key::tag_of(begin) != Tag::kBlock &&
-        hindrance_of([&] { require_readable(tables_, begin); }))
+        catch_conflict([&] { require_readable(tables_, begin); }))
       return fail(Code::kUnavailable, "the bucket's settings are being changed; try again");
     return {};
   }
 
   // Returns false if the request was served only in part; `want` then describes the rest.
-  bool serve(SnapshotWant& want) {
+  bool serve(SnapshotRowRequest& want) {
     const std::string& key = want.keys.begin;
     if (want.names > 0) return scan(want);
     add(want.snapshot, key,
@@ -62,7 +62,7 @@ class SnapshotRowSender {
     return true;
   }
 
-  bool scan(SnapshotWant& want) {
+  bool scan(SnapshotRowRequest& want) {
     const auto mark = last_mark(tables_.unguarded().tree(), InodeId(key::id_of(want.keys.begin)));
     SnapshotNameCursor at(tables_, want.snapshot, want.keys, mark ? &*mark : nullptr);
     for (bool goes_on = true; at.valid() && goes_on; at.next()) {
@@ -70,7 +70,7 @@ class SnapshotRowSender {
         add(want.snapshot, at.key(), {at.value()}, want.levels);
         --want.names;
       }
-      goes_on = want.names > 0 && has_room();
+      goes_on = want.names > 0 && has_capacity();
     }
     const std::string end = at.valid() ? at.key() : want.keys.end;
     out_.scans.push_back({want.snapshot, {std::exchange(want.keys.begin, end), end}});
@@ -97,8 +97,8 @@ class SnapshotRowSender {
       out_.rows.push_back({snapshot, key::shared(id), {pack(*mark)}});
     if (!tables_.local().owns(id)) return;
     add(snapshot, key::times(id), row_at(tables_.unguarded(), snapshot, key::times(id)), 0);
-    if (levels == 0 || !has_room()) return;
-    SnapshotWant below{
+    if (levels == 0 || !has_capacity()) return;
+    SnapshotRowRequest below{
         snapshot, {}, key::all_of(id.value, Tag::kDentry), kSnapshotNamesBelow, levels - 1};
     scan(below);
   }
@@ -111,7 +111,8 @@ class SnapshotRowSender {
 
 }  // namespace
 
-Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables, std::vector<SnapshotWant> wants,
+Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables,
+                                            std::vector<SnapshotRowRequest> wants,
                                             RowBudget budget) {
   return SnapshotRowSender(tables, budget).send(std::move(wants));
 }

@@ -19,7 +19,7 @@ namespace dogfs::metadata {
 class Tables;
 
 // A request for snapshot rows, sent to each group that overlaps `slots`.
-struct SnapshotWant {
+struct SnapshotRowRequest {
   SnapshotNumber snapshot = 0;  // 0: a row of the present, such as a block
   SlotRange slots;
   KeyInterval keys;
@@ -46,12 +46,13 @@ struct SnapshotRows {
   SlotRange slots;
   std::vector<Row> rows = {};  // a directory comes with its last_mark()
   std::vector<Scan> scans = {};
-  std::vector<SnapshotWant> left = {};  // requests left unserved when the row budget ran out
+  std::vector<SnapshotRowRequest> left = {};  // requests left unserved when the row budget ran out
   auto fields(this auto& self) { return std::tie(self.slots, self.rows, self.scans, self.left); }
 };
 
 // kNotFound: the group has forgotten a snapshot. kUnavailable: a present row is locked. kInvalid.
-Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables, std::vector<SnapshotWant> wants,
+Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables,
+                                            std::vector<SnapshotRowRequest> wants,
                                             RowBudget budget);
 
 // All snapshot rows that one read has fetched from other groups.

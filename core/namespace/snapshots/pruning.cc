@@ -15,14 +15,14 @@ bool is_needed_everywhere(Tag tag, bool exists) {
   return tag == Tag::kFile ? !exists : tag != Tag::kDentry && tag != Tag::kVersionId;
 }
 
-void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) {
+void UnneededRowFinder::collect_unneeded(const OldKey& from, std::vector<std::string>& unneeded) {
   const auto& records = source_.own().local().snapshots().records;
   const key::Parsed key = *key::parse(from.key);
   const std::string first = key::old_row(from.key, 0);
   SnapshotNumber number = 0;
   for (Cursor at = source_.own().unguarded().tree().seek(first);
        at.valid() && key::is_same_old_key(first, at.key()); at.next()) {
-    const SnapshotNumber before = std::exchange(number, key::number_of_old(at.key()));
+    const SnapshotNumber before = std::exchange(number, key::old_row_snapshot_number(at.key()));
     if (number < from.number) continue;
     const OldRow row = *decode<OldRow>(at.value());
     if (key.tag == Tag::kFile && row.exists() && is_exported_between(before, number)) continue;
@@ -34,7 +34,7 @@ void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) 
 }
 
 // Whether an export has a snapshot in (after, last] that was deleted since.
-bool OldRowJudge::is_exported_between(SnapshotNumber after, SnapshotNumber last) {
+bool UnneededRowFinder::is_exported_between(SnapshotNumber after, SnapshotNumber last) {
   if (!exported_) {
     exported_.emplace();
     for (const auto& [number, record] : root_.local().snapshots().records)
@@ -43,27 +43,27 @@ bool OldRowJudge::is_exported_between(SnapshotNumber after, SnapshotNumber last)
   return exported_->upper_bound(after) != exported_->upper_bound(last);
 }
 
-bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
+bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
   const auto found = root_.local().snapshots().records.find(snapshot);
   if (found == root_.local().snapshots().records.end() || !found->second.directory)
     return !MUTANT("M4507", "pruning ignores a snapshot that is being taken");
   const TreeSnapshot& record = found->second;
   if (is_needed_everywhere(key.tag, row.exists())) return true;
   if (key.tag != Tag::kFile) {
-    if (lay_below(record, InodeId(key.id))) return true;
+    if (was_below(record, InodeId(key.id))) return true;
     // The name may be on the way down to the snapshot's directory.
     return record.path.contains(key.tail) &&
            (record.path + '/').contains('/' + std::string(key.tail) + '/');
   }
   // Copies share spans, and hard links lead to a file, from any directory.
-  if (peek_file_state(row.value) == FileState::kSpan || lay_below(record, row.directory))
+  if (peek_file_state(row.value) == FileState::kSpan || was_below(record, row.directory))
     return true;
   return decode<FileRow>(row.value)->posix.is_linked() &&
          !MUTANT("M4506", "pruning ignores hard links");
 }
 
 // Returns false while a row is missing, so that the other snapshots also request their rows.
-bool OldRowJudge::lay_below(const TreeSnapshot& record, InodeId directory) {
+bool UnneededRowFinder::was_below(const TreeSnapshot& record, InodeId directory) {
   std::set<InodeId> way;
   bool is_below = false;
   while (directory) {

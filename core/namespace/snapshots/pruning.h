@@ -1,6 +1,6 @@
 #pragma once
-// OldRowJudge: finds the old rows of a group that no tree snapshot needs. A snapshot needs the rows
-// that were below its directory when it was taken. Lives within one run of a read.
+// UnneededRowFinder: finds the old rows of a group that no tree snapshot needs. A snapshot needs
+// the rows that were below its directory when it was taken. Lives within one run of a read.
 
 #include <map>
 #include <optional>
@@ -16,19 +16,19 @@ namespace dogfs::metadata {
 // Whether the old row is needed by any snapshot that it serves, of whatever directory.
 bool is_needed_everywhere(Tag tag, bool exists);
 
-class OldRowJudge {
+class UnneededRowFinder {
  public:
   // `root`: a replica of the root group. A snapshot that is not complete there needs every row.
-  OldRowJudge(SnapshotSource& source, const Tables& root) : source_(source), root_(root) {}
+  UnneededRowFinder(SnapshotSource& source, const Tables& root) : source_(source), root_(root) {}
 
   // Adds the keys of the unneeded old rows of `from.key`, from `from.number` on. The result is
   // invalid if the source then reports missing rows.
-  void judge(const OldKey& from, std::vector<std::string>& unneeded);
+  void collect_unneeded(const OldKey& from, std::vector<std::string>& unneeded);
 
  private:
   bool is_exported_between(SnapshotNumber after, SnapshotNumber last);
   bool needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row);
-  bool lay_below(const TreeSnapshot& record, InodeId directory);
+  bool was_below(const TreeSnapshot& record, InodeId directory);
 
   SnapshotSource& source_;
   const Tables& root_;

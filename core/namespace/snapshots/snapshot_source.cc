@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -32,8 +32,9 @@ void SnapshotSource::want(SnapshotNumber snapshot, SlotRange slots, KeyInterval 
   wants_.push_back({snapshot, slots, std::move(keys), names, descends_ ? kSnapshotLevelsAhead : 0});
 }
 
-const std::string& SnapshotSource::unscanned(const FetchedRows::Group* group,
-                                             SnapshotNumber snapshot, const std::string& begin) {
+const std::string& SnapshotSource::first_unscanned_key(const FetchedRows::Group* group,
+                                                       SnapshotNumber snapshot,
+                                                       const std::string& begin) {
   const bool has_scanned = group != nullptr && group->scanned.contains(snapshot);
   const KeyInterval* known = has_scanned ? group->scanned.at(snapshot).around(begin) : nullptr;
   // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): no caller passes a temporary
@@ -54,7 +55,8 @@ std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std
   const bool may_be_spread = is_name_key(parsed) && snapshot != 0;
   const Slot owner =
       owning_slot(parsed, may_be_spread ? mark(snapshot, InodeId(parsed.id)) : nullptr);
-  if (own_.local().owns_slot(owner) || unscanned(fetched_.group_of(owner), snapshot, key) != key)
+  if (own_.local().owns_slot(owner) ||
+      first_unscanned_key(fetched_.group_of(owner), snapshot, key) != key)
     return held;
   want(snapshot, SlotRange::of(owner), {key, {}}, 0);
   return std::nullopt;
@@ -62,7 +64,7 @@ std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std
 
 OldRow SnapshotSource::row(SnapshotNumber snapshot, const std::string& key) {
   auto found = try_row(snapshot, key);
-  if (!found) hinder({});
+  if (!found) throw_conflict({});
   return *std::move(found);
 }
 
@@ -84,16 +86,18 @@ const SharedDirectory* SnapshotSource::mark(SnapshotNumber snapshot, InodeId dir
   return known->second ? &*known->second : nullptr;
 }
 
-void SnapshotSource::scan_own(SnapshotNumber snapshot, const KeyInterval& keys, Name& least) {
+void SnapshotSource::scan_local_rows(SnapshotNumber snapshot, const KeyInterval& keys,
+                                     Name& least) {
   const SlotRange slots = own_.local().slots();
-  const std::string& from = unscanned(fetched_.group_of(Slot(slots.first)), snapshot, keys.begin);
+  const std::string& from =
+      first_unscanned_key(fetched_.group_of(Slot(slots.first)), snapshot, keys.begin);
   if (from >= least.key) return;
   SnapshotNameCursor at(own_, snapshot, {from, least.key},
                         mark(snapshot, InodeId(key::id_of(keys.begin))));
   for (; at.valid() && at.value().empty(); at.next()) {
     if (++skipped_ <= kSkippedNamesPerRun) continue;
     want(snapshot, slots, {from, keys.end}, reach());
-    hinder({});
+    throw_conflict({});
   }
   if (at.valid()) least = {at.key(), at.value()};
 }
@@ -108,7 +112,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
        ++at)
     if (at->second.exists() && slots.contains(owning_slot(*key::parse(at->first), naming)))
       least = {at->first, at->second.value};
-  if (slots.meets(own_.local().slots())) scan_own(snapshot, keys, least);
+  if (slots.meets(own_.local().slots())) scan_local_rows(snapshot, keys, least);
 
   // Each other group must confirm that it has no name before the smallest name found.
   const size_t wanted = wants_.size();
@@ -118,14 +122,14 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
     const auto behind = fetched_.groups.upper_bound(GroupId(next));
     next = behind == fetched_.groups.end() ? kSlots : behind->first.value;
     if (group != nullptr) next = uint32_t{group->slots.last} + 1;
-    const std::string& from = unscanned(group, snapshot, keys.begin);
+    const std::string& from = first_unscanned_key(group, snapshot, keys.begin);
     if (own_.local().owns_slot(slot) || from >= least.key) continue;
     const auto last = static_cast<uint16_t>(std::min<uint32_t>(next - 1, slots.last));
     // Only the scan that blocks the read prefetches many names.
     want(snapshot, {slot.value, last}, {from, keys.end},
          wanted == 0 ? reach() : kFirstSnapshotReach);
   }
-  if (wants_.size() > wanted) hinder({});
+  if (wants_.size() > wanted) throw_conflict({});
   if (least.value.empty()) return std::nullopt;
   return least;
 }

@@ -39,19 +39,19 @@ class SnapshotSource {
   // From now on, fetching a directory also prefetches its first names.
   void descend() { descends_ = true; }
   bool descends() const { return descends_; }
-  std::vector<SnapshotWant>& wants() { return wants_; }
+  std::vector<SnapshotRowRequest>& wants() { return wants_; }
 
  private:
   // The first key from `begin` on that the group's answers have not covered yet.
-  static const std::string& unscanned(const FetchedRows::Group* group, SnapshotNumber snapshot,
-                                      const std::string& begin);
-  void scan_own(SnapshotNumber snapshot, const KeyInterval& keys, Name& least);
+  static const std::string& first_unscanned_key(const FetchedRows::Group* group,
+                                                SnapshotNumber snapshot, const std::string& begin);
+  void scan_local_rows(SnapshotNumber snapshot, const KeyInterval& keys, Name& least);
   void want(SnapshotNumber snapshot, SlotRange slots, KeyInterval keys, uint32_t names);
 
   const Tables& own_;
   FetchedRows& fetched_;
   std::map<std::pair<SnapshotNumber, InodeId>, std::optional<SharedDirectory>> marks_;
-  std::vector<SnapshotWant> wants_;
+  std::vector<SnapshotRowRequest> wants_;
   uint64_t skipped_ = 0;  // names that are not in the snapshot
   bool descends_ = false;
 };

@@ -10,7 +10,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/objects/key_page.h"
 #include "core/namespace/rules/objects/key_place.h"
@@ -47,7 +47,7 @@ SnapshotView::SnapshotView(SnapshotSource& source, const TreeSnapshot& record)
       record_(record),
       machine_(Tables::view_over(source.own(), source.own().settings().trash_clock), LogIndex()),
       tables_(machine_.tables()) {
-  shown_.todays_bucket = std::bind_front(&SnapshotView::todays_bucket, this);
+  shown_.todays_bucket = std::bind_front(&SnapshotView::current_bucket_row, this);
   tables_.store().show(&shown_);
   tables_.store().set_guard(this);
 }
@@ -60,23 +60,23 @@ Result<> SnapshotView::run(SnapshotSource& source, SnapshotNumber snapshot,
   if (record == source.own().local().snapshots().records.end())
     return fail(no_such_snapshot(snapshot));
   SnapshotView view(source, record->second);
-  const auto hindrance = hindrance_of([&] { read(view); });
-  if (!hindrance) return {};
-  if (hindrance->locked)
+  const auto conflict = catch_conflict([&] { read(view); });
+  if (!conflict) return {};
+  if (conflict->locked)
     return fail(Code::kUnavailable, "the bucket's settings are being changed; try again");
   if (source.wants().empty())
     return fail(Code::kNotFound, "the file or directory is not in snapshot {}, or that was deleted",
                 shown(record->second.name));
-  view.want_neighbours(std::string(source.wants().front().keys.begin));
+  view.request_neighbours(std::string(source.wants().front().keys.begin));
   for (const auto& [directory, scan] : view.scans_)
-    hindrance_of([&] { view.want_next_entries(scan); });
+    catch_conflict([&] { view.request_next_entries(scan); });
   return {};
 }
 
 // --- Rows ---
 
-void SnapshotView::find_way_down() {
-  if (std::exchange(has_way_down_, true)) return;
+void SnapshotView::find_path_from_root() {
+  if (std::exchange(has_path_from_root_, true)) return;
   InodeId directory = kRootDirectory;
   const auto names = parse_path(record_.path);
   for (const std::string_view name : *names) {
@@ -88,7 +88,7 @@ void SnapshotView::find_way_down() {
 }
 
 bool SnapshotView::shows(const key::Parsed& name) {
-  find_way_down();
+  find_path_from_root();
   const InodeId directory(name.id);
   if (directory == kRootDirectory && name.tail == kPacksDirectory.substr(1)) return false;
   if (const auto only = only_names_.find(directory); only != only_names_.end())
@@ -113,10 +113,10 @@ void SnapshotView::load(const std::string& key, OldRow row) {
   if (!known_.insert(key).second) return;
   const Tag tag = key::tag_of(key);
   if (!row.exists()) {
-    if (tag == Tag::kDirectory || tag == Tag::kFile || tag == Tag::kBlock) hinder({});
+    if (tag == Tag::kDirectory || tag == Tag::kFile || tag == Tag::kBlock) throw_conflict({});
     return;
   }
-  if (tag == Tag::kBlock && decode<BlockRow>(row.value)->is_garbage()) hinder({});
+  if (tag == Tag::kBlock && decode<BlockRow>(row.value)->is_garbage()) throw_conflict({});
   if (tag == Tag::kDirectory) {
     const InodeId id(key::id_of(key));
     if (const SharedDirectory* mark = source_.mark(snapshot(), id))
@@ -144,7 +144,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
 
 void SnapshotView::read_first(const KeyInterval& keys, SlotRange slots) {
   if (key::tag_of(keys.begin) != Tag::kDentry) return;
-  find_way_down();
+  find_path_from_root();
   const InodeId directory(key::id_of(keys.begin));
   if (const auto only = only_names_.find(directory); only != only_names_.end()) {
     for (const std::string& name : only->second) read(key::dentry(directory, name));
@@ -163,7 +163,7 @@ void SnapshotView::read_first(const KeyInterval& keys, SlotRange slots) {
   load(name->key, {std::move(name->value)});
 }
 
-std::optional<DirectoryRow> SnapshotView::todays_bucket(std::string_view name, InodeId id) {
+std::optional<DirectoryRow> SnapshotView::current_bucket_row(std::string_view name, InodeId id) {
   const OldRow entry = source_.row(0, key::dentry(kRootDirectory, name));
   if (!entry.exists() || decode_dentry(entry.value, kRootDirectory)->id != id) return std::nullopt;
   const OldRow bucket = source_.row(0, key::directory(id));
@@ -173,7 +173,7 @@ std::optional<DirectoryRow> SnapshotView::todays_bucket(std::string_view name, I
 // --- Reading ahead, so that a read needs few rounds ---
 
 // Prefetches the next blocks of a missing block's file, or the other hard links of a file.
-void SnapshotView::want_neighbours(const std::string& missing) {
+void SnapshotView::request_neighbours(const std::string& missing) {
   const bool is_block = key::tag_of(missing) == Tag::kBlock;
   if (files_.empty() || (!is_block && key::tag_of(missing) != Tag::kFile)) return;
   const FileRow file = *decode<FileRow>(*tables_.unguarded().tree().find(files_.back()));
@@ -186,7 +186,7 @@ void SnapshotView::want_neighbours(const std::string& missing) {
     source_.try_row(0, key::block(at->block));
 }
 
-void SnapshotView::want_next_entries(Scan scan) {
+void SnapshotView::request_next_entries(Scan scan) {
   const bool wants_times = key::tag_of(source_.wants().front().keys.begin) == Tag::kTimes;
   for (uint32_t i = 0; i < source_.reach() && source_.wants().size() < kSnapshotWantsMax; ++i) {
     if (++names_ahead_ > 2 * kSnapshotWantsMax) return;
@@ -200,16 +200,16 @@ void SnapshotView::want_next_entries(Scan scan) {
     if (!source_.try_row(snapshot(), named) || is_file) continue;
     if (wants_times) source_.try_row(snapshot(), key::times(entry.id));
     if (!source_.descends()) continue;
-    hindrance_of([&] {
+    catch_conflict([&] {
       source_.first_name(snapshot(), key::all_of(entry.id.value, Tag::kDentry),
                          slots_of_names(entry.id, source_.mark(snapshot(), entry.id)));
     });
   }
 }
 
-std::optional<Elsewhere> SnapshotView::better_group() const {
+std::optional<Elsewhere> SnapshotView::better_group_for_query() const {
   if (source_.wants().size() != 1 || !scans_.empty()) return std::nullopt;
-  const SnapshotWant& want = source_.wants().front();
+  const SnapshotRowRequest& want = source_.wants().front();
   if (want.snapshot == 0 || want.slots.size() > 1 || tables_.local().slots().meets(want.slots))
     return std::nullopt;
   if (known_.empty()) return Elsewhere{.slot = want.slots.first, .directory = {}};
@@ -237,7 +237,7 @@ std::optional<InodeId> SnapshotView::focus_on_keys(const ObjectsQuery& query) {
   return place.parent() ? std::optional(place.parent()) : std::nullopt;
 }
 
-std::optional<Spread> SnapshotView::focus(const Query& query) {
+std::optional<QueryFanOut> SnapshotView::focus(const Query& query) {
   if (!tables_.local().partitioned()) return std::nullopt;
   std::optional<InodeId> directory;
   if (const auto* keys = std::get_if<ObjectsQuery>(&query)) directory = focus_on_keys(*keys);
@@ -250,15 +250,15 @@ std::optional<Spread> SnapshotView::focus(const Query& query) {
   const SlotRange slots = slots_of_names(*directory, tables_.unguarded().shared(*directory));
   if (slots.size() == 1) return std::nullopt;
   shared_out_ = *directory;
-  return Spread{slots, *directory};
+  return QueryFanOut{slots, *directory};
 }
 
-Share SnapshotView::share_of_keys(ObjectsQuery query, const Portion& portion) const {
+PartialAnswer SnapshotView::share_of_keys(ObjectsQuery query, const KeyPortion& portion) const {
   query.range.limit = std::min(query.range.limit, portion.usual);
   if (query.range.limit == 0) return {KeyListing{ObjectOutcome::kDone}};
   InodeId bucket = shared_out_;  // focus() has come down from the bucket
   while (tables_.unguarded().usage().depth(bucket) > 1) bucket = tables_.parent(bucket);
-  Share share;
+  PartialAnswer share;
   KeyPage page(query.range);
   page.markers = &share.notes.markers;
   KeyWalk walk(tables_, bucket, query.versions);

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/namespace/partition/own_view.h"
-#include "core/namespace/partition/shares.h"
+#include "core/namespace/partition/partial_answer.h"
 #include "core/namespace/snapshots/snapshot_source.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/groups/row_guard.h"
@@ -38,10 +38,10 @@ class SnapshotView final : private RowGuard {
 
   // Call it before a query. If the query lists a directory that is spread over several groups, the
   // view then shows only this group's names there, with their subtrees: a partial answer.
-  std::optional<Spread> focus(const Query& query);
-  Share share_of_keys(ObjectsQuery query, const Portion& portion) const;
+  std::optional<QueryFanOut> focus(const Query& query);
+  PartialAnswer share_of_keys(ObjectsQuery query, const KeyPortion& portion) const;
   // After a read has missed a row: the group that can answer the query more cheaply.
-  std::optional<Elsewhere> better_group() const;
+  std::optional<Elsewhere> better_group_for_query() const;
 
  private:
   struct Scan {
@@ -59,15 +59,15 @@ class SnapshotView final : private RowGuard {
   void write(const std::string&, InodeId) override {}
   void link(const DentryRow&) override {}
   void count(InodeId) override {}
-  void give_out(uint64_t, Tag) override {}
+  void note_allocated_id(uint64_t, Tag) override {}
 
-  void find_way_down();
+  void find_path_from_root();
   bool shows(const key::Parsed& name);
   void load(const std::string& key, OldRow row);
   std::optional<InodeId> focus_on_keys(const ObjectsQuery& query);
-  std::optional<DirectoryRow> todays_bucket(std::string_view name, InodeId id);
-  void want_neighbours(const std::string& missing);
-  void want_next_entries(Scan scan);
+  std::optional<DirectoryRow> current_bucket_row(std::string_view name, InodeId id);
+  void request_neighbours(const std::string& missing);
+  void request_next_entries(Scan scan);
 
   SnapshotSource& source_;
   const TreeSnapshot& record_;
@@ -75,7 +75,7 @@ class SnapshotView final : private RowGuard {
   Tables& tables_;
   ShownSnapshot shown_;
   std::set<std::string> known_;  // loaded, or known not to exist
-  bool has_way_down_ = false;
+  bool has_path_from_root_ = false;
   std::map<InodeId, std::vector<std::string>> only_names_;  // these directories show no other names
   InodeId shared_out_;
   // For reading ahead.

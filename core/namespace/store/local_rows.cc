@@ -57,7 +57,7 @@ bool LocalRows::is_shared_directory(const DentryRow& entry) const {
   return entry.kind == EntryKind::kDirectory && shared(entry.id) != nullptr;
 }
 
-Marks LocalRows::marks() const {
+SharingMarks LocalRows::marks() const {
   return {[*this](InodeId directory) {
             const SharedDirectory* mark = shared(directory);
             return mark != nullptr ? std::optional(*mark) : std::nullopt;
@@ -124,7 +124,7 @@ std::optional<InodeId> LocalRows::own_top_directory(std::string_view name) const
       row ? decode_dentry(*row, kRootDirectory) : DentryRow{.kind = EntryKind::kFile};
   if (entry->kind != EntryKind::kDirectory) return std::nullopt;
   const SharedDirectory* mark = shared(entry->id);
-  const bool stamped = mark != nullptr && mark->naming == Naming::kStamped;
+  const bool stamped = mark != nullptr && mark->naming == NameSlotMapping::kStamped;
   return stamped || owns_slot(slot_of(entry->id)) ? std::optional(entry->id) : std::nullopt;
 }
 

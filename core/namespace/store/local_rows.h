@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "core/namespace/api/queries.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/row_store.h"
 
 namespace dogfs::metadata {
@@ -61,7 +61,7 @@ class LocalRows {
   const SharedDirectory* shared(InodeId directory) const { return groups().shared(directory); }
   std::optional<SharedFile> shared(FileHandle file) const;
   bool is_shared_directory(const DentryRow& entry) const;
-  Marks marks() const;
+  SharingMarks marks() const;
   // Whether each group does its own part of the work on shared directories (kLocalGroupsVersion).
   bool shares_work() const;
   // Whether the directory is shared and has a quota, of which the groups hold credits.

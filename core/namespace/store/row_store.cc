@@ -1,7 +1,7 @@
 #include "core/namespace/store/row_store.h"
 
 #include "core/base/check.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/row_check.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -186,7 +186,7 @@ Result<> RowStore::restore(std::string_view key, std::string_view value) {
 
 void RowStore::finish_restore() {
   indexes_.space.rebuild(rows_, indexes_.groups);
-  indexes_.rewrites.find_cuts(rows_);
+  indexes_.rewrites.find_truncated_files(rows_);
   indexes_.usage.adopt(indexes_.usage.recount(rows_, indexes_.groups));
 }
 

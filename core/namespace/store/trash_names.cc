@@ -15,9 +15,9 @@ namespace {
 
 constexpr uint64_t kClocksApartSecondsMax = 3600;  // between the trash clocks of two groups
 
-bool is_stamped(LocalRows rows, InodeId trash) {
+bool has_stamped_names(LocalRows rows, InodeId trash) {
   const SharedDirectory* mark = rows.shared(trash);
-  return mark != nullptr && mark->naming == Naming::kStamped;
+  return mark != nullptr && mark->naming == NameSlotMapping::kStamped;
 }
 
 // A trash name is stored with the row that it leads to. A path changes its group only by a
@@ -55,16 +55,17 @@ bool trash_needs_spreading(const Tables& tables) {
   if (!trash) return true;
   if (trash->kind != EntryKind::kDirectory) return false;
   const SharedDirectory* mark = tables.local().shared(trash->id);
-  return mark == nullptr || mark->naming == Naming::kAtHome;
+  return mark == nullptr || mark->naming == NameSlotMapping::kAtHome;
 }
 
 // Gives each group its part of a trash from before kLocalGroupsVersion. The names in it stay at
 // home. A trash that a split has striped stays as it is.
 void spread_trash(Tables& tables, InodeId trash) {
   const SharedDirectory* mark = tables.unguarded().shared(trash);
-  if (mark != nullptr && mark->naming != Naming::kAtHome) return;
-  replace_mark(tables, trash,
-               {.scope = {}, .named_in = slot_of(kRootDirectory), .naming = Naming::kStamped});
+  if (mark != nullptr && mark->naming != NameSlotMapping::kAtHome) return;
+  replace_mark(
+      tables, trash,
+      {.scope = {}, .named_in = slot_of(kRootDirectory), .naming = NameSlotMapping::kStamped});
   tables.store().put_row(key::dentry(kRootDirectory, kTrashName),
                          encode(*tables.dentry(kRootDirectory, kTrashName), kRootDirectory));
 }
@@ -83,7 +84,7 @@ void raise_stamp_clock(Tables& tables, uint64_t clock) {
 
 std::optional<NamedDentry> next_to_expire(const Tables& tables, InodeId trash,
                                           std::string_view after) {
-  if (!is_stamped(tables.local(), trash)) return tables.next_entry(trash, after);
+  if (!has_stamped_names(tables.local(), trash)) return tables.next_entry(trash, after);
   const auto entry = tables.local().first_own_entry(trash, std::string(after) + '\0');
   if (!entry || is_hidden_name(entry->name)) return std::nullopt;
   return NamedDentry{entry->name, *tables.dentry(trash, entry->name)};
@@ -98,7 +99,8 @@ TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, Inod
   TrashStamp stamp{tables.settings().trash_clock, index.value};
   if (!tables.local().partitioned()) return stamp;
   if (shares_work(tables)) spread_trash(tables, trash);
-  if (is_stamped(tables.unguarded(), trash)) return stamp_with_slot(tables, order, trash, removed);
+  if (has_stamped_names(tables.unguarded(), trash))
+    return stamp_with_slot(tables, order, trash, removed);
   stamp.index = kAboveLogIndexes + counter_of(allocate_inode(tables, slot_of(trash)));
   for (;;) {
     const auto later =

@@ -24,7 +24,7 @@ LinkEstimate Channel::estimate() const {
   link.round_trip_min = round_trips_.least();
   link.local &= link.round_trip_min < kProxyDetourMin;
   if (!connection_) return link;
-  const Inflow& inflow = *connection_->inflow();
+  const InboundMeter& inflow = *connection_->inflow();
   link.heard = inflow.heard();
   link.received_bytes += inflow.bytes();
   if (const uint64_t rate = inflow.rate()) link.receive_rate = rate;

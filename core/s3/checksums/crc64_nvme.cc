@@ -44,7 +44,7 @@ uint64_t multiply(uint64_t polynomial, uint64_t top, uint64_t a, uint64_t b) {
 }
 
 // Feeds the bytes to the register `crc`.
-uint64_t by_tables(std::string_view bytes, uint64_t crc) {
+uint64_t crc_by_tables(std::string_view bytes, uint64_t crc) {
   while (bytes.size() >= kStride) {
     uint64_t word = 0;
     std::memcpy(&word, bytes.data(), kStride);
@@ -81,7 +81,7 @@ template <size_t kBytes>
 }
 
 // Four lanes are folded side by side, and the tables reduce the last 16 bytes. Needs kRoundBytes.
-[[gnu::target("pclmul")]] uint64_t by_folding(std::string_view bytes, uint64_t crc) {
+[[gnu::target("pclmul")]] uint64_t crc_by_folding(std::string_view bytes, uint64_t crc) {
   const auto lane = [&bytes](size_t index) {
     __m128i value;
     std::memcpy(&value, bytes.data() + index * kLaneBytes, kLaneBytes);
@@ -100,7 +100,7 @@ template <size_t kBytes>
   }
   const auto last = std::bit_cast<std::array<char, kLaneBytes>>(
       fold<kLaneBytes>(fold<kLaneBytes>(fold<kLaneBytes>(first, second), third), fourth));
-  return by_tables(bytes, by_tables({last.data(), last.size()}, 0));
+  return crc_by_tables(bytes, crc_by_tables({last.data(), last.size()}, 0));
 }
 #endif
 
@@ -109,9 +109,9 @@ template <size_t kBytes>
 uint64_t crc64_nvme(std::string_view bytes, uint64_t before) {
 #ifdef __x86_64__
   if (bytes.size() >= kRoundBytes && __builtin_cpu_supports("pclmul"))
-    return ~by_folding(bytes, ~before);
+    return ~crc_by_folding(bytes, ~before);
 #endif
-  return ~by_tables(bytes, ~before);
+  return ~crc_by_tables(bytes, ~before);
 }
 
 // Computes a * x^(8 * b_bytes) + b, by repeated squaring.

@@ -129,7 +129,7 @@ constexpr size_t kLanesWorthMin = 3;
 }  // namespace
 
 // The part of an input that is not hashed yet.
-struct Md5::Lane {
+struct Md5::PendingInput {
   // Hashes bytes until `front` starts with a whole, aligned block. False: the input is used up.
   bool advance() {
     for (;;) {
@@ -151,17 +151,17 @@ struct Md5::Lane {
 };
 
 void Md5::add_together(std::span<const Input> inputs) {
-  std::vector<Lane> left;
+  std::vector<PendingInput> left;
   for (const Input& input : inputs) left.push_back({input.sum, {}, input.pieces});
   for (;;) {
-    std::erase_if(left, [](Lane& lane) { return !lane.advance(); });
+    std::erase_if(left, [](PendingInput& lane) { return !lane.advance(); });
     if (left.size() < kLanesWorthMin) break;
     const auto used = std::span(left).first(std::min(left.size(), kLanes));
     size_t blocks = SIZE_MAX;
     Md5Lanes lanes;
     for (size_t i = 0; i < kLanes; ++i) {
       // A spare lane repeats another; its result is unused.
-      const Lane& lane = used[i % used.size()];
+      const PendingInput& lane = used[i % used.size()];
       blocks = std::min(blocks, lane.front.size() / kBlockBytes);
       lanes.bytes[i] = lane.front.data();
       for (size_t word = 0; word < 4; ++word) lanes.state[word][i] = lane.sum->state_[word];
@@ -173,7 +173,7 @@ void Md5::add_together(std::span<const Input> inputs) {
       used[i].front.remove_prefix(blocks * kBlockBytes);
     }
   }
-  for (const Lane& lane : left) {
+  for (const PendingInput& lane : left) {
     lane.sum->add(lane.front);
     for (const std::string_view piece : lane.rest) lane.sum->add(piece);
   }

@@ -29,7 +29,7 @@ class Md5 {
   std::string digest() const;
 
  private:
-  struct Lane;
+  struct PendingInput;
 
   std::array<uint32_t, 4> state_ = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
   std::array<char, kBlockBytes> partial_{};  // the bytes behind the last whole block

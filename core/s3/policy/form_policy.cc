@@ -21,7 +21,7 @@ std::unexpected<Error> invalid_policy(std::string_view why) {
   return refuse(ErrorCode::kInvalidPolicyDocument, "Invalid Policy: {}", why);
 }
 
-std::unexpected<Error> forbidden(std::string_view why) {
+std::unexpected<Error> form_policy_error(std::string_view why) {
   return refuse(ErrorCode::kAccessDenied, "Invalid according to Policy: {}", why);
 }
 
@@ -151,7 +151,7 @@ class Conditions {
   Result<FormBounds> end() const {
     for (const auto& [name, value] : fields_)
       if (needs_condition(name) && !named_.contains(name))
-        return forbidden(fmt::format("Extra input fields: {}", name));
+        return form_policy_error(fmt::format("Extra input fields: {}", name));
     return bounds_;
   }
 
@@ -168,8 +168,8 @@ class Conditions {
       wanted = with_filename(wanted, filename_);
     const std::string_view value = field(fields_, name);
     if (word == "eq" ? value == wanted : begins_with(name, value, wanted)) return {};
-    return forbidden(fmt::format("Policy Condition failed: [\"{}\", \"${}\", \"{}\"]", word,
-                                 field_name, is_secret_header(name) ? "..." : wanted));
+    return form_policy_error(fmt::format("Policy Condition failed: [\"{}\", \"${}\", \"{}\"]", word,
+                                         field_name, is_secret_header(name) ? "..." : wanted));
   }
 
   Result<> bound(const json& least, const json& most) {
@@ -222,7 +222,7 @@ Result<FormBounds> check_form(const FormFields& fields, std::string_view policy,
   if (!expires) return invalid_policy("expiration must look like 2030-01-01T00:00:00Z");
   if (conditions == document.end() || !conditions->is_array())
     return invalid_policy("it has no list of conditions");
-  if (*expires < now) return forbidden("Policy expired.");
+  if (*expires < now) return form_policy_error("Policy expired.");
   Conditions all(fields, filename);
   for (const json& condition : *conditions)
     if (auto added = all.add(condition); !added) return std::unexpected(added.error());

@@ -23,7 +23,7 @@ namespace dogfs::s3 {
 inline constexpr size_t kPolicyBytesMax = 20 << 10;  // as in S3
 inline constexpr std::string_view kResourcePrefix = "arn:aws:s3:::";
 
-struct PolicyQuestion {
+struct PolicyInput {
   std::string action;    // "s3:GetObject"
   std::string resource;  // "arn:aws:s3:::photos/dog.jpg"
   std::string user;      // the caller's name; empty: anonymous
@@ -33,11 +33,11 @@ struct PolicyQuestion {
   std::function<void(size_t bytes)> resource_read = {};
 };
 
-enum class Judgement : uint8_t { kSilent, kAllowed, kDenied };
+enum class PolicyDecision : uint8_t { kSilent, kAllowed, kDenied };
 
 // A decision, and the statement that it comes from.
-struct Ruling {
-  Judgement judgement = Judgement::kSilent;
+struct PolicyRuling {
+  PolicyDecision decision = PolicyDecision::kSilent;
   size_t statement = 0;  // counted from 1; 0: none, or the document is unreadable
   std::string sid = {};
   bool in_doubt = false;  // a Deny that could not be evaluated
@@ -56,13 +56,13 @@ class Policy {
  public:
   // For a policy that is about to be stored. kMalformedPolicy, with the place in the document: some
   // part of it cannot be enforced.
-  static Result<Policy> of_user(std::string_view json);
-  static Result<Policy> of_bucket(std::string_view json, std::string_view bucket);
+  static Result<Policy> parse_user_policy(std::string_view json);
+  static Result<Policy> parse_bucket_policy(std::string_view json, std::string_view bucket);
   // For a policy that is stored already, by an earlier release or before its bucket was renamed. A
   // part that cannot be enforced matches every request in a Deny, and none in an Allow. An
   // unreadable document denies everything.
-  static Policy stored_of_user(std::string_view json, std::string name);
-  static Policy stored_of_bucket(std::string_view json, std::string bucket);
+  static Policy load_user_policy(std::string_view json, std::string name);
+  static Policy load_bucket_policy(std::string_view json, std::string bucket);
 
   // The name of a stored policy, or of its bucket.
   const std::string& name() const;
@@ -71,10 +71,10 @@ class Policy {
   const std::vector<NamedPrincipal>& principals() const;
 
   // A Deny wins over an Allow.
-  Ruling rule(const PolicyQuestion& question) const;
-  Judgement judge(const PolicyQuestion& question) const { return rule(question).judgement; }
+  PolicyRuling rule(const PolicyInput& question) const;
+  PolicyDecision decision_for(const PolicyInput& question) const { return rule(question).decision; }
   // Whether the ruling may depend on the tags of the existing object.
-  bool needs_object_tags(const PolicyQuestion& question) const;
+  bool needs_object_tags(const PolicyInput& question) const;
   // Whether the policy is public, as defined in S3's user guide, "The meaning of public".
   bool is_public() const;
 

@@ -200,7 +200,7 @@ bool PolicyCondition::needs_key() const {
   return holds(evaluation) == Match::kNo;
 }
 
-bool PolicyCondition::limits_public() const {
+bool PolicyCondition::restricts_public_access() const {
   if (!definition_->limits_public || operator_->negated || !needs_key()) return false;
   if (operator_->operand == Operand::kAddress) return !is_public_network(ranges_);
   return compares_text() && std::ranges::all_of(values_, &PolicyPattern::is_fixed);

@@ -32,7 +32,7 @@ class PolicyCondition {
   bool needs_key() const;
   // Whether the condition holds only for fixed callers or networks (S3's user guide, "The meaning
   // of public").
-  bool limits_public() const;
+  bool restricts_public_access() const;
 
  private:
   enum class Operand : uint8_t { kText, kAnyCase, kLike, kNumber, kDate, kBool, kAddress, kNull };

@@ -20,7 +20,7 @@ constexpr size_t kStatementsMax = 100;
 constexpr std::string_view kVersionWithVariables = "2012-10-17";
 
 // A user's text for a message: short, and in printable ASCII.
-std::string cited(std::string_view text) {
+std::string quoted_for_message(std::string_view text) {
   constexpr size_t kCitedBytesMax = 120;
   const std::string out = PolicyJson(text.substr(0, kCitedBytesMax))
                               .dump(-1, ' ', true, PolicyJson::error_handler_t::replace);
@@ -55,7 +55,7 @@ std::optional<std::vector<std::string>> policy_texts(const PolicyJson& json, boo
 
 std::string unknown_field(const PolicyJson& json, std::initializer_list<std::string_view> known) {
   for (const auto& [name, value] : json.items())
-    if (std::ranges::count(known, name) == 0) return cited(name);
+    if (std::ranges::count(known, name) == 0) return quoted_for_message(name);
   return "";
 }
 
@@ -157,13 +157,13 @@ void StatementReader::reject(bool& incomplete, std::string_view why) {
 }
 
 void StatementReader::reject(bool& incomplete, std::string_view item, const Error& why) {
-  reject(incomplete, fmt::format("{} {}", cited(item), why.message));
+  reject(incomplete, fmt::format("{} {}", quoted_for_message(item), why.message));
 }
 
 void StatementReader::read() {
   const PolicyJson sid = json_.value("Sid", PolicyJson(""));
   if (sid.is_string()) out_.sid = sid.get<std::string>();
-  if (!out_.sid.empty()) place_ += fmt::format(" (Sid {})", cited(out_.sid));
+  if (!out_.sid.empty()) place_ += fmt::format(" (Sid {})", quoted_for_message(out_.sid));
   const std::string unknown =
       unknown_field(json_, {"Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction",
                             "Resource", "NotResource", "Condition"});
@@ -230,7 +230,8 @@ void StatementReader::read_principals() {
   for (const auto& [kind, value] : json->items()) {
     const auto texts = policy_texts(value);
     if (kind != "AWS" && kind != "CanonicalUser")
-      reject(principals.incomplete, cited(kind) + " is not supported; use AWS or CanonicalUser");
+      reject(principals.incomplete,
+             quoted_for_message(kind) + " is not supported; use AWS or CanonicalUser");
     else if (!texts)
       reject(principals.incomplete, "a string or a list of strings is required");
     else
@@ -246,7 +247,7 @@ void StatementReader::read_principal(const std::string& text) {
   auto user = read_principal_name(text);
   if (!user) return reject(principals.incomplete, text, user.error());
   if (user->name == kRootName && !out_.allows && !principals.negated)
-    return note(cited(text) + " is the root key, which no policy can deny");
+    return note(quoted_for_message(text) + " is the root key, which no policy can deny");
   if (user->id.empty()) principals.names.push_back(user->name);
   if (!user->id.empty()) principals.ids.push_back(user->id);
   user->place = fmt::format("{}, {}", place_, element_);
@@ -273,9 +274,9 @@ void StatementReader::read_actions() {
     const bool permits = out_.allows != out_.actions.negated;
     if (named.empty() && permits && is_foreign_action(text, document_.of_bucket)) continue;
     if (named.empty() && find_action(text) != nullptr)
-      note(cited(text) + " belongs in the policy of a user");
+      note(quoted_for_message(text) + " belongs in the policy of a user");
     else if (named.empty())
-      reject(out_.actions.incomplete, cited(text) + " names no known action");
+      reject(out_.actions.incomplete, quoted_for_message(text) + " names no known action");
     else if (!out_.actions.negated)
       actions_.push_back(std::move(named));
     out_.actions.patterns.push_back(std::move(pattern));
@@ -311,7 +312,7 @@ void StatementReader::read_resources() {
       continue;
     }
     if (document_.of_bucket && !names_bucket(*path, document_.name)) {
-      note(cited(text) + " is not in this bucket");
+      note(quoted_for_message(text) + " is not in this bucket");
       resources.incomplete |= resources.negated;
       if (out_.allows || resources.negated) continue;
       // The bucket was renamed. A Deny goes on protecting the same keys.
@@ -360,7 +361,8 @@ void StatementReader::read_conditions() {
   if (!json.is_object()) return reject(out_.incomplete, "an object is required");
   for (const auto& [comparison, keys] : json.items()) {
     if (!keys.is_object() || keys.empty())
-      reject(out_.incomplete, cited(comparison) + " needs an object of condition keys and values");
+      reject(out_.incomplete,
+             quoted_for_message(comparison) + " needs an object of condition keys and values");
     else
       for (const auto& [key, values] : keys.items()) read_condition(comparison, key, values);
   }
@@ -368,7 +370,8 @@ void StatementReader::read_conditions() {
 
 void StatementReader::read_condition(const std::string& comparison, const std::string& key,
                                      const PolicyJson& values) {
-  const std::string line = fmt::format("{} on {}", cited(comparison), cited(key));
+  const std::string line =
+      fmt::format("{} on {}", quoted_for_message(comparison), quoted_for_message(key));
   auto condition = PolicyCondition::read(comparison, key);
   if (!condition) return reject(out_.incomplete, line + ' ' + condition.error().message);
   const auto texts = policy_texts(values, true);
@@ -378,8 +381,8 @@ void StatementReader::read_condition(const std::string& comparison, const std::s
     const Result<> added = pattern ? condition->add_value(text, *std::move(pattern))
                                    : std::unexpected(pattern.error());
     if (!added)
-      return reject(out_.incomplete,
-                    fmt::format("{}: {} {}", line, cited(text), added.error().message));
+      return reject(out_.incomplete, fmt::format("{}: {} {}", line, quoted_for_message(text),
+                                                 added.error().message));
   }
   const auto supplies = [&](const Actions& actions) {
     return std::ranges::any_of(actions, [&](const PolicyAction* action) {

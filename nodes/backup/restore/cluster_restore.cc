@@ -54,16 +54,16 @@ bool is_bucket_path(std::string_view path) {
 
 class ClusterRestore {
  public:
-  ClusterRestore(Repository& repository, nodes::Client& client, const Selection& selection,
+  ClusterRestore(Repository& repository, nodes::Client& client, const RestoreSelection& selection,
                  const RestoreOptions& options)
       : repository_(repository), client_(client), selection_(selection), options_(options) {}
 
-  Task<Result<Restored>> run() {
-    CO_TRY_VOID(co_await crew_.patiently([this] { return inspect_target(); }));
+  Task<Result<RestoreSummary>> run() {
+    CO_TRY_VOID(co_await crew_.with_retries([this] { return inspect_target(); }));
     if (options_.dry_run) CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await walk(RestorePass::kCompare));
     if (options_.dry_run) co_return result(plan_);
-    CO_TRY_VOID(co_await crew_.patiently([this] { return save_target(); }));
+    CO_TRY_VOID(co_await crew_.with_retries([this] { return save_target(); }));
     options_.observer.expects(plan_.bytes);
     CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await walk(RestorePass::kWrite));
@@ -73,7 +73,7 @@ class ClusterRestore {
   }
 
  private:
-  Restored result(Restored counts) const {
+  RestoreSummary result(RestoreSummary counts) const {
     counts.locked = locked_;
     counts.unreadable_keys =
         keeps_all_users() || (is_same_cluster() && options_.root_key.secret.empty())
@@ -177,7 +177,7 @@ class ClusterRestore {
 
   Task<Result<void>> look_up(RecordPair& pair) {
     return deep_.reach({pair.path}, [this, &pair](const DeepPaths::Paths& paths) {
-      return crew_.patiently([&] { return read_present(pair, paths[0]); });
+      return crew_.with_retries([&] { return read_present(pair, paths[0]); });
     });
   }
 
@@ -193,7 +193,7 @@ class ClusterRestore {
       co_return fail(Code::kExists,
                      "{:?} is a directory; end --to with a slash, or give it the path of the file",
                      to_);
-    CO_TRY_VOID(co_await crew_.together(
+    CO_TRY_VOID(co_await crew_.run_with_jobs(
         [&](Nursery& children) { return dispatch(children, around, top); }));
     if (pass == RestorePass::kCompare && options_.mirror && has_changes_ && top.present &&
         is_same_cluster() && wanted_.rules.in_place())
@@ -337,7 +337,7 @@ class ClusterRestore {
   bool is_as_saved(const RecordPair& file, bool has_bytes) const {
     if (!options_.mirror && file.present && file.saved->sequence != 0)
       return version_id_of(file.saved->image) == version_id_of(file.present->image);
-    return has_bytes && look_alike(file.saved->image, file.present->image);
+    return has_bytes && images_match(file.saved->image, file.present->image);
   }
 
   // For a pair with a file on at least one side.
@@ -426,7 +426,7 @@ class ClusterRestore {
     } else if (removed.error().is(Code::kDenied) &&
                counts_as_locked(pair.present->image.attributes.labels)) {
       keep_locked(pair);  // by the cluster's clock, the retention has not ended
-    } else if (locked_ == 0 || !removed.error().is(Reason::kNotEmpty)) {
+    } else if (locked_ == 0 || !removed.error().is(ErrorReason::kNotEmpty)) {
       handle(pair.path, removed);
     }
   }
@@ -477,7 +477,7 @@ class ClusterRestore {
   Task<Result<void>> close(EnclosingDirectory within, RecordPair& directory, bool has_moved) {
     const auto is_done = [&] {
       return directory.present &&
-             look_alike(wanted_.directory(directory), directory.present->image);
+             images_match(wanted_.directory(directory), directory.present->image);
     };
     const bool may_be_stale =
         has_moved || (options_.mirror && !procedures::exceeds_path_limits(within.path));
@@ -493,7 +493,7 @@ class ClusterRestore {
     SavedEntries saved(repository_,
                        within.is_leaving ? std::vector<BlobId>() : directory.saved->blobs);
     const auto visit_part = [&](bool history) {
-      return crew_.together([&, history](Nursery& children) {
+      return crew_.run_with_jobs([&, history](Nursery& children) {
         return dispatch_all(children, within, directory, saved, history);
       });
     };
@@ -542,7 +542,7 @@ class ClusterRestore {
 
   Repository& repository_;
   nodes::Client& client_;
-  const Selection& selection_;
+  const RestoreSelection& selection_;
   const RestoreOptions& options_;
   const std::string to_ = options_.to.empty() ? selection_.path : options_.to;
   Record top_ = selection_.way.back();
@@ -554,14 +554,14 @@ class ClusterRestore {
                                  .allow_public = options_.mirror || options_.allow_public},
                        .now = repository_.env().wall_now(),
                        .note = [this](const std::string& text) { note_once(text); }};
-  Crew crew_{repository_.env(), options_.observer};
+  JobPool crew_{repository_.env(), options_.observer};
   DeepPaths deep_{repository_.env(), client_, to_, options_.dry_run};
   PresentFiles files_{repository_, client_};
   RestoredUsers users_{repository_.env(), client_, options_};
   EntryWriter writer_{repository_, client_, crew_, options_.observer, files_, deep_};
   std::vector<procedures::TargetParent> parents_;
   RestorePass pass_ = RestorePass::kCompare;
-  Restored plan_;
+  RestoreSummary plan_;
   uint64_t locked_ = 0;
   bool has_changes_ = false;
   bool needs_space_ = false;
@@ -572,8 +572,8 @@ class ClusterRestore {
 
 }  // namespace
 
-Task<Result<Restored>> restore(Repository& repository, nodes::Client& client, Selection selection,
-                               RestoreOptions options) {
+Task<Result<RestoreSummary>> restore(Repository& repository, nodes::Client& client,
+                                     RestoreSelection selection, RestoreOptions options) {
   options.report.key_holder = [](std::string_view text) {
     return nodes::read_stored_key(text).user_name();
   };

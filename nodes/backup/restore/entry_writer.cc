@@ -35,7 +35,7 @@ Task<Result<void>> EntryWriter::take_step(metadata::RestoreEntry step) {
   co_return co_await deep_.reach({step.path, step.linked_path}, [&](const auto& paths) {
     step.path = paths[0];
     step.linked_path = paths[1];
-    return crew_.patiently([&] { return send(step); });
+    return crew_.with_retries([&] { return send(step); });
   });
 }
 
@@ -73,7 +73,7 @@ Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry
   CO_TRY_VOID(co_await prepare_cluster(step));
   auto stored = co_await put(file.put_path, file.record, step);
   if (stored || step.sequence == 0 ||
-      !(stored.error().is(Reason::kIsDirectory) || stored.error().is(Code::kDenied)))
+      !(stored.error().is(ErrorReason::kIsDirectory) || stored.error().is(Code::kDenied)))
     co_return stored;
   // No upload can begin at a directory or a locked file. This name is never made.
   co_return co_await put(
@@ -91,7 +91,7 @@ Task<Result<metadata::FileHandle>> EntryWriter::find_donor(FileToWrite& file) {
   if (!co_await present_.compare(*donor, file.record)) co_return metadata::FileHandle();
   // After a refusal the cluster finds no fingerprint, and the bytes are stored again.
   const auto adopted =
-      co_await crew_.patiently([&] { return present_.adopt(*donor, file.record); });
+      co_await crew_.with_retries([&] { return present_.adopt(*donor, file.record); });
   if (!adopted && is_transient(adopted.error())) co_return fail(adopted.error());
   co_return donor->file;
 }
@@ -118,8 +118,8 @@ Task<Result<void>> EntryWriter::write_at_valid_path(FileToWrite file) {
                               .fingerprint = present_.fingerprint_of(file.record),
                               .donor = donor};
   bool repeated = false;
-  auto written =
-      co_await crew_.patiently([&] { return attempt(file, step, std::exchange(repeated, true)); });
+  auto written = co_await crew_.with_retries(
+      [&] { return attempt(file, step, std::exchange(repeated, true)); });
   // The key has this version in another place.
   if (!written && (step.sequence == 0 || !written.error().is(Code::kExists))) co_return written;
   ++(written && !file.unchanged.file ? counts.files : counts.unchanged);

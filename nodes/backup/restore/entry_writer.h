@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/env/event.h"
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/restore/present_files.h"
-#include "nodes/backup/restore/selection.h"
+#include "nodes/backup/restore/restore_selection.h"
 #include "nodes/client/client.h"
 #include "nodes/client/procedures/restoring/deep_paths.h"
 
@@ -30,8 +30,8 @@ struct FileToWrite {
 
 class EntryWriter {
  public:
-  EntryWriter(Repository& repository, nodes::Client& client, Crew& crew, const Observer& observer,
-              PresentFiles& present, procedures::DeepPaths& deep)
+  EntryWriter(Repository& repository, nodes::Client& client, JobPool& crew,
+              const ProgressObserver& observer, PresentFiles& present, procedures::DeepPaths& deep)
       : repository_(repository),
         client_(client),
         crew_(crew),
@@ -43,7 +43,7 @@ class EntryWriter {
   // Also enables mounts and creates the key, if the step's image needs them.
   Task<Result<void>> take_step(metadata::RestoreEntry step);
 
-  Restored counts;
+  RestoreSummary counts;
 
  private:
   // The first name of a file with hard links.
@@ -63,8 +63,8 @@ class EntryWriter {
 
   Repository& repository_;
   nodes::Client& client_;
-  Crew& crew_;
-  const Observer& observer_;
+  JobPool& crew_;
+  const ProgressObserver& observer_;
   PresentFiles& present_;
   procedures::DeepPaths& deep_;
   std::map<uint64_t, FirstName> first_names_;  // by link group

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/format.h"
 #include "nodes/client/procedures/restoring/name_pairs.h"
 #include "nodes/client/procedures/restoring/restore_report.h"
@@ -25,7 +25,7 @@ struct RestoreOptions {
   bool saves_target = true;            // takes a snapshot before it changes an existing target
   nodes::AccessKey root_key = {};      // of the target cluster; it encrypts users' secrets
   nodes::AccessKey old_root_key = {};  // of the saved cluster
-  Observer observer = {};
+  ProgressObserver observer = {};
   procedures::RestoreReport report = {};
 };
 

@@ -40,9 +40,9 @@ void keep_longer_retention(const metadata::Labels& present, metadata::Labels& la
                            WallTime now) {
   const auto running = retention_of(present);
   if (!running || running->until <= now.seconds()) return;
-  const metadata::Retention saved = retention_of(labels).value_or(*running);
-  const metadata::Retention kept{std::max(running->mode, saved.mode),
-                                 std::max(running->until, saved.until)};
+  const metadata::RetentionLabel saved = retention_of(labels).value_or(*running);
+  const metadata::RetentionLabel kept{std::max(running->mode, saved.mode),
+                                      std::max(running->until, saved.until)};
   set_label(labels, metadata::LabelKind::kXattr, metadata::kRetentionLabel, kept.label().value);
 }
 
@@ -126,7 +126,7 @@ std::string version_id_of(const EntryImage& image) {
       .value_or("null");
 }
 
-bool look_alike(EntryImage one, EntryImage other) {
+bool images_match(EntryImage one, EntryImage other) {
   for (EntryImage* image : {&one, &other}) {
     image->changed = image->changed.value_or(image->modified);
     image->names_modified = image->names_modified.value_or(image->modified);

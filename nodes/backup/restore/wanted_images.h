@@ -32,6 +32,6 @@ struct WantedImages {
 // "null" for a file without a version id.
 std::string version_id_of(const metadata::EntryImage& image);
 // Compares two images, but for the members that a fingerprint covers or a cluster chooses.
-bool look_alike(metadata::EntryImage one, metadata::EntryImage other);
+bool images_match(metadata::EntryImage one, metadata::EntryImage other);
 
 }  // namespace dogfs::backup

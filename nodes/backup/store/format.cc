@@ -73,35 +73,35 @@ Result<Manifest> decode_manifest(std::string_view bytes) {
   return manifest;
 }
 
-Sealer::Sealer(const crypto::Key& backup_key)
+BackupCipher::BackupCipher(const crypto::Key& backup_key)
     : ids_(crypto::derive(crypto::view(backup_key), "dogfs backup", "ids")),
       cipher_(crypto::derive(crypto::view(backup_key), "dogfs backup", "cipher")) {}
 
-BlobId Sealer::id_of(std::string_view plain) const {
+BlobId BackupCipher::id_of(std::string_view plain) const {
   return blob_id_at(crypto::view(ids_.of(plain)));
 }
 
-Buffer Sealer::seal(const BlobId& id, std::string_view plain) {
+Buffer BackupCipher::seal(const BlobId& id, std::string_view plain) {
   return Buffer::written(plain.size() + crypto::kTagBytes, [&](uint8_t* out) {
     cipher_.seal(nonce_of_blob(id), view_of(id), plain, out);
   });
 }
 
-std::optional<Buffer> Sealer::open(const BlobId& id, std::string_view sealed) {
+std::optional<Buffer> BackupCipher::open(const BlobId& id, std::string_view sealed) {
   if (sealed.size() <= crypto::kTagBytes) return std::nullopt;
   MutableBuffer plain(sealed.size() - crypto::kTagBytes);
   if (!cipher_.open(nonce_of_blob(id), view_of(id), sealed, plain.data())) return std::nullopt;
   return std::move(plain).freeze();
 }
 
-Buffer Sealer::seal_document(std::string_view name, std::string_view plain) {
+Buffer BackupCipher::seal_document(std::string_view name, std::string_view plain) {
   Encoder named;
   named.text(name).raw(plain);
   const BlobId id = id_of(named.bytes());
   return Buffer::join(std::array{Buffer::copy(view_of(id)), seal(id, named.bytes())});
 }
 
-std::optional<Buffer> Sealer::open_document(std::string_view name, std::string_view sealed) {
+std::optional<Buffer> BackupCipher::open_document(std::string_view name, std::string_view sealed) {
   const auto named = open(blob_id_at(sealed), sealed.substr(std::min(sealed.size(), kBlobIdBytes)));
   if (!named) return std::nullopt;
   Decoder in(named->text());

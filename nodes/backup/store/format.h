@@ -91,9 +91,9 @@ std::string encode_manifest(const Manifest& manifest);
 Result<Manifest> decode_manifest(std::string_view bytes);
 
 // Encrypts and decrypts with keys derived from a backup key. One thread at a time.
-class Sealer {
+class BackupCipher {
  public:
-  explicit Sealer(const crypto::Key& backup_key);
+  explicit BackupCipher(const crypto::Key& backup_key);
 
   BlobId id_of(std::string_view plain) const;
   // Deterministic: equal blobs give equal ciphertext, which is crypto::kTagBytes longer.

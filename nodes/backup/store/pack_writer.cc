@@ -25,7 +25,7 @@ Task<> PackWriter::wait_for_upload_slot() {
 
 Task<Result<BlobId>> PackWriter::add(BlobKind kind, Buffer plain) {
   std::pair<BlobId, Buffer> blob;
-  const auto seal = [plain](Sealer& sealer) {
+  const auto seal = [plain](BackupCipher& sealer) {
     const BlobId id = sealer.id_of(plain.text());
     return std::pair(id, sealer.seal(id, plain.text()));
   };
@@ -34,7 +34,7 @@ Task<Result<BlobId>> PackWriter::add(BlobKind kind, Buffer plain) {
   else
     blob =
         co_await offload(repository_.env(), plain.size(), [key = repository_.options().key, seal] {
-          Sealer sealer(key);
+          BackupCipher sealer(key);
           return seal(sealer);
         });
   co_await wait_for_upload_slot();

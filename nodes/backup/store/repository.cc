@@ -12,7 +12,7 @@
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/event.h"
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "nodes/backup/store/reserve.h"
 
 namespace dogfs::backup {
@@ -80,8 +80,8 @@ Task<Result<void>> try_each(Env& env, size_t at_once, size_t count,
                             std::function<Task<Result<void>>(size_t)> work) {
   if (count == 1) co_return co_await work(0);
   Result<void> outcome;
-  co_await perform_all(env, at_once, count,
-                       [&](size_t index) { return try_unless_failed(work(index), outcome); });
+  co_await run_concurrently(env, at_once, count,
+                            [&](size_t index) { return try_unless_failed(work(index), outcome); });
   co_return outcome;
 }
 
@@ -451,7 +451,7 @@ Task<Result<Buffer>> Repository::read_once(PackedBlob blob, bool with_neighbours
     plain = sealer_.open(id, sealed.text());
   else
     plain = co_await offload(env_, sealed.size(), [key = options_.key, id, sealed] {
-      return Sealer(key).open(id, sealed.text());
+      return BackupCipher(key).open(id, sealed.text());
     });
   if (plain) co_return *std::move(plain);
   co_return fail(Code::kCorrupt, "the object {} is damaged", index_.packs()[blob.pack].name);

@@ -49,7 +49,7 @@ class Repository {
   Env& env() { return env_; }
   Store& store() { return store_; }
   const RepositoryOptions& options() const { return options_; }
-  Sealer& sealer() { return sealer_; }
+  BackupCipher& sealer() { return sealer_; }
   BlobIndex& index() { return index_; }
 
   // kNotFound: the store has no backups. kDenied: they have another key. kUnsupported: a newer
@@ -114,7 +114,7 @@ class Repository {
   Env& env_;
   Store& store_;
   const RepositoryOptions options_;
-  Sealer sealer_;
+  BackupCipher sealer_;
   BlobIndex index_;
   std::string id_;
   std::vector<StoredObject> doomed_lists_;

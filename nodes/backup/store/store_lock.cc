@@ -98,7 +98,7 @@ Task<> StoreLock::keep_renewing() {
   renewals_ended_.set();
 }
 
-Task<> StoreLock::work_beside_renewals(Nursery& children, Work work, Result<void>& outcome) {
+Task<> StoreLock::run_while_renewing(Nursery& children, Work work, Result<void>& outcome) {
   children.spawn(keep_renewing());
   outcome = co_await work(children);
   ended_.set();
@@ -109,9 +109,8 @@ Task<Result<void>> StoreLock::hold(std::string holder, Work work) {
   holder_ = std::move(holder);
   CO_TRY_VOID(co_await acquire());
   Result<void> outcome;
-  co_await nursery(repository_.env(), [&](Nursery& children) {
-    return work_beside_renewals(children, work, outcome);
-  });
+  co_await nursery(repository_.env(),
+                   [&](Nursery& children) { return run_while_renewing(children, work, outcome); });
   co_await release();
   co_return outcome;
 }

@@ -37,7 +37,7 @@ class StoreLock {
   Task<Result<void>> acquire();
   Task<Result<void>> renew();
   Task<> keep_renewing();
-  Task<> work_beside_renewals(Nursery& children, Work work, Result<void>& outcome);
+  Task<> run_while_renewing(Nursery& children, Work work, Result<void>& outcome);
   Task<> release();
 
   Repository& repository_;

@@ -87,7 +87,7 @@ Result<chunk::ShardName> AppendService::name_of(const proto::AppendReplica& repl
 
 // The block that a client's request names, if its capability allows the operation there.
 template <class Request>
-Result<AppendPrimary::Place> AppendService::allowed_place(const capability::Guard& guard,
+Result<AppendPrimary::Place> AppendService::allowed_place(const capability::CapabilityGuard& guard,
                                                           capability::Operation operation,
                                                           const proto::AppendReplica& replica,
                                                           const Request& request) const {
@@ -108,7 +108,7 @@ Result<AppendPrimary::Place> AppendService::allowed_place(const capability::Guar
 }
 
 AppendService::Answered<proto::AppendCloseReply> AppendService::close(
-    capability::Guard guard, proto::AppendCloseRequest request, Instant deadline) {
+    capability::CapabilityGuard guard, proto::AppendCloseRequest request, Instant deadline) {
   CO_TRY(place, allowed_place(guard, capability::Operation::kSeal, request.replica(), request));
   const Instant now = parts_.env.now();
   const Duration limit = std::min(deadline, now + kClosingLimit) - now - kAnswerTakes;
@@ -123,7 +123,7 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
   proto::AppendRecordRequest request;
   if (auto parsed = rpc::parse(call.message, request); !parsed)
     return respond(fail(std::move(parsed).error()));
-  const capability::Guard guard(parts_.env.trust(), call.peer.principal);
+  const capability::CapabilityGuard guard(parts_.env.trust(), call.peer.principal);
   const auto place =
       allowed_place(guard, capability::Operation::kAppend, request.primary(), request);
   if (!place) return respond(fail(place.error()));
@@ -180,7 +180,7 @@ Task<> AppendService::lead(std::shared_ptr<AppendPrimary> primary) {
 }
 
 AppendService::Answered<proto::AppendLengthReply> AppendService::length(
-    capability::Guard guard, proto::AppendLengthRequest request) {
+    capability::CapabilityGuard guard, proto::AppendLengthRequest request) {
   CO_TRY(place, allowed_place(guard, capability::Operation::kLength, request.primary(), request));
   const auto leader = primary(place);
   if (!leader)

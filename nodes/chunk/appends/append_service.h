@@ -10,7 +10,7 @@
 #include "core/env/event.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
-#include "nodes/capability/guard.h"
+#include "nodes/capability/capability_guard.h"
 #include "nodes/chunk/appends/append_primary.h"
 
 namespace dogfs::rpc {
@@ -56,9 +56,9 @@ class AppendService {
   Task<> lead(std::shared_ptr<AppendPrimary> primary);
   void forget_closed();
 
-  Answered<proto::AppendLengthReply> length(capability::Guard guard,
+  Answered<proto::AppendLengthReply> length(capability::CapabilityGuard guard,
                                             proto::AppendLengthRequest request);
-  Answered<proto::AppendCloseReply> close(capability::Guard guard,
+  Answered<proto::AppendCloseReply> close(capability::CapabilityGuard guard,
                                           proto::AppendCloseRequest request, Instant deadline);
   Answered<proto::AppendStoreReply> store(proto::AppendStoreRequest request, Buffer entries);
   Answered<proto::AppendSealReply> seal(proto::AppendSealRequest request);
@@ -68,7 +68,7 @@ class AppendService {
 
   Result<chunk::ShardName> name_of(const proto::AppendReplica& replica) const;
   template <class Request>
-  Result<AppendPrimary::Place> allowed_place(const capability::Guard& guard,
+  Result<AppendPrimary::Place> allowed_place(const capability::CapabilityGuard& guard,
                                              capability::Operation operation,
                                              const proto::AppendReplica& replica,
                                              const Request& request) const;

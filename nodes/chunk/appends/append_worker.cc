@@ -69,7 +69,7 @@ Task<Result<void>> AppendWorker::convert(metadata::AppendTask task) {
       {.to = *begun,
        .read = std::bind_front(&AppendWorker::read, this, begun->log),
        .file = task.file,
-       .room_use = placement::RoomUse::kFreeing,
+       .room_use = placement::SpaceUse::kFreeing,
        .needs_all_shards = false});
 }
 

@@ -42,8 +42,8 @@ void DiskProbes::look(bool all) {
 std::optional<Duration> DiskProbes::latency(size_t disk) const {
   const Gauge& gauge = gauges_[disk];
   if (disks_.failed(disk)) return std::nullopt;
-  if (gauge.under_way_since) {
-    const Duration so_far = env_.now() - *gauge.under_way_since;
+  if (gauge.in_flight_since) {
+    const Duration so_far = env_.now() - *gauge.in_flight_since;
     if (so_far >= kLongWait) return std::max(so_far, gauge.latency.value_or(Duration()));
   }
   return env_.now() - gauge.measured <= kDiskProbeHoldsFor ? gauge.latency : std::nullopt;
@@ -55,7 +55,7 @@ Task<> DiskProbes::keep_probing(size_t disk) {
     co_await gauge.wanted.wait();
     gauge.wanted.reset();
     gauge.latency = co_await probe(disk);
-    gauge.under_way_since.reset();
+    gauge.in_flight_since.reset();
     gauge.measured = env_.now();
     // Repeat a slow probe, so that a single outlier is replaced before it is reported often.
     if (gauge.latency >= kLongWait) gauge.wanted.set();
@@ -67,7 +67,7 @@ Task<> DiskProbes::keep_probing(size_t disk) {
 Task<std::optional<Duration>> DiskProbes::probe(size_t disk) {
   if (disks_.failed(disk)) co_return std::nullopt;
   const Instant begun = env_.now();
-  gauges_[disk].under_way_since = begun;
+  gauges_[disk].in_flight_since = begun;
   const auto file =
       co_await disks_.env(disk).disk().open(disks_.path(disk, kLatencyFile), OpenMode::kAlways);
   if (!file) co_return std::nullopt;

@@ -38,7 +38,7 @@ class DiskProbes {
   struct Gauge {
     explicit Gauge(Env& env) : wanted(env) {}
     Event wanted;
-    std::optional<Instant> under_way_since;
+    std::optional<Instant> in_flight_since;
     std::optional<Duration> latency;
     Instant measured;
   };

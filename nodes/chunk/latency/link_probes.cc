@@ -50,7 +50,7 @@ void LinkProbes::register_with(rpc::Server& server) {
       [](const rpc::Call& call, rpc::Responder respond) { respond(rpc::Reply{{}, call.bulk}); });
 }
 
-void LinkProbes::heartbeat_took(Duration time) {
+void LinkProbes::record_heartbeat_latency(Duration time) {
   heartbeat_ = time;
   if (time >= kLongHeartbeat) wanted_.set();
 }

@@ -36,7 +36,7 @@ class LinkProbes {
   // Pings peers after slow heartbeats, until cancelled.
   Task<> run();
   // Records how long a heartbeat took to be answered or to time out.
-  void heartbeat_took(Duration time);
+  void record_heartbeat_latency(Duration time);
   // Returns nothing before the first heartbeat, and while all peers' host names are being resolved.
   std::optional<Duration> round_trip() const;
   // A few chunk servers whose links are not known to be slow.

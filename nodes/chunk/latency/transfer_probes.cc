@@ -78,7 +78,7 @@ Task<> TransferProbes::await_reason() {
     const auto reply = co_await rpc_.call(peers.front(), rpc::Method::kChunkPing, Buffer(),
                                           kTrainPingLimit, rpc::echo_padding());
     if (reply || reply.error().is(Code::kUnsupported)) continue;
-    if (co_await rpc::knock(env_, peers.front(), kTrainPingLimit)) co_return;
+    if (co_await rpc::probe_with_hello(env_, peers.front(), kTrainPingLimit)) co_return;
   }
 }
 
@@ -114,14 +114,14 @@ Task<> TransferProbes::test_peers(Nursery& children) {
 }
 
 Task<> TransferProbes::test_peer(Address peer, Buffer load) {
-  const std::optional<Duration> time = co_await time_train(std::move(peer), std::move(load));
+  const std::optional<Duration> time = co_await time_packet_train(std::move(peer), std::move(load));
   trains_.push_back(time);
   train_ended_.notify();
 }
 
 // The usual round trip is taken off each ping, since LinkProbes measures distance. The time for the
 // bytes and for retransmissions is left.
-Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer load) {
+Task<std::optional<Duration>> TransferProbes::time_packet_train(Address peer, Buffer load) {
   // The first ping may have to connect. It gets stuck behind certificates or an earlier load.
   const Instant asked = env_.now();
   if (const auto first =
@@ -129,7 +129,7 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
       !first) {
     if (first.error().is(Code::kUnsupported) || env_.now() - asked < kTrainLasts)
       co_return std::nullopt;
-    if (!co_await rpc::knock(env_, peer, kTrainPingLimit)) co_return std::nullopt;
+    if (!co_await rpc::probe_with_hello(env_, peer, kTrainPingLimit)) co_return std::nullopt;
     co_return placement::Outliers::kEndless;
   }
   // A first load opens TCP's window, which takes round trips.

@@ -38,7 +38,7 @@ class TransferProbes {
   Task<> test_peers(Nursery& children);
   Task<> test_peer(Address peer, Buffer load);
   // Times a burst of pings. Nothing: no answer. Outliers::kEndless: only small packets pass.
-  Task<std::optional<Duration>> time_train(Address peer, Buffer load);
+  Task<std::optional<Duration>> time_packet_train(Address peer, Buffer load);
 
   Env& env_;
   rpc::Client& rpc_;

@@ -46,7 +46,7 @@ class BlockCopier {
     metadata::ConversionBegun to;
     Read read;
     metadata::FileHandle file = {};  // stored in shards, for recovery without metadata
-    placement::RoomUse room_use = placement::RoomUse::kNewData;
+    placement::SpaceUse room_use = placement::SpaceUse::kNewData;
     bool needs_all_shards = true;
   };
 

@@ -127,7 +127,7 @@ Task<Result<void>> ByteMover::add_ranges(metadata::LocatedBlock block, Ranges ra
     if (last - first > 1 && MUTANT("M103", "shared bytes of a pack are never compacted")) continue;
     for (uint64_t from = first->offset; from < end; from += task_.target.length) {
       const uint64_t to = std::min(end, from + task_.target.length);
-      CO_TRY_VOID(co_await make_room(to - from));
+      CO_TRY_VOID(co_await reserve_space(to - from));
       const uint64_t place = bytes_.size();
       CO_TRY_VOID(co_await window.append(from, to, pace_, bytes_));
       for (const metadata::MovedRange& range : std::span(first, last)) {
@@ -147,7 +147,7 @@ Task<Result<void>> ByteMover::add_inline(Ranges ranges) {
   for (size_t i = 0; i < std::min(ranges.size(), found.value.contents.size()); ++i) {
     const std::string& content = found.value.contents[i];
     if (content.size() != ranges[i].length) continue;
-    CO_TRY_VOID(co_await make_room(content.size()));
+    CO_TRY_VOID(co_await reserve_space(content.size()));
     ranges_.emplace_back(ranges[i]).to_offset = bytes_.size();
     bytes_ += content;
     co_await pace_.wait(content.size());
@@ -155,7 +155,7 @@ Task<Result<void>> ByteMover::add_inline(Ranges ranges) {
   co_return Result<void>();
 }
 
-Task<Result<void>> ByteMover::make_room(uint64_t bytes) {
+Task<Result<void>> ByteMover::reserve_space(uint64_t bytes) {
   if (bytes_.size() + bytes <= task_.target.length && ranges_.size() < limits::kMovedRangesMax)
     co_return Result<void>();
   co_return co_await store();
@@ -171,7 +171,7 @@ Task<Result<void>> ByteMover::store() {
   if (placed.next.length != bytes.size())
     co_return fail(Code::kCorrupt, "the metadata server reserved a block of another length");
   const BlockId block = placed.next.block;
-  using enum placement::RoomUse;
+  using enum placement::SpaceUse;
   CO_TRY(shards, co_await copier_.write({.to = std::move(placed),
                                          .read = std::bind_front(slice_of_moved, bytes),
                                          .room_use = reserve.frees ? kFreeing : kNewData}));

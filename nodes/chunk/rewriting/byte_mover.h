@@ -27,7 +27,7 @@ class ByteMover {
   Task<Result<void>> add_live_bytes(BlockId block);
   Task<Result<void>> add_ranges(metadata::LocatedBlock block, Ranges ranges);
   Task<Result<void>> add_inline(Ranges ranges);
-  Task<Result<void>> make_room(uint64_t bytes);
+  Task<Result<void>> reserve_space(uint64_t bytes);
   Task<Result<void>> store();
   Task<Result<void>> commit(metadata::MoveBytes move, Ranges ranges);
 

@@ -36,12 +36,12 @@ void Rewriter::add(metadata::RewriteTask task) {
 
 Task<> Rewriter::run() {
   co_await nursery(parts_.env, [this](Nursery& children) {
-    for (size_t i = 0; i < kRecodingsAtOnce; ++i) children.spawn(work_off(recodings_));
-    return work_off(moves_);
+    for (size_t i = 0; i < kRecodingsAtOnce; ++i) children.spawn(drain_queue(recodings_));
+    return drain_queue(moves_);
   });
 }
 
-Task<> Rewriter::work_off(Lane& lane) {
+Task<> Rewriter::drain_queue(Lane& lane) {
   for (;;) {
     while (lane.empty()) co_await changed_.wait();
     metadata::RewriteTask task = std::move(lane.front());
@@ -75,7 +75,7 @@ Task<Result<void>> Rewriter::recode(BlockId id) {
   CO_TRY(next, co_await parts_.copier.place(metadata::BeginConversion{
                    id, block.generation, parts_.env.random().next() | 1, {}}));
   next.next.file_offset = origin.file_offset;
-  const placement::RoomUse use = placement::room_use_of_recoding(block.policy, next.policy);
+  const placement::SpaceUse use = placement::space_use_of_recoding(block.policy, next.policy);
   co_return co_await parts_.copier.convert(
       {.to = std::move(next),
        .read = std::bind_front(&Rewriter::read_paced, this, std::move(read)),
@@ -88,7 +88,7 @@ Task<Result<Buffer>> Rewriter::read_paced(BlockCopier::Read read, uint64_t offse
   co_await pace.wait(length);
   const Instant begun = parts_.env.now();
   auto bytes = co_await read(offset, length);
-  co_await pace.give_way(parts_.env.now() - begun);
+  co_await pace.yield_to_clients(parts_.env.now() - begun);
   co_return bytes;
 }
 

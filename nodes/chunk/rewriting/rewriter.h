@@ -44,7 +44,7 @@ class Rewriter {
  private:
   using Lane = std::deque<metadata::RewriteTask>;
 
-  Task<> work_off(Lane& lane);
+  Task<> drain_queue(Lane& lane);
   Task<Result<void>> perform(metadata::RewriteTask task);
   Task<Result<void>> recode(BlockId id);
   Task<Result<Buffer>> read_paced(BlockCopier::Read read, uint64_t offset, size_t length);

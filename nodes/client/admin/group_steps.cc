@@ -12,7 +12,7 @@ constexpr Duration kGroupStepLimit = waits::kSurvey;
 constexpr Duration kAskGroupsEvery = 50ms;
 constexpr size_t kSettledVotersMax = 5;  // the root group's leader shrinks larger groups
 
-bool may_ask_again(const Result<GroupsView>& answer) {
+bool may_retry_request(const Result<GroupsView>& answer) {
   return !answer && (answer.error().is(Code::kUnavailable) || answer.error().is(Code::kUnknown));
 }
 
@@ -22,7 +22,7 @@ Task<Result<GroupsView>> change_groups_patiently(Env& env, GroupAdmin& admin, Gr
   std::optional<Error> doubt;  // a later refusal says nothing of an earlier attempt
   for (const Instant end = env.now() + kGroupStepLimit;; co_await env.sleep(kAskGroupsEvery)) {
     auto answer = co_await admin.change_groups(change);
-    if (!may_ask_again(answer)) co_return answer;
+    if (!may_retry_request(answer)) co_return answer;
     if (answer.error().is(Code::kUnknown)) doubt = answer.error();
     if (env.now() >= end) co_return fail(doubt.value_or(answer.error()));
   }
@@ -53,7 +53,7 @@ Task<Result<void>> wait_for_groups(Env& env, GroupAdmin& admin, Duration limit,
   for (const Instant end = env.now() + limit;; co_await env.sleep(kAskGroupsEvery)) {
     const auto view = co_await admin.change_groups({});
     if (view && holds(*view)) co_return Result<void>();
-    if (!view && !may_ask_again(view)) co_return fail(view.error());
+    if (!view && !may_retry_request(view)) co_return fail(view.error());
     if (env.now() >= end)
       co_return fail(Code::kDeadline,
                      "the change goes on, but was not done within {} s; see: dogfs admin groups",

@@ -9,7 +9,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr int kCensusAttemptsMax = 3;
+constexpr int kInventoryAttemptsMax = 3;
 
 Task<> read_keys_of_ring(Nursery& children, Client& client, KeyHolder& holder) {
   children.spawn(client.run());
@@ -38,27 +38,27 @@ std::unexpected<Error> ring_is_empty() {
 
 }  // namespace
 
-Task<Result<KeyCensus>> take_key_census(Env& env, Client& client, GroupAdmin& admin) {
-  KeyCensus census;
+Task<Result<KeyInventory>> collect_key_inventory(Env& env, Client& client, GroupAdmin& admin) {
+  KeyInventory census;
   std::vector<uint64_t> masters;
   // The query waits for a leader, who may hand over before the view is asked for.
   for (int attempt = 1; census.holders.empty(); ++attempt) {
     CO_TRY(ring, co_await client.key_ring());
     const auto view = co_await admin.view();
-    if (!view && attempt >= kCensusAttemptsMax) co_return fail(view.error());
+    if (!view && attempt >= kInventoryAttemptsMax) co_return fail(view.error());
     if (view) census.holders = view->master_keys.holders;
     masters = masters_of_ring(ring.keys);
   }
   census.holders = co_await ask_key_holders(env, admin.ways(), census.holders, KeyCommand::kRun);
   for (KeyHolder& holder : census.holders)
     if (holder.earlier_release) co_await ask_earlier_release(env, holder);
-  census.need_weakest(masters);
+  census.select_least_held_key(masters);
   co_return census;
 }
 
 Task<Result<MasterKeyRotation>> rotate_master_key(Env& env, Client& client, GroupAdmin& admin,
                                                   bool force) {
-  CO_TRY(census, co_await take_key_census(env, client, admin));
+  CO_TRY(census, co_await collect_key_inventory(env, client, admin));
   if (census.needed == 0) co_return ring_is_empty();
   const auto silent = std::ranges::find(census.holders, false, &KeyHolder::answers);
   if (silent != census.holders.end() && !force)
@@ -77,14 +77,14 @@ Task<Result<MasterKeyRotation>> rotate_master_key(Env& env, Client& client, Grou
 
 Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, GroupAdmin& admin,
                                                    bool dry_run) {
-  CO_TRY(census, co_await take_key_census(env, client, admin));
+  CO_TRY(census, co_await collect_key_inventory(env, client, admin));
   CO_TRY(ring, co_await client.key_ring());
   if (ring.keys.empty()) co_return ring_is_empty();
   MasterKeyRotation rotation{.from = census.needed, .to = census.needed};
   const auto lost = census.check_is_lost();
   // Resume an interrupted run.
   if (const auto left = keys_to_renew(ring.keys); !lost && !left.empty()) {
-    rotation.from = encryption::before_giving_up(left.begin()->second).master;
+    rotation.from = encryption::row_before_abandonment(left.begin()->second).master;
   } else {
     CO_TRY_VOID(lost);
     CO_TRY(first, census.common_first_key());
@@ -92,7 +92,7 @@ Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, Gro
     const bool is_needed =
         std::ranges::count(ring.keys, rotation.from, &metadata::RingKey::master) > 0;
     const uint64_t seen = is_needed ? ring.keys[0].master : rotation.from;
-    for (metadata::RingKey& row : ring.keys) row = encryption::given_up(row, first);
+    for (metadata::RingKey& row : ring.keys) row = encryption::abandoned_key_row(row, first);
     if (!dry_run) CO_TRY_VOID(co_await client.replace_key_ring({ring.keys, seen}));
   }
   if (dry_run) co_return rotation;

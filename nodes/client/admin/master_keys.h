@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 
 // Asks each metadata server which master keys it has. Each rereads its key file or key command.
-Task<Result<KeyCensus>> take_key_census(Env& env, Client& client, GroupAdmin& admin);
+Task<Result<KeyInventory>> collect_key_inventory(Env& env, Client& client, GroupAdmin& admin);
 
 // The fingerprints of the old and the new master key. They are equal if no rotation was needed.
 struct MasterKeyRotation {

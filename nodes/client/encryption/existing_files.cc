@@ -49,9 +49,9 @@ class ExistingFiles {
       CO_TRY_VOID(co_await begin_pass());
       CO_TRY_VOID(co_await walk_stored_files(client_, path_, visitor(&ExistingFiles::take_page)));
     }
-    CO_TRY_VOID(co_await survey_trash());
-    CO_TRY_VOID(co_await survey_buckets());
-    CO_TRY_VOID(co_await survey_snapshots());
+    CO_TRY_VOID(co_await scan_trash());
+    CO_TRY_VOID(co_await scan_buckets());
+    CO_TRY_VOID(co_await scan_snapshots());
     co_return std::move(report_);
   }
 
@@ -140,7 +140,7 @@ class ExistingFiles {
       const StoredFile file = std::move(left.back());
       left.pop_back();
       auto done = co_await take_file(file);
-      if (!done) done = co_await judge_failure(file, done.error());
+      if (!done) done = co_await handle_file_failure(file, done.error());
       if (!done) outcome_ = std::move(done);
     }
   }
@@ -164,7 +164,7 @@ class ExistingFiles {
       co_return Result<void>();
     }
     if (file.object) {
-      CO_TRY(now, co_await look_again(client_, file));
+      CO_TRY(now, co_await reload_stored_file(client_, file));
       file.locked = now && now->locked;
     }
     if (file.locked) {
@@ -237,9 +237,9 @@ class ExistingFiles {
   }
 
   // Gives an error if all other files would fail, too.
-  Task<Result<void>> judge_failure(StoredFile file, Error error) {
+  Task<Result<void>> handle_file_failure(StoredFile file, Error error) {
     CO_TRY_VOID(co_await client_.check_key(key_for(file)));
-    const auto now = co_await look_again(client_, file);
+    const auto now = co_await reload_stored_file(client_, file);
     const bool changed =
         now && (!*now || (*now)->handle != file.handle || (*now)->changes != file.changes ||
                 (*now)->appending != file.appending);
@@ -256,25 +256,25 @@ class ExistingFiles {
                   fmt::format("{}: {}", name_in_report(file), error.message));
   }
 
-  Task<Result<void>> survey_trash() {
+  Task<Result<void>> scan_trash() {
     for (DirectoryPages pages(client_, "/.trash"); !pages.at_end();) {
       const auto entries = co_await pages.next();
-      if (!entries) co_return unless_gone(entries.error());
+      if (!entries) co_return ignore_if_removed(entries.error());
       for (const metadata::ListEntry& entry : *entries) {
-        const auto surveyed = co_await survey_removed(entry);
-        if (!surveyed) CO_TRY_VOID(unless_gone(surveyed.error()));
+        const auto surveyed = co_await scan_trash_entry(entry);
+        if (!surveyed) CO_TRY_VOID(ignore_if_removed(surveyed.error()));
       }
     }
     co_return Result<void>();
   }
 
-  static Result<void> unless_gone(const Error& error) {
+  static Result<void> ignore_if_removed(const Error& error) {
     if (error.is(Code::kNotFound) || error.is(Code::kPrecondition)) return {};
     return fail(error);
   }
 
   // A trash entry of unknown origin may be from this tree.
-  Task<Result<void>> survey_removed(metadata::ListEntry entry) {
+  Task<Result<void>> scan_trash_entry(metadata::ListEntry entry) {
     const std::string was = entry.attributes.removed ? entry.attributes.removed->path : path_;
     std::string place = "/.trash/" + entry.name;
     if (is_at_or_below(path_, was))
@@ -302,7 +302,7 @@ class ExistingFiles {
     co_return Result<void>();
   }
 
-  Task<Result<void>> survey_snapshots() {
+  Task<Result<void>> scan_snapshots() {
     CO_TRY(parts, co_await snapshot_parts(client_, path_));
     for (const SnapshotPart& part : parts) {
       const auto view = client_.at_snapshot(part.snapshot.number);
@@ -313,7 +313,7 @@ class ExistingFiles {
       if (!walked && walked.error().is(Code::kExists))
         report_.snapshots.push_back(part.snapshot);
       else if (!walked)
-        CO_TRY_VOID(unless_gone(walked.error()));
+        CO_TRY_VOID(ignore_if_removed(walked.error()));
     }
     co_return Result<void>();
   }
@@ -327,27 +327,27 @@ class ExistingFiles {
     co_return Result<void>();
   }
 
-  Task<Result<void>> survey_buckets() {
+  Task<Result<void>> scan_buckets() {
     if (path_ != "/") {
       const std::string folder = path_ + '/';
       const size_t end = folder.find('/', 1);
-      co_return co_await survey_uploads(folder.substr(1, end - 1), folder.substr(end + 1));
+      co_return co_await scan_uploads(folder.substr(1, end - 1), folder.substr(end + 1));
     }
     for (DirectoryPages pages(client_, "/"); !pages.at_end();) {
       CO_TRY(entries, co_await pages.next());
       for (const metadata::ListEntry& entry : entries)
         if (entry.attributes.kind == metadata::EntryKind::kDirectory)
-          CO_TRY_VOID(co_await survey_uploads(entry.name, ""));
+          CO_TRY_VOID(co_await scan_uploads(entry.name, ""));
     }
     co_return Result<void>();
   }
 
-  Task<Result<void>> survey_uploads(std::string bucket, std::string prefix) {
+  Task<Result<void>> scan_uploads(std::string bucket, std::string prefix) {
     metadata::UploadsQuery query{{bucket}, {.prefix = std::move(prefix)}};
     for (bool more = true; more;) {
       CO_TRY(page, co_await client_.ask_objects<metadata::KeyListing>(query));
       for (const metadata::BegunUpload& upload : page.uploads)
-        CO_TRY_VOID(co_await survey_parts(bucket, upload));
+        CO_TRY_VOID(co_await scan_parts(bucket, upload));
       more = page.more;
       query.range.after = page.last;
       query.range.after_id = page.last_id;
@@ -355,7 +355,7 @@ class ExistingFiles {
     co_return Result<void>();
   }
 
-  Task<Result<void>> survey_parts(std::string bucket, metadata::BegunUpload upload) {
+  Task<Result<void>> scan_parts(std::string bucket, metadata::BegunUpload upload) {
     const metadata::PartsQuery query{
         .name = {{bucket}, upload.key}, .upload = upload.id, .limit = limits::kPartsMax};
     CO_TRY(found, co_await client_.ask_objects<metadata::PartListing>(query));

@@ -71,7 +71,7 @@ std::string warning_of_entering(const PlainFiles& found, std::string_view to) {
       metadata::shown(to));
 }
 
-bool is_obstacle_of_path(const Error& error) {
+bool is_path_error(const Error& error) {
   return error.is(Code::kNotFound) || error.is(Code::kPrecondition) || error.is(Code::kInvalid) ||
          error.is(Code::kDenied);
 }
@@ -87,17 +87,17 @@ std::string warning_of_plain(std::string_view path, std::string_view verb) {
 
 Task<Result<std::string>> check_plain_move(Client& client, std::string from, std::string to) {
   const auto found = co_await plain_files_entering(client, {from, to}, from);
-  if (!found && is_obstacle_of_path(found.error())) co_return std::string();
+  if (!found && is_path_error(found.error())) co_return std::string();
   CO_TRY_VOID(found);
   if (!found->first.empty() && !from.starts_with("/.trash/"))
-    co_return metadata::plain_file_refused(found->first);
+    co_return metadata::unencrypted_file_error(found->first);
   co_return warning_of_entering(*found, to);
 }
 
 Task<std::string> warning_of_move(Client& client, std::string from, std::string to) {
   const auto found = co_await plain_files_entering(client, {std::move(from), to}, to);
   if (found) co_return warning_of_entering(*found, to);
-  co_return is_obstacle_of_path(found.error()) ? std::string() : warning_of_unchecked(to);
+  co_return is_path_error(found.error()) ? std::string() : warning_of_unchecked(to);
 }
 
 Task<std::string> warning_of_current_version(Client& client, std::string bucket, std::string key) {

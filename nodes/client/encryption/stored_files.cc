@@ -191,7 +191,7 @@ Result<StoredFile> stored_version(const std::string& bucket,
                     .encryption = version.encryption};
 }
 
-Task<Result<std::optional<StoredFile>>> look_again(Client& client, StoredFile file) {
+Task<Result<std::optional<StoredFile>>> reload_stored_file(Client& client, StoredFile file) {
   CO_TRY(directory, co_await directory_above(client, file.path));
   if (file.object) {
     CO_TRY(found,

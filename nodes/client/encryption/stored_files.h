@@ -19,7 +19,7 @@ struct StoredFile {
   uint64_t changes = 0;
   uint64_t length = 0;
   bool appending = false;
-  bool locked = false;  // for a noncurrent version, set only by look_again()
+  bool locked = false;  // for a noncurrent version, set only by reload_stored_file()
   std::optional<metadata::FileEncryption> encryption;
   std::string directory_key;  // its directory's key for new files; empty: no encryption
   metadata::Layout layout;    // only the known differences from its directory's layout
@@ -36,7 +36,7 @@ Task<Result<metadata::Attributes>> directory_above(Client& client, std::string p
 Result<StoredFile> stored_version(const std::string& bucket,
                                   const metadata::ObjectVersion& version);
 // Looks the file's name up again. Returns nothing if no file has that name now.
-Task<Result<std::optional<StoredFile>>> look_again(Client& client, StoredFile file);
+Task<Result<std::optional<StoredFile>>> reload_stored_file(Client& client, StoredFile file);
 
 struct StoredFileVisitor {
   // An error ends the walk.

@@ -23,7 +23,7 @@ Task<Result<void>> FilePin::take(Duration limit) {
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
   if (!MUTANT("M476", "the pin of an open file is never renewed"))
-    lease_->keep([this] { in_doubt_.notify(); });
+    lease_->keep([this] { outcome_unknown_.notify(); });
   co_return Result<void>();
 }
 
@@ -35,7 +35,7 @@ Task<Result<void>> FilePin::try_to_take() {
 Task<> FilePin::keep() {
   for (Duration pause = kShortRead;; pause = Lease::kRenewEvery) {
     if (taken())
-      co_await in_doubt_.wait();
+      co_await outcome_unknown_.wait();
     else
       co_await parts_.env.sleep(pause);
     if (!co_await try_to_take()) co_return;

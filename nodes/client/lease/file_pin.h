@@ -16,7 +16,7 @@ class FilePin {
       : session_(parts.session, {}),
         parts_{parts.env, session_, parts.background},
         request_(std::move(request)),
-        in_doubt_(parts.env) {}
+        outcome_unknown_(parts.env) {}
 
   // kNotFound: the file is gone; kUnsupported: the cluster version is too low; kUnavailable.
   Task<Result<void>> take(Duration limit);
@@ -34,7 +34,7 @@ class FilePin {
   Session session_;
   const LeaseParts parts_;
   const metadata::HoldFile request_;
-  Event in_doubt_;  // notified when a renewal fails
+  Event outcome_unknown_;  // notified when a renewal fails
   std::optional<Lease> lease_;
 };
 

@@ -213,7 +213,7 @@ Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path) {
 Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path) {
   CO_TRY(versioned, co_await keeps_versions(client, path));
   co_return std::string(versioned ? metadata::kReservedName : "") +
-      part_begin(path.substr(path.rfind('/') + 1));
+      partial_file_prefix(path.substr(path.rfind('/') + 1));
 }
 
 Task<> remove_parts(nodes::Client& client, std::string path) {

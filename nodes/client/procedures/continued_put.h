@@ -34,8 +34,8 @@ Task<Result<ContinuedPut>> put_further(nodes::Client& client, FileSource& source
 
 // Whether the path is in a bucket that keeps versions.
 Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path);
-// As part_begin(), for a path of the cluster. Where versions are kept, parts have a reserved name:
-// it is no key, so they leave no versions and get no lock.
+// As partial_file_prefix(), for a path of the cluster. Where versions are kept, parts have a
+// reserved name: it is no key, so they leave no versions and get no lock.
 Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path);
 
 // Removes the part files that resumable puts left for `path`, once the file is complete.

@@ -24,7 +24,7 @@ class RemoteWalk {
         changed_(env) {}
 
   Task<> run(Nursery& children) {
-    for (size_t i = 0; i < kListingsAtOnce; ++i) children.spawn(list_some());
+    for (size_t i = 0; i < kListingsAtOnce; ++i) children.spawn(run_listing_worker());
     co_await children.join();
   }
 
@@ -32,7 +32,7 @@ class RemoteWalk {
 
  private:
   // Lists directories until none is queued, and no running listing can add more.
-  Task<> list_some() {
+  Task<> run_listing_worker() {
     for (;;) {
       while (waiting_.empty() && busy_ > 0 && !failure_) co_await changed_.wait();
       if (waiting_.empty() || failure_) co_return;
@@ -42,7 +42,7 @@ class RemoteWalk {
       auto listed = co_await list(directory);
       --busy_;
       const bool removed = !listed && listed.error().is(Code::kNotFound) && !directory.empty() &&
-                           !listed.error().is(Reason::kNoSnapshot);
+                           !listed.error().is(ErrorReason::kNoSnapshot);
       if (!listed && !removed) failure_ = std::move(listed).error();
       changed_.notify();
     }
@@ -106,7 +106,7 @@ Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
   changes.owner = std::move(like.owner);
   changes.group = std::move(like.group);
   changes.mode = like.mode;
-  changes.protection = same_protection(like);
+  changes.protection = copy_protection_change(like);
   const auto changed = co_await client.set_attributes(std::move(changes));
   if (!changed) co_return fail(changed.error().in(path));
   co_return Result<void>();

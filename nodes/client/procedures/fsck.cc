@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/env/env.h"
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/procedures/deep_directories.h"
@@ -56,7 +56,7 @@ class Fsck {
       if (there)
         servers.push_back(node.name);
       else
-        report_.silent_servers.push_back(node.name);
+        report_.unresponsive_servers.push_back(node.name);
     }
     if (servers.empty()) co_return Result<void>();
     CO_TRY(before, co_await admin_.change_servers(servers, GroupAdmin::ServersAction::kReport));
@@ -93,7 +93,7 @@ class Fsck {
   void add_reports(const nodes::ServersView& view) {
     for (const auto& server : view.servers) {
       if (server.silent) {
-        report_.silent_servers.push_back(server.name);
+        report_.unresponsive_servers.push_back(server.name);
         continue;
       }
       report_.missing += server.missing;
@@ -117,7 +117,7 @@ class Fsck {
       view_ = client_.at_snapshot(snapshot_.number);
       auto checked = co_await check_below(part.top);
       if (!checked && !checked.error().is(Code::kNotFound) &&
-          !checked.error().is(Reason::kNotDirectory))
+          !checked.error().is(ErrorReason::kNotDirectory))
         co_return checked;
     }
     co_return Result<void>();
@@ -180,8 +180,8 @@ class Fsck {
   }
 
   Task<Result<void>> check_files(std::vector<NoncurrentVersion> files) {
-    co_await perform_all(env_, kCheckedAtOnce, files.size(),
-                         [&](size_t i) { return check(files[i]); });
+    co_await run_concurrently(env_, kCheckedAtOnce, files.size(),
+                              [&](size_t i) { return check(files[i]); });
     co_return std::exchange(failed_, {});
   }
 
@@ -195,12 +195,13 @@ class Fsck {
     if (!found) co_return;
     if (!view_) {
       ++report_.files;
-      judge_policy(file, *found);
+      check_policy(file, *found);
     }
     std::set<BlockId> split;  // a file that was written in place has many pieces of such a block
     for (const BlockShards& block : found->blocks) {
       const metadata::LocatedBlock& part = block.block;
-      if (part.length >= part.block_length || split.insert(part.block).second) judge(file, block);
+      if (part.length >= part.block_length || split.insert(part.block).second)
+        check_block_shards(file, block);
     }
   }
 
@@ -209,7 +210,7 @@ class Fsck {
     return found == policies_.end() ? std::nullopt : std::optional(found->second);
   }
 
-  void judge_policy(const NoncurrentVersion& file, const nodes::FileShards& shards) {
+  void check_policy(const NoncurrentVersion& file, const nodes::FileShards& shards) {
     if (file.path.starts_with("/.trash/")) return;
     nodes::StoredPolicy policy;
     // The directories of a noncurrent version may be hidden.
@@ -224,7 +225,7 @@ class Fsck {
     request_.on_weak(file, policy);
   }
 
-  void judge(const NoncurrentVersion& file, const BlockShards& block) {
+  void check_block_shards(const NoncurrentVersion& file, const BlockShards& block) {
     if (!view_) ++report_.blocks;
     const size_t there = block.count(nodes::ShardPlace::State::kThere);
     const size_t silent = block.count(nodes::ShardPlace::State::kSilent);

@@ -49,11 +49,11 @@ struct FsckReport {
   uint64_t missing = 0;  // the sums of all WrongInventory
   uint64_t unknown = 0;
   std::set<std::string> lost, unreadable, degraded;  // names of files
-  std::vector<std::string> silent_servers;
+  std::vector<std::string> unresponsive_servers;
 
   bool is_whole() const {
     return lost.empty() && unreadable.empty() && degraded.empty() && missing == 0 &&
-           silent_servers.empty();
+           unresponsive_servers.empty();
   }
 };
 

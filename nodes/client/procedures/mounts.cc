@@ -14,8 +14,8 @@ namespace dogfs::procedures {
 namespace {
 
 // Lists the leases of one metadata group, and returns the first slot of the next group.
-Task<Result<uint32_t>> survey_group_leases(nodes::Session& session, uint32_t slot,
-                                           LeaseSurvey& survey) {
+Task<Result<uint32_t>> scan_group_leases(nodes::Session& session, uint32_t slot,
+                                         LeaseScan& survey) {
   for (metadata::LeasesQuery query{.first_slot = slot};;) {
     CO_TRY(answer, co_await session.query_for<metadata::LeaseListing>(query));
     const metadata::LeaseListing& page = answer.value;
@@ -35,11 +35,11 @@ uint32_t first_slot_after(const nodes::Routes& routes, uint32_t slot) {
 
 }  // namespace
 
-Task<Result<LeaseSurvey>> survey_leases(nodes::Client& client) {
+Task<Result<LeaseScan>> scan_leases(nodes::Client& client) {
   nodes::Session& session = client.put_parts().session;
-  LeaseSurvey survey;
+  LeaseScan survey;
   for (uint32_t slot = 0; slot < metadata::kSlots;) {
-    const auto next = co_await survey_group_leases(session, slot, survey);
+    const auto next = co_await scan_group_leases(session, slot, survey);
     if (!next && slot == 0) co_return fail(next.error());
     if (next)
       survey.groups.push_back(slot);
@@ -67,13 +67,13 @@ Result<ClientId> parse_mount_id(std::string_view text) {
 
 Task<Result<uint64_t>> evict_mount(nodes::Client& client, ClientId mount) {
   nodes::Session& session = client.put_parts().session;
-  CO_TRY(before, co_await survey_leases(client));
+  CO_TRY(before, co_await scan_leases(client));
   if (std::ranges::count(before.mounts, mount, &metadata::ListedMount::session) == 0)
     co_return fail(Code::kNotFound, "there is no mount {}; see: dogfs admin mounts", mount.value);
   for (const uint32_t slot : before.groups)
     CO_TRY_VOID(co_await session.execute(metadata::EvictMount{mount, slot}));
   // List again: the mount may have taken more leases before the eviction took effect.
-  CO_TRY(after, co_await survey_leases(client));
+  CO_TRY(after, co_await scan_leases(client));
   uint64_t locks = 0;
   for (const metadata::ListedLease& lease : after.leases) {
     if (lease.session != mount || lease.kind != metadata::LeaseKind::kClaim) continue;

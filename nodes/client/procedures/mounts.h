@@ -11,7 +11,7 @@
 
 namespace dogfs::procedures {
 
-struct LeaseSurvey {
+struct LeaseScan {
   // A mount that has leases but has not announced itself, as those of older releases, has an empty
   // description.
   std::vector<metadata::ListedMount> mounts;
@@ -21,7 +21,7 @@ struct LeaseSurvey {
 };
 
 // Fails only if the root group does not answer.
-Task<Result<LeaseSurvey>> survey_leases(nodes::Client& client);
+Task<Result<LeaseScan>> scan_leases(nodes::Client& client);
 
 // Returns kInvalid if the text is not a mount id.
 Result<ClientId> parse_mount_id(std::string_view text);

@@ -10,7 +10,7 @@ namespace {
 
 // `whole_key`: the prefix is the only key that counts.
 Task<Result<void>> take_from_bucket(nodes::Client& client, metadata::BucketKey below,
-                                    bool whole_key, TakeVersions take) {
+                                    bool whole_key, VersionPageHandler take) {
   CO_TRY(bucket,
          co_await client.ask_objects<metadata::BucketFound>(metadata::BucketQuery{below.bucket}));
   if (versioning_of(bucket.labels) == metadata::Versioning::kNever) co_return Result<void>();
@@ -31,7 +31,7 @@ Task<Result<void>> take_from_bucket(nodes::Client& client, metadata::BucketKey b
   co_return Result<void>();
 }
 
-Task<Result<void>> take_from_all_buckets(nodes::Client& client, TakeVersions take) {
+Task<Result<void>> take_from_all_buckets(nodes::Client& client, VersionPageHandler take) {
   for (std::string after;;) {
     CO_TRY(page, co_await client.list("/", after, limits::kListPageMax));
     for (const auto& entry : page.listing.entries)
@@ -44,7 +44,7 @@ Task<Result<void>> take_from_all_buckets(nodes::Client& client, TakeVersions tak
 }  // namespace
 
 Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::string path,
-                                               bool directory, TakeVersions take) {
+                                               bool directory, VersionPageHandler take) {
   CO_TRY(status, co_await client.cluster_status());
   if (status.settings.cluster_version < metadata::kObjectRowsVersion) co_return Result<void>();
   CO_TRY(names, metadata::parse_path(path));

@@ -15,10 +15,10 @@ struct NoncurrentVersion {
   std::string id = {};
   metadata::FileHandle file = {};
 };
-using TakeVersions = std::function<Task<Result<void>>(std::vector<NoncurrentVersion>)>;
+using VersionPageHandler = std::function<Task<Result<void>>(std::vector<NoncurrentVersion>)>;
 
 // Passes the versions to `take` page by page, without delete markers. `path` may name one file.
 Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::string path,
-                                               bool directory, TakeVersions take);
+                                               bool directory, VersionPageHandler take);
 
 }  // namespace dogfs::procedures

@@ -23,7 +23,7 @@ inline std::string part_digest(std::string_view text) {
 }
 
 // ".NAME.", with which the names of all parts of that file begin, and of no other file's.
-inline std::string part_begin(std::string_view name) {
+inline std::string partial_file_prefix(std::string_view name) {
   const bool fits = name.size() + kPartRestBytesMax <= limits::kNameBytesMax;
   return "." + (fits ? std::string(name) : part_digest(name)) + ".";
 }
@@ -39,7 +39,7 @@ inline std::string_view part_version(std::string_view begin, std::string_view pa
 
 // Whether this is a temporary file of an unfinished transfer, which tree copies skip. The suffix
 // may be followed by a piece's offset, ".durable" (a progress record) or ".old" (a replaced entry).
-inline bool is_left_over(std::string_view name) {
+inline bool is_leftover_partial_file(std::string_view name) {
   if (name.starts_with(kTemporaryPrefix) &&
       name.size() == kTemporaryPrefix.size() + kTemporaryLetters)
     return true;

@@ -19,9 +19,9 @@ using metadata::ListEntry;
 // When part of a removed directory is restored, its parents are recreated like their originals in
 // the trash. The parents of an S3 object stay implied. `made` gets the new directories, topmost
 // first.
-Task<Result<void>> make_parents(nodes::Client& client, Return what,
+Task<Result<void>> make_parents(nodes::Client& client, TrashRestore what,
                                 std::vector<std::string>& made) {
-  const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
+  const TrashRestore above{.from = parent_path(what.from), .to = parent_path(what.to)};
   if (co_await client.attributes(above.to)) co_return Result<void>();
   if (!is_below(above.from, kTrashPath)) {
     CO_TRY(removed, co_await client.attributes(what.from));
@@ -39,7 +39,8 @@ Task<Result<void>> make_parents(nodes::Client& client, Return what,
 }
 
 // An entry that cannot be restored stays in the trash, with its directory.
-Task<Result<void>> move_or_merge(nodes::Client& client, Return what, RestoreOptions& options) {
+Task<Result<void>> move_or_merge(nodes::Client& client, TrashRestore what,
+                                 RestoreOptions& options) {
   auto moved = co_await options.move(what);
   if (moved || !moved.error().is(Code::kExists) || !options.merge) co_return moved;
   if (!co_await are_directories(client, what)) co_return moved;
@@ -74,16 +75,16 @@ Task<Result<std::vector<ListEntry>>> removed_entries(nodes::Client& client) {
   co_return all;
 }
 
-std::optional<Return> way_back(const ListEntry& entry, std::string_view path) {
+std::optional<TrashRestore> plan_trash_restore(const ListEntry& entry, std::string_view path) {
   if (!entry.attributes.removed) return std::nullopt;
-  const Return whole{path_below(kTrashPath, entry.name), entry.attributes.removed->path};
+  const TrashRestore whole{path_below(kTrashPath, entry.name), entry.attributes.removed->path};
   const std::string& top = is_below(path, kTrashPath) ? whole.from : whole.to;
   if (path != top && !is_below(path, top)) return std::nullopt;
   const std::string rest(path.substr(top.size()));
-  return Return{whole.from + rest, whole.to + rest};
+  return TrashRestore{whole.from + rest, whole.to + rest};
 }
 
-Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& client,
+Task<Result<std::optional<metadata::Attributes>>> find_in_trash(nodes::Client& client,
                                                                 std::string path) {
   auto found = co_await client.attributes(std::move(path));
   if (found) co_return *std::move(found);
@@ -92,13 +93,13 @@ Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& c
   co_return fail(std::move(found).error());
 }
 
-Task<Result<void>> move_back(nodes::Client& client, Return what) {
+Task<Result<void>> move_back(nodes::Client& client, TrashRestore what) {
   CO_TRY_VOID(co_await client.rename(metadata::Rename{
       what.from, what.to, !MUTANT("M3200", "a native restore from the trash replaces a file")}));
   co_return Result<void>();
 }
 
-Task<bool> are_directories(nodes::Client& client, Return what) {
+Task<bool> are_directories(nodes::Client& client, TrashRestore what) {
   for (const std::string& path : {what.from, what.to}) {
     const auto found = co_await client.attributes(path);
     if (!found || found->kind != metadata::EntryKind::kDirectory) co_return false;
@@ -106,8 +107,9 @@ Task<bool> are_directories(nodes::Client& client, Return what) {
   co_return true;
 }
 
-Task<Result<void>> restore(nodes::Client& client, Return what, RestoreOptions options) {
-  if (!options.move) options.move = [&](Return step) { return move_back(client, std::move(step)); };
+Task<Result<void>> restore(nodes::Client& client, TrashRestore what, RestoreOptions options) {
+  if (!options.move)
+    options.move = [&](TrashRestore step) { return move_back(client, std::move(step)); };
   std::vector<std::string> made;
   Result<void> done;
   if (options.to_old_place)

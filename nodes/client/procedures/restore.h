@@ -13,7 +13,7 @@
 
 namespace dogfs::procedures {
 
-struct Return {
+struct TrashRestore {
   std::string from;  // the path in the trash
   std::string to;
 };
@@ -22,14 +22,15 @@ struct Return {
 Task<Result<std::vector<metadata::ListEntry>>> removed_entries(nodes::Client& client);
 
 // Where `entry` would hold `path`, which is an original path or a path in the trash.
-std::optional<Return> way_back(const metadata::ListEntry& entry, std::string_view path);
+std::optional<TrashRestore> plan_trash_restore(const metadata::ListEntry& entry,
+                                               std::string_view path);
 // Returns the attributes at `path`, or nothing if the path does not exist.
-Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& client,
+Task<Result<std::optional<metadata::Attributes>>> find_in_trash(nodes::Client& client,
                                                                 std::string path);
 
 // The step that restores one name. kExists: the destination is taken.
-Task<Result<void>> move_back(nodes::Client& client, Return what);
-Task<bool> are_directories(nodes::Client& client, Return what);
+Task<Result<void>> move_back(nodes::Client& client, TrashRestore what);
+Task<bool> are_directories(nodes::Client& client, TrashRestore what);
 
 struct RestoreOptions {
   // Missing parents get the owner and mode that they had.
@@ -37,12 +38,12 @@ struct RestoreOptions {
   // If a directory exists again, its entries are restored one by one.
   bool merge = false;
   // Replaces move_back(), for an interface that authorises or reports each step.
-  std::function<Task<Result<void>>(Return)> move = {};
+  std::function<Task<Result<void>>(TrashRestore)> move = {};
   // A merge continues after failures. It returns the last error, and passes earlier errors here.
   std::function<void(const Error&)> on_failure = [](const Error&) {};
 };
 
 // Creates the missing parents, and moves the name.
-Task<Result<void>> restore(nodes::Client& client, Return what, RestoreOptions options);
+Task<Result<void>> restore(nodes::Client& client, TrashRestore what, RestoreOptions options);
 
 }  // namespace dogfs::procedures

@@ -52,8 +52,9 @@ Task<> PendingPut::abandon() {
 
 Task<Result<metadata::ObjectOutcome>> PendingPut::store_bytes(PutTarget& target) {
   if (!std::exchange(begun_, true)) CO_TRY_VOID(co_await begin_storing(target));
-  if (bytes_.way() == Way::kPack && !packed_) co_await pack(target);
-  if (bytes_.way() == Way::kUpload && !uploaded_) co_return co_await upload(target);
+  if (bytes_.storage_method() == StorageMethod::kPack && !packed_) co_await pack(target);
+  if (bytes_.storage_method() == StorageMethod::kUpload && !uploaded_)
+    co_return co_await upload(target);
   co_return metadata::ObjectOutcome::kDone;
 }
 
@@ -71,7 +72,7 @@ Task<Result<void>> PendingPut::begin_storing(PutTarget& target) {
     CO_TRY_VOID(co_await choose_key(
         target,
         empty || (packs && !MUTANT("M258", "a file is packed before the encryption check"))));
-  co_await bytes_.choose_way(key_);
+  co_await bytes_.choose_storage_method(key_);
   co_return Result<void>();
 }
 

@@ -36,8 +36,9 @@ Task<Result<PutResult>> PendingPut::publish(Publication publication) {
 }
 
 PendingPut::Attempt PendingPut::publish_stage(Publication& publication) {
-  if (bytes_.way() == Way::kInline) return publish_inline(publication);
-  return bytes_.way() == Way::kPack ? publish_packed(publication) : publish_upload(publication);
+  if (bytes_.storage_method() == StorageMethod::kInline) return publish_inline(publication);
+  return bytes_.storage_method() == StorageMethod::kPack ? publish_packed(publication)
+                                                         : publish_upload(publication);
 }
 
 // Executes the operation that creates the file. Drops the mtime if the cluster cannot store it.
@@ -83,7 +84,7 @@ PendingPut::Attempt PendingPut::publish_inline(Publication& publication) {
   if (made) co_return small_result(*std::move(made));
   CO_TRY(again, co_await must_encrypt_after_all(publication.target, made.error()));
   if (again) {
-    co_await bytes_.choose_way(key_);
+    co_await bytes_.choose_storage_method(key_);
     co_return std::nullopt;
   }
   if (!made.error().is(Code::kUnsupported)) co_return fail(std::move(made).error());
@@ -107,7 +108,7 @@ PendingPut::Attempt PendingPut::publish_packed(Publication& publication) {
 }
 
 bool PendingPut::leave_pack_after(const Error& error) {
-  if (bytes_.way() != Way::kPack || !packed_) return false;
+  if (bytes_.storage_method() != StorageMethod::kPack || !packed_) return false;
   const bool refused_here = error.is(Code::kUnavailable) || error.is(Code::kNotFound) ||
                             error.is(Code::kUnsupported) ||
                             (error.is(Code::kDenied) && !packed_->receipt.empty());

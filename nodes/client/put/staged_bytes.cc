@@ -19,14 +19,14 @@ Task<Result<void>> StagedBytes::read_if_small(size_t inline_bytes) {
   co_return Result<void>();
 }
 
-Task<> StagedBytes::choose_way(std::optional<encryption::DataKey> key) {
-  way_ = Way::kUpload;
+Task<> StagedBytes::choose_storage_method(std::optional<encryption::DataKey> key) {
+  storage_method_ = StorageMethod::kUpload;
   if (!small_) co_return;
   const uint64_t size = key ? metadata::stored_bytes_of(small_->size()) : small_->size();
   if (small_->size() <= inline_bytes_ && size <= limits::kInlineBytesMax)
-    way_ = Way::kInline;
+    storage_method_ = StorageMethod::kInline;
   else if (may_pack() && size <= limits::kPackedBytesMax)
-    way_ = Way::kPack;
+    storage_method_ = StorageMethod::kPack;
   else
     co_return;
   stored_ = *small_;

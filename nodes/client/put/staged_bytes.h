@@ -13,11 +13,12 @@
 namespace dogfs::nodes {
 
 // How the bytes are stored, in the order in which a writer tries the methods.
-enum class Way : uint8_t { kInline, kPack, kUpload };
+enum class StorageMethod : uint8_t { kInline, kPack, kUpload };
 
 class StagedBytes {
  public:
-  // The arguments must outlive this object. `options.pack` may be cleared until choose_way().
+  // The arguments must outlive this object. `options.pack` may be cleared until
+  // choose_storage_method().
   StagedBytes(const PutParts& parts, ByteSource& source, const StoreOptions& options)
       : parts_(parts), source_(parts, source), options_(options) {}
 
@@ -28,12 +29,12 @@ class StagedBytes {
   const std::optional<Buffer>& small() const { return small_; }
 
   // Picks inline, pack or upload. May be repeated with a key if plain inline bytes were refused.
-  Task<> choose_way(std::optional<encryption::DataKey> key);
-  Way way() const { return way_; }
+  Task<> choose_storage_method(std::optional<encryption::DataKey> key);
+  StorageMethod storage_method() const { return storage_method_; }
   // The bytes for the log entry or the pack, encrypted if there is a key.
   const Buffer& stored() const { return stored_; }
   // Falls back to an upload, after the log entry or the pack refused the bytes.
-  void upload_instead() { way_ = Way::kUpload; }
+  void upload_instead() { storage_method_ = StorageMethod::kUpload; }
 
   // Writes and commits all blocks. The lease is kept until the caller ends it; after an error it is
   // abandoned.
@@ -54,7 +55,7 @@ class StagedBytes {
   const StoreOptions& options_;
   size_t inline_bytes_ = 0;
   std::optional<Buffer> small_;
-  Way way_ = Way::kUpload;
+  StorageMethod storage_method_ = StorageMethod::kUpload;
   Buffer stored_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 // The longest range cached for repeats. Longer reads are network-bound, and evict many short ones.
 constexpr uint64_t kRepeatedBytesMax = limits::kMiB;
-constexpr uint64_t kStretchOverheadBytes = 512;
+constexpr uint64_t kRangeOverheadBytes = 512;
 // Prefetched bytes are safe from eviction for this long. So with too many streams, some lose their
 // readahead, instead of all fetching everything twice.
 constexpr Duration kAheadKeptFor = 1s;
@@ -27,37 +27,38 @@ bool same_block(const CellCache::Key& a, const CellCache::Key& b) {
 }  // namespace
 
 // Wakes the readers that wait for a range, even if its fetch is cancelled or never runs.
-class CellCache::Fetching {
+class CellCache::FetchGuard {
  public:
-  explicit Fetching(std::shared_ptr<Stretch> stretch) : stretch_(std::move(stretch)) {}
-  Fetching(Fetching&&) noexcept = default;
-  Fetching(const Fetching&) = delete;
-  Fetching& operator=(const Fetching&) = delete;
-  Fetching& operator=(Fetching&&) = delete;
-  ~Fetching() {
-    if (!stretch_) return;
-    stretch_->reader.reset();
-    stretch_->done.set();
+  explicit FetchGuard(std::shared_ptr<CachedRange> data_range)
+      : data_range_(std::move(data_range)) {}
+  FetchGuard(FetchGuard&&) noexcept = default;
+  FetchGuard(const FetchGuard&) = delete;
+  FetchGuard& operator=(const FetchGuard&) = delete;
+  FetchGuard& operator=(FetchGuard&&) = delete;
+  ~FetchGuard() {
+    if (!data_range_) return;
+    data_range_->reader.reset();
+    data_range_->done.set();
   }
 
   void end(BlockBytes bytes) {
-    stretch_->bytes = std::move(bytes);
-    stretch_->done.set();
+    data_range_->bytes = std::move(bytes);
+    data_range_->done.set();
   }
 
  private:
-  std::shared_ptr<Stretch> stretch_;
+  std::shared_ptr<CachedRange> data_range_;
 };
 
 Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   BlockBytes out;
   while (!wanted.range.empty()) {
-    const auto stretch = find(wanted.key);
-    if (!stretch) break;
-    while (!stretch->done.is_set() && env_.now() < awaited_until(*stretch, wanted))
-      co_await stretch->done.wait_until(awaited_until(*stretch, wanted));
-    if (!stretch->done.is_set()) break;
-    take(*stretch, wanted, out);
+    const auto data_range = find(wanted.key);
+    if (!data_range) break;
+    while (!data_range->done.is_set() && env_.now() < awaited_until(*data_range, wanted))
+      co_await data_range->done.wait_until(awaited_until(*data_range, wanted));
+    if (!data_range->done.is_set()) break;
+    take(*data_range, wanted, out);
   }
   if (wanted.range.empty()) co_return out;
   CO_TRY(rest, co_await wanted.reader->read(wanted.range, wanted.trace));
@@ -75,49 +76,49 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
 }
 
 // A fetch from other servers than the reader knows now may be waiting for servers that are gone.
-Instant CellCache::awaited_until(const Stretch& stretch, const Wanted& wanted) const {
-  if (stretch.reader->block().shards != wanted.reader->block().shards &&
-      !stretch.reader->is_congested())
+Instant CellCache::awaited_until(const CachedRange& data_range, const Wanted& wanted) const {
+  if (data_range.reader->block().shards != wanted.reader->block().shards &&
+      !data_range.reader->is_congested())
     return Instant::min();
   const Instant now = env_.now();
-  const Instant first_look = *stretch.fetched_ahead + kGuessAwaitedFor;
+  const Instant first_look = *data_range.fetched_ahead + kGuessAwaitedFor;
   if (now < first_look) return first_look;
-  return !stretch.guessed || stretch.reader->is_congested() ? now + kGuessAwaitedFor
-                                                            : Instant::min();
+  return !data_range.guessed || data_range.reader->is_congested() ? now + kGuessAwaitedFor
+                                                                  : Instant::min();
 }
 
 // Moves the beginning of `wanted` to `out`. A stream does not come back for what it has read.
-void CellCache::take(Stretch& stretch, Wanted& wanted, BlockBytes& out) {
-  if (stretch.bytes.pieces.empty()) return erase(stretch);
-  uint64_t skipped = wanted.key.offset - stretch.key.offset;
-  const uint64_t length = std::min(wanted.range.length, stretch.length - skipped);
-  if (stretch.fetched_ahead && skipped + length == stretch.length) erase(stretch);
+void CellCache::take(CachedRange& data_range, Wanted& wanted, BlockBytes& out) {
+  if (data_range.bytes.pieces.empty()) return erase(data_range);
+  uint64_t skipped = wanted.key.offset - data_range.key.offset;
+  const uint64_t length = std::min(wanted.range.length, data_range.length - skipped);
+  if (data_range.fetched_ahead && skipped + length == data_range.length) erase(data_range);
   uint64_t left = length;
-  for (const Buffer& piece : stretch.bytes.pieces) {
+  for (const Buffer& piece : data_range.bytes.pieces) {
     const uint64_t from = std::min<uint64_t>(skipped, piece.size());
     const uint64_t taken = std::min(left, piece.size() - from);
     if (taken > 0) out.pieces.push_back(piece.slice(from, taken));
     skipped -= from;
     left -= taken;
   }
-  out.rebuilt_bytes += stretch.bytes.rebuilt_bytes * length / stretch.length;
-  if (stretch.guessed)
+  out.rebuilt_bytes += data_range.bytes.rebuilt_bytes * length / data_range.length;
+  if (data_range.guessed)
     guesses_.used_bytes += length;
   else
-    (stretch.fetched_ahead ? counts_.ahead_bytes : counts_.repeated_bytes) += length;
+    (data_range.fetched_ahead ? counts_.ahead_bytes : counts_.repeated_bytes) += length;
   wanted.key.offset += length;
   wanted.range = {wanted.range.offset + length, wanted.range.length - length};
 }
 
 std::optional<Task<>> CellCache::fetch_ahead(Wanted wanted) {
-  auto stretch = insert(wanted.key, wanted.range.length);
-  if (!stretch) return std::nullopt;
-  stretch->fetched_ahead = env_.now();
-  stretch->reader = wanted.reader;
-  return fetch(Fetching(std::move(stretch)), std::move(wanted));
+  auto data_range = insert(wanted.key, wanted.range.length);
+  if (!data_range) return std::nullopt;
+  data_range->fetched_ahead = env_.now();
+  data_range->reader = wanted.reader;
+  return fetch(FetchGuard(std::move(data_range)), std::move(wanted));
 }
 
-std::optional<Task<>> CellCache::guess(Wanted wanted) {
+std::optional<Task<>> CellCache::prefetch_likely_range(Wanted wanted) {
   const Key key = wanted.key;
   const uint64_t length = wanted.range.length;
   if (find(key) || is_repeated(key, length)) return std::nullopt;
@@ -129,14 +130,14 @@ std::optional<Task<>> CellCache::guess(Wanted wanted) {
 }
 
 // A failed prefetch is ignored: the read that needs the bytes fetches them itself.
-Task<> CellCache::fetch(Fetching fetching, Wanted wanted) {
+Task<> CellCache::fetch(FetchGuard fetching, Wanted wanted) {
   if (auto bytes = co_await wanted.reader->read(wanted.range, wanted.trace))
     fetching.end(*std::move(bytes));
 }
 
-std::shared_ptr<CellCache::Stretch> CellCache::find(const Key& key) {
-  auto found = stretches_.upper_bound(key);
-  if (found == stretches_.begin()) return nullptr;
+std::shared_ptr<CellCache::CachedRange> CellCache::find(const Key& key) {
+  auto found = data_ranges_.upper_bound(key);
+  if (found == data_ranges_.begin()) return nullptr;
   const auto place = (--found)->second;
   if (!same_block(found->first, key) || found->first.offset + (*place)->length <= key.offset)
     return nullptr;
@@ -152,20 +153,20 @@ bool CellCache::is_repeated(const Key& key, uint64_t length) {
 }
 
 // Returns null if the cache is full, or some of these bytes are reserved for a stream.
-std::shared_ptr<CellCache::Stretch> CellCache::insert(const Key& key, uint64_t length) {
-  const auto may_go = [&](const Stretch& stretch) {
-    return stretch.done.is_set() &&
-           (!stretch.fetched_ahead || env_.now() - *stretch.fetched_ahead >= kAheadKeptFor);
+std::shared_ptr<CellCache::CachedRange> CellCache::insert(const Key& key, uint64_t length) {
+  const auto may_go = [&](const CachedRange& data_range) {
+    return data_range.done.is_set() &&
+           (!data_range.fetched_ahead || env_.now() - *data_range.fetched_ahead >= kAheadKeptFor);
   };
   for (;;) {
-    auto last = stretches_.lower_bound({key.block, key.generation, key.offset + length});
-    if (last == stretches_.begin()) break;
+    auto last = data_ranges_.lower_bound({key.block, key.generation, key.offset + length});
+    if (last == data_ranges_.begin()) break;
     const auto other = *(--last)->second;
     if (!same_block(other->key, key) || other->key.offset + other->length <= key.offset) break;
     if (!may_go(*other)) return nullptr;
     erase(*other);
   }
-  const uint64_t bytes = length + kStretchOverheadBytes;
+  const uint64_t bytes = length + kRangeOverheadBytes;
   if (bytes > bytes_max_) return nullptr;
   while (counts_.cached_bytes + bytes > bytes_max_) {
     const auto oldest = order_.front();
@@ -173,18 +174,18 @@ std::shared_ptr<CellCache::Stretch> CellCache::insert(const Key& key, uint64_t l
     erase(*oldest);
   }
   counts_.cached_bytes += bytes;
-  order_.push_back(std::make_shared<Stretch>(env_, key, length));
-  stretches_.emplace(key, std::prev(order_.end()));
+  order_.push_back(std::make_shared<CachedRange>(env_, key, length));
+  data_ranges_.emplace(key, std::prev(order_.end()));
   return order_.back();
 }
 
 // The caller holds a reference to the range, which may have been erased already.
-void CellCache::erase(const Stretch& stretch) {
-  const auto found = stretches_.find(stretch.key);
-  if (found == stretches_.end() || found->second->get() != &stretch) return;
-  counts_.cached_bytes -= stretch.length + kStretchOverheadBytes;
+void CellCache::erase(const CachedRange& data_range) {
+  const auto found = data_ranges_.find(data_range.key);
+  if (found == data_ranges_.end() || found->second->get() != &data_range) return;
+  counts_.cached_bytes -= data_range.length + kRangeOverheadBytes;
   order_.erase(found->second);
-  stretches_.erase(found);
+  data_ranges_.erase(found);
 }
 
 }  // namespace dogfs::nodes

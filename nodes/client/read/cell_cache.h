@@ -44,17 +44,17 @@ class CellCache {
   std::optional<Task<>> fetch_ahead(Wanted wanted);
   // Like fetch_ahead(), for a read that is expected at once. Also returns nothing if the bytes are
   // cached, or if that read would cache them as a repeated range.
-  std::optional<Task<>> guess(Wanted wanted);
+  std::optional<Task<>> prefetch_likely_range(Wanted wanted);
 
-  struct Guesses {
+  struct PrefetchCounts {
     uint64_t fetched_bytes = 0;
     uint64_t used_bytes = 0;
   };
-  const Guesses& guesses() const { return guesses_; }
+  const PrefetchCounts& prefetch_counts() const { return guesses_; }
 
  private:
-  struct Stretch {
-    Stretch(Env& env, Key first, uint64_t bytes) : key(first), length(bytes), done(env) {}
+  struct CachedRange {
+    CachedRange(Env& env, Key first, uint64_t bytes) : key(first), length(bytes), done(env) {}
     const Key key;
     const uint64_t length;
     BlockBytes bytes;  // has no pieces after `done` if the fetch failed
@@ -63,25 +63,25 @@ class CellCache {
     std::shared_ptr<BlockReader> reader;  // set while the fetch is in flight
     Event done;
   };
-  using Order = std::list<std::shared_ptr<Stretch>>;
-  class Fetching;
+  using Order = std::list<std::shared_ptr<CachedRange>>;
+  class FetchGuard;
 
-  std::shared_ptr<Stretch> find(const Key& key);
-  Instant awaited_until(const Stretch& stretch, const Wanted& wanted) const;
-  void take(Stretch& stretch, Wanted& wanted, BlockBytes& out);
+  std::shared_ptr<CachedRange> find(const Key& key);
+  Instant awaited_until(const CachedRange& data_range, const Wanted& wanted) const;
+  void take(CachedRange& data_range, Wanted& wanted, BlockBytes& out);
   bool is_repeated(const Key& key, uint64_t length);
-  std::shared_ptr<Stretch> insert(const Key& key, uint64_t length);
-  void erase(const Stretch& stretch);
-  static Task<> fetch(Fetching fetching, Wanted wanted);
+  std::shared_ptr<CachedRange> insert(const Key& key, uint64_t length);
+  void erase(const CachedRange& data_range);
+  static Task<> fetch(FetchGuard fetching, Wanted wanted);
 
   Env& env_;
   const uint64_t bytes_max_;
   const bool repeats_;
   ReadCounts& counts_;
-  Guesses guesses_;
-  Order order_;                               // LRU order, most recent last
-  std::map<Key, Order::iterator> stretches_;  // the cached ranges; no two overlap
-  std::array<uint32_t, 4096> seen_{};         // hashes of ranges that were read once
+  PrefetchCounts guesses_;
+  Order order_;                                 // LRU order, most recent last
+  std::map<Key, Order::iterator> data_ranges_;  // the cached ranges; no two overlap
+  std::array<uint32_t, 4096> seen_{};           // hashes of ranges that were read once
 };
 
 }  // namespace dogfs::nodes

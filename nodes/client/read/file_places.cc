@@ -19,7 +19,7 @@ bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
 }
 
 // The state of a server says nothing about where its shards are.
-bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
+bool same_locations(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
   const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
     return x.index == y.index && x.node == y.node && x.address == y.address &&
            x.capability == y.capability;
@@ -29,7 +29,7 @@ bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& 
 }
 
 // A user gets only those bytes of a block that the file has now.
-bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock& before) {
+bool still_covers(const metadata::LocatedBlock& now, const metadata::LocatedBlock& before) {
   const auto is_open = [](const metadata::LocatedShard& shard) { return shard.capability.empty(); };
   return std::ranges::all_of(now.shards, is_open) ||
          ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
@@ -37,12 +37,12 @@ bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock
 
 Error changed_meanwhile(std::string_view how) {
   return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how),
-          Reason::kChangedMeanwhile};
+          ErrorReason::kChangedMeanwhile};
 }
 
 }  // namespace
 
-bool is_changed_meanwhile(const Error& error) { return error.is(Reason::kChangedMeanwhile); }
+bool is_changed_meanwhile(const Error& error) { return error.is(ErrorReason::kChangedMeanwhile); }
 
 // The opened version includes all appends so far. For a file of many blocks, the first answer does
 // not reach the last block.
@@ -102,13 +102,13 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
       asked_(path.env.now()) {
   if (location.plain_length || !location.segments.empty()) encryption_.emplace();
   if (!location.segments.empty()) encryption_->key = location.segments.front().segment.key;
-  learn_pieces(location);
+  store_pieces(location);
   if (in_pieces_) return;
   if (!encryption_) learn(FilePiece{.plain = {0, length_}, .head = head_});
   learn(std::move(location.blocks), 0);
 }
 
-void FilePlaces::learn_pieces(metadata::FileLocation& location) {
+void FilePlaces::store_pieces(metadata::FileLocation& location) {
   if (!in_pieces_) {
     for (auto& [segment, offset, stored_offset, data_key] : location.segments)
       learn(FilePiece{.plain = {offset, segment.length},
@@ -203,15 +203,15 @@ Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
 Task<Result<void>> FilePlaces::find_piece(ec::ByteRange range) {
   metadata::LocateQuery query{
       .file = file_, .offset = range.offset, .reading = metadata::Reading::kPlain};
-  if (in_pieces_) query.length = std::max<uint64_t>(range.length, path_.bytes_ahead());
+  if (in_pieces_) query.length = std::max<uint64_t>(range.length, path_.readahead_bytes());
   CO_TRY(location, co_await ask(std::move(query)));
   if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
-  learn_pieces(location);
+  store_pieces(location);
   if (known_piece(range.offset)) co_return Result<void>();
   co_return fail(Code::kCorrupt, "the file has no piece at offset {}", range.offset);
 }
 
-Task<Result<bool>> FilePlaces::relocate(Spot failed) {
+Task<Result<bool>> FilePlaces::relocate(FailedPosition failed) {
   return in_pieces_ ? relocate_piece(std::move(failed.piece), failed.offset)
                     : relocate_extent(std::move(failed.extent), failed.stored_offset);
 }
@@ -219,7 +219,7 @@ Task<Result<bool>> FilePlaces::relocate(Spot failed) {
 // A merge may have stored the same bytes as other pieces, under other keys.
 Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
   const auto has_moved = [&] {
-    const auto same = [](const Extent& a, const Extent& b) { return same_places(*a, *b); };
+    const auto same = [](const Extent& a, const Extent& b) { return same_locations(*a, *b); };
     const Piece now = known_piece(offset);
     return now && !std::ranges::equal(now->extents, failed->extents, same);
   };
@@ -232,7 +232,7 @@ Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
 // The bytes of a block never change, so the same block will do, whatever became of the file. The
 // bytes of a pack may move to another block, which has them if the file's bytes are still the same.
 Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
-  if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return true;
+  if (auto newer = known(offset); newer && !same_locations(*newer, *failed)) co_return true;
   ++path_.counts.relocations;
   auto location = co_await ask(offset);
   if (!location && (gone_ || location.error().is(Code::kDenied)))
@@ -257,7 +257,7 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
   if ((contents_ == 0 || location->contents != contents_) &&
       !MUTANT("M196", "an open file adopts the file's newer blocks")) {
     const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
-    if (same == blocks.end() || !still_gives(*same, *failed))
+    if (same == blocks.end() || !still_covers(*same, *failed))
       co_return fail(changed_meanwhile("changed"));
     metadata::LocatedBlock block = std::move(*same);
     block.file_offset = failed->file_offset;
@@ -268,10 +268,10 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
   }
   learn(std::move(blocks), offset);
   auto now = known(offset);
-  co_return now && !same_places(*now, *failed);
+  co_return now && !same_locations(*now, *failed);
 }
 
-bool FilePlaces::ends_open() const {
+bool FilePlaces::last_block_is_open() const {
   if (in_pieces_) return false;
   const Extent last = known(length_ - 1);
   return !last || last->state != metadata::LocatedState::kSealed;
@@ -288,7 +288,7 @@ bool FilePlaces::take_refresh_turn() {
   return true;
 }
 
-void FilePlaces::keep_only_near(uint64_t offset) {
+void FilePlaces::evict_distant_locations(uint64_t offset) {
   constexpr size_t kKeptExtents = 32;
   while (extents_.size() > kKeptExtents) {
     const bool passed = std::next(extents_.begin(), 2)->first <= offset;

@@ -44,11 +44,11 @@ class FilePlaces {
   // Whether the first lookup returned only some of the range's blocks.
   bool incomplete() const { return incomplete_; }
   // Whether to prefetch locations: once per offset, and only if reads may reach the file's end.
-  bool take_turn_to_locate(uint64_t offset) {
+  bool acquire_locate_turn(uint64_t offset) {
     return end_ == length_ && !gone_ && std::exchange(located_ahead_, offset) != offset;
   }
   // Whether the file's last block may still be open for appends.
-  bool ends_open() const;
+  bool last_block_is_open() const;
   // The leader said that the file was removed or replaced.
   bool gone() const { return gone_; }
   const Session& session() const { return session_; }
@@ -65,7 +65,7 @@ class FilePlaces {
   Task<Result<void>> find_extent(uint64_t stored_offset);
 
   // The position at which a read has failed.
-  struct Spot {
+  struct FailedPosition {
     Piece piece;
     uint64_t offset = 0;  // a plain file offset inside `piece`
     Extent extent;
@@ -73,13 +73,13 @@ class FilePlaces {
   };
   // Asks the leader again; true if the locations have changed. kUnavailable: the file was changed
   // and has lost these bytes, or no leader answers.
-  Task<Result<bool>> relocate(Spot failed);
+  Task<Result<bool>> relocate(FailedPosition failed);
   // Whether the extent was located so long ago that repairs may have moved its shards since.
   bool may_have_moved(const KnownExtent& extent) const;
   // Rate-limits the refresh of partly failed locations: returns true at most every few seconds.
   bool take_refresh_turn();
   // Saves memory: of many extents it forgets all but a few around this offset.
-  void keep_only_near(uint64_t offset);
+  void evict_distant_locations(uint64_t offset);
 
  private:
   Task<Result<metadata::FileLocation>> ask(uint64_t offset);
@@ -87,7 +87,7 @@ class FilePlaces {
   Extent known(uint64_t offset) const;
   Task<Result<bool>> relocate_piece(Piece failed, uint64_t offset);
   Task<Result<bool>> relocate_extent(Extent failed, uint64_t offset);
-  void learn_pieces(metadata::FileLocation& location);
+  void store_pieces(metadata::FileLocation& location);
   void learn(FilePiece piece);
   void learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near);
 

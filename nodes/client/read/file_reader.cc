@@ -68,7 +68,7 @@ Task<> disown(MetadataCalls& calls, metadata::DisownBlock block) {
 }
 
 // A file that stays open learns of repairs, and of servers that are back.
-Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::Spot spot) {
+Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::FailedPosition spot) {
   (void)co_await places->relocate(std::move(spot));
 }
 
@@ -159,8 +159,8 @@ Result<CellCache::Wanted> FileReader::wanted(const Part& part) const {
 void FileReader::follow_stream() {
   const ClientOptions& settings = path_.options;
   const uint64_t window = std::max<uint64_t>(
-      settings.read_ahead,
-      std::min<uint64_t>(2 * path_.bytes_ahead() - settings.read_ahead, settings.cache_bytes / 2));
+      settings.read_ahead, std::min<uint64_t>(2 * path_.readahead_bytes() - settings.read_ahead,
+                                              settings.cache_bytes / 2));
   path_.readahead.set_window_max(window);
   const ec::ByteRange ahead = path_.readahead.after(places_->file().file, rest_);
   if (ahead.empty()) return;
@@ -176,14 +176,14 @@ void FileReader::locate_ahead(ec::ByteRange range) {
   while (next_part(walk)) {
   }
   const uint64_t offset = walk.stored.empty() ? walk.plain.offset : walk.stored.offset;
-  if (walk.ended() || !places_->take_turn_to_locate(offset)) return;
+  if (walk.ended() || !places_->acquire_locate_turn(offset)) return;
   path_.in_background(walk.stored.empty() ? locate_piece(places_, {offset, range.length})
                                           : locate_extent(places_, offset));
 }
 
 // Returns the new prefetch window: how many bytes may be fetched ahead of the sink.
 uint64_t FileReader::widened(uint64_t window) {
-  const uint64_t wanted = path_.bytes_ahead();
+  const uint64_t wanted = path_.readahead_bytes();
   if (series_.sink == nullptr) return wanted;
   return wanted >= window + kPartBytes && series_.sink->lend_memory(wanted - window) ? wanted
                                                                                      : window;
@@ -275,7 +275,7 @@ Task<> FileReader::fetch(Part& part) {
 }
 
 // `part` must be the next part to be delivered.
-FilePlaces::Spot FileReader::spot_of(const Part& part) const {
+FilePlaces::FailedPosition FileReader::spot_of(const Part& part) const {
   return {part.piece, rest_.offset, part.extent, part.stored.offset};
 }
 

@@ -73,7 +73,7 @@ class FileReader {
   Task<> fetch(Part& part);
   Task<> fetch(std::shared_ptr<PartAhead> ahead);
   Task<Result<void>> find_elsewhere(Part failed);
-  FilePlaces::Spot spot_of(const Part& part) const;
+  FilePlaces::FailedPosition spot_of(const Part& part) const;
   Result<Buffer> decrypt(const FilePiece& piece, Buffer stored);
   Task<Result<void>> deliver(Part& part);
   Task<Result<void>> check_digest(Part& part);

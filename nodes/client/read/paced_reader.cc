@@ -68,7 +68,7 @@ Task<> PacedReader::read_rounds(Result<void>& outcome) {
       co_await path_.env.sleep(kOutagePause);
     }
     // Drop locations only if the file is pinned: otherwise they may be gone when asked for again.
-    if (pin_.taken() && series_.reached) places_->keep_only_near(*series_.reached);
+    if (pin_.taken() && series_.reached) places_->evict_distant_locations(*series_.reached);
   }
 }
 

@@ -10,8 +10,8 @@
 #include "nodes/client/lease/lease.h"
 #include "nodes/client/read/block_readers.h"
 #include "nodes/client/read/cell_cache.h"
-#include "nodes/client/read/last_places.h"
 #include "nodes/client/read/readahead.h"
+#include "nodes/client/read/recent_locations.h"
 #include "nodes/transport/append_sealer.h"
 #include "nodes/transport/shard_reads.h"
 
@@ -35,11 +35,11 @@ struct ReadPath {
   LeaseParts leases(const Session& session) const { return {env, session, background}; }
 
   // The bytes to fetch ahead of a sink: ClientOptions::read_ahead, or more on a long, fast link.
-  uint64_t bytes_ahead();
+  uint64_t readahead_bytes();
 
   // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
   // the cache, where the read finds them if the leader names the same blocks.
-  void guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);
+  void prefetch_likely_range(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);
 
   const AppendSealer::Parts calls;
   Env& env;
@@ -49,7 +49,7 @@ struct ReadPath {
   BlockReaders readers;
   CellCache cache;
   Readahead readahead;
-  LastPlaces last_places;
+  RecentLocations last_places;
   Nursery* background = nullptr;
 };
 

@@ -27,7 +27,7 @@ Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client&
     if (!part) co_return fail(std::move(part).error());
     step.part = std::move(part->value);
     auto done = co_await parts.session.execute(step);
-    if (!done && done.error().is(Reason::kWeakerBlocks)) co_return std::nullopt;
+    if (!done && done.error().is(ErrorReason::kWeakerBlocks)) co_return std::nullopt;
     // Only the last step creates the file, so after an earlier step the copy has surely not
     // appeared.
     if (!done && done.error().is(Code::kUnknown) && step.part.next != 0)

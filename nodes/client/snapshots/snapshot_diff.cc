@@ -78,8 +78,8 @@ class SnapshotDiff {
   using Kind = metadata::NameKind;
 
   static bool is_missing(const Error& error) {
-    return error.is(Reason::kNotDirectory) ||
-           (error.is(Code::kNotFound) && !error.is(Reason::kNoSnapshot));
+    return error.is(ErrorReason::kNotDirectory) ||
+           (error.is(Code::kNotFound) && !error.is(ErrorReason::kNoSnapshot));
   }
 
   static Kind kind_of(const Found& found) {

@@ -52,12 +52,12 @@ Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::str
                 [&](const auto& other) { return !metadata::is_at_or_below(path, other.path); });
   if (!named.empty()) co_return std::ranges::max(named, {}, &metadata::TreeSnapshot::path);
   co_return fail(
-      Code::kNotFound, Reason::kNoSnapshot,
+      Code::kNotFound, ErrorReason::kNoSnapshot,
       "there is no snapshot {} of {} or of a directory above it; see: dogfs snapshot list",
       metadata::shown(name), metadata::shown(path));
 }
 
-Task<Result<UseResult>> use_by_walk(Client& client, std::string path) {
+Task<Result<UseResult>> usage_by_tree_walk(Client& client, std::string path) {
   CO_TRY(top, co_await client.attributes(path));
   if (top.kind == metadata::EntryKind::kFile) co_return UseResult{{{top.length, 1}, {}}, {}};
   UseResult sum;

@@ -55,6 +55,6 @@ struct SnapshotCopy {
 Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy);
 
 // Client::use() at a snapshot: it walks the tree, and does not count noncurrent versions.
-Task<Result<UseResult>> use_by_walk(Client& client, std::string path);
+Task<Result<UseResult>> usage_by_tree_walk(Client& client, std::string path);
 
 }  // namespace dogfs::nodes

@@ -127,10 +127,10 @@ Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_k
 Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
   auto key = co_await users_.find_key(access_key);
   if (!key && is_absent(key.error())) co_return unknown_key();
-  CO_TRY_VOID(translate(key));
+  CO_TRY_VOID(to_s3_error(key));
   const auto user = co_await users_.find_user(key->user);
   if (!user && is_absent(user.error())) co_return unknown_key();
-  CO_TRY_VOID(translate(user));
+  CO_TRY_VOID(to_s3_error(user));
   if (user->disabled || user->id != key->user_id) co_return unknown_key();
   if (has_expired(key->expires, env_.wall_now().seconds()) &&
       !MUTANT("M393", "an expired key is accepted"))
@@ -140,7 +140,7 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
     env_.log().warning("the secret of access key {} was wrapped with another root key", access_key);
     co_return unknown_key();
   }
-  CO_TRY(policies, translate(co_await users_.policies_of(*user)));
+  CO_TRY(policies, to_s3_error(co_await users_.policies_of(*user)));
   co_return Holder{.caller = {.access_key = access_key,
                               .id = user->id,
                               .name = user->name,
@@ -250,13 +250,13 @@ Task<s3::Result<bool>> Access::user_exists(std::string name, std::string id) {
   const auto user = co_await users_.find_user(std::move(name));
   if (user) co_return id.empty() || user->id == id;
   if (is_absent(user.error())) co_return false;
-  co_return std::unexpected(translate(user.error()));
+  co_return std::unexpected(to_s3_error(user.error()));
 }
 
 Task<s3::Result<s3::Acl>> Access::resolve_grantees(Caller caller, s3::Acl acl) {
   std::vector<User> users;
   if (std::ranges::any_of(acl.grants, &s3::Grant::by_mail)) {
-    CO_TRY(listed, translate(co_await users_.list_users()));
+    CO_TRY(listed, to_s3_error(co_await users_.list_users()));
     users = std::move(listed);
   }
   std::set<std::string> known{acl.owner, caller.id, std::string(kRootId),

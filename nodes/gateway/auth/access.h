@@ -34,7 +34,9 @@ class Access {
          SignOnRules sign_on, std::function<WallTime()> signers_clock = {});
 
   // The time against which the dates of signatures are checked (GatewayOptions::signers_clock).
-  WallTime signers_now() const { return signers_clock_ ? signers_clock_() : env_.wall_now(); }
+  WallTime signature_clock_now() const {
+    return signers_clock_ ? signers_clock_() : env_.wall_now();
+  }
 
   struct Holder {
     Caller caller;

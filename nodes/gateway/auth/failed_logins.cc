@@ -56,7 +56,7 @@ Duration LoginDelays::add(std::string_view host, Instant now) {
   return kFirstLoginDelay * (1U << static_cast<uint64_t>(earlier - kFreeFailures));
 }
 
-Task<> FailedLogins::add(HttpExchange& exchange, LoginWay way, std::string reason) {
+Task<> FailedLogins::add(HttpExchange& exchange, LoginMethod way, std::string reason) {
   const Address& peer = exchange.request().peer;
   const Instant now = env_.now();
   const Duration delay = delays_.add(peer.host, now);
@@ -66,7 +66,7 @@ Task<> FailedLogins::add(HttpExchange& exchange, LoginWay way, std::string reaso
   } else {
     next_line_ = now + kLoginLineEvery;
     env_.log().warning("login failed: way={} from={} delay_ms={} unlogged={} reason={:?}",
-                       kLoginWayNames.at(std::to_underlying(way)), peer_text(peer), to_ms(delay),
+                       kLoginMethodNames.at(std::to_underlying(way)), peer_text(peer), to_ms(delay),
                        std::exchange(unlogged_, 0), reason);
   }
   if (delay > Duration()) co_await exchange.hold(delay);

@@ -22,10 +22,10 @@ namespace dogfs::nodes {
 
 class HttpExchange;
 
-enum class LoginWay : uint8_t { kS3, kRest, kSso, kSts, kMetrics };
-inline constexpr auto kLoginWayNames =
+enum class LoginMethod : uint8_t { kS3, kRest, kSso, kSts, kMetrics };
+inline constexpr auto kLoginMethodNames =
     std::to_array<std::string_view>({"s3", "rest", "sso", "sts", "metrics"});
-using LoginCounts = std::array<uint64_t, kLoginWayNames.size()>;  // indexed by LoginWay
+using LoginCounts = std::array<uint64_t, kLoginMethodNames.size()>;  // indexed by LoginMethod
 
 // Whether the error means wrong credentials. Expired session credentials do not count as a guess.
 bool is_failed_login(const s3::Error& error);
@@ -48,7 +48,7 @@ class FailedLogins {
   explicit FailedLogins(Env& env) : env_(env) {}
 
   // Counts, logs and waits. Call it before the refusal is sent. `reason` is logged: no secrets.
-  Task<> add(HttpExchange& exchange, LoginWay way, std::string reason);
+  Task<> add(HttpExchange& exchange, LoginMethod way, std::string reason);
   const LoginCounts& counts() const { return counts_; }
 
  private:

@@ -20,7 +20,7 @@ oidc::SessionSeal seal_of_parent(const Access::Holder& parent) {
 
 }  // namespace
 
-KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionWish& wish) {
+KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionRequest& wish) {
   oidc::TemporaryKey key{.access_key = make_key_id(env, kSessionKeyPrefix),
                          .secret = make_secret(env),
                          .ends = env.wall_now().seconds() + wish.seconds,
@@ -57,9 +57,9 @@ s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
   caller.ends = key->ends;
   // No policy binds the root key, so its sessions are ordinary admins.
   if (std::exchange(caller.root, false))
-    caller.policies = {s3::Policy::stored_of_user(kRootSessionPolicy, "of the root key")};
+    caller.policies = {s3::Policy::load_user_policy(kRootSessionPolicy, "of the root key")};
   if (!key->policy.empty() && !MUTANT("M340", "AssumeRole ignores its session policy"))
-    caller.session_policy = s3::Policy::stored_of_user(key->policy, "of the session");
+    caller.session_policy = s3::Policy::load_user_policy(key->policy, "of the session");
   return Access::Holder{std::move(caller), std::move(key->secret), std::move(key->session_name)};
 }
 

@@ -17,7 +17,7 @@ struct KeySession {
   std::string token;
 };
 // `parent` must be a long-term key.
-KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionWish& wish);
+KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionRequest& wish);
 
 // The access key that the token names as its parent. Nothing: it is no token of a key session.
 std::optional<std::string> parent_key_of(std::string_view token);

@@ -87,7 +87,7 @@ struct Explanation {
 };
 
 std::string describe_statement(const AccessVerdict& verdict, std::string_view kind) {
-  const s3::Ruling& ruling = verdict.ruling;
+  const s3::PolicyRuling& ruling = verdict.ruling;
   if (ruling.statement == 0) return fmt::format("{} {} is unreadable", kind, verdict.policy);
   return fmt::format("statement {}{} of {} {} {}", ruling.statement,
                      ruling.sid.empty() ? "" : " (" + ruling.sid + ")", kind, verdict.policy,
@@ -122,7 +122,7 @@ nlohmann::json verdict_json(const PolicyCheck& check, std::string_view action,
   nlohmann::json json{{"user", check.user},           {"action", action},
                       {"resource", check.resource},   {"allowed", verdict.allowed()},
                       {"decided_by", why.decided_by}, {"reason", why.reason}};
-  if (verdict.ruling.judgement != s3::Judgement::kSilent) {
+  if (verdict.ruling.decision != s3::PolicyDecision::kSilent) {
     json["policy"] = verdict.policy;
     json["statement"] = verdict.ruling.statement;
     json["sid"] = verdict.ruling.sid;
@@ -157,7 +157,7 @@ Task<Result<nlohmann::json>> explain_access(Users& users, ObjectStore& objects, 
     request.admit = [&](ObjectRequest& admitted) {
       return decide_with_lookup(objects, admitted, question, verdict);
     };
-    const auto decided = co_await objects.admit_afresh(request);
+    const auto decided = co_await objects.admit_with_fresh_settings(request);
     if (!decided && decided.error().code == s3::ErrorCode::kNoSuchBucket)
       co_return fail(Code::kNotFound, "there is no bucket {}", request.bucket_name);
     CO_TRY_VOID(from_s3(decided));

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int64_t kSessionSeconds = int64_t{12} * 3600;
 
-std::unexpected<Error> session_over() {
+std::unexpected<Error> session_expired_error() {
   return fail(Code::kDenied, "the session is over: log in again");
 }
 
@@ -36,10 +36,10 @@ std::string session_token(const WebSession& session, std::string_view secret) {
 Result<WebSession> read_session(std::string_view token) {
   const std::string_view text = token.substr(0, token.rfind('.'));
   const size_t end = text.rfind('.');
-  if (end == text.npos) return session_over();
+  if (end == text.npos) return session_expired_error();
   const size_t key_end = std::min(text.find('!'), end);
   const auto access_key = http::percent_decode(text.substr(0, key_end));
-  if (!access_key) return session_over();
+  if (!access_key) return session_expired_error();
   WebSession session{.access_key = *access_key};
   if (key_end < end) session.session_token = text.substr(key_end + 1, end - key_end - 1);
   const std::string_view digits = text.substr(end + 1);
@@ -52,7 +52,7 @@ Result<void> check_session(std::string_view token, std::string_view secret, int6
   const size_t dot = token.rfind('.');
   const std::string expected = session_signature(secret, token.substr(0, dot));
   if (s3::equal_secrets(expected, token.substr(dot + 1)) && session.ends > now) return {};
-  return session_over();
+  return session_expired_error();
 }
 
 std::string session_cookie(const std::vector<AccessKey>& roots) {

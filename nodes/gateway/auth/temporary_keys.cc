@@ -16,12 +16,12 @@ std::string cited_groups(const std::vector<std::string>& groups) {
   for (size_t i = 0; i < groups.size(); ++i) {
     if (text.size() > kCitedGroupsBytesMax)
       return fmt::format("{} and {} more", text, groups.size() - i);
-    text += (i == 0 ? "" : ", ") + oidc::cited(groups[i]);
+    text += (i == 0 ? "" : ", ") + oidc::quoted_for_message(groups[i]);
   }
   return text;
 }
 
-std::string why_no_group_counts(const oidc::Person& person, const oidc::TemporaryKey& key) {
+std::string why_no_group_counts(const oidc::SsoIdentity& person, const oidc::TemporaryKey& key) {
   if (person.groups.empty())
     return "The provider sent no groups in the claim that --oidc-groups-claim names";
   const std::string sent = "The provider sent the groups " + cited_groups(person.groups);
@@ -40,7 +40,8 @@ TemporaryKeys::TemporaryKeys(Env& env, Users& users, std::string_view root_secre
       seal_(root_secret, rules_.issuer, rules_.client_id) {}
 
 // Only mapped groups go into the token, which has to fit into a cookie.
-oidc::TemporaryKey TemporaryKeys::make(const oidc::Person& person, const SessionWish& wish) const {
+oidc::TemporaryKey TemporaryKeys::make(const oidc::SsoIdentity& person,
+                                       const SessionRequest& wish) const {
   std::set<std::string> groups;
   for (const std::string& group : person.groups)
     if (rules_.groups.contains(group)) groups.insert(group);
@@ -74,7 +75,7 @@ Task<s3::Result<Caller>> TemporaryKeys::caller_of(oidc::TemporaryKey key) {
   for (const std::string& group : key.groups)
     for (auto [row, end] = rules_.groups.equal_range(group); row != end; ++row)
       member.groups.push_back(row->second);
-  CO_TRY(policies, translate(co_await users_.policies_of(std::move(member))));
+  CO_TRY(policies, to_s3_error(co_await users_.policies_of(std::move(member))));
   if (policies.empty())
     co_return s3::refuse(s3::ErrorCode::kAccessDenied,
                          "no group of {} has access here; ask an administrator", key.name);
@@ -84,11 +85,11 @@ Task<s3::Result<Caller>> TemporaryKeys::caller_of(oidc::TemporaryKey key) {
                 .policies = std::move(policies),
                 .ends = key.ends};
   if (!key.policy.empty())
-    caller.session_policy = s3::Policy::stored_of_user(key.policy, "of the session");
+    caller.session_policy = s3::Policy::load_user_policy(key.policy, "of the session");
   co_return caller;
 }
 
-Task<s3::Result<Caller>> TemporaryKeys::admit(oidc::Person person, oidc::TemporaryKey key) {
+Task<s3::Result<Caller>> TemporaryKeys::admit(oidc::SsoIdentity person, oidc::TemporaryKey key) {
   auto caller = co_await caller_of(key);
   if (!caller && caller.error().code == s3::ErrorCode::kAccessDenied)
     caller.error().message += ". " + why_no_group_counts(person, key);

@@ -24,7 +24,7 @@ struct SignOnRules {
   int64_t seconds_max = kSessionSecondsMax;
 };
 
-struct SessionWish {
+struct SessionRequest {
   int64_t seconds = 0;
   std::string name;
   std::string policy = {};  // a validated session policy, or empty
@@ -35,14 +35,14 @@ class TemporaryKeys {
   TemporaryKeys(Env& env, Users& users, std::string_view root_secret, SignOnRules rules);
 
   // Creates a temporary key for a person whom the identity provider has authenticated.
-  oidc::TemporaryKey make(const oidc::Person& person, const SessionWish& wish) const;
+  oidc::TemporaryKey make(const oidc::SsoIdentity& person, const SessionRequest& wish) const;
   std::string token_of(const oidc::TemporaryKey& key) const;
   // Decodes a session token, or returns kInvalidToken. Does not check the key's expiry.
   s3::Result<oidc::TemporaryKey> open(std::string_view access_key, std::string_view token) const;
   // kAccessDenied: none of the person's groups has a policy now.
   Task<s3::Result<Caller>> caller_of(oidc::TemporaryKey key);
   // Like caller_of(), for a login. A refusal names the groups that the provider sent.
-  Task<s3::Result<Caller>> admit(oidc::Person person, oidc::TemporaryKey key);
+  Task<s3::Result<Caller>> admit(oidc::SsoIdentity person, oidc::TemporaryKey key);
 
   const SignOnRules& rules() const { return rules_; }
 

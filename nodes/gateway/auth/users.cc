@@ -329,7 +329,7 @@ Task<Result<void>> Users::add_policy(std::string name, std::string text, bool re
     co_return fail(Code::kExists, "the policy {} is built in and cannot be replaced", name);
   if (text.size() > kPolicyTextMax)
     co_return fail(Code::kTooLarge, "a policy has at most {} bytes here", kPolicyTextMax);
-  const auto policy = s3::Policy::of_user(text);
+  const auto policy = s3::Policy::parse_user_policy(text);
   if (!policy) co_return fail(Code::kInvalid, "{}", policy.error().message);
   const std::string kind(kPolicyKind);
   auto added = co_await records_.add(kind, {name, text, {}});
@@ -384,7 +384,7 @@ Task<Result<std::vector<s3::Policy>>> Users::policies_of(User user) {
     const auto policy = co_await find_policy(name);
     if (!policy && policy.error().is(Code::kNotFound)) continue;
     CO_TRY_VOID(policy);
-    out.push_back(s3::Policy::stored_of_user(policy->text, name));
+    out.push_back(s3::Policy::load_user_policy(policy->text, name));
   }
   co_return out;
 }

@@ -79,7 +79,7 @@ Task<> ConsolePage::serve(HttpExchange& exchange) const {
   response.headers.add("cache-control", "no-cache");  // cached, and revalidated by its ETag
   response.headers.add("vary", "accept, authorization");
   response.headers.add("content-security-policy", kPagePolicy);
-  if (http::names_tag(request.headers.get("if-none-match"), resource.etag)) {
+  if (http::etag_list_matches(request.headers.get("if-none-match"), resource.etag)) {
     response.status = 304;
     (void)co_await exchange.answer(std::move(response), {});
     co_return;

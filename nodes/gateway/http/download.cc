@@ -44,7 +44,7 @@ Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
   if (answer_.length <= kRoundUnit)
     room_ = answer_.length;  // too short to query the socket
   else
-    CO_TRY_VOID(co_await await_room(std::nullopt));
+    CO_TRY_VOID(co_await await_send_space(std::nullopt));
   streams_ = rest.length > kShortAnswerMax && begin_stream();
   const uint64_t length = streams_ ? rest.length : round_length(rest);
   // A round of a long answer is fetched with the memory of the longest round. That bounds the
@@ -86,7 +86,8 @@ Task<Result<void>> Download::offer(PieceQueue& bytes) {
   if (!first_offer_) first_offer_ = env_.now();
   while (const size_t left = bytes.size()) {
     if (streams_ && memory_.others_wait() && env_.now() - *first_offer_ >= kStreamTurn) break;
-    if (room_ < std::min<size_t>(left, kRoundUnit)) CO_TRY_VOID(co_await await_room(patience_));
+    if (room_ < std::min<size_t>(left, kRoundUnit))
+      CO_TRY_VOID(co_await await_send_space(patience_));
     if (room_ == 0) break;
     const size_t length = std::min({room_, left, kGatheredBytesMax});
     const bool cut = length > 1 && env_.buggify("a download ends its round early");
@@ -101,9 +102,9 @@ Task<Result<void>> Download::write(Buffer bytes) {
   return send({std::move(bytes)});
 }
 
-Task<Result<void>> Download::await_room(std::optional<Duration> patience) {
+Task<Result<void>> Download::await_send_space(std::optional<Duration> patience) {
   const Instant began = env_.now();
-  CO_TRY(room, co_await exchange_.await_room(window_, patience));
+  CO_TRY(room, co_await exchange_.await_send_space(window_, patience));
   room_ = room;
   const Duration waited = env_.now() - began;
   patience_ -= std::min(patience_, waited);

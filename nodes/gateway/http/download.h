@@ -37,12 +37,12 @@ class Download final : public PacedSink {
   bool begin_stream();
   uint64_t round_length(ec::ByteRange rest) const;
   Task<Result<void>> reserve(uint64_t bytes);
-  Task<Result<void>> await_room(std::optional<Duration> patience);
+  Task<Result<void>> await_send_space(std::optional<Duration> patience);
   Task<Result<void>> send(std::vector<Buffer> pieces);
 
   Env& env_;
   HttpExchange& exchange_;
-  MemoryBudget::Share& memory_;
+  MemoryBudget::Reservation& memory_;
   const Answer answer_;
   const uint64_t kept_;
   size_t window_;        // the unsent bytes that the kernel may keep; follows the client's pace

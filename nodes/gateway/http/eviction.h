@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 
 // A snapshot of one connection's state and memory use.
-struct Occupant {
+struct ConnectionUsage {
   Tenant tenant;
   uint64_t bytes = 0;    // bytes held of the memory budget
   uint64_t charged = 0;  // the part of `bytes` held without a reservation
@@ -25,16 +25,17 @@ struct Occupant {
 
 // Marks connections until `limit` are left, as far as the rules allow. Gives the tenant that has
 // the most connections, if there are still too many.
-std::optional<Tenant> evict_for_connections(std::span<Occupant> occupants, size_t limit);
+std::optional<Tenant> evict_for_connections(std::span<ConnectionUsage> occupants, size_t limit);
 
 // Marks connections of heavier tenants until the blocked request fits, as far as the rules allow.
-void evict_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim,
-                     Duration waited);
+void evict_for_waiter(std::span<ConnectionUsage> occupants,
+                      const MemoryBudget::BlockedRequest& claim, Duration waited);
 // Marks one slow connection, unless the blocked request will fit. The requesting tenant's own
 // connection is marked only if it hardly moves: the waiting request would share its narrow link.
-void evict_slow_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim);
+void evict_slow_for_waiter(std::span<ConnectionUsage> occupants,
+                           const MemoryBudget::BlockedRequest& claim);
 
 // Marks connections whose answers wait for their clients, until so many charged bytes come back.
-void evict_for_overdraft(std::span<Occupant> occupants, uint64_t bytes);
+void evict_for_overdraft(std::span<ConnectionUsage> occupants, uint64_t bytes);
 
 }  // namespace dogfs::nodes

@@ -37,8 +37,8 @@ Error closed(std::string_view what) { return {Code::kClosed, std::string(what)};
 
 // Returns nothing if the client is gone. `unparsed` begins with the request line if that was not
 // parsed.
-std::optional<http::Refusal> framing_refusal(error_code error, const RequestCodec& parser,
-                                             std::string_view unparsed) {
+std::optional<http::HeadRefusal> framing_refusal(error_code error, const RequestCodec& parser,
+                                                 std::string_view unparsed) {
   using beast_http::error::end_of_stream, beast_http::error::partial_message;
   if (error.category() != make_error_code(end_of_stream).category() || error == end_of_stream ||
       error == partial_message)
@@ -144,13 +144,15 @@ HttpConnection::~HttpConnection() {
   server_.connection_ended_.set();
 }
 
-Occupant HttpConnection::occupant() const {
-  Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_.is_set()};
+ConnectionUsage HttpConnection::connection_usage() const {
+  ConnectionUsage occupant{.tenant = memory_ ? request_.tenant() : tenant_,
+                           .evicted = evicted_.is_set()};
   if (waits_since_) occupant.lag = lag_ + (env_.now() - *waits_since_);
   if (waits_since_) occupant.crawl_lag = crawl_lag_ + (env_.now() - *waits_since_);
-  occupant.in_request = memory_ || awaits_room_;
+  occupant.in_request = memory_ || awaits_send_space_;
   if (!memory_) return occupant;
-  const bool stuck = waits_since_ && !awaits_room_ && env_.now() - *waits_since_ >= kStuckAfter;
+  const bool stuck =
+      waits_since_ && !awaits_send_space_ && env_.now() - *waits_since_ >= kStuckAfter;
   occupant.yielding = memory_->yielding() && !stuck;
   occupant.bytes = memory_->bytes();
   occupant.charged = memory_->charged();
@@ -199,8 +201,8 @@ Task<> HttpConnection::flush() {
   constexpr size_t kFirstLimit = 4 * limits::kMiB;
   if (stream_.room(1) == 0) {
     for (size_t limit = kFirstLimit; limit > kUnflushedMax && !broken_; limit /= 2)
-      std::ignore = co_await await_room(limit, std::nullopt);
-    std::ignore = co_await await_room(1, std::nullopt);
+      std::ignore = co_await await_send_space(limit, std::nullopt);
+    std::ignore = co_await await_send_space(1, std::nullopt);
   }
   stream_.room(0);
   unflushed_ = 0;
@@ -279,7 +281,7 @@ void HttpConnection::begin_request(HttpRequest request) {
   add_header("x-amz-id-2", fmt::format("{:016X}{:016X}", now, request_.number));
 }
 
-std::optional<http::Refusal> HttpConnection::take_head() {
+std::optional<http::HeadRefusal> HttpConnection::take_head() {
   RequestCodec& parser = *input_->parser;
   const http::RawHead raw = std::exchange(parser.head, {});
   input_->shrink();
@@ -303,7 +305,7 @@ std::optional<http::Refusal> HttpConnection::take_head() {
   return std::nullopt;
 }
 
-Task<> HttpConnection::refuse(http::Refusal refusal) {
+Task<> HttpConnection::refuse(http::HeadRefusal refusal) {
   keep_alive_ = false;
   HttpResponse response{.status = refusal.status, .headers = {}};
   response.headers.add("content-type", "text/plain; charset=utf-8");
@@ -394,19 +396,19 @@ Task<Result<void>> HttpConnection::write_pieces(std::vector<Buffer> pieces) {
   co_return Result<void>();
 }
 
-Task<Result<size_t>> HttpConnection::await_room(size_t unsent_max,
-                                                std::optional<Duration> patience) {
+Task<Result<size_t>> HttpConnection::await_send_space(size_t unsent_max,
+                                                      std::optional<Duration> patience) {
   for (const Instant until = patience ? env_.now() + *patience : kNever;;) {
     if (const size_t room = stream_.room(unsent_max); room > 0) co_return room;
     if (env_.now() >= until) co_return 0;
     const ClientWait limit(*this, kAnswerPause);
-    awaits_room_ = true;
+    awaits_send_space_ = true;
     const auto [error] = co_await initiate<void(error_code)>(env_.operations(), kErrorAsValue,
                                                              [this, until](OperationRef op) {
                                                                stream_.wait_for_room(op);
                                                                env_.clock().complete_at(until, op);
                                                              });
-    awaits_room_ = false;
+    awaits_send_space_ = false;
     if (!error) continue;
     if (patience) co_return 0;  // a failure shows at the next call
     broken_ = true;
@@ -416,7 +418,7 @@ Task<Result<size_t>> HttpConnection::await_room(size_t unsent_max,
 
 size_t HttpConnection::slow_clients() const {
   return static_cast<size_t>(std::ranges::count_if(server_.open_, [](const HttpConnection* other) {
-    return other->awaits_room_ && other->memory_ && other->memory_->bytes() == 0;
+    return other->awaits_send_space_ && other->memory_ && other->memory_->bytes() == 0;
   }));
 }
 

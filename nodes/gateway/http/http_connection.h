@@ -23,7 +23,7 @@ class HttpConnection final : public HttpExchange {
 
   // Returns after the stream is closed.
   Task<> run();
-  Occupant occupant() const;
+  ConnectionUsage connection_usage() const;
   // Closes the stream and ends a hold or a wait for memory; run() returns soon after.
   void evict();
 
@@ -37,7 +37,8 @@ class HttpConnection final : public HttpExchange {
   Task<Result<void>> write_pieces(std::vector<Buffer> pieces) override;
   Task<Result<Buffer>> read(size_t max) override;
   Task<> hold(Duration time) override;
-  Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) override;
+  Task<Result<size_t>> await_send_space(size_t unsent_max,
+                                        std::optional<Duration> patience) override;
   size_t slow_clients() const override;
   bool answered() const override { return answered_; }
 
@@ -48,8 +49,8 @@ class HttpConnection final : public HttpExchange {
   Task<bool> serve_next();
   Task<bool> await_request();
   Task<bool> read_head();
-  std::optional<http::Refusal> take_head();
-  Task<> refuse(http::Refusal refusal);
+  std::optional<http::HeadRefusal> take_head();
+  Task<> refuse(http::HeadRefusal refusal);
   Task<> prepare_answer();
   Task<Result<void>> send_continue();
   Task<Result<Buffer>> read_known(size_t max);
@@ -82,11 +83,11 @@ class HttpConnection final : public HttpExchange {
   bool sends_chunks_ = false;
   std::string head_;  // unsent response headers; they go out with the first bytes
   bool broken_ = false;
-  bool awaits_room_ = false;
+  bool awaits_send_space_ = false;
   uint64_t unflushed_ = 0;  // bytes that the kernel may still have
   Event evicted_;
-  std::optional<MemoryBudget::Share> memory_;  // reserved while the handler runs
-  std::optional<Instant> waits_since_;         // set while waiting for the client
+  std::optional<MemoryBudget::Reservation> memory_;  // reserved while the handler runs
+  std::optional<Instant> waits_since_;               // set while waiting for the client
   Duration lag_{};        // how far the client is behind a modest transfer rate
   Duration crawl_lag_{};  // how far the client is behind a barely moving transfer
 };

@@ -44,8 +44,8 @@ struct HttpRequest {
   uint64_t number = 0;             // the request id of logs and answers
   std::shared_ptr<http::Headers> of_answer = std::make_shared<http::Headers>();  // see add_header()
   std::shared_ptr<RequestNote> note = std::make_shared<RequestNote>();
-  MemoryBudget::Share* memory = nullptr;  // null: there is no budget
-  bool secure = false;                    // the client used TLS
+  MemoryBudget::Reservation* memory = nullptr;  // null: there is no budget
+  bool secure = false;                          // the client used TLS
   bool local = false;  // the connection's source and destination addresses are equal
 
   // False if the request has neither Content-Length nor Transfer-Encoding; `length` is then 0.
@@ -106,7 +106,8 @@ class HttpExchange : public ByteSource, public ByteSink {
   virtual bool answered() const = 0;
   // Waits until write() can take bytes at once, and gives about how many; 0 when `patience` has run
   // out. `unsent_max` is that of Socket::room(). kClosed: the client is gone.
-  virtual Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) = 0;
+  virtual Task<Result<size_t>> await_send_space(size_t unsent_max,
+                                                std::optional<Duration> patience) = 0;
   // The connections of this server whose clients do not keep up with their downloads.
   virtual size_t slow_clients() const = 0;
 };

@@ -16,7 +16,7 @@ constexpr Duration kEvictionPause = 2ms;  // bounds the time that choosing victi
 // another user needs memory.
 constexpr Duration kSlowEvictionEvery = 100ms;
 
-HttpBounds bounded(HttpBounds bounds, Env& env) {
+HttpBounds effective_bounds(HttpBounds bounds, Env& env) {
   bounds.connections = std::min(bounds.connections, env.network().connections_max());
   return bounds;
 }
@@ -26,7 +26,7 @@ HttpBounds bounded(HttpBounds bounds, Env& env) {
 HttpServer::HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure,
                        TrustedProxies proxies)
     : env_(env),
-      bounds_(bounded(bounds, env)),
+      bounds_(effective_bounds(bounds, env)),
       handler_(std::move(handler)),
       secure_(std::move(secure)),
       proxies_(std::move(proxies)),
@@ -80,16 +80,17 @@ Task<> HttpServer::relieve_shortages() {
 }
 
 void HttpServer::evict() {
-  std::vector<Occupant> occupants;
+  std::vector<ConnectionUsage> occupants;
   occupants.reserve(open_.size());
-  for (const HttpConnection* connection : open_) occupants.push_back(connection->occupant());
+  for (const HttpConnection* connection : open_)
+    occupants.push_back(connection->connection_usage());
   crowding_ = evict_for_connections(occupants, bounds_.connections);
   evict_for_overdraft(occupants, memory_.overdraft());
   const bool slow_turn = env_.now() >= next_slow_eviction_;
   if (slow_turn) next_slow_eviction_ = env_.now() + kSlowEvictionEvery;
-  for (const MemoryBudget::Claim& claim : memory_.claims()) {
-    evict_for_claim(occupants, claim, env_.now() - claim.since);
-    if (slow_turn) evict_slow_for_claim(occupants, claim);
+  for (const MemoryBudget::BlockedRequest& claim : memory_.blocked_requests()) {
+    evict_for_waiter(occupants, claim, env_.now() - claim.since);
+    if (slow_turn) evict_slow_for_waiter(occupants, claim);
   }
   auto occupant = occupants.begin();
   for (HttpConnection* connection : open_)

@@ -36,7 +36,7 @@ struct HttpTotals {
 };
 
 // A server's totals, and its load at one moment.
-struct HttpFigures {
+struct HttpStats {
   HttpTotals totals;
   uint64_t connections = 0;
   uint64_t reserved_bytes = 0;
@@ -59,7 +59,7 @@ class HttpServer {
   Task<> serve(std::unique_ptr<Listener> listener);
 
   const HttpTotals& totals() const { return totals_; }
-  HttpFigures figures() const { return {totals_, connections_, memory_.used(), memory_.waiting()}; }
+  HttpStats figures() const { return {totals_, connections_, memory_.used(), memory_.waiting()}; }
 
  private:
   friend class HttpConnection;

@@ -10,28 +10,28 @@ namespace {
 constexpr uint64_t kSmallShareMax = kListingMemory;
 constexpr Duration kQueueLimit = 20s;
 
-uint64_t if_small(uint64_t bytes) { return bytes <= kSmallShareMax ? bytes : 0; }
+uint64_t bytes_if_small(uint64_t bytes) { return bytes <= kSmallShareMax ? bytes : 0; }
 uint64_t excess(uint64_t bytes, uint64_t limit) { return bytes - std::min(bytes, limit); }
 
 }  // namespace
 
-MemoryBudget::Share::~Share() {
+MemoryBudget::Reservation::~Reservation() {
   leave_queue();
   budget_.used_ -= bytes();
-  budget_.used_by_small_ -= if_small(reserved_);
+  budget_.used_by_small_ -= bytes_if_small(reserved_);
   budget_.charged_ -= charged_;
   budget_.usage_.remove(tenant_, bytes());
   budget_.serve_queue();
 }
 
-void MemoryBudget::Share::assign(Tenant tenant) {
+void MemoryBudget::Reservation::assign(Tenant tenant) {
   if (tenant == tenant_) return;
   budget_.usage_.remove(tenant_, bytes());
   tenant_ = std::move(tenant);
   budget_.usage_.add(tenant_, bytes());
 }
 
-Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes) {
+Task<Result<void>> MemoryBudget::Reservation::reserve(uint64_t bytes) {
   if (bytes <= reserved_) co_return Result<void>();
   CHECK(!queued_since_);
   if (!cancelled_) {
@@ -52,34 +52,35 @@ Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes) {
                  "the gateway is busy with other transfers; try again, or give it more --memory");
 }
 
-bool MemoryBudget::Share::try_reserve(uint64_t bytes) {
+bool MemoryBudget::Reservation::try_reserve(uint64_t bytes) {
   if (bytes <= reserved_) return true;
   wanted_ = bytes;
-  if (others_wait() || budget_.missing_for(*this) > 0) return false;
+  if (others_wait() || budget_.bytes_missing_for(*this) > 0) return false;
   budget_.grant(*this);
   return true;
 }
 
-void MemoryBudget::Share::shrink(uint64_t bytes) {
+void MemoryBudget::Reservation::shrink(uint64_t bytes) {
   CHECK(!queued_since_);
   const uint64_t kept = std::min(bytes, reserved_);
   const uint64_t freed = reserved_ - kept + std::exchange(borrowed_, 0);
   if (freed == 0) return;
   budget_.used_ -= freed;
-  budget_.used_by_small_ = budget_.used_by_small_ - if_small(reserved_) + if_small(kept);
+  budget_.used_by_small_ =
+      budget_.used_by_small_ - bytes_if_small(reserved_) + bytes_if_small(kept);
   budget_.usage_.remove(tenant_, freed);
   reserved_ = kept;
   budget_.serve_queue();
 }
 
-bool MemoryBudget::Share::borrow(uint64_t bytes) {
+bool MemoryBudget::Reservation::borrow(uint64_t bytes) {
   if (!budget_.queue_.empty() || budget_.used_ + bytes > budget_.bytes_ / 2) return false;
   budget_.take(*this, bytes);
   borrowed_ += bytes;
   return true;
 }
 
-void MemoryBudget::Share::charge(uint64_t bytes) {
+void MemoryBudget::Reservation::charge(uint64_t bytes) {
   const uint64_t more = excess(bytes, this->bytes());
   budget_.take(*this, more);
   budget_.charged_ += more;
@@ -87,53 +88,53 @@ void MemoryBudget::Share::charge(uint64_t bytes) {
   if (budget_.overdraft() > 0) budget_.shortage_.set();
 }
 
-void MemoryBudget::Share::cancel() {
+void MemoryBudget::Reservation::cancel() {
   cancelled_ = true;
   leave_queue();
   turn_.notify();
 }
 
-void MemoryBudget::Share::leave_queue() {
+void MemoryBudget::Reservation::leave_queue() {
   if (!std::exchange(queued_since_, std::nullopt)) return;
   budget_.queue_.erase(place_);
   budget_.used_by_queued_ -= bytes();
 }
 
-void MemoryBudget::take(const Share& share, uint64_t bytes) {
+void MemoryBudget::take(const Reservation& share, uint64_t bytes) {
   used_ += bytes;
   if (share.queued_since_) used_by_queued_ += bytes;
   usage_.add(share.tenant_, bytes);
 }
 
-void MemoryBudget::grant(Share& share) {
+void MemoryBudget::grant(Reservation& share) {
   take(share, share.wanted_ - share.reserved_);
-  used_by_small_ = used_by_small_ - if_small(share.reserved_) + if_small(share.wanted_);
+  used_by_small_ = used_by_small_ - bytes_if_small(share.reserved_) + bytes_if_small(share.wanted_);
   share.reserved_ = share.wanted_;
 }
 
 // The tenant's load once this reservation is granted, so a huge request blocks no modest request.
-Usage::Load MemoryBudget::load_with(const Share& share) const {
-  const Usage::Load load = usage_.load(share.tenant_);
+TenantUsage::Load MemoryBudget::load_with(const Reservation& share) const {
+  const TenantUsage::Load load = usage_.load(share.tenant_);
   const uint64_t more = share.wanted_ - share.reserved_;
   return {.of_user = load.of_user + more, .of_tenant = load.of_tenant + more};
 }
 
 // Within a tenant a growing reservation goes first, since it frees its memory only afterwards.
-bool MemoryBudget::goes_before(const Share& a, const Share& b) const {
+bool MemoryBudget::has_priority_over(const Reservation& a, const Reservation& b) const {
   if (a.tenant_ == b.tenant_) return a.reserved_ > 0 && b.reserved_ == 0;
   return load_with(a) < load_with(b);
 }
 
-MemoryBudget::Share* MemoryBudget::next_queued(bool large) const {
-  Share* next = nullptr;
-  for (Share* share : queue_)
+MemoryBudget::Reservation* MemoryBudget::next_queued(bool large) const {
+  Reservation* next = nullptr;
+  for (Reservation* share : queue_)
     if ((share->wanted_ > kSmallShareMax) == large &&
-        (next == nullptr || goes_before(*share, *next)))
+        (next == nullptr || has_priority_over(*share, *next)))
       next = share;
   return next;
 }
 
-uint64_t MemoryBudget::missing_for(const Share& share) const {
+uint64_t MemoryBudget::bytes_missing_for(const Reservation& share) const {
   const bool first = usage_.load(share.tenant_).of_user == share.bytes();
   const bool large = share.wanted_ > kSmallShareMax;
   uint64_t left_free = first ? 0 : bytes_ / 32;
@@ -141,15 +142,16 @@ uint64_t MemoryBudget::missing_for(const Share& share) const {
   return excess(used_ + share.wanted_ - share.reserved_, bytes_ - left_free);
 }
 
-MemoryBudget::Share* MemoryBudget::next_admitted() const {
-  Share* small = next_queued(false);
-  Share* large = next_queued(true);
-  const bool large_first = large != nullptr && (small == nullptr || !goes_before(*small, *large));
-  Share* first = large_first ? large : small;
+MemoryBudget::Reservation* MemoryBudget::next_admitted() const {
+  Reservation* small = next_queued(false);
+  Reservation* large = next_queued(true);
+  const bool large_first =
+      large != nullptr && (small == nullptr || !has_priority_over(*small, *large));
+  Reservation* first = large_first ? large : small;
   // When no running request holds memory, none will come back. Then one reservation may exceed the
   // budget, or reservations that grow would wait for each other.
-  if (first == nullptr || used_ == used_by_queued_ || missing_for(*first) == 0) return first;
-  if (!large_first || small == nullptr || missing_for(*small) > 0) return nullptr;
+  if (first == nullptr || used_ == used_by_queued_ || bytes_missing_for(*first) == 0) return first;
+  if (!large_first || small == nullptr || bytes_missing_for(*small) > 0) return nullptr;
   // Beyond the part that is kept for them, small reservations would starve a lighter tenant's
   // transfer. The endless rounds of downloads would starve their own tenant's, too.
   const bool starves = (large->tenant_ != small->tenant_ || small->yielding_) &&
@@ -158,7 +160,7 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
 }
 
 void MemoryBudget::serve_queue() {
-  while (Share* share = next_admitted()) {
+  while (Reservation* share = next_admitted()) {
     // Another request is now first in the queue, and may need evictions of its own.
     if (queue_.size() > 1 && share->queued_since_ != env_.now()) shortage_.set();
     share->leave_queue();
@@ -167,13 +169,13 @@ void MemoryBudget::serve_queue() {
   }
 }
 
-std::vector<MemoryBudget::Claim> MemoryBudget::claims() const {
-  std::vector<Claim> claims;
+std::vector<MemoryBudget::BlockedRequest> MemoryBudget::blocked_requests() const {
+  std::vector<BlockedRequest> claims;
   for (const bool large : {false, true})
-    if (const Share* share = next_queued(large))
+    if (const Reservation* share = next_queued(large))
       claims.push_back({.tenant = share->tenant_,
                         .bytes = share->wanted_ - share->reserved_,
-                        .missing = missing_for(*share),
+                        .missing = bytes_missing_for(*share),
                         .since = share->queued_since_.value_or(env_.now())});
   return claims;
 }

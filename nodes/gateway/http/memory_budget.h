@@ -27,13 +27,13 @@ class MemoryBudget {
       : env_(env), bytes_(bytes), shortage_(shortage) {}
 
   // The memory of one request; given back when it is destroyed. The budget outlives it.
-  class Share {
+  class Reservation {
    public:
-    Share(MemoryBudget& budget, Tenant tenant)
+    Reservation(MemoryBudget& budget, Tenant tenant)
         : budget_(budget), tenant_(std::move(tenant)), turn_(budget.env_) {}
-    ~Share();
-    Share(const Share&) = delete;
-    Share& operator=(const Share&) = delete;
+    ~Reservation();
+    Reservation(const Reservation&) = delete;
+    Reservation& operator=(const Reservation&) = delete;
 
     // Accounts the reservation to this tenant from now on.
     void assign(Tenant tenant);
@@ -72,21 +72,21 @@ class MemoryBudget {
     uint64_t charged_ = 0;
     uint64_t wanted_ = 0;  // the next value of reserved_, while it is queued
     std::optional<Instant> queued_since_;
-    std::list<Share*>::iterator place_;
+    std::list<Reservation*>::iterator place_;
     bool cancelled_ = false;
     bool yielding_ = false;
     Event turn_;
   };
 
   // A request that is next in the queue, but does not fit in the free memory.
-  struct Claim {
+  struct BlockedRequest {
     Tenant tenant;
     uint64_t bytes = 0;    // the memory that the request asks for
     uint64_t missing = 0;  // bytes that others have to give back first
     Instant since;
   };
   // Returns the next small and the next large request that wait for memory.
-  std::vector<Claim> claims() const;
+  std::vector<BlockedRequest> blocked_requests() const;
   // The charged bytes that have to be given back, because they overdraw the budget too far.
   uint64_t overdraft() const;
 
@@ -94,14 +94,14 @@ class MemoryBudget {
   size_t waiting() const { return queue_.size(); }
 
  private:
-  Usage::Load load_with(const Share& share) const;
-  bool goes_before(const Share& a, const Share& b) const;
-  Share* next_queued(bool large) const;
-  uint64_t missing_for(const Share& share) const;
-  Share* next_admitted() const;
+  TenantUsage::Load load_with(const Reservation& share) const;
+  bool has_priority_over(const Reservation& a, const Reservation& b) const;
+  Reservation* next_queued(bool large) const;
+  uint64_t bytes_missing_for(const Reservation& share) const;
+  Reservation* next_admitted() const;
   void serve_queue();
-  void grant(Share& share);
-  void take(const Share& share, uint64_t bytes);
+  void grant(Reservation& share);
+  void take(const Reservation& share, uint64_t bytes);
 
   Env& env_;
   const uint64_t bytes_;
@@ -110,8 +110,8 @@ class MemoryBudget {
   uint64_t used_by_small_ = 0;   // bytes held by small reservations
   uint64_t used_by_queued_ = 0;  // bytes held by reservations that wait to grow
   uint64_t charged_ = 0;
-  Usage usage_;
-  std::list<Share*> queue_;  // in order of arrival
+  TenantUsage usage_;
+  std::list<Reservation*> queue_;  // in order of arrival
 };
 
 }  // namespace dogfs::nodes

@@ -4,13 +4,13 @@
 
 namespace dogfs::nodes {
 
-void Usage::add(const Tenant& tenant, uint64_t amount) {
+void TenantUsage::add(const Tenant& tenant, uint64_t amount) {
   if (amount == 0) return;
   amounts_[tenant] += amount;
   if (tenant.anonymous()) anonymous_ += amount;
 }
 
-void Usage::remove(const Tenant& tenant, uint64_t amount) {
+void TenantUsage::remove(const Tenant& tenant, uint64_t amount) {
   if (amount == 0) return;
   const auto found = amounts_.find(tenant);
   CHECK(found != amounts_.end() && found->second >= amount);
@@ -19,13 +19,13 @@ void Usage::remove(const Tenant& tenant, uint64_t amount) {
   if (tenant.anonymous()) anonymous_ -= amount;
 }
 
-Usage::Load Usage::load(const Tenant& tenant) const {
+TenantUsage::Load TenantUsage::load(const Tenant& tenant) const {
   const auto found = amounts_.find(tenant);
   const uint64_t own = found == amounts_.end() ? 0 : found->second;
   return {.of_user = tenant.anonymous() ? anonymous_ : own, .of_tenant = own};
 }
 
-bool Usage::exceeds(const Tenant& holder, const Tenant& claimant, uint64_t amount) const {
+bool TenantUsage::exceeds(const Tenant& holder, const Tenant& claimant, uint64_t amount) const {
   if (holder.user == claimant.user)
     return load(holder).of_tenant > load(claimant).of_tenant + amount;
   return load(holder).of_user > load(claimant).of_user + amount;

@@ -22,7 +22,7 @@ struct Tenant {
 };
 
 // How much of one resource each tenant holds.
-class Usage {
+class TenantUsage {
  public:
   // The lighter load is served first, and the heavier load is evicted first.
   struct Load {

@@ -14,7 +14,7 @@
 #include "core/rpc/waits.h"
 #include "core/s3/checksums/digest.h"
 #include "core/s3/signature.h"
-#include "nodes/gateway/http/patient_stream.h"
+#include "nodes/gateway/http/idle_timeout_stream.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -66,7 +66,7 @@ std::string peer_name_of(const S3Endpoint& endpoint) {
 using AnswerParser = boost::beast::http::response_parser<boost::beast::http::string_body>;
 
 // Skips interim answers, such as "100 Continue". Without `body_max`, no body follows the headers.
-Task<bool> read_final_answer(PatientStream& stream, boost::beast::flat_buffer& buffer,
+Task<bool> read_final_answer(IdleTimeoutStream& stream, boost::beast::flat_buffer& buffer,
                              std::optional<AnswerParser>& parser,
                              std::optional<uint64_t> body_max) {
   for (int answers = 0; answers <= kInterimAnswersMax; ++answers) {
@@ -86,7 +86,7 @@ Task<Result<void>> open_tunnel(Env& env, Stream& to_proxy, S3Endpoint endpoint, 
   const std::string head =
       fmt::format("CONNECT {0} HTTP/1.1\r\nhost: {0}\r\n{1}\r\n", endpoint.address.to_string(),
                   proxy_login_line(*endpoint.proxy));
-  PatientStream stream(env, to_proxy, limit);
+  IdleTimeoutStream stream(env, to_proxy, limit);
   boost::beast::flat_buffer buffer;
   std::optional<AnswerParser> parser;
   const auto [not_sent, sent] = co_await asio::async_write(stream, asio::buffer(head), kTuple);
@@ -192,7 +192,7 @@ Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
       env_.wall_now().seconds() + endpoint_.clock_offset_seconds);
   if (endpoint_.proxy && !endpoint_.secure) address_to_proxy(head, endpoint_);
   std::optional<AnswerParser> parser;
-  PatientStream stream(env_, connection.stream, limit_);
+  IdleTimeoutStream stream(env_, connection.stream, limit_);
   const auto broken = [&](std::string_view reason) {
     connection.stale = !stream.expired() && !(parser && parser->got_some());
     return fail(

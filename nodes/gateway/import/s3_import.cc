@@ -179,17 +179,17 @@ Task<Result<void>> S3Import::copy_key(RemoteBucket& remote, Versions versions) {
 // so the cost follows the missing versions, however many the key has here.
 Task<Result<size_t>> S3Import::count_missing(Versions versions) {
   for (size_t i = 0; i < versions.size(); ++i) {
-    CO_TRY(here, co_await is_here(versions[i]));
+    CO_TRY(here, co_await is_already_imported(versions[i]));
     if (!here) continue;
     // A null version may have come alone, as with --latest.
     if (versions[i].version != metadata::kNullVersion || i + 1 == versions.size()) co_return i;
-    CO_TRY(older_here, co_await is_here(versions[i + 1]));
+    CO_TRY(older_here, co_await is_already_imported(versions[i + 1]));
     if (older_here) co_return i;
   }
   co_return versions.size();
 }
 
-Task<Result<bool>> S3Import::is_here(s3::ListedObject object) {
+Task<Result<bool>> S3Import::is_already_imported(s3::ListedObject object) {
   CO_TRY(found, co_await find(object.key, object.version));
   co_return found && found->delete_marker == object.marker &&
       (object.marker || found->etag == object.tag);

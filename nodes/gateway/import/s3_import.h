@@ -48,7 +48,7 @@ class S3Import {
   Task<> copy_keys(RemoteBucket& remote, std::vector<Versions>& keys, size_t& next);
   Task<Result<void>> copy_key(RemoteBucket& remote, Versions versions);
   Task<Result<size_t>> count_missing(Versions versions);
-  Task<Result<bool>> is_here(s3::ListedObject object);
+  Task<Result<bool>> is_already_imported(s3::ListedObject object);
   Task<Result<Found>> find(std::string key, std::string version);
   Task<Result<metadata::ObjectConditions>> protect_newer(s3::ListedObject object);
   Task<Result<void>> copy_marker(s3::ListedObject marker);

@@ -17,7 +17,7 @@ s3::Result<> check_key(std::string_view key);
 s3::Error refusal_of(metadata::ObjectOutcome outcome);
 bool is_stale(const s3::Error& error);
 ChangedVersion version_of(metadata::ObjectChanged changed);
-// translate() for a call that named a key of the ring: kNotFound then means that key.
+// to_s3_error() for a call that named a key of the ring: kNotFound then means that key.
 s3::Error translate_with_key(const Error& error);
 // The request's labels, and those that its decision granted.
 Labels with_granted(Labels labels, const ObjectRequest& request);
@@ -31,7 +31,7 @@ template <class Answer, class Make>
 Task<s3::Result<Answer>> ObjectStore::ask(ObjectRequest& request, Make make) {
   CO_TRY_VOID(co_await admit(request));
   for (int attempt = 0;; ++attempt) {
-    CO_TRY(answer, translate(co_await reader_of(request).ask_objects<Answer>(make())));
+    CO_TRY(answer, to_s3_error(co_await reader_of(request).ask_objects<Answer>(make())));
     if (answer.outcome == metadata::ObjectOutcome::kDone) co_return std::move(answer);
     CO_TRY_VOID(co_await recover(request, answer.outcome, attempt));
   }

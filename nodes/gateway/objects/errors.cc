@@ -4,7 +4,7 @@
 
 namespace dogfs::nodes {
 
-s3::Error translate(const Error& error) {
+s3::Error to_s3_error(const Error& error) {
   using s3::ErrorCode;
   const auto as = [&](ErrorCode code) { return s3::Error{code, error.message}; };
   if (rpc::is_overload(error)) return as(ErrorCode::kSlowDown);

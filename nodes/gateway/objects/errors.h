@@ -10,10 +10,10 @@
 
 namespace dogfs::nodes {
 
-s3::Error translate(const Error& error);
+s3::Error to_s3_error(const Error& error);
 template <class T>
-s3::Result<T> translate(Result<T> result) {
-  if (!result) return std::unexpected(translate(result.error()));
+s3::Result<T> to_s3_error(Result<T> result) {
+  if (!result) return std::unexpected(to_s3_error(result.error()));
   if constexpr (std::is_void_v<T>)
     return {};
   else

@@ -9,8 +9,8 @@
 
 namespace dogfs::nodes {
 
-Task<Result<metadata::FileLocation>> locate_growing(Client& client, metadata::FileHandle file,
-                                                    uint64_t offset) {
+Task<Result<metadata::FileLocation>> locate_growing_file(Client& client, metadata::FileHandle file,
+                                                         uint64_t offset) {
   const ReadPath& reads = client.read_path();
   const auto locate_from = [&](uint64_t first) {
     return locate_with_tail(reads.calls, client.put_parts().session,
@@ -33,7 +33,7 @@ Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::I
   for (int attempt = 0; found.status.appending; ++attempt) {
     if (attempt == kAttemptsMax)
       co_return fail(Code::kUnavailable, "the file keeps changing; try again");
-    auto location = co_await locate_growing(client, found.status.file, query.locate->offset);
+    auto location = co_await locate_growing_file(client, found.status.file, query.locate->offset);
     if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
     CO_TRY(later, co_await client.ask_objects<metadata::InodeFound>(query));
     if (location && later.status.appending && later.status.contents == found.status.contents) {

@@ -9,8 +9,8 @@
 namespace dogfs::nodes {
 
 // As Client::locate(), with the bytes that the open block has now.
-Task<Result<metadata::FileLocation>> locate_growing(Client& client, metadata::FileHandle file,
-                                                    uint64_t offset);
+Task<Result<metadata::FileLocation>> locate_growing_file(Client& client, metadata::FileHandle file,
+                                                         uint64_t offset);
 
 // The status and the location of a file at one moment, with the bytes of its open block. The query
 // must have `locate`. kUnavailable: the file keeps changing.

@@ -29,7 +29,7 @@ class BucketSweep {
       : env_(env), objects_(objects), listing_{.bucket_name = std::move(bucket)}, clock_(clock) {}
 
   Task<s3::Result<>> run() {
-    CO_TRY_VOID(co_await objects_.admit_afresh(listing_));
+    CO_TRY_VOID(co_await objects_.admit_with_fresh_settings(listing_));
     const std::vector<std::string> all = prefixes(rules_of(listing_.bucket));
     for (const std::string& prefix : all) {
       CO_TRY_VOID(co_await abort_uploads(prefix));
@@ -82,8 +82,8 @@ class BucketSweep {
     for (metadata::KeyRange range{.prefix = std::move(prefix)};;) {
       CO_TRY(page, co_await objects_.list_uploads(listing_, range));
       for (const metadata::BegunUpload& upload : page.uploads) {
-        const s3::Expiry expiry =
-            rules_of(listing_.bucket).of_upload(upload.key, upload.begun.seconds());
+        const s3::LifecycleExpiry expiry =
+            rules_of(listing_.bucket).expiry_of_upload(upload.key, upload.begun.seconds());
         if (expiry.at > clock_.now) continue;
         ObjectRequest request = request_for(upload.key, "", nullptr);
         if (co_await objects_.abort_upload(request, upload.id))
@@ -118,19 +118,20 @@ class BucketSweep {
     }
   }
 
-  s3::Expiry expiry_of(const metadata::ObjectVersion& object, size_t newer) {
+  s3::LifecycleExpiry expiry_of(const metadata::ObjectVersion& object, size_t newer) {
     const s3::Lifecycle& rules = rules_of(listing_.bucket);
     const s3::LifecycleObject chosen{object.key, object.length, tags_of(object.labels)};
     if (object.noncurrent_since)
-      return rules.of_former(chosen, object.noncurrent_since->seconds(), newer);
+      return rules.expiry_of_noncurrent(chosen, object.noncurrent_since->seconds(), newer);
     if (!object.latest) return {};
-    if (object.delete_marker) return rules.of_lone_marker(object.key, object.modified.seconds());
-    return rules.of_current(chosen, object.modified.seconds());
+    if (object.delete_marker)
+      return rules.expiry_of_lone_marker(object.key, object.modified.seconds());
+    return rules.expiry_of_current(chosen, object.modified.seconds());
   }
 
   // A refused version stays for the next pass: it is locked, or was changed meanwhile.
   Task<> expire(metadata::ObjectVersion object, size_t newer) {
-    const s3::Expiry expiry = expiry_of(object, newer);
+    const s3::LifecycleExpiry expiry = expiry_of(object, newer);
     if (expiry.at > clock_.now) co_return;
     const bool current = object.latest && !object.delete_marker;
     ObjectDeletion how;
@@ -147,7 +148,8 @@ class BucketSweep {
       note(current ? "s3:DeleteObject" : "s3:DeleteObjectVersion", object.key, expiry);
   }
 
-  void note(std::string_view action, const std::string& key, const s3::Expiry& expiry) const {
+  void note(std::string_view action, const std::string& key,
+            const s3::LifecycleExpiry& expiry) const {
     if (Telemetry* telemetry = env_.telemetry())
       telemetry->audit({.from = "lifecycle",
                         .action = action,

@@ -19,7 +19,7 @@ struct Md5Work {
   std::vector<Buffer> pieces;
 };
 
-std::vector<Md5Work> hashed(std::vector<Md5Work> work) {
+std::vector<Md5Work> hash_batch(std::vector<Md5Work> work) {
   std::vector<std::vector<std::string_view>> texts(work.size());
   std::vector<s3::Md5::Input> inputs;
   for (size_t i = 0; i < work.size(); ++i) {
@@ -51,7 +51,7 @@ class Md5Streams::Batch {
   Batch& operator=(const Batch&) = delete;
 
   Task<> run() {
-    auto job = [work = std::move(work_)]() mutable { return hashed(std::move(work)); };
+    auto job = [work = std::move(work_)]() mutable { return hash_batch(std::move(work)); };
     const auto done = co_await offload(streams_.env_, bytes_, std::move(job));
     for (size_t i = 0; i < count_; ++i) {
       Stream* member = members_[i];
@@ -91,15 +91,15 @@ Task<> Md5Streams::Stream::add(std::vector<Buffer> pieces) {
     waiting_.push_back(std::move(piece));
   }
   // A lone stream hashes its bytes at once, while they are still in the processor's cache.
-  return hash_down_to(streams_.streams_.size() == 1 ? 0 : kUnhashedBytesMax);
+  return hash_until_backlog_below(streams_.streams_.size() == 1 ? 0 : kUnhashedBytesMax);
 }
 
 Task<std::string> Md5Streams::Stream::end() {
-  co_await hash_down_to(0);
+  co_await hash_until_backlog_below(0);
   co_return sum_.digest();
 }
 
-Task<> Md5Streams::Stream::hash_down_to(size_t bytes) {
+Task<> Md5Streams::Stream::hash_until_backlog_below(size_t bytes) {
   while (waiting_bytes_ > bytes) {
     if (in_batch_ != nullptr) {
       co_await streams_.batch_ended_.wait();

@@ -30,7 +30,7 @@ class Md5Streams {
 
    private:
     friend class Md5Streams;
-    Task<> hash_down_to(size_t bytes);
+    Task<> hash_until_backlog_below(size_t bytes);
 
     Md5Streams& streams_;
     const std::list<Stream*>::iterator place_;

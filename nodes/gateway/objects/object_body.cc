@@ -27,7 +27,7 @@ bool is_quick(std::optional<Algorithm> checksum) {
 
 }  // namespace
 
-void ObjectBody::Sums::add(std::string_view bytes) const {
+void ObjectBody::RunningChecksums::add(std::string_view bytes) const {
   for (const auto* sum : {&payload, &checksum})
     if (*sum) (*sum)->add(bytes);
 }
@@ -36,7 +36,7 @@ ObjectBody::ObjectBody(Env& env, ByteSource& source, Expected expected)
     : env_(env),
       source_(source),
       expected_(std::move(expected)),
-      sums_(std::make_shared<Sums>()),
+      sums_(std::make_shared<RunningChecksums>()),
       alone_(env) {
   if (expected_.chunked) chunks_.emplace(expected_.signing);
   if (expected_.payload) sums_->payload = s3::Digest::make(Algorithm::kSha256);
@@ -73,7 +73,7 @@ bool ObjectBody::rewind() {
 }
 
 Task<s3::Result<>> ObjectBody::fetch(size_t max) {
-  CO_TRY(bytes, translate(co_await source_.read(max)));
+  CO_TRY(bytes, to_s3_error(co_await source_.read(max)));
   if (bytes.empty()) {
     ended_ = true;
     co_return check(co_await md5_stream_->end());

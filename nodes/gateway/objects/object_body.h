@@ -62,7 +62,7 @@ class ObjectBody final : public ByteSource {
   std::optional<std::string> promised_checksum() const;
 
   // The body's running digests, which are updated off the event loop, one piece at a time.
-  struct Sums {
+  struct RunningChecksums {
     std::unique_ptr<s3::Digest> payload;
     std::unique_ptr<s3::Digest> checksum;
     void add(std::string_view bytes) const;
@@ -72,7 +72,7 @@ class ObjectBody final : public ByteSource {
   ByteSource& source_;
   Expected expected_;
   std::optional<s3::ChunkedBody> chunks_;
-  std::shared_ptr<Sums> sums_;
+  std::shared_ptr<RunningChecksums> sums_;
   Md5Streams alone_;  // used unless hash_with() is called
   std::optional<Md5Streams::Stream> md5_stream_;
   std::deque<Buffer> ready_;  // decoded, and not read yet

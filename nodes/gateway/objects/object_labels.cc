@@ -71,12 +71,12 @@ s3::Result<Labels> labels_of(const http::Headers& headers) {
     TRY(read, s3::read_tag_header(*tags, kObjectTagsMax));
     std::ranges::move(labels_of(read), std::back_inserter(out));
   }
-  return in_order(std::move(out));
+  return sorted_labels(std::move(out));
 }
 
 void add_headers(const Labels& labels, http::Headers& out) {
   for (const Label& label : labels)
-    if (label.kind == LabelKind::kHeader && !metadata::speaks_of_content(label) &&
+    if (label.kind == LabelKind::kHeader && !metadata::describes_content(label) &&
         !http::lower_case(label.name).starts_with(s3::kEncryptionHeader) &&
         std::ranges::count(kNeverSent, http::lower_case(label.name)) == 0)
       out.set(label.name, label.value);
@@ -91,7 +91,7 @@ std::string storage_class_of(const Labels& labels) {
 Labels labels_of(const std::vector<s3::Tag>& tags) {
   Labels out;
   for (const s3::Tag& tag : tags) out.push_back({LabelKind::kTag, tag.name, tag.value});
-  return in_order(std::move(out));
+  return sorted_labels(std::move(out));
 }
 
 std::vector<s3::Tag> tags_of(const Labels& labels) {

@@ -67,10 +67,10 @@ s3::Error refusal_of(ObjectOutcome outcome) {
   return {kSlowDown,
           "Other requests keep changing this key or its bucket; try again",
           {},
-          Reason::kStaleDecision};
+          ErrorReason::kStaleDecision};
 }
 
-bool is_stale(const s3::Error& error) { return error.reason == Reason::kStaleDecision; }
+bool is_stale(const s3::Error& error) { return error.reason == ErrorReason::kStaleDecision; }
 
 ChangedVersion version_of(metadata::ObjectChanged changed) {
   return {std::move(changed.version), changed.delete_marker, changed.modified};
@@ -78,12 +78,12 @@ ChangedVersion version_of(metadata::ObjectChanged changed) {
 
 s3::Error translate_with_key(const Error& error) {
   if (error.is(Code::kNotFound)) return {s3::ErrorCode::kKmsNotFound, error.message};
-  return translate(error);
+  return to_s3_error(error);
 }
 
 Labels with_granted(Labels labels, const ObjectRequest& request) {
   labels.insert(labels.end(), request.granted.begin(), request.granted.end());
-  return in_order(std::move(labels));
+  return sorted_labels(std::move(labels));
 }
 
 Task<s3::Result<BucketPointer>> ObjectStore::bucket(std::string name) {
@@ -94,7 +94,7 @@ Task<s3::Result<BucketPointer>> ObjectStore::bucket(std::string name) {
     co_return s3::refuse(s3::ErrorCode::kServiceUnavailable,
                          "The metadata leader runs an older build than this gateway; upgrade the "
                          "metadata servers first");
-  CO_TRY_VOID(translate(info));
+  CO_TRY_VOID(to_s3_error(info));
   const auto known = buckets_.find(name);
   if (known != buckets_.end()) {
     if (known->second->info == *info) co_return known->second;
@@ -135,7 +135,7 @@ Task<s3::Result<>> ObjectStore::admit(ObjectRequest& request) {
   co_return co_await decide(request, false);
 }
 
-Task<s3::Result<>> ObjectStore::admit_afresh(ObjectRequest& request) {
+Task<s3::Result<>> ObjectStore::admit_with_fresh_settings(ObjectRequest& request) {
   return decide(request, true);
 }
 
@@ -144,17 +144,18 @@ Task<s3::Result<>> ObjectStore::admit_labels(ObjectRequest& request, Labels labe
   CO_TRY_VOID(co_await admit(request));
   if (request.bucket->has_lock() || std::ranges::none_of(labels, metadata::is_lock_label))
     co_return s3::Result<>();
-  CO_TRY_VOID(co_await admit_afresh(request));
+  CO_TRY_VOID(co_await admit_with_fresh_settings(request));
   if (request.bucket->has_lock()) co_return s3::Result<>();
   co_return s3::refuse(s3::ErrorCode::kInvalidRequest,
                        "The bucket has no object lock; enable it with PutObjectLockConfiguration");
 }
 
-Task<s3::Result<s3::Encryption>> ObjectStore::admit_new(ObjectRequest& request, Labels labels,
-                                                        s3::Encryption asked) {
+Task<s3::Result<s3::Encryption>> ObjectStore::admit_new_object(ObjectRequest& request,
+                                                               Labels labels,
+                                                               s3::Encryption asked) {
   CO_TRY_VOID(co_await admit_labels(request, labels));
   if (auto chosen = choose_encryption(*request.bucket, asked)) co_return chosen;
-  CO_TRY_VOID(co_await admit_afresh(request));
+  CO_TRY_VOID(co_await admit_with_fresh_settings(request));
   CO_TRY_VOID(co_await admit_labels(request, std::move(labels)));
   co_return choose_encryption(*request.bucket, std::move(asked));
 }
@@ -162,7 +163,7 @@ Task<s3::Result<s3::Encryption>> ObjectStore::admit_new(ObjectRequest& request, 
 Task<s3::Result<std::optional<metadata::ObjectVersion>>> ObjectStore::look(ObjectRequest& request) {
   if (request.seen) co_return *request.seen;
   CO_TRY_VOID(check_key(request.key));
-  CO_TRY(found, translate(co_await reader_of(request).ask_objects<metadata::ObjectFound>(
+  CO_TRY(found, to_s3_error(co_await reader_of(request).ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request), false, request.wanted})));
   if (found.outcome != ObjectOutcome::kDone) co_return std::unexpected(refusal_of(found.outcome));
   request.location = std::move(found.location);
@@ -180,15 +181,15 @@ Task<s3::Result<>> ObjectStore::recover(ObjectRequest& request, ObjectOutcome ou
     const auto object = co_await look(request);
     if (object && *object && (*object)->appending) {
       const auto closed = co_await client_.close_appends((*object)->file);
-      if (!closed && !closed.error().is(Code::kNotFound)) co_return translate(closed);
+      if (!closed && !closed.error().is(Code::kNotFound)) co_return to_s3_error(closed);
     }
   }
-  co_return co_await admit_afresh(request);
+  co_return co_await admit_with_fresh_settings(request);
 }
 
 Task<ObjectStore::Outcome> ObjectStore::send(BucketPointer settings,
                                              metadata::Operation operation) {
-  co_return translate(co_await submit(std::move(settings), std::move(operation)));
+  co_return to_s3_error(co_await submit(std::move(settings), std::move(operation)));
 }
 
 Task<ObjectStore::Outcome> ObjectStore::perform(ObjectRequest& request, MakeOperation make) {
@@ -203,7 +204,7 @@ Task<ObjectStore::Outcome> ObjectStore::perform(ObjectRequest& request, MakeOper
 Task<s3::Result<ObjectStore::BucketPage>> ObjectStore::list_buckets(std::string after) {
   metadata::ListQuery query{.path = "/", .after = std::move(after), .limit = limits::kListPageMax};
   query.labels = {std::string(metadata::kAclLabel)};
-  CO_TRY(listed, translate(co_await client_.list(std::move(query))));
+  CO_TRY(listed, to_s3_error(co_await client_.list(std::move(query))));
   BucketPage out;
   for (metadata::ListEntry& entry : listed.listing.entries) {
     if (listed.listing.more) out.next = entry.name;
@@ -218,9 +219,9 @@ Task<s3::Result<ObjectStore::BucketPage>> ObjectStore::list_buckets(std::string 
 
 Task<s3::Result<>> ObjectStore::create_bucket(std::string name, Labels labels) {
   CO_TRY_VOID(co_await check_hides_no_snapshot(name));
-  const metadata::CreateBucket create{name, in_order(std::move(labels))};
+  const metadata::CreateBucket create{name, sorted_labels(std::move(labels))};
   for (int attempt = 0;; ++attempt) {
-    CO_TRY(info, translate(co_await client_.ask_objects<metadata::BucketFound>(
+    CO_TRY(info, to_s3_error(co_await client_.ask_objects<metadata::BucketFound>(
                      metadata::BucketQuery{name})));
     CO_TRY(made, co_await send(std::make_shared<const Bucket>(read_bucket(name, info)), create));
     if (made.outcome == ObjectOutcome::kDone) co_return s3::Result<>();

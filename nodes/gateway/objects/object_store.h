@@ -113,7 +113,7 @@ class ObjectStore {
   // settings. Every other call does this first, unless the request is authorised already.
   Task<s3::Result<>> admit(ObjectRequest& request);
   // Authorises by the bucket's newest settings, for requests that only read `request.bucket`.
-  Task<s3::Result<>> admit_afresh(ObjectRequest& request);
+  Task<s3::Result<>> admit_with_fresh_settings(ObjectRequest& request);
   // For `admit`: the version that the request names, or the latest, which may be a delete marker.
   // That version becomes a precondition of the operation. `admit` must pass on this call's errors.
   Task<s3::Result<std::optional<metadata::ObjectVersion>>> look(ObjectRequest& request);
@@ -206,8 +206,8 @@ class ObjectStore {
   // Like admit(), but also refuses an invalid key, and a lock that the bucket does not allow.
   Task<s3::Result<>> admit_labels(ObjectRequest& request, Labels labels);
   // Like admit_labels(), for a new object. Returns the encryption that the object gets.
-  Task<s3::Result<s3::Encryption>> admit_new(ObjectRequest& request, Labels labels,
-                                             s3::Encryption asked);
+  Task<s3::Result<s3::Encryption>> admit_new_object(ObjectRequest& request, Labels labels,
+                                                    s3::Encryption asked);
   Task<s3::Result<>> recover(ObjectRequest& request, metadata::ObjectOutcome outcome, int attempt);
   Task<Outcome> perform(ObjectRequest& request, MakeOperation make);
   Task<Outcome> send(BucketPointer settings, metadata::Operation operation);

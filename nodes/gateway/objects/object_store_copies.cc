@@ -7,7 +7,7 @@
 #include "nodes/client/encryption/existing_files.h"
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/gateway/objects/attempts.h"
-#include "nodes/gateway/objects/file_source.h"
+#include "nodes/gateway/objects/object_file_source.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -40,7 +40,7 @@ bool is_in_place(const ObjectRequest& from, const ObjectRequest& to) {
 // Whether the ring has a newer version of the file's key.
 Task<s3::Result<bool>> has_old_key(Client& client, StoredEncryption file) {
   if (!file || file->key.by_customer()) co_return false;
-  CO_TRY(ring, translate(co_await client.key_ring()));
+  CO_TRY(ring, to_s3_error(co_await client.key_ring()));
   co_return std::ranges::any_of(ring.keys, [&](const metadata::RingKey& key) {
     return key.name == file->key_name && key.id > file->key.ring_key;
   });
@@ -55,7 +55,7 @@ void take_checksum(Labels& labels, const Labels& source) {
 }
 
 Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length) {
-  if (how.transfer) co_return translate(co_await how.transfer(length));
+  if (how.transfer) co_return to_s3_error(co_await how.transfer(length));
   co_return PutOptions{.size = length};
 }
 
@@ -105,7 +105,7 @@ Task<Result<void>> encrypt_before_move(Client& client, ObjectRequest from, Objec
 Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
   constexpr size_t kReadAtOnce = 4 * limits::kMiB;
   CO_TRY_VOID(co_await options_of_transfer(copy.how, copy.source.length));
-  FileSource file(client_, copy.source.file, 0, copy.source.length);
+  ObjectFileSource file(client_, copy.source.file, 0, copy.source.length);
   file.expect(copy.from.bucket_name, copy.source);
   ObjectBody body(env_, file, {.length = copy.source.length, .checksum = copy.how.checksum});
   for (;;) {
@@ -122,13 +122,13 @@ Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
 Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   const metadata::ObjectVersion& source = copy.source;
   CO_TRY(transfer, co_await options_of_transfer(copy.how, source.length));
-  CO_TRY(rights, translate(co_await rights_of_source(reader_of(copy.from), source)));
+  CO_TRY(rights, to_s3_error(co_await rights_of_source(reader_of(copy.from), source)));
   transfer.attributes = std::move(rights);
   const auto present = checksum_of_source(copy.from, source.labels);
   const s3::Algorithm algorithm =
       copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);
-  FileSource file(reader_of(copy.from), source.file, 0, source.length,
-                  copy.from.encryption.customer_key);
+  ObjectFileSource file(reader_of(copy.from), source.file, 0, source.length,
+                        copy.from.encryption.customer_key);
   file.expect(copy.from.bucket->name, source);
   ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
   NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
@@ -150,8 +150,8 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
   const ObjectCopy& how = copy.how;
   const s3::Encryption present =
       encryption_of(source.encryption, source.labels, copy.from.encryption);
-  CO_TRY(chosen,
-         co_await admit_new(copy.to, copy.labels, how.keeps_key ? present : copy.to.encryption));
+  CO_TRY(chosen, co_await admit_new_object(copy.to, copy.labels,
+                                           how.keeps_key ? present : copy.to.encryption));
   const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
   const bool other_key = !how.keeps_key && !have_same_key(present, chosen) &&
                          !MUTANT("M267", "a copy ignores its requested key");
@@ -174,7 +174,7 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
                                            .to = {object_name_of(copy.to), how.conditions},
                                            .labels = with_granted(copy.labels, copy.to),
                                            .move = how.move});
-  if (!changed && changed.error().is(Reason::kWeakerBlocks)) {
+  if (!changed && changed.error().is(ErrorReason::kWeakerBlocks)) {
     copy.labels = plain;
     CO_TRY_VOID(check_customer_key(source.encryption, copy.from.encryption));
     if (how.keeps_key) copy.to.encryption = present;
@@ -185,11 +185,11 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
     copy.labels = plain;
     if (!how.move) co_return co_await rewrite(copy);
     CO_TRY(transfer, co_await options_of_transfer(how, source.length));
-    CO_TRY_VOID(translate(
+    CO_TRY_VOID(to_s3_error(
         co_await encrypt_before_move(client_, copy.from, copy.to, source, std::move(transfer))));
     co_return metadata::ObjectOutcome::kStale;
   }
-  CO_TRY_VOID(translate(changed));
+  CO_TRY_VOID(to_s3_error(changed));
   if (changed->outcome != metadata::ObjectOutcome::kDone) co_return changed->outcome;
   ChangedVersion out = version_of(*std::move(changed));
   out.etag = find_label(copy.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)
@@ -213,7 +213,7 @@ Task<s3::Result<ChangedVersion>> ObjectStore::copy(ObjectRequest& from, ObjectRe
     const auto outcome = std::get<metadata::ObjectOutcome>(copied);
     const bool of_source = outcome == metadata::ObjectOutcome::kAppending && copy.source.appending;
     CO_TRY_VOID(co_await recover(of_source ? from : to, outcome, attempt));
-    CO_TRY_VOID(co_await admit_afresh(from));
+    CO_TRY_VOID(co_await admit_with_fresh_settings(from));
   }
 }
 

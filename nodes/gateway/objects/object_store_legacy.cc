@@ -30,7 +30,7 @@ Task<Result<PutResult>> ObjectStore::put_on_old_cluster(BucketPointer settings,
 Task<s3::Result<bool>> ObjectStore::remove_if_completed(ObjectRequest& request,
                                                         metadata::BegunUpload upload) {
   OldCluster old(env_, client_, request.bucket);
-  co_return translate(co_await old.remove_if_completed(std::move(upload)));
+  co_return to_s3_error(co_await old.remove_if_completed(std::move(upload)));
 }
 
 }  // namespace dogfs::nodes

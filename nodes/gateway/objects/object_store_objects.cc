@@ -45,9 +45,9 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
   CO_TRY_VOID(check_key(request.key));
   if (!request.seen || with_parts) {
     ReadPath& reads = client_.read_path();
-    const PlacesName name = places_name(request.bucket_name, request.key, request.version);
+    const PlacesName name = location_cache_key(request.bucket_name, request.key, request.version);
     if (request.wanted && !with_parts && !request.revalidates)
-      reads.guess(name, *request.wanted, request.trace);
+      reads.prefetch_likely_range(name, *request.wanted, request.trace);
     CO_TRY(found, co_await ask<metadata::ObjectFound>(request, [&] {
              return metadata::ObjectQuery{object_name_of(request), with_parts, request.wanted};
            }));
@@ -71,8 +71,9 @@ Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::Obje
   range.location = std::exchange(request.location, {});
   if (!range.location && request.wanted) {
     Client& reader = reader_of(request);
-    CO_TRY(location, co_await (object.appending ? locate_growing(reader, object.file, range.offset)
-                                                : reader.locate(object.file, range.offset)));
+    CO_TRY(location,
+           co_await (object.appending ? locate_growing_file(reader, object.file, range.offset)
+                                      : reader.locate(object.file, range.offset)));
     CO_TRY(now, co_await reader.ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request)}));
     if (!now.object || !has_kept_bytes(object, *now.object))

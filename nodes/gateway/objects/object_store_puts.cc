@@ -24,7 +24,7 @@ class ObjectStore::Put {
         asked_(std::move(asked)) {}
 
   Task<s3::Result<ChangedVersion>> run() {
-    CO_TRY(chosen, co_await store_.admit_new(request_, object_.labels, asked_));
+    CO_TRY(chosen, co_await store_.admit_new_object(request_, object_.labels, asked_));
     chosen_ = std::move(chosen);
     // A part that is sent again keeps its ETag.
     salt_ = write_.upload;
@@ -34,10 +34,10 @@ class ObjectStore::Put {
     for (int attempt = 0;; ++attempt) {
       auto sent = co_await send();
       if (body_.refusal()) co_return std::unexpected(*body_.refusal());
-      if (!sent) co_return std::unexpected(translated(sent.error()));
+      if (!sent) co_return std::unexpected(as_s3_error(sent.error()));
       const metadata::ObjectOutcome outcome = sent->object.outcome;
       if (outcome == metadata::ObjectOutcome::kDone) co_return result_of(*std::move(sent));
-      const auto next = co_await decide_again(outcome, attempt);
+      const auto next = co_await reauthorise(outcome, attempt);
       const bool same_key = next && (have_same_key(chosen_, *next) ||
                                      MUTANT("M268", "a put keeps its bucket's former key"));
       if (next) chosen_ = *next;
@@ -79,9 +79,9 @@ class ObjectStore::Put {
   }
 
   // Gives the encryption that the object gets by the new decision, or the error that ends the put.
-  Task<s3::Result<s3::Encryption>> decide_again(metadata::ObjectOutcome outcome, int attempt) {
+  Task<s3::Result<s3::Encryption>> reauthorise(metadata::ObjectOutcome outcome, int attempt) {
     CO_TRY_VOID(co_await store_.recover(request_, outcome, attempt));
-    co_return co_await store_.admit_new(request_, object_.labels, asked_);
+    co_return co_await store_.admit_new_object(request_, object_.labels, asked_);
   }
 
   Task<> abandon() {
@@ -101,8 +101,9 @@ class ObjectStore::Put {
     return out;
   }
 
-  s3::Error translated(const Error& error) const {
-    return chosen_.kind == s3::EncryptionKind::kKms ? translate_with_key(error) : translate(error);
+  s3::Error as_s3_error(const Error& error) const {
+    return chosen_.kind == s3::EncryptionKind::kKms ? translate_with_key(error)
+                                                    : to_s3_error(error);
   }
 
   // Valid only after the whole body was read, like labels().

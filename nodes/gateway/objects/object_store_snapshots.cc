@@ -56,7 +56,7 @@ Task<s3::Result<BucketPointer>> ObjectStore::bucket_or_snapshot(ObjectRequest& r
   if (found && !request.may_read_snapshot)
     co_return s3::refuse(s3::ErrorCode::kAccessDenied,
                          "Access Denied: the bucket is a snapshot, which S3 can only read");
-  co_return translate(found);
+  co_return to_s3_error(found);
 }
 
 // Refuses a name that hides a snapshot, or a user could fake the snapshot of another user's bucket.

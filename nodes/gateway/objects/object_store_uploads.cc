@@ -69,7 +69,7 @@ Task<s3::Result<std::string>> ObjectStore::begin_upload(ObjectRequest& request, 
                     s3::checksum_type(checksum->whole)));
   }
   for (int attempt = 0;; ++attempt) {
-    CO_TRY(chosen, co_await admit_new(request, labels, request.encryption));
+    CO_TRY(chosen, co_await admit_new_object(request, labels, request.encryption));
     if (const std::string name = s3::ring_key_name(chosen); !name.empty())
       CO_TRY_VOID(co_await check_ring_key(name));
     metadata::BeginMultipart operation{object_name_of(request), with_granted(labels, request),
@@ -172,7 +172,7 @@ Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& req
       co_return s3::refuse(s3::ErrorCode::kInvalidPart,
                            "Encryption was turned on or off during the upload. Upload the earlier "
                            "parts again.");
-    CO_TRY(changed, translate(std::move(sent)));
+    CO_TRY(changed, to_s3_error(std::move(sent)));
     if (changed.outcome == metadata::ObjectOutcome::kNoSuchUpload) break;
     out.version = std::move(changed.version);
     out.modified = changed.modified;

@@ -31,7 +31,7 @@ Result<ObjectRequest> bucket_request(RestCall& call, std::string_view path, std:
 Task<Result<BucketPointer>> read_settings(RestCall& call, std::string action) {
   CO_TRY(request, bucket_request(call, call.parameter("path"), std::move(action)));
   CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
-  CO_TRY_VOID(result_at(co_await call.objects.admit_afresh(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit_with_fresh_settings(request), request));
   co_return request.bucket;
 }
 
@@ -45,12 +45,12 @@ Task<Result<BucketChange>> begin_change(RestCall& call, std::string action) {
   CO_TRY(body, co_await call.read_json());
   CO_TRY(path, text_of(body, "path"));
   CO_TRY(request, bucket_request(call, path, std::move(action)));
-  CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit(request), request));
   co_return BucketChange{std::move(request), std::move(body)};
 }
 
 Task<Result<void>> change_settings(RestCall& call, ObjectRequest request, LabelChanges changes) {
-  CO_TRY_VOID(result_at(
+  CO_TRY_VOID(to_path_result(
       co_await call.objects.change_bucket(request, [&changes] { return changes; }), request));
   co_return co_await call.answer({{"path", '/' + request.bucket_name}});
 }
@@ -109,7 +109,7 @@ Task<Result<void>> show_bucket_policy(RestCall& call) {
 Task<Result<void>> set_bucket_policy(RestCall& call) {
   CO_TRY(change, co_await begin_change(call, "s3:PutBucketPolicy"));
   CO_TRY(text, text_of(change.body, "text"));
-  CO_TRY(policy, from_s3(s3::Policy::of_bucket(text, change.request.bucket_name)));
+  CO_TRY(policy, from_s3(s3::Policy::parse_bucket_policy(text, change.request.bucket_name)));
   CO_TRY_VOID(from_s3(co_await call.access.check_principals(policy)));
   ObjectRequest request{.bucket_name = change.request.bucket_name,
                         .admit = [&call, is_public = policy.is_public()](ObjectRequest& asked) {

@@ -108,7 +108,7 @@ Task<Result<void>> cluster_status(RestCall& call) {
   CO_TRY(group, co_await call.admin.view());
   CO_TRY(status, co_await procedures::status_with_schedules(call.client));
   json answer = status_json(group, status, call.records.paths());
-  answer["outlook"] = outlook(group, status);
+  answer["outlook"] = summary_without_causes(group, status);
   answer["stored_bytes"] = status.counters.placed_bytes;
   if (!call.is_admin("admin:ServerInfo")) {  // names of servers and files are not for everybody
     answer["summary"] = "";
@@ -128,7 +128,8 @@ Task<Result<void>> list_servers(RestCall& call) {
     if (node.kind == NodeKind::kChunk && node.state != NodeState::kGone)
       servers.push_back(chunk_server_json(group, node));
   co_return co_await call.answer(
-      {{"servers", servers}, {"one_machine", placement::FailureDomains(status.map).one_machine()}});
+      {{"servers", servers},
+       {"one_machine", placement::FailureDomains(status.map).is_single_machine()}});
 }
 
 Task<Result<void>> plan_removal(RestCall& call) {

@@ -19,19 +19,19 @@ Task<s3::Result<>> admit_creation(RestCall& call, ObjectRequest& request, Access
                                   bool tagged) {
   CO_TRY_VOID(co_await check_action(call, "s3:PutObject", request, facts));
   if (tagged)
-    CO_TRY_VOID(
-        co_await check_action(call, "s3:PutObjectTagging", request, facts, Subject::kNewObject));
+    CO_TRY_VOID(co_await check_action(call, "s3:PutObjectTagging", request, facts,
+                                      AccessSubject::kNewObject));
   co_return co_await call.access.grant_ownership(call.caller, request);
 }
 
 }  // namespace
 
 Task<s3::Result<>> check_action(RestCall& call, std::string action, ObjectRequest& request,
-                                AccessFacts facts, Subject subject) {
+                                AccessFacts facts, AccessSubject subject) {
   if (std::ranges::count(action_names(call.actions), action) == 0)
     co_return s3::refuse(s3::ErrorCode::kInternalError, "the route does not name the action {}",
                          action);
-  const auto check = subject == Subject::kNewObject ? &Access::check_new : &Access::check;
+  const auto check = subject == AccessSubject::kNewObject ? &Access::check_new : &Access::check;
   auto decision = co_await (call.access.*check)(call.caller, action, request, facts);
   if (decision || decision.error().code != s3::ErrorCode::kAccessDenied) co_return decision;
   const std::vector<std::string> prefix = facts.find("s3:prefix");

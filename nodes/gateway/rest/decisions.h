@@ -8,11 +8,12 @@
 
 namespace dogfs::nodes::rest {
 
-enum class Subject : uint8_t { kPresentObject, kNewObject };
+enum class AccessSubject : uint8_t { kPresentObject, kNewObject };
 
 // Call within ObjectRequest::admit. A refusal names the caller, the path and the action.
 Task<s3::Result<>> check_action(RestCall& call, std::string action, ObjectRequest& request,
-                                AccessFacts facts, Subject subject = Subject::kPresentObject);
+                                AccessFacts facts,
+                                AccessSubject subject = AccessSubject::kPresentObject);
 // Like check_action(), as a bool. `request.bucket` must be set. A missing object gives false.
 Task<Result<bool>> allows(RestCall& call, std::string action, ObjectRequest& request);
 // Whether the action would be allowed for an object with these labels, whatever is at its key now.

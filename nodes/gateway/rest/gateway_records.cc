@@ -24,7 +24,7 @@ void GatewayRecords::add(const HttpRequest& request, Duration took, WallTime now
   audit_.add(request, now);
 }
 
-void GatewayRecords::tell(uint32_t thread, const ThreadFigures& figures) {
+void GatewayRecords::tell(uint32_t thread, const ThreadStats& figures) {
   const Locked locked(*this);
   threads_[thread] = figures;
 }
@@ -85,11 +85,11 @@ void GatewayRecords::describe(Metrics& metrics) {
           [](const auto& of) { return of.reads.repeated_bytes; });
   add_sum("dogfs_http_readahead_bytes_total", "Bytes that were fetched before their request came.",
           [](const auto& of) { return of.reads.ahead_bytes; });
-  for (size_t way = 0; way < kLoginWayNames.size(); ++way)
+  for (size_t way = 0; way < kLoginMethodNames.size(); ++way)
     add_sum(
         "dogfs_http_failed_logins_total", "Requests with wrong credentials.",
         [way](const auto& of) { return of.failed_logins.at(way); },
-        metric_label("way", kLoginWayNames.at(way)));
+        metric_label("way", kLoginMethodNames.at(way)));
   for (const auto& [operation, counts] : answered_)
     metrics.add("dogfs_http", counts, metric_label("operation", operation));
   for (const auto& [of, count] : statuses_)

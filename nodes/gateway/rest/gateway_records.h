@@ -21,8 +21,8 @@ namespace dogfs::nodes {
 
 class GatewayRecords {
  public:
-  struct ThreadFigures {
-    HttpFigures http;
+  struct ThreadStats {
+    HttpStats http;
     ReadCounts reads;
     LoginCounts failed_logins;
   };
@@ -34,7 +34,7 @@ class GatewayRecords {
 
   void add(const HttpRequest& request, Duration took, WallTime now);
   // Stores this thread's statistics, replacing its previous report.
-  void tell(uint32_t thread, const ThreadFigures& figures);
+  void tell(uint32_t thread, const ThreadStats& figures);
 
   RequestTotals totals();
   std::vector<AuditTrail::Record> audited(const AuditTrail::Query& query);
@@ -58,7 +58,7 @@ class GatewayRecords {
   std::map<std::pair<std::string, int>, uint64_t> statuses_;  // counts by operation and HTTP status
   RequestTotals totals_;
   AuditTrail audit_;
-  std::map<uint32_t, ThreadFigures> threads_;
+  std::map<uint32_t, ThreadStats> threads_;
   DataPaths paths_;
   bool withdrawn_ = false;
 };

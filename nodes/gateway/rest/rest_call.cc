@@ -54,11 +54,11 @@ AccessFacts RestCall::facts() const {
       .add("s3:x-amz-content-sha256", payload.empty() ? std::string(kUnsignedPayload) : payload);
   if (presigned_at)
     out.add("s3:signatureAge",
-            std::to_string((access.signers_now().seconds() - *presigned_at) * 1000));
+            std::to_string((access.signature_clock_now().seconds() - *presigned_at) * 1000));
   return out;
 }
 
-Result<void> RestCall::must_be_root(std::string_view of_path) const {
+Result<void> RestCall::require_root(std::string_view of_path) const {
   if (caller.root) return {};
   return fail(Code::kDenied, "only the root key may do this here: {}", metadata::shown(of_path));
 }
@@ -67,7 +67,7 @@ bool RestCall::is_admin(std::string_view action) const {
   return access.check_own(caller, action, "", facts()).has_value();
 }
 
-Result<void> RestCall::must_be_admin(std::string_view action) const {
+Result<void> RestCall::require_admin(std::string_view action) const {
   if (is_admin(action)) return {};
   return fail(Code::kDenied, "no policy of {} allows {}", caller.name, action);
 }

@@ -44,7 +44,7 @@ struct RestCall {
   std::string_view actions = {};             // the policy actions that the route names
   RestInput input = {};  // the parameters, members and headers that the route accepts
   int error_status = 0;  // if set: instead of the status that an error's code implies
-  std::optional<LoginWay> failed_login = {};  // the error is about wrong credentials
+  std::optional<LoginMethod> failed_login = {};  // the error is about wrong credentials
 
   const http::Headers& headers() const { return exchange.request().headers; }
   std::string parameter(std::string_view name, std::string_view otherwise = "") const;
@@ -58,10 +58,10 @@ struct RestCall {
   AccessFacts facts() const;
 
   // Access policies speak of buckets and keys, so all other paths are for the root key. kDenied.
-  Result<void> must_be_root(std::string_view of_path) const;
+  Result<void> require_root(std::string_view of_path) const;
   // "admin:ServerInfo" and the like, which only the caller's own policies can allow.
   bool is_admin(std::string_view action) const;
-  Result<void> must_be_admin(std::string_view action) const;
+  Result<void> require_admin(std::string_view action) const;
 
   Task<Result<void>> answer(nlohmann::json body, http::Headers headers = {});
   // The bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/api/path.h"
-#include "core/s3/vocabulary.h"
+#include "core/s3/known_parameters.h"
 
 namespace dogfs::nodes {
 namespace {

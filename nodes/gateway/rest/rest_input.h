@@ -14,9 +14,9 @@
 namespace dogfs::nodes {
 
 struct RestInput {
-  std::string_view parameters;    // accepted query parameters, as in s3::Vocabulary
+  std::string_view parameters;    // accepted query parameters, as in s3::KnownParameters
   std::string_view members = {};  // JSON body members: "path:string parents:boolean"
-  std::string_view headers = {};  // accepted headers, as in s3::Vocabulary
+  std::string_view headers = {};  // accepted headers, as in s3::KnownParameters
 };
 
 // kUnsupported for a parameter, a condition or an x-amz-* header that the route does not

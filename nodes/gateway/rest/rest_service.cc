@@ -82,7 +82,7 @@ Task<Result<void>> dispatch(RestCall& call) {
   call.input = route->input;
   call.actions = route->actions;
   for (const std::string_view action : rest::action_names(route->actions))
-    if (action.starts_with("admin:")) CO_TRY_VOID(call.must_be_admin(action));
+    if (action.starts_with("admin:")) CO_TRY_VOID(call.require_admin(action));
   co_return co_await route->handler(call);
 }
 

@@ -43,14 +43,14 @@ constexpr auto kRights = std::to_array<Right>({
 // Stands for any key of a folder.
 constexpr std::string_view kAnyName = "*";
 
-struct AskedPlace {
+struct RequestedResource {
   BucketPointer bucket;
   std::string prefix;
   std::string key;
   Labels labels;  // the object's labels, if it exists
 };
 
-Task<Result<bool>> has_right(RestCall& call, AskedPlace place, Right right) {
+Task<Result<bool>> has_right(RestCall& call, RequestedResource place, Right right) {
   ObjectRequest request{.bucket_name = place.bucket->name, .bucket = place.bucket};
   if (right.scope == Scope::kBucket) co_return co_await allows(call, right.action, request);
   if (right.scope != Scope::kListing) request.key = place.key;
@@ -65,7 +65,8 @@ Task<Result<bool>> has_right(RestCall& call, AskedPlace place, Right right) {
 }
 
 // Returns nothing if the path is in no bucket.
-Task<Result<std::optional<AskedPlace>>> asked_place(RestCall& call, std::string path) {
+Task<Result<std::optional<RequestedResource>>> requested_resource(RestCall& call,
+                                                                  std::string path) {
   const bool named_folder = path.size() > 1 && path.ends_with('/');
   if (named_folder) path.pop_back();
   CO_TRY_VOID(metadata::parse_path(path));
@@ -77,8 +78,9 @@ Task<Result<std::optional<AskedPlace>>> asked_place(RestCall& call, std::string 
   CO_TRY_VOID(bucket);
   CO_TRY(directory, co_await is_known_directory(call, path));
   if (folder && (named_folder || directory || !object))
-    co_return AskedPlace{*bucket, folder->prefix, folder->prefix + std::string(kAnyName), {}};
-  AskedPlace place{*bucket, object->key, object->key, {}};
+    co_return RequestedResource{
+        *bucket, folder->prefix, folder->prefix + std::string(kAnyName), {}};
+  RequestedResource place{*bucket, object->key, object->key, {}};
   CO_TRY(found, co_await attributes_at(call, path));
   if (found && found->kind == metadata::EntryKind::kFile) place.labels = found->inode.labels;
   co_return place;
@@ -88,7 +90,7 @@ Task<Result<std::optional<AskedPlace>>> asked_place(RestCall& call, std::string 
 
 Task<Result<void>> show_rights(RestCall& call) {
   const std::string path = call.parameter("path", "/");
-  CO_TRY(place, co_await asked_place(call, path));
+  CO_TRY(place, co_await requested_resource(call, path));
   nlohmann::json rights = {{"set_quota", call.is_admin("admin:SetQuota")}};
   rights["create_bucket"] =
       call.access.check_own(call.caller, "s3:CreateBucket", kAnyName, call.facts()).has_value();

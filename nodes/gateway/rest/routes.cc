@@ -164,7 +164,7 @@ constexpr auto kRoutes = std::to_array<Route>({
 });
 // clang-format on
 
-bool leads_to(const Route& route, std::string_view path) {
+bool route_matches(const Route& route, std::string_view path) {
   if (!route.path.ends_with("/*")) return path == route.path;
   return path.starts_with(route.path.substr(0, route.path.size() - 1));
 }
@@ -173,15 +173,16 @@ bool leads_to(const Route& route, std::string_view path) {
 
 const Route* find_route(std::string_view method, std::string_view path) {
   if (method == "HEAD") method = "GET";
-  const auto* const found = std::ranges::find_if(
-      kRoutes, [&](const Route& route) { return route.method == method && leads_to(route, path); });
+  const auto* const found = std::ranges::find_if(kRoutes, [&](const Route& route) {
+    return route.method == method && route_matches(route, path);
+  });
   return found == kRoutes.end() ? nullptr : found;
 }
 
 std::string methods_at(std::string_view path) {
   std::string out;
   for (const Route& route : kRoutes) {
-    if (!leads_to(route, path)) continue;
+    if (!route_matches(route, path)) continue;
     if (!out.empty()) out += ", ";
     out += route.method == "GET" ? "GET, HEAD" : route.method;
   }

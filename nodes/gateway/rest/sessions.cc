@@ -67,18 +67,18 @@ std::string cookie_value(const RestCall& call, std::string_view name) {
 }
 
 template <class T>
-Result<T> counting_failure(RestCall& call, s3::Result<T> result) {
-  if (!result && is_failed_login(result.error())) call.failed_login = LoginWay::kRest;
+Result<T> count_if_login_failed(RestCall& call, s3::Result<T> result) {
+  if (!result && is_failed_login(result.error())) call.failed_login = LoginMethod::kRest;
   return from_s3(std::move(result));
 }
 
 // The access key is looked up each time, so removing it ends its sessions.
 Task<Result<void>> check_token(RestCall& call, std::string token) {
   CO_TRY(session, read_session(token));
-  CO_TRY(holder, counting_failure(call, co_await call.access.find_key(session.access_key,
-                                                                      session.session_token)));
+  CO_TRY(holder, count_if_login_failed(call, co_await call.access.find_key(session.access_key,
+                                                                           session.session_token)));
   const auto checked = check_session(token, holder.secret, call.now());
-  if (!checked && session.ends > call.now()) call.failed_login = LoginWay::kRest;
+  if (!checked && session.ends > call.now()) call.failed_login = LoginMethod::kRest;
   CO_TRY_VOID(checked);
   call.session = std::move(session);
   call.caller = std::move(holder.caller);
@@ -98,11 +98,11 @@ Task<Result<void>> check_signature(RestCall& call) {
   const s3::Authorization& authorization = **read;
   const std::string token(authorization.expires ? call.parameter("X-Amz-Security-Token")
                                                 : request.headers.get("x-amz-security-token"));
-  CO_TRY(holder,
-         counting_failure(call, co_await call.access.find_key(authorization.access_key, token)));
+  CO_TRY(holder, count_if_login_failed(
+                     call, co_await call.access.find_key(authorization.access_key, token)));
   const std::string key = signing_key(holder.secret, authorization.scope);
-  CO_TRY_VOID(counting_failure(
-      call, verify(signed_request, authorization, key, call.access.signers_now().seconds())));
+  CO_TRY_VOID(count_if_login_failed(call, verify(signed_request, authorization, key,
+                                                 call.access.signature_clock_now().seconds())));
   call.session = {authorization.access_key, call.now(), holder.caller.temporary() ? token : ""};
   call.payload = authorization.payload;
   if (authorization.expires) call.presigned_at = http::parse_compact_date(authorization.time);
@@ -138,7 +138,7 @@ Result<IdentityProvider::Login> sso_login(const RestCall& call, std::string seed
   return IdentityProvider::Login{std::move(seed), call.origin() + '/'};
 }
 
-Task<Result<oidc::TemporaryKey>> prove_person(RestCall& call) {
+Task<Result<oidc::TemporaryKey>> authenticate_sso_user(RestCall& call) {
   CO_TRY(login, sso_login(call, cookie_value(call, login_cookie(call))));
   CO_TRY(body, co_await call.read_json());
   const auto member = [&body](std::string_view name) { return oidc::text_member(body, name); };
@@ -176,7 +176,7 @@ Task<Result<void>> log_in(RestCall& call) {
   if (!caller && !caller.error().is(Code::kDenied)) co_return fail(caller.error());
   if (!caller) {
     call.error_status = 401;
-    call.failed_login = LoginWay::kRest;
+    call.failed_login = LoginMethod::kRest;
     co_return fail(caller.error());
   }
   call.caller = *std::move(caller);
@@ -213,11 +213,11 @@ Task<Result<void>> begin_sso_login(RestCall& call) {
 
 // The browser never gets the temporary secret key, only a session that is signed with it.
 Task<Result<void>> finish_sso_login(RestCall& call) {
-  auto key = co_await prove_person(call);
+  auto key = co_await authenticate_sso_user(call);
   if (!key && (key.error().is(Code::kDenied) || key.error().is(Code::kDeadline))) {
     key.error().code = Code::kDenied;
     call.error_status = 401;
-    call.failed_login = LoginWay::kSso;
+    call.failed_login = LoginMethod::kSso;
   }
   CO_TRY_VOID(key);
   call.session = {key->access_key, key->ends, call.access.temporary_keys().token_of(*key)};

@@ -48,7 +48,7 @@ Result<void> check_may_make_keys(const RestCall& call) {
 }
 
 // Returns nothing if the key should never expire.
-Result<std::optional<int64_t>> asked_expiry(const RestCall& call, const json& body) {
+Result<std::optional<int64_t>> requested_expiry(const RestCall& call, const json& body) {
   TRY(seconds, number_of(body, "seconds", UINT32_MAX));
   if (!seconds) return std::nullopt;
   TRY(expires, expiry_after(*seconds, call.env.wall_now()));
@@ -88,7 +88,7 @@ Task<Result<void>> add_user(RestCall& call) {
   CO_TRY(name, text_of(body, "name"));
   const auto policies = names_in(body, "policies").value_or(std::vector<std::string>());
   CO_TRY_VOID(co_await check_policies(call, policies));
-  CO_TRY(expires, asked_expiry(call, body));
+  CO_TRY(expires, requested_expiry(call, body));
   Users& users = call.access.users();
   CO_TRY_VOID(co_await users.add_user(name, ""));
   CO_TRY_VOID(
@@ -125,7 +125,7 @@ Task<Result<void>> add_key(RestCall& call) {
   CO_TRY_VOID(check_may_make_keys(call));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(user, text_of(body, "user"));
-  CO_TRY(expires, asked_expiry(call, body));
+  CO_TRY(expires, requested_expiry(call, body));
   CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt, expires));
   co_return co_await call.answer(key_json(key));
 }
@@ -142,7 +142,7 @@ Task<Result<void>> list_access_keys(RestCall& call) {
 Task<Result<void>> set_key_expiry(RestCall& call) {
   CO_TRY_VOID(check_may_make_keys(call));
   CO_TRY(body, co_await call.read_json());
-  CO_TRY(expires, asked_expiry(call, body));
+  CO_TRY(expires, requested_expiry(call, body));
   if (expires.has_value() == flag_of(body, "never"))
     co_return fail(Code::kInvalid, R"(give either "seconds" from now, or "never": true)");
   const std::string id = call.path.substr(1);

@@ -53,8 +53,8 @@ void add_expiration_header(const S3Call& call, const Labels& labels, uint64_t le
                            WallTime modified) {
   const auto& lifecycle = call.bucket().lifecycle;
   if (!lifecycle) return;
-  const s3::Expiry expiry =
-      lifecycle->of_current({call.key(), length, tags_of(labels)}, modified.seconds());
+  const s3::LifecycleExpiry expiry =
+      lifecycle->expiry_of_current({call.key(), length, tags_of(labels)}, modified.seconds());
   if (expiry.rule.empty()) return;
   call.add_header("x-amz-expiration",
                   fmt::format(R"(expiry-date="{}", rule-id="{}")", http::http_date(expiry.at),
@@ -72,8 +72,9 @@ void add_new_object_headers(const S3Call& call, const ChangedVersion& stored) {
 std::unexpected<s3::Error> read_condition_failed(const S3Call& call,
                                                  const metadata::ObjectVersion& object,
                                                  std::string_view prefix) {
-  const bool unchanged = http::judge_read(call.headers, {object.etag, object.modified.seconds()},
-                                          prefix) == http::Verdict::kNotModified;
+  const bool unchanged =
+      http::evaluate_read_preconditions(call.headers, {object.etag, object.modified.seconds()},
+                                        prefix) == http::PreconditionResult::kNotModified;
   std::string name = fmt::format("{}{}", prefix, unchanged ? "If-None-Match" : "If-Match");
   if (!call.headers.has(http::lower_case(name)))
     name = fmt::format("{}{}", prefix, unchanged ? "If-Modified-Since" : "If-Unmodified-Since");

@@ -32,7 +32,8 @@ void add_expiration_header(const S3Call& call, const Labels& labels, uint64_t le
 // The version, expiry and encryption of an object that the call has stored with `call.labels`.
 void add_new_object_headers(const S3Call& call, const ChangedVersion& stored);
 
-// kPreconditionFailed, naming the header of a read that failed. `prefix` as of http::judge_read().
+// kPreconditionFailed, naming the header of a read that failed. `prefix` as of
+// http::evaluate_read_preconditions().
 std::unexpected<s3::Error> read_condition_failed(const S3Call& call,
                                                  const metadata::ObjectVersion& object,
                                                  std::string_view prefix = "");

@@ -62,7 +62,7 @@ Task<s3::Result<Labels>> new_bucket_labels(S3Call& call, s3::Acl acl) {
 }
 
 // As in Amazon's first region, to create a bucket again is no error if it is as asked for.
-bool is_as_asked(const Bucket& bucket, const s3::Acl& acl, const Labels& labels) {
+bool matches_requested_bucket(const Bucket& bucket, const s3::Acl& acl, const Labels& labels) {
   const auto has = [&](std::string_view name) { return has_label(labels, name); };
   const auto ownership = find_label(labels, metadata::LabelKind::kXattr, metadata::kOwnershipLabel);
   const std::vector<s3::Tag> tags = tags_of(labels);
@@ -85,7 +85,7 @@ Task<Done> create_or_find_bucket(S3Call& call, s3::Acl acl, Labels labels) {
     // The bucket was deleted meanwhile, or a file has the name.
     if (!there && attempt < kAttemptsMax) continue;
     if (!there || !call.access.lists(call.caller, **there, request_facts(call))) co_return created;
-    if (is_as_asked(**there, acl, labels)) co_return Done();
+    if (matches_requested_bucket(**there, acl, labels)) co_return Done();
     co_return s3::refuse(
         ErrorCode::kBucketAlreadyOwnedByYou,
         "You have this bucket already. Its owner, ACL, tags and settings were not changed.");
@@ -157,7 +157,7 @@ Task<Done> create_bucket(S3Call& call) {
   CO_TRY(body, co_await read_document(call));
   CO_TRY(configuration, s3::read_bucket_configuration(body, kBucketTagsMax));
   call.location = std::move(configuration.location);
-  call.labels = in_order(labels_of(configuration.tags));
+  call.labels = sorted_labels(labels_of(configuration.tags));
   CO_TRY_VOID(check_account_rights(call));
   CO_TRY(asked, s3::read_acl_headers(call.headers, call.caller.id, call.caller.id));
   CO_TRY(acl, co_await call.access.resolve_grantees(call.caller, std::move(asked)));
@@ -169,7 +169,7 @@ Task<Done> create_bucket(S3Call& call) {
 }
 
 Task<Done> head_bucket(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   call.add_header("x-amz-bucket-region", region_of(call, call.bucket()));
   co_return co_await call.answer(200);
 }
@@ -181,7 +181,7 @@ Task<Done> delete_bucket(S3Call& call) {
 
 // S3 gives its first region as an empty text.
 Task<Done> get_location(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   const std::string region = region_of(call, call.bucket());
   co_return co_await call.answer(
       s3::XmlWriter("LocationConstraint").content(region == "us-east-1" ? "" : region));

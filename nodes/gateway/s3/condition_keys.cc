@@ -18,7 +18,7 @@ KeyValue unless_empty(std::string_view text) { return text.empty() ? KeyValue() 
 // The signature's age in milliseconds. A URL without a signing time counts as older than any limit.
 KeyValue signature_age(const S3Call& call) {
   if (call.signature.version.empty()) return std::nullopt;
-  const int64_t now = call.access.signers_now().nanoseconds / 1'000'000;
+  const int64_t now = call.access.signature_clock_now().nanoseconds / 1'000'000;
   return std::to_string(std::max<int64_t>(0, now - call.signature.time.value_or(0) * 1000));
 }
 

@@ -47,8 +47,10 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
 
 Done check_source_conditions(const S3Call& call, const metadata::ObjectVersion& source) {
   constexpr std::string_view kPrefix = "x-amz-copy-source-";
-  const http::Validators there{source.etag, source.modified.seconds()};
-  if (http::judge_read(call.headers, there, kPrefix) == http::Verdict::kGoOn) return {};
+  const http::CacheValidators there{source.etag, source.modified.seconds()};
+  if (http::evaluate_read_preconditions(call.headers, there, kPrefix) ==
+      http::PreconditionResult::kGoOn)
+    return {};
   return read_condition_failed(call, source, kPrefix);
 }
 

@@ -102,7 +102,7 @@ struct Deletions {
 };
 
 // The versions of one key go in the order of the request: each deletion may change the latest.
-Task<> delete_some(Deletions& work) {
+Task<> run_deletion_worker(Deletions& work) {
   const auto key_at = [&work](size_t at) -> auto& { return work.keys[work.order[at]]; };
   while (work.next < work.order.size()) {
     size_t at = work.next;
@@ -124,7 +124,7 @@ Task<> delete_all(Nursery& children, std::map<GroupId, Deletions>& groups) {
       return std::pair(std::string_view(keys[i].key), i);
     });
     for (size_t i = std::min(kDeletionsAtOnce, work.order.size()); i > 0; --i)
-      children.spawn(delete_some(work));
+      children.spawn(run_deletion_worker(work));
   }
   co_await children.join();
 }

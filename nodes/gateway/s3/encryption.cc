@@ -52,7 +52,7 @@ LabelChanges encryption_changes(std::optional<std::string> document) {
 
 Task<Done> read_encryption_headers(S3Call& call) {
   Done taken = take_encryption(call);
-  if (!taken) CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  if (!taken) CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   co_return taken;
 }
 
@@ -68,7 +68,7 @@ Done unlock_object(const S3Call& call, metadata::ObjectVersion& object) {
 }
 
 Task<Done> get_encryption(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   const s3::BucketEncryption& setting = call.bucket().encryption;
   if (setting.by_default.kind == EncryptionKind::kNone && !setting.blocks_customer_keys)
     co_return s3::refuse(s3::ErrorCode::kServerSideEncryptionConfigurationNotFoundError,

@@ -52,7 +52,7 @@ class FormBody final : public ByteSource {
          bytes <= s3::kFormFieldsBytesMax && parts <= http::kHeadersMax;) {
       switch (reader_.next()) {
         case FormReader::Event::kWaits:
-          if (!co_await more(kFieldsReadAtOnce)) co_return broken_form();
+          if (!co_await read_more(kFieldsReadAtOnce)) co_return broken_form();
           break;
         case FormReader::Event::kPart: {
           const std::string name = http::lower_case(reader_.part().name);
@@ -93,7 +93,7 @@ class FormBody final : public ByteSource {
       if (event == FormReader::Event::kPartEnd) co_return Buffer();
       if (event == FormReader::Event::kBytes)
         rest_ = Buffer::take(reader_.take());
-      else if (event != FormReader::Event::kWaits || !co_await more(max))
+      else if (event != FormReader::Event::kWaits || !co_await read_more(max))
         co_return fail(Code::kClosed, "the form broke off before the end of the file");
     }
     Buffer next = rest_.slice(0, std::min(max, rest_.size()));
@@ -102,7 +102,7 @@ class FormBody final : public ByteSource {
   }
 
  private:
-  Task<bool> more(size_t max) {
+  Task<bool> read_more(size_t max) {
     const auto bytes = co_await form_.read(max);
     if (bytes) reader_.add(bytes->text());
     co_return bytes && !bytes->empty();
@@ -210,8 +210,8 @@ Task<Done> post_form(S3Call& call) {
   CO_TRY_VOID(co_await authenticate_form(call, fields));
   ObjectBody::Expected expected;
   if (const std::string_view policy = s3::field(fields, "policy"); !policy.empty()) {
-    CO_TRY(bounds,
-           s3::check_form(fields, policy, call.access.signers_now().seconds(), form.filename()));
+    CO_TRY(bounds, s3::check_form(fields, policy, call.access.signature_clock_now().seconds(),
+                                  form.filename()));
     expected.bounds = bounds;
   }
   CO_TRY_VOID(co_await read_encryption_headers(call));

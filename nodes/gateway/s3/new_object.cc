@@ -43,7 +43,7 @@ Done read_new_object(S3Call& call) {
   TRY(labels, labels_of(call.headers));
   TRY(lock, s3::read_lock_headers(call.headers, call.now()));
   labels.insert(labels.end(), lock.begin(), lock.end());
-  call.labels = in_order(std::move(labels));
+  call.labels = sorted_labels(std::move(labels));
   guard(call, [&call](ObjectRequest& request) {
     return call.access.grant_ownership(call.caller, request, acl_headers(call.headers));
   });

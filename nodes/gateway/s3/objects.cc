@@ -23,7 +23,7 @@ bool comes_from_source(const S3Call& call, const metadata::Label& label) {
   if (label.kind == LabelKind::kTag)
     return call.headers.get("x-amz-tagging-directive") != "REPLACE";
   const bool own = label.name.starts_with("s3.") || label.name == kRedirectHeader ||
-                   label.name == kStorageClassHeader || metadata::speaks_of_content(label);
+                   label.name == kStorageClassHeader || metadata::describes_content(label);
   return !own && call.headers.get("x-amz-metadata-directive") != "REPLACE";
 }
 
@@ -33,7 +33,7 @@ Labels merged_labels(const S3Call& call, const Labels& asked, const Labels& sour
     if (!comes_from_source(call, label)) out.push_back(label);
   for (const metadata::Label& label : source)
     if (comes_from_source(call, label)) out.push_back(label);
-  return in_order(std::move(out));
+  return sorted_labels(std::move(out));
 }
 
 Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {

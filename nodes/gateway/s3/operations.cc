@@ -11,8 +11,8 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-using enum Subject;
-using enum Target;
+using enum ActionSubject;
+using enum OperationTarget;
 
 bool is_copy(const S3Call& call) { return call.headers.has("x-amz-copy-source"); }
 bool is_form(const S3Call& call) {
@@ -35,7 +35,7 @@ bool copies_tags(const S3Call& call) {
 }
 bool sets_retention(const S3Call& call) { return has_label(call.labels, metadata::kRetainLabel); }
 bool sets_hold(const S3Call& call) { return has_label(call.labels, metadata::kLegalHoldLabel); }
-bool bypasses(const S3Call& call) { return call.header_is_true(kBypassHeader); }
+bool bypasses_governance(const S3Call& call) { return call.header_is_true(kBypassHeader); }
 
 using Rights = decltype(Operation::rights);
 
@@ -56,7 +56,7 @@ constexpr Rights kGetRights = {{{"s3:GetObject"},
                                 {"s3:GetObjectRetention", kShown},
                                 {"s3:GetObjectLegalHold", kShown}}};
 constexpr Rights kDeleteRights = {
-    {{"s3:DeleteObject"}, {"s3:BypassGovernanceRetention", kGoverned, bypasses}}};
+    {{"s3:DeleteObject"}, {"s3:BypassGovernanceRetention", kGoverned, bypasses_governance}}};
 constexpr Rights kCreateBucketRights = {
     {{"s3:CreateBucket", kAccount},
      {"s3:PutBucketAcl", kAccount, shares_bucket},
@@ -215,7 +215,7 @@ constexpr auto kOperations = std::to_array<Operation>({
     {"GetObjectRetention", kObject, "GET", "retention", get_retention,
      needs("s3:GetObjectRetention"), {}, "versionId"},
     {"PutObjectRetention", kObject, "PUT", "retention", put_retention,
-     {{{"s3:PutObjectRetention"}, {"s3:BypassGovernanceRetention", kNamed, bypasses}}},
+     {{{"s3:PutObjectRetention"}, {"s3:BypassGovernanceRetention", kNamed, bypasses_governance}}},
      {kLockKeys}, "versionId", {kBypassHeader}},
     {"GetObjectLegalHold", kObject, "GET", "legal-hold", get_legal_hold,
      needs("s3:GetObjectLegalHold"), {}, "versionId"},

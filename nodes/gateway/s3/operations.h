@@ -1,7 +1,8 @@
 #pragma once
 // The one table of S3's operations. A row says how a request names the operation, which parameters
-// and headers it understands (core/s3/vocabulary.h), which rights it needs, and which condition
-// keys it supplies. Any other request is refused before it changes anything. Plain values.
+// and headers it understands (core/s3/known_parameters.h), which rights it needs, and which
+// condition keys it supplies. Any other request is refused before it changes anything. Plain
+// values.
 
 #include <array>
 #include <span>
@@ -11,10 +12,10 @@
 
 namespace dogfs::nodes::s3api {
 
-enum class Target : uint8_t { kService, kBucket, kObject };
+enum class OperationTarget : uint8_t { kService, kBucket, kObject };
 
 // What an action is checked against.
-enum class Subject : uint8_t {
+enum class ActionSubject : uint8_t {
   kNamed,     // the bucket, object or version that the request names
   kNew,       // the object that the request makes
   kSource,    // the source of a copy
@@ -23,21 +24,22 @@ enum class Subject : uint8_t {
   kShown,     // as kNamed, but a refusal only keeps a header out of the answer
 };
 
-struct Right {
+struct RequiredRight {
   // For a request that names a version, Access checks the action for versions in its place.
   std::string_view action;
-  Subject subject = Subject::kNamed;
+  ActionSubject subject = ActionSubject::kNamed;
   bool (*needed)(const S3Call& call) = nullptr;  // null: the right is always needed
 };
 
 // One S3 operation. Its lists are space-separated, and come in parts that operations can share.
 struct Operation {
   std::string_view name;
-  Target target;
+  OperationTarget target;
   std::string_view method;
   std::string_view selector;  // the query parameter that names the operation, if there is any
   Task<Done> (*handler)(S3Call& call);
-  std::array<Right, 8> rights = {};  // the first action also names the request in logs and metrics
+  std::array<RequiredRight, 8> rights =
+      {};  // the first action also names the request in logs and metrics
   std::array<std::string_view, 4> keys = {};  // extra condition keys (condition_keys.h)
   // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
   std::string_view parameters = {};

@@ -26,7 +26,7 @@ using s3::ErrorCode;
 constexpr std::string_view kOverridePrefix = "response-";
 
 // The head of an answer, and the bytes that follow.
-struct Selection {
+struct ResponsePlan {
   HttpResponse response;
   http::ByteRange bytes;
   std::optional<Checksum> checksum;  // the checksum of these bytes; a range has none
@@ -72,7 +72,7 @@ ObjectParts parts_of_object(const ObjectVersion& object) {
 }
 
 // An object that came by one put is its own part 1.
-Done select_part(const S3Call& call, const ObjectVersion& object, Selection& out) {
+Done select_part(const S3Call& call, const ObjectVersion& object, ResponsePlan& out) {
   TRY(number, call.number("partNumber", 0));
   const ObjectParts parts = parts_of_object(object);
   const size_t count = std::max<size_t>(parts.sizes.size(), 1);
@@ -102,14 +102,16 @@ std::unexpected<s3::Error> unsatisfiable_range(const S3Call& call, uint64_t leng
   return refusal;
 }
 
-s3::Result<Selection> select_bytes(const S3Call& call, const ObjectVersion& object) {
+s3::Result<ResponsePlan> select_bytes(const S3Call& call, const ObjectVersion& object) {
   const auto whole = checksum_of(object.labels);
-  Selection out{{200, object_headers(call, object)}, {0, object.length}, whole};
+  ResponsePlan out{{200, object_headers(call, object)}, {0, object.length}, whole};
   http::Headers& headers = out.response.headers;
-  const http::Validators there{object.etag, object.modified.seconds()};
-  const http::Verdict verdict = http::judge_read(call.headers, there);
-  if (verdict == http::Verdict::kPreconditionFailed) return read_condition_failed(call, object);
-  if (verdict == http::Verdict::kNotModified) return Selection{not_modified(headers), {}, {}};
+  const http::CacheValidators there{object.etag, object.modified.seconds()};
+  const http::PreconditionResult verdict = http::evaluate_read_preconditions(call.headers, there);
+  if (verdict == http::PreconditionResult::kPreconditionFailed)
+    return read_condition_failed(call, object);
+  if (verdict == http::PreconditionResult::kNotModified)
+    return ResponsePlan{not_modified(headers), {}, {}};
   const auto asked = http::requested_range(call.headers, there, object.length);
   const bool of_part = call.has("partNumber");
   if (of_part && (asked.range || asked.unsatisfiable))
@@ -147,17 +149,17 @@ Task<> add_protected_headers(S3Call& call, ObjectVersion& object, http::Headers&
   headers.set("x-amz-object-lock-retain-until-date", http::iso_date(retention->until));
 }
 
-struct Reading {
+struct ObjectRead {
   ObjectVersion object;
-  Selection selection;
+  ResponsePlan selection;
 };
 
-Task<s3::Result<Reading>> begin_reading(S3Call& call) {
+Task<s3::Result<ObjectRead>> begin_reading(S3Call& call) {
   CO_TRY_VOID(check_overrides(call));
   CO_TRY(object, co_await find_object(call, call.has("partNumber")));
   const Done unlocked = unlock_object(call, object);
   // A missing part is reported in preference to a wrong customer key.
-  if (Selection part; !unlocked && call.has("partNumber"))
+  if (ResponsePlan part; !unlocked && call.has("partNumber"))
     CO_TRY_VOID(select_part(call, object, part));
   CO_TRY_VOID(unlocked);
   CO_TRY(selection, select_bytes(call, object));
@@ -166,7 +168,7 @@ Task<s3::Result<Reading>> begin_reading(S3Call& call) {
   co_await add_protected_headers(call, object, selection.response.headers);
   if (call.request.version.empty())
     add_expiration_header(call, object.labels, object.length, object.modified);
-  co_return Reading{std::move(object), std::move(selection)};
+  co_return ObjectRead{std::move(object), std::move(selection)};
 }
 
 // The list of an object's parts can be long.
@@ -195,7 +197,7 @@ Done write_object_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectPart
 }
 
 // Returns the requested attribute names in lower case.
-s3::Result<std::vector<std::string>> asked_attributes(const S3Call& call) {
+s3::Result<std::vector<std::string>> requested_attributes(const S3Call& call) {
   constexpr std::string_view kHeader = "x-amz-object-attributes";
   constexpr std::array<std::string_view, 5> kKnown = {"etag", "checksum", "objectparts",
                                                       "storageclass", "objectsize"};
@@ -264,13 +266,13 @@ Task<Done> get_object(S3Call& call) {
                                metadata::shown(call.exchange.request().note->path), read.error());
       co_return Done();
     }
-    if (!read.error().is(Code::kNotFound)) co_return std::unexpected(translate(read.error()));
+    if (!read.error().is(Code::kNotFound)) co_return std::unexpected(to_s3_error(read.error()));
   }
   co_return s3::refuse(ErrorCode::kSlowDown, "Other requests keep replacing this key; try again");
 }
 
 Task<Done> get_attributes(S3Call& call) {
-  CO_TRY(names, asked_attributes(call));
+  CO_TRY(names, requested_attributes(call));
   const auto wants = [&](std::string_view name) { return std::ranges::count(names, name) > 0; };
   CO_TRY(object, co_await find_object(call, wants("objectparts")));
   CO_TRY_VOID(unlock_object(call, object));

@@ -126,7 +126,7 @@ Task<s3::Result<std::string>> read_document(S3Call& call, size_t bytes_max, uint
   ObjectBody body(call.env, call.exchange, std::move(expected));
   for (std::string text;;) {
     const auto bytes = co_await body.read(bytes_max);
-    if (!bytes) co_return std::unexpected(body.refusal().value_or(translate(bytes.error())));
+    if (!bytes) co_return std::unexpected(body.refusal().value_or(to_s3_error(bytes.error())));
     if (bytes->empty()) co_return text;
     text += bytes->text();
     if (text.size() > bytes_max) co_return document_too_long(bytes_max);

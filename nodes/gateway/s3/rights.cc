@@ -8,7 +8,7 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-bool is_needed(const S3Call& call, const Right& right) {
+bool is_needed(const S3Call& call, const RequiredRight& right) {
   return !right.action.empty() && (right.needed == nullptr || right.needed(call));
 }
 
@@ -25,7 +25,7 @@ Task<Done> check_bypass(S3Call& call, std::string action, ObjectRequest& request
   co_return governed ? allowed : Done();
 }
 
-Task<Done> admit_call(S3Call& call, ObjectRequest& request, Admission further) {
+Task<Done> admit_call(S3Call& call, ObjectRequest& request, AdmissionCheck further) {
   CO_TRY_VOID(co_await check_rights(call, request, operation_facts(call)));
   if (further) CO_TRY_VOID(co_await further(request));
   co_return Done();
@@ -33,7 +33,7 @@ Task<Done> admit_call(S3Call& call, ObjectRequest& request, Admission further) {
 
 }  // namespace
 
-void guard(S3Call& call, Admission further) {
+void guard(S3Call& call, AdmissionCheck further) {
   call.request.admitted = false;
   call.request.admit = [&call, further = std::move(further)](ObjectRequest& request) {
     return admit_call(call, request, further);
@@ -41,14 +41,14 @@ void guard(S3Call& call, Admission further) {
 }
 
 Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts) {
-  for (const Right& right : call.operation->rights) {
+  for (const RequiredRight& right : call.operation->rights) {
     if (!is_needed(call, right)) continue;
     const std::string action(right.action);
-    if (right.subject == Subject::kNamed)
+    if (right.subject == ActionSubject::kNamed)
       CO_TRY_VOID(co_await call.access.check(call.caller, action, request, facts));
-    if (right.subject == Subject::kNew)
+    if (right.subject == ActionSubject::kNew)
       CO_TRY_VOID(co_await call.access.check_new(call.caller, action, request, facts));
-    if (right.subject == Subject::kGoverned)
+    if (right.subject == ActionSubject::kGoverned)
       CO_TRY_VOID(co_await check_bypass(call, action, request, facts));
   }
   co_return check_expected_owner(call, *request.bucket);
@@ -56,8 +56,8 @@ Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts)
 
 Task<Done> check_source_rights(S3Call& call, ObjectRequest& source) {
   const AccessFacts facts = request_facts(call);
-  for (const Right& right : call.operation->rights)
-    if (right.subject == Subject::kSource && is_needed(call, right))
+  for (const RequiredRight& right : call.operation->rights)
+    if (right.subject == ActionSubject::kSource && is_needed(call, right))
       CO_TRY_VOID(
           co_await call.access.check(call.caller, std::string(right.action), source, facts));
   co_return check_expected_owner(call, *source.bucket, "x-amz-source-expected-bucket-owner");
@@ -65,14 +65,14 @@ Task<Done> check_source_rights(S3Call& call, ObjectRequest& source) {
 
 Done check_account_rights(const S3Call& call) {
   const AccessFacts facts = operation_facts(call);
-  for (const Right& right : call.operation->rights)
-    if (right.subject == Subject::kAccount && is_needed(call, right))
+  for (const RequiredRight& right : call.operation->rights)
+    if (right.subject == ActionSubject::kAccount && is_needed(call, right))
       TRY_VOID(call.access.check_own(call.caller, right.action, call.bucket_name(), facts));
   return {};
 }
 
 Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectVersion object) {
-  CHECK(std::ranges::count(call.operation->rights, action, &Right::action) == 1,
+  CHECK(std::ranges::count(call.operation->rights, action, &RequiredRight::action) == 1,
         "the operation's row names the action");
   ObjectRequest found = call.request;
   found.seen.emplace(std::move(object));

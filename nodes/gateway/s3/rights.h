@@ -10,11 +10,11 @@
 
 namespace dogfs::nodes::s3api {
 
-using Admission = std::function<Task<Done>(ObjectRequest& request)>;
+using AdmissionCheck = std::function<Task<Done>(ObjectRequest& request)>;
 
 // Makes every call of the store with `call.request` check the row's rights, and then `further`:
 // whatever else depends on the bucket's settings. An earlier decision no longer counts.
-void guard(S3Call& call, Admission further = {});
+void guard(S3Call& call, AdmissionCheck further = {});
 
 // Checks the rights on the request's bucket or object, and x-amz-expected-bucket-owner.
 Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts);

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/s3/address/foreign_parameters.h"
+#include "core/s3/known_parameters.h"
 #include "core/s3/policy/policy_actions.h"
-#include "core/s3/vocabulary.h"
 #include "nodes/gateway/s3/operations.h"
 
 namespace dogfs::nodes::s3api {
@@ -46,9 +46,9 @@ std::unexpected<s3::Error> not_supported(std::string_view what) {
                     "{} is not supported. The manual lists the supported operations.", what);
 }
 
-Target target_of(const S3Call& call) {
-  if (call.bucket_name().empty()) return Target::kService;
-  return call.key().empty() ? Target::kBucket : Target::kObject;
+OperationTarget target_of(const S3Call& call) {
+  if (call.bucket_name().empty()) return OperationTarget::kService;
+  return call.key().empty() ? OperationTarget::kBucket : OperationTarget::kObject;
 }
 
 std::string parameters_of(const Operation& operation) {
@@ -56,7 +56,7 @@ std::string parameters_of(const Operation& operation) {
 }
 
 // The result refers to `parameters`.
-s3::Vocabulary vocabulary_of(const Operation& operation, std::string_view parameters) {
+s3::KnownParameters vocabulary_of(const Operation& operation, std::string_view parameters) {
   const auto& own = operation.headers;
   return {http::trimmed(parameters),
           {kCommonHeaders, kBodyHeaders, own[0], own[1], own[2], own[3]}};
@@ -68,11 +68,11 @@ bool ignores_parameter(const Operation& operation, std::string_view name, std::s
   if (is_upload(operation)) return s3::upload_ignores(name, value);
   if (operation.method != "GET" && operation.method != "HEAD") return false;
   // The option of a listing changes nothing if it is empty, or if the operation lists nothing.
-  if (operation.target == Target::kBucket && name != "list-type" &&
+  if (operation.target == OperationTarget::kBucket && name != "list-type" &&
       (value.empty() || operation.parameters.empty()))
     return s3::object_read_ignores(name, "");
-  return operation.target == Target::kObject ? s3::object_read_ignores(name, value)
-                                             : s3::bucket_read_ignores(name);
+  return operation.target == OperationTarget::kObject ? s3::object_read_ignores(name, value)
+                                                      : s3::bucket_read_ignores(name);
 }
 
 // SDKs name the operation in x-id. Applications also make links for parts from links for PutObject.
@@ -111,7 +111,7 @@ std::string logged_action(const Operation& operation, bool of_version) {
 }
 
 const Operation* find_operation(const S3Call& call) {
-  const Target target = target_of(call);
+  const OperationTarget target = target_of(call);
   const auto all = operations();
   const auto found = std::ranges::find_if(all, [&](const Operation& row) {
     if (row.target != target || row.method != call.method()) return false;
@@ -125,7 +125,7 @@ const Operation* find_operation(const S3Call& call) {
 bool drop_foreign_parameters(S3Call& call) {
   if (call.operation == nullptr || call.query.empty()) return false;
   const std::string parameters = parameters_of(*call.operation);
-  const s3::Vocabulary known = vocabulary_of(*call.operation, parameters);
+  const s3::KnownParameters known = vocabulary_of(*call.operation, parameters);
   const auto is_foreign = [&](const auto& item) {
     return !s3::understands_parameter(known, item.first, item.second) &&
            ignores_parameter(*call.operation, item.first, item.second);

@@ -20,7 +20,7 @@ bool S3Call::header_is_true(std::string_view name) const {
 }
 
 Task<Done> S3Call::reserve(uint64_t bytes) const {
-  co_return translate(co_await exchange.reserve(bytes));
+  co_return to_s3_error(co_await exchange.reserve(bytes));
 }
 
 Task<Done> S3Call::answer(int status, http::Headers answer_headers) const {

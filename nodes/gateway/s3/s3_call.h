@@ -9,7 +9,7 @@
 
 #include "core/env/env.h"
 #include "core/http/percent.h"
-#include "core/s3/address/host.h"
+#include "core/s3/address/virtual_host.h"
 #include "core/s3/error.h"
 #include "core/s3/signature.h"
 #include "core/s3/xml.h"
@@ -27,7 +27,7 @@ inline constexpr std::string_view kSignatureV2 = "AWS";
 inline constexpr std::string_view kSignatureV4 = "AWS4-HMAC-SHA256";
 
 // How a request was signed.
-struct Signature {
+struct SignatureDetails {
   std::string_view version;              // the value of s3:signatureversion; empty if unsigned
   std::string_view place;                // the value of s3:authType
   std::optional<int64_t> time;           // signing time in seconds; absent for SigV2 URLs
@@ -46,9 +46,9 @@ struct S3Call {
   http::Query query = {};
   // Includes the x-amz-* parameters of a presigned URL. For a POST form, holds the form's fields.
   http::Headers headers = {};
-  s3::Host host = {};
+  s3::VirtualHost host = {};
   const Operation* operation = nullptr;
-  Signature signature = {};
+  SignatureDetails signature = {};
   Caller caller = {};
   // Bucket, key and version. Every call of the store with it checks the operation's rights.
   ObjectRequest request = {};

@@ -31,7 +31,7 @@ Task<Done> authenticate_v2(S3Call& call, s3::AuthorizationV2 authorization) {
   CO_TRY(holder, co_await call.access.find_key(authorization.access_key, call.session_token()));
   CO_TRY_VOID(s3::verify_v2({request.method, request.path, request.query, call.headers},
                             authorization, call.host.bucket, holder.secret,
-                            call.access.signers_now().seconds()));
+                            call.access.signature_clock_now().seconds()));
   call.signature.version = s3api::kSignatureV2;
   call.signature.place = signature_place(authorization.expires.has_value());
   if (!authorization.expires)
@@ -113,7 +113,7 @@ Task<> S3Service::serve(HttpExchange& exchange) {
                    metadata::shown(request.path), error_name(done.error().code),
                    metadata::shown(done.error().message));
   if (call.caller.anonymous() && is_failed_login(done.error()))
-    co_await access_.failed_logins().add(exchange, LoginWay::kS3,
+    co_await access_.failed_logins().add(exchange, LoginMethod::kS3,
                                          std::string(error_name(done.error().code)));
   co_await answer_error(call, with_host_advice(call, done.error()));
 }
@@ -180,7 +180,7 @@ Task<Done> S3Service::authenticate(S3Call& call) {
   const auto known = signing_keys_.find(name);
   std::string key = known != signing_keys_.end() ? known->second
                                                  : signing_key(holder.secret, authorization->scope);
-  CO_TRY_VOID(verify(sent, *authorization, key, call.access.signers_now().seconds()));
+  CO_TRY_VOID(verify(sent, *authorization, key, call.access.signature_clock_now().seconds()));
   if (signing_keys_.size() >= kSigningKeysMax) signing_keys_.clear();
   signing_keys_.try_emplace(name, key);
   call.signature = {.version = s3api::kSignatureV4,

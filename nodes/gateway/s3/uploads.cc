@@ -6,7 +6,7 @@
 #include "nodes/access/decision.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/objects/completion.h"
-#include "nodes/gateway/objects/file_source.h"
+#include "nodes/gateway/objects/object_file_source.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/condition_keys.h"
 #include "nodes/gateway/s3/copy_source.h"
@@ -98,7 +98,7 @@ Task<Done> with_upload(S3Call& call, Task<Done> (*step)(S3Call&, ObjectRequest&)
   if (found) co_return done;
   call.headers = std::move(headers);
   call.labels.clear();
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   co_return std::unexpected(found.error());
 }
 
@@ -178,7 +178,7 @@ s3::Result<http::ByteRange> copied_range(const S3Call& call, uint64_t size) {
 void add_abort_headers(const S3Call& call, WallTime begun) {
   const auto& lifecycle = call.bucket().lifecycle;
   if (!lifecycle) return;
-  const s3::Expiry expiry = lifecycle->of_upload(call.key(), begun.seconds());
+  const s3::LifecycleExpiry expiry = lifecycle->expiry_of_upload(call.key(), begun.seconds());
   if (expiry.rule.empty()) return;
   call.add_header("x-amz-abort-date", http::http_date(expiry.at));
   call.add_header("x-amz-abort-rule-id", http::percent_encode(expiry.rule));
@@ -220,8 +220,8 @@ Task<Done> store_copied_part(S3Call& call, ObjectRequest& lookup) {
   CO_TRY(source, co_await find_copy_source(call));
   CO_TRY(range, copied_range(call, source.object.length));
   CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
-  FileSource bytes(call.objects.reader_of(source.request), source.object.file, range.offset,
-                   range.length, source.request.encryption.customer_key);
+  ObjectFileSource bytes(call.objects.reader_of(source.request), source.object.file, range.offset,
+                         range.length, source.request.encryption.customer_key);
   bytes.expect(source.request.bucket->name, source.object);
   ObjectBody::Expected expected;
   expected.length = range.length;

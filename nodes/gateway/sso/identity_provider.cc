@@ -45,8 +45,8 @@ Task<Result<std::string>> IdentityProvider::login_url(Login login) {
                                     oidc::LoginSecrets(login.seed), login.redirect);
 }
 
-Task<Result<oidc::Person>> IdentityProvider::finish_login(Login login,
-                                                          oidc::AuthorizationAnswer answer) {
+Task<Result<oidc::SsoIdentity>> IdentityProvider::finish_login(Login login,
+                                                               oidc::AuthorizationAnswer answer) {
   CO_TRY(published, co_await published_for_logins());
   if (login.seed.empty())
     co_return fail(Code::kDenied,
@@ -65,8 +65,8 @@ Task<Result<oidc::Person>> IdentityProvider::finish_login(Login login,
 }
 
 // By default a provider tells name and groups only at its UserInfo endpoint (Core, section 5.4).
-Task<Result<oidc::Person>> IdentityProvider::complete(oidc::Person person,
-                                                      oidc::ProviderRequest user_info) {
+Task<Result<oidc::SsoIdentity>> IdentityProvider::complete(oidc::SsoIdentity person,
+                                                           oidc::ProviderRequest user_info) {
   CO_TRY(claims, co_await client_.fetch(std::move(user_info)));
   CO_TRY(described, oidc::read_person(claims, options_.claims));
   if (described.subject != person.subject)
@@ -75,13 +75,13 @@ Task<Result<oidc::Person>> IdentityProvider::complete(oidc::Person person,
   co_return described;
 }
 
-Task<Result<oidc::Person>> IdentityProvider::accept_token(std::string token) {
+Task<Result<oidc::SsoIdentity>> IdentityProvider::accept_token(std::string token) {
   CO_TRY_VOID(check_configured());
   co_return co_await verify(std::move(token), std::nullopt);
 }
 
-Task<Result<oidc::Person>> IdentityProvider::verify(std::string text,
-                                                    std::optional<std::string> nonce) {
+Task<Result<oidc::SsoIdentity>> IdentityProvider::verify(std::string text,
+                                                         std::optional<std::string> nonce) {
   CO_TRY(token, oidc::read_token(text));
   const oidc::TokenRules rules{.issuer = options_.rules.issuer,
                                .client_id = registration_.id,
@@ -94,7 +94,7 @@ Task<Result<oidc::Person>> IdentityProvider::verify(std::string text,
   co_return oidc::read_person(token.claims, options_.claims);
 }
 
-std::string session_detail(const oidc::Person& person, const oidc::TemporaryKey& key) {
+std::string session_detail(const oidc::SsoIdentity& person, const oidc::TemporaryKey& key) {
   return fmt::format("subject={} id={} groups={} access_key={} session={} ends={}", person.subject,
                      key.person_id, fmt::join(key.groups, ","), key.access_key, key.session_name,
                      http::iso_date(key.ends));

@@ -42,15 +42,16 @@ class IdentityProvider {
   std::string make_seed();
   // The provider's page for this login.
   Task<Result<std::string>> login_url(Login login);
-  Task<Result<oidc::Person>> finish_login(Login login, oidc::AuthorizationAnswer answer);
+  Task<Result<oidc::SsoIdentity>> finish_login(Login login, oidc::AuthorizationAnswer answer);
 
   // Verifies a token that a program got from the provider by itself.
-  Task<Result<oidc::Person>> accept_token(std::string token);
+  Task<Result<oidc::SsoIdentity>> accept_token(std::string token);
 
  private:
   Task<Result<ProviderCache::Pointer>> published_for_logins();
-  Task<Result<oidc::Person>> verify(std::string text, std::optional<std::string> nonce);
-  Task<Result<oidc::Person>> complete(oidc::Person person, oidc::ProviderRequest user_info);
+  Task<Result<oidc::SsoIdentity>> verify(std::string text, std::optional<std::string> nonce);
+  Task<Result<oidc::SsoIdentity>> complete(oidc::SsoIdentity person,
+                                           oidc::ProviderRequest user_info);
 
   Env& env_;
   const SsoOptions options_;
@@ -60,6 +61,6 @@ class IdentityProvider {
 };
 
 // For the audit log: whose session begins, with which key, and until when.
-std::string session_detail(const oidc::Person& person, const oidc::TemporaryKey& key);
+std::string session_detail(const oidc::SsoIdentity& person, const oidc::TemporaryKey& key);
 
 }  // namespace dogfs::nodes

@@ -66,7 +66,7 @@ Task<Result<ProviderCache::Pointer>> ProviderCache::fetch() {
   CO_TRY(document, co_await client_.fetch({.url = std::move(url)}));
   CO_TRY(metadata, oidc::read_metadata(document, issuer_));
   CO_TRY(listed, co_await client_.fetch({.url = metadata.keys}));
-  CO_TRY(keys, oidc::KeySet::read(listed));
+  CO_TRY(keys, oidc::JsonWebKeySet::read(listed));
   co_return std::make_shared<const Published>(std::move(metadata), std::move(keys), asked);
 }
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/oidc/key_set.h"
+#include "core/oidc/json_web_key_set.h"
 #include "nodes/gateway/sso/provider_client.h"
 
 namespace dogfs::nodes {
@@ -16,7 +16,7 @@ class ProviderCache {
  public:
   struct Published {
     oidc::ProviderMetadata metadata;
-    oidc::KeySet keys;
+    oidc::JsonWebKeySet keys;
     Instant asked;  // when the fetch began
   };
   using Pointer = std::shared_ptr<const Published>;

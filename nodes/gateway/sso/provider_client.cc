@@ -9,7 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/rpc/waits.h"
-#include "nodes/gateway/http/patient_stream.h"
+#include "nodes/gateway/http/idle_timeout_stream.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -72,7 +72,7 @@ Task<Result<ProviderClient::Answer>> ProviderClient::exchange(oidc::ProviderRequ
   const oidc::Url& url = request.url;
   CO_TRY(plain, co_await connect_patiently(env_, {url.host, url.port}, kProviderLimit));
   CO_TRY(secured, url.https ? tls_.secure(std::move(plain), url.host) : std::move(plain));
-  PatientStream stream(env_, secured, kProviderLimit);
+  IdleTimeoutStream stream(env_, secured, kProviderLimit);
   const Error silent{Code::kUnavailable,
                      fmt::format("it was silent for {} s", kProviderLimit / 1s)};
   const std::string text = request_text(request);

@@ -36,8 +36,8 @@ bool is_ignored_parameter(std::string_view name) {
 StsResult<> check_names(const http::Query& parameters, std::set<std::string_view> known) {
   for (const auto& [name, value] : parameters)
     if (known.erase(name) == 0 && !is_ignored_parameter(name))
-      return invalid_parameter(
-          fmt::format("The parameter {} is not supported, or is given twice", oidc::cited(name)));
+      return invalid_parameter(fmt::format("The parameter {} is not supported, or is given twice",
+                                           oidc::quoted_for_message(name)));
   return {};
 }
 
@@ -72,7 +72,7 @@ StsResult<int64_t> read_duration(std::optional<std::string_view> text, int64_t s
 }
 
 bool concerns_other_services(const nlohmann::json& statement) {
-  const auto actions = oidc::texts_member(statement, "Action");
+  const auto actions = oidc::string_list_member(statement, "Action");
   return !actions.empty() && !statement.contains("NotAction") &&
          std::ranges::all_of(actions, [](const std::string& action) {
            return action.starts_with("kms:") || action.starts_with("glue:");
@@ -96,7 +96,7 @@ StsResult<std::string> read_session_policy(std::optional<std::string_view> text)
         .message = fmt::format("A session policy has at most {} bytes", kSessionPolicyBytesMax)});
   // The parser stops at a zero byte, and would leave the rest unchecked.
   std::string kept = text->contains('\0') ? "" : without_other_services(*text);
-  const auto policy = s3::Policy::of_user(kept);
+  const auto policy = s3::Policy::parse_user_policy(kept);
   if (policy) return kept;
   return std::unexpected(
       StsError{.code = "MalformedPolicyDocument", .message = policy.error().message});

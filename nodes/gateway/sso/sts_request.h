@@ -32,7 +32,7 @@ std::string_view sts_action_name(StsAction action);
 struct StsRequest {
   StsAction action = StsAction::kGetCallerIdentity;
   std::string token = {};  // the identity provider's token
-  SessionWish wish = {};
+  SessionRequest wish = {};
 };
 
 // Refuses each action and parameter that it does not understand. `seconds_max` is that of single

@@ -16,13 +16,16 @@ namespace {
 constexpr size_t kStsBodyBytesMax = 32 * limits::kKiB;  // a token, and a policy that is encoded
 constexpr std::string_view kStsNamespace = "https://sts.amazonaws.com/doc/2011-06-15/";
 
-std::unexpected<StsError> bad_proof(int status, std::string_view code, std::string message) {
+std::unexpected<StsError> bad_credential_error(int status, std::string_view code,
+                                               std::string message) {
   return std::unexpected(StsError{status, code, std::move(message), true});
 }
 
 std::unexpected<StsError> token_refusal(const Error& error) {
-  if (error.is(Code::kDenied)) return bad_proof(400, "InvalidIdentityToken", error.message);
-  if (error.is(Code::kDeadline)) return bad_proof(400, "ExpiredTokenException", error.message);
+  if (error.is(Code::kDenied))
+    return bad_credential_error(400, "InvalidIdentityToken", error.message);
+  if (error.is(Code::kDeadline))
+    return bad_credential_error(400, "ExpiredTokenException", error.message);
   const bool outage = error.is(Code::kUnavailable);
   return std::unexpected(
       StsError{400, outage ? "IDPCommunicationError" : "InvalidIdentityToken", error.message});
@@ -89,8 +92,8 @@ std::string error_document(const HttpExchange& exchange, const StsError& error) 
 }
 
 std::string session_arn(const Caller& caller, std::string_view session_name) {
-  return fmt::format("arn:aws:sts:::assumed-role/{}/{}", caller.by_sign_on() ? "sso" : caller.name,
-                     session_name);
+  return fmt::format("arn:aws:sts:::assumed-role/{}/{}",
+                     caller.uses_single_sign_on() ? "sso" : caller.name, session_name);
 }
 
 void write_role_user(s3::XmlWriter& xml, const Caller& caller, std::string_view session_name) {
@@ -107,7 +110,8 @@ void write_credentials(s3::XmlWriter& xml, const oidc::TemporaryKey& key, std::s
 std::string caller_identity(const HttpExchange& exchange, const Access::Holder& holder) {
   const Caller& caller = holder.caller;
   return sts_answer(exchange, "GetCallerIdentity", [&](s3::XmlWriter& xml) {
-    xml.text("Arn", caller.by_sign_on() ? session_arn(caller, holder.session_name) : caller.arn());
+    xml.text("Arn", caller.uses_single_sign_on() ? session_arn(caller, holder.session_name)
+                                                 : caller.arn());
     xml.text("UserId", caller.id).text("Account", caller.id);
   });
 }
@@ -138,7 +142,7 @@ Task<> StsService::serve(HttpExchange& exchange) {
     const StsError error = document.error();
     note.error = error.code;
     if (error.failed_login)
-      co_await access_.failed_logins().add(exchange, LoginWay::kSts, error.message);
+      co_await access_.failed_logins().add(exchange, LoginMethod::kSts, error.message);
     response.status = error.status;
     document = error_document(exchange, error);
   }
@@ -156,7 +160,7 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
   CO_TRY(request, read_sts_request(*parameters, provider_.options().rules.seconds_max));
   sent.note->operation = fmt::format("sts:{}", sts_action_name(request.action));
   if (request.action == StsAction::kAssumeRoleWithWebIdentity)
-    co_return co_await trade_token(exchange, std::move(request));
+    co_return co_await exchange_token(exchange, std::move(request));
   std::string token(http::find(*parameters, "X-Amz-Security-Token")
                         .value_or(sent.headers.get("x-amz-security-token")));
   CO_TRY(signer, co_await find_signer(exchange, std::move(body), std::move(token)));
@@ -166,7 +170,7 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
     const auto key = co_await access_.users().find_key(signer.caller.access_key);
     // A key that was removed just now still counts, as for every other request.
     if (!key && !key.error().is(Code::kNotFound))
-      co_return std::unexpected(as_sts(translate(key.error())));
+      co_return std::unexpected(as_sts(to_s3_error(key.error())));
     if (key && key->expires)
       request.wish.seconds =
           std::min(request.wish.seconds, *key->expires - env_.wall_now().seconds());
@@ -174,7 +178,8 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
   co_return begin_key_session(exchange, signer, request);
 }
 
-Task<StsResult<std::string>> StsService::trade_token(HttpExchange& exchange, StsRequest request) {
+Task<StsResult<std::string>> StsService::exchange_token(HttpExchange& exchange,
+                                                        StsRequest request) {
   const auto person = co_await provider_.accept_token(std::move(request.token));
   if (!person) co_return token_refusal(person.error());
   TemporaryKeys& keys = access_.temporary_keys();
@@ -183,7 +188,7 @@ Task<StsResult<std::string>> StsService::trade_token(HttpExchange& exchange, Sts
   exchange.request().note->detail = session_detail(*person, key);
   const auto caller = co_await keys.admit(*person, key);
   if (!caller && caller.error().code == s3::ErrorCode::kAccessDenied)
-    co_return bad_proof(403, "AccessDenied", caller.error().message);
+    co_return bad_credential_error(403, "AccessDenied", caller.error().message);
   CO_TRY_VOID(as_sts(caller));
   co_return sts_answer(exchange, "AssumeRoleWithWebIdentity", [&](s3::XmlWriter& xml) {
     xml.text("SubjectFromWebIdentityToken", s3::xml_text(person->subject));
@@ -206,7 +211,7 @@ StsResult<std::string> StsService::begin_key_session(const HttpExchange& exchang
                                                .facts = http_facts(exchange.request()),
                                                .action = note.operation,
                                                .now = env_.wall_now().seconds()});
-  if (verdict.ruling.judgement == s3::Judgement::kDenied)
+  if (verdict.ruling.decision == s3::PolicyDecision::kDenied)
     return std::unexpected(StsError{
         403, "AccessDenied", fmt::format("A policy of {} denies {}", note.user, note.operation)});
   const KeySession session = make_key_session(env_, parent, request.wish);
@@ -233,7 +238,7 @@ Task<StsResult<Access::Holder>> StsService::find_signer(HttpExchange& exchange, 
   CO_TRY(holder,
          as_sts(co_await access_.find_key(authorization->access_key, std::move(session_token))));
   CO_TRY_VOID(as_sts(verify(sent, *authorization, signing_key(holder.secret, authorization->scope),
-                            access_.signers_now().seconds())));
+                            access_.signature_clock_now().seconds())));
   request.note->user = holder.caller.name;
   access_.note_use(holder.caller, "s3");
   co_return holder;

@@ -22,7 +22,7 @@ class StsService {
  private:
   // These give the XML of the answer.
   Task<StsResult<std::string>> handle(HttpExchange& exchange);
-  Task<StsResult<std::string>> trade_token(HttpExchange& exchange, StsRequest request);
+  Task<StsResult<std::string>> exchange_token(HttpExchange& exchange, StsRequest request);
   StsResult<std::string> begin_key_session(const HttpExchange& exchange,
                                            const Access::Holder& parent, const StsRequest& request);
 

@@ -14,14 +14,14 @@
 namespace dogfs::nodes {
 namespace {
 
-bool is_silent_only_here(const DataPath& path) {
+bool is_unreachable_only_from_here(const DataPath& path) {
   return path.heard && path.state == DataPath::State::kSilent;
 }
 
 std::optional<Finding> unreachable_finding(const DataPaths& paths) {
   std::set<std::string> machines;
   for (const DataPath& path : paths.all)
-    if (path.to_chunk_server && is_silent_only_here(path) &&
+    if (path.to_chunk_server && is_unreachable_only_from_here(path) &&
         !placement::is_loopback_address(path.address))
       machines.insert(placement::machine_of(path.address));
   if (machines.size() < 2 || !reaches_no_chunk_server(paths)) return std::nullopt;
@@ -48,13 +48,13 @@ std::optional<Finding> loopback_finding(const placement::ClusterMap& map, const 
       machines.insert(placement::machine_of(node.address));
   }
   const bool elsewhere = std::ranges::any_of(paths.all, [](const DataPath& path) {
-    return is_silent_only_here(path) && placement::is_loopback_address(path.address);
+    return is_unreachable_only_from_here(path) && placement::is_loopback_address(path.address);
   });
   if (servers.empty() || machines.size() < (elsewhere ? 1U : 2U)) return std::nullopt;
   return Finding{"LOOPBACK_ADDRESS", false,
                  fmt::format("{} {}, which other machines cannot reach", fmt::join(servers, ", "),
-                             agreeing(servers.size(), "advertises a loopback address",
-                                      "advertise loopback addresses")),
+                             singular_or_plural(servers.size(), "advertises a loopback address",
+                                                "advertise loopback addresses")),
                  "restart each server with an address of its machine in --listen and --advertise"};
 }
 
@@ -64,8 +64,9 @@ std::optional<Finding> gateways_finding(const GroupView& group) {
   return Finding{
       "GATEWAY_CUT_OFF", false,
       fmt::format("the {} at {} {} no chunk server",
-                  agreeing(gateways.size(), "gateway", "gateways"), fmt::join(gateways, ", "),
-                  agreeing(gateways.size(), "reaches", "reach")),
+                  singular_or_plural(gateways.size(), "gateway", "gateways"),
+                  fmt::join(gateways, ", "),
+                  singular_or_plural(gateways.size(), "reaches", "reach")),
       "run dogfs status on the gateway's machine, and check its routes, firewall and MTU"};
 }
 

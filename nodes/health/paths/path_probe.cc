@@ -15,9 +15,9 @@ namespace {
 constexpr size_t kEchoesAtOnceMax = 8;  // a third of a second at 2 Mbit/s
 constexpr int kNewConnectionsStuck = 2;
 
-class PathSurvey {
+class PathProber {
  public:
-  PathSurvey(Env& env, GroupAdmin& admin)
+  PathProber(Env& env, GroupAdmin& admin)
       : env_(env),
         kept_(admin.probe_connections()),
         far_(4 * admin.round_trip()),
@@ -45,20 +45,22 @@ class PathSurvey {
     path.state = State::kSilent;
     const Address address = address_of(path);
     if (address.host.empty()) co_return;
-    if (path.doubted && !co_await rpc::knock(env_, address, waits::kGlance + far_)) co_return;
+    if (path.doubted && !co_await rpc::probe_with_hello(env_, address, waits::kGlance + far_))
+      co_return;
     kept_.prepare(address);
     while (echoes_ == kEchoesAtOnceMax) co_await echo_ended_.wait();
     ++echoes_;
     co_await echo(kept_, path, waits::kAnswer + far_);
     --echoes_;
     echo_ended_.notify();
-    if (!path.works()) co_await look_closer(path);
+    if (!path.works()) co_await diagnose_path(path);
   }
 
   // One stuck echo may be bad luck on a busy link, or a server that paused.
-  Task<> look_closer(DataPath& path) {
+  Task<> diagnose_path(DataPath& path) {
     for (int stuck = 0;; ++stuck) {
-      const auto small = co_await rpc::knock(env_, address_of(path), waits::kAnswer + far_);
+      const auto small =
+          co_await rpc::probe_with_hello(env_, address_of(path), waits::kAnswer + far_);
       if (!small) path.state = State::kSilent;
       if (!small || stuck == kNewConnectionsStuck) co_return;
       path.local = small->local;
@@ -92,7 +94,8 @@ class PathSurvey {
   }
 
   Task<> locate(DataPath& path) {
-    const auto small = co_await rpc::knock(env_, address_of(path), waits::kAnswer + far_);
+    const auto small =
+        co_await rpc::probe_with_hello(env_, address_of(path), waits::kAnswer + far_);
     path.local = small && small->local;
   }
 
@@ -125,7 +128,7 @@ std::vector<DataPath> paths_in(const placement::ClusterMap& map) {
 }
 
 Task<std::vector<DataPath>> probe_paths(Env& env, GroupAdmin& admin, std::vector<DataPath> paths) {
-  PathSurvey survey(env, admin);
+  PathProber survey(env, admin);
   co_await nursery(env, [&](Nursery& children) { return survey.run(children, paths); });
   co_return paths;
 }

@@ -25,7 +25,7 @@ Task<> Adoption::begin_term() {
   // Only a cluster that was imported or recovered has shards to adopt.
   while (in_term() && !is_needed()) co_await env_.sleep(4 * pause());
   if (!in_term()) co_return;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes()) reports_.want(id);
+  for (const auto& [id, node] : group_.state().cluster_map().nodes()) reports_.request_report(id);
 }
 
 Task<> Adoption::turn(Term) {
@@ -75,18 +75,19 @@ Task<> Adoption::adopt_from(NodeId node) {
        --left) {
     const metadata::FoundShard shard = waiting.front();
     waiting.pop_front();
-    if (metadata::adopted(tables, shard))
+    if (metadata::row_after_adoption(tables, shard))
       due.shards.push_back(shard);
     else if (metadata::is_ahead_of_row(tables, shard))
       waiting.push_back(shard);
   }
-  if (waiting.size() < kCandidatesMax / 2 && overflowed_.erase(node) > 0) reports_.want(node);
+  if (waiting.size() < kCandidatesMax / 2 && overflowed_.erase(node) > 0)
+    reports_.request_report(node);
   if (due.shards.empty()) co_return;
   const size_t count = due.shards.size();
   if (co_await group_.propose(std::move(due)))
     env_.log().info("{} moved shards were adopted on node {}", count, node);
   else
-    reports_.want(node);
+    reports_.request_report(node);
 }
 
 // A proposal that fails is made again at the next turn.

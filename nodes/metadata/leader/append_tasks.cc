@@ -7,8 +7,8 @@
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
-#include "core/placement/room.h"
-#include "core/repair/need.h"
+#include "core/placement/space_level.h"
+#include "core/repair/repair_need.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -184,8 +184,8 @@ bool AppendTasks::could_be_wider(const AppendBlock& block) const {
   const auto& state = group_.state();
   if (block.shards.size() >= limits::kAppendReplicas) return false;
   const auto row = state.tables().block(block.block);
-  if (!row || !repair::is_narrow(*row)) return false;
-  return placement::servers_with_room(state.cluster_map(), limits::kBlockBytesMin) >
+  if (!row || !repair::is_underreplicated_log(*row)) return false;
+  return placement::servers_with_space(state.cluster_map(), limits::kBlockBytesMin) >
          block.shards.size();
 }
 

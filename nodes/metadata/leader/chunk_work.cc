@@ -22,7 +22,7 @@ namespace {
 constexpr int kBudgetsPerReportPage = 16;
 constexpr Duration kRestInReportPage = 5ms;
 
-Testimony testimony_of(const proto::HeartbeatRequest& request) {
+SeenLogPosition seen_log_position_of(const proto::HeartbeatRequest& request) {
   constexpr uint32_t kIncarnationMax = (1u << kIncarnationBits) - 1;
   const proto::LogMark mark = request.furthest.value_or(proto::LogMark());
   return {.node = request.node,
@@ -42,7 +42,7 @@ std::set<BlockId> blocks_in_progress(const proto::HeartbeatRequest& request,
 
 // Trims the page down to these slots. Returns the block id at which the page now ends, or 0 if its
 // end is unchanged.
-BlockId cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
+BlockId restrict_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
   std::erase_if(page.shards,
                 [&](const auto& shard) { return !slots.contains(slot_of(shard.block)); });
   if (slots.last == metadata::kSlots - 1) return {};
@@ -57,7 +57,7 @@ BlockId cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots)
 }  // namespace
 
 Task<Result<void>> ChunkWork::hear(proto::HeartbeatRequest request) {
-  return parts_.rollback.hear(testimony_of(request));
+  return parts_.rollback.hear(seen_log_position_of(request));
 }
 
 void ChunkWork::note(const proto::HeartbeatRequest& request) {
@@ -89,7 +89,7 @@ Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply&
 bool ChunkWork::wants_heartbeats() const {
   return parts_.deletion.has_orders() || parts_.orphans.has_orders() ||
          parts_.append_tasks.has_work() || parts_.rewrites.has_work() || parts_.repair.has_work() ||
-         !parts_.rollback.vouches();
+         !parts_.rollback.confirms_log_position();
 }
 
 bool ChunkWork::awaits(NodeId node) const {
@@ -100,10 +100,10 @@ bool ChunkWork::awaits(NodeId node) const {
          parts_.repair.has_work_for(node) || parts_.rollback.awaits(node);
 }
 
-std::optional<proto::LogMark> ChunkWork::vouched_mark() const {
+std::optional<proto::LogMark> ChunkWork::confirmed_log_mark() const {
   const LogIndex applied = parts_.group.host().applied();
   const auto term = parts_.group.host().core().log().term_at(applied);
-  if (!term || !parts_.rollback.vouches()) return std::nullopt;
+  if (!term || !parts_.rollback.confirms_log_position()) return std::nullopt;
   return proto::LogMark{parts_.group.state().settings().incarnation.value, applied, *term};
 }
 
@@ -112,11 +112,11 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
   const metadata::SlotRange slots = state.tables().local().slots();
   if (!slots.contains(slot_of(page.after.next())))
     co_return fail(Code::kUnavailable, "the group has just been split; report again");
-  const BlockId cut_at = cut_to_slots(page, slots);
+  const BlockId cut_at = restrict_to_slots(page, slots);
   const Term term = parts_.group.term();
   proto::ShardReportReply reply;
   const NodeId node = page.node;
-  Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
+  SeenLogPosition testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
   for (int budgets = 1;; ++budgets) {
     for (const auto& orphan : compare(state, page, parts_.group.budget(), reply)) {
       if (!MUTANT("M420", "shards without a block row are not orphans") ||
@@ -171,7 +171,7 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
                                     .generation = verdict.generation,
                                     .until = {}});
   // An earlier proposal of the same shard checks may have been applied after it timed out.
-  if (verdicts_in_doubt_.erase(node) > 0) parts_.repair.shards_changed();
+  if (unconfirmed_verdicts_.erase(node) > 0) parts_.repair.shards_changed();
   // The block may have moved to a new group. The server repeats its shard checks, which are routed
   // there once the split is known.
   const metadata::SlotRange slots = parts_.group.state().tables().local().slots();
@@ -185,10 +185,10 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
   const uint32_t version = parts_.group.state().settings().cluster_version;
   // An old build would stop at the entry. The server repeats its shard checks until the upgrade.
   if (!metadata::check_version({.operation = entry}, version)) co_return 0;
-  verdicts_in_doubt_.insert(node);  // before the wait, which may be cancelled
+  unconfirmed_verdicts_.insert(node);  // before the wait, which may be cancelled
   const auto done = co_await parts_.group.propose(entry);
   parts_.repair.shards_changed();
-  if (done) verdicts_in_doubt_.erase(node);
+  if (done) unconfirmed_verdicts_.erase(node);
   co_return done ? count : 0;
 }
 

@@ -55,7 +55,7 @@ class ChunkWork {
   // Like wants_heartbeats(), for one chunk server.
   bool awaits(NodeId node) const;
   // The log position that chunk servers may remember; nothing until a rollback is ruled out.
-  std::optional<proto::LogMark> vouched_mark() const;
+  std::optional<proto::LogMark> confirmed_log_mark() const;
 
  private:
   Task<bool> record_deleted(metadata::AckDeleted deleted);
@@ -66,7 +66,7 @@ class ChunkWork {
 
   Env& env_;
   const Parts parts_;
-  std::set<NodeId> verdicts_in_doubt_;  // servers whose last verdicts were not confirmed
+  std::set<NodeId> unconfirmed_verdicts_;  // servers whose last verdicts were not confirmed
 };
 
 }  // namespace dogfs::nodes

@@ -150,7 +150,8 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
     if (former.ordered || awaits_adoption(state.tables(), block, former.name.generation)) continue;
     // Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the
     // next attempt, which a log that lacks a replica may wait for.
-    const Grace grace = garbage().held_up().contains(block) ? Grace::kNone : Grace::kByRoom;
+    const Grace grace =
+        garbage().blocked_conversions().contains(block) ? Grace::kNone : Grace::kByRoom;
     all.push_back({former.name, former.clock, grace, std::move(former.shards)});
   }
   return all;
@@ -193,8 +194,8 @@ int64_t Deletion::free_percent(NodeId node) const {
   const bool heard = known != nullptr && (known->state == placement::NodeState::kLive ||
                                           known->state == placement::NodeState::kDraining);
   if (!heard || known->capacity_bytes < 100) return 100;
-  const uint64_t percent =
-      placement::free_for(*known, placement::RoomUse::kNewData) / (known->capacity_bytes / 100);
+  const uint64_t percent = placement::free_bytes_for(*known, placement::SpaceUse::kNewData) /
+                           (known->capacity_bytes / 100);
   return static_cast<int64_t>(std::min<uint64_t>(100, percent));
 }
 
@@ -263,7 +264,7 @@ std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
   const metadata::StateMachine& state = group_.state();
   if (state.settings().cluster_version < metadata::kGenerationsDeletedVersion) return std::nullopt;
   for (const auto budget = group_.budget(); budget.left();) {
-    const BlockId block = garbage().held_up().next(held_up_seen_);
+    const BlockId block = garbage().blocked_conversions().next(held_up_seen_);
     held_up_seen_ = block;
     if (!block) break;
     for (const auto& shard : metadata::ordered_shards(*state.tables().block(block))) {

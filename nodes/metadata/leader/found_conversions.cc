@@ -12,8 +12,8 @@ constexpr Duration kOtherReportsWithin = waits::kDiskAnswer;
 constexpr Duration kLateServersWithin = waits::kDeadAfter;
 
 // Picks one copy of each shard. A move leaves the old copy behind, so the later placement wins.
-std::vector<metadata::FoundShard> one_of_each(const metadata::Tables& tables,
-                                              std::vector<metadata::FoundShard> all) {
+std::vector<metadata::FoundShard> one_copy_per_shard(const metadata::Tables& tables,
+                                                     std::vector<metadata::FoundShard> all) {
   std::ranges::sort(all, std::greater(), [](const metadata::FoundShard& shard) {
     return std::tuple(shard.placement, shard.index, shard.node);
   });
@@ -22,7 +22,7 @@ std::vector<metadata::FoundShard> one_of_each(const metadata::Tables& tables,
     const bool taken = std::ranges::any_of(chosen, [&](const metadata::FoundShard& other) {
       return other.index == shard.index || other.node == shard.node;
     });
-    if (!taken && metadata::server_is_there(tables, shard.node)) chosen.push_back(shard);
+    if (!taken && metadata::server_is_present(tables, shard.node)) chosen.push_back(shard);
   }
   return chosen;
 }
@@ -54,7 +54,7 @@ std::vector<metadata::AdoptConversion> FoundConversions::due(const metadata::Tab
     ++at;
     if (now - found.since < kOtherReportsWithin) continue;
     metadata::AdoptConversion one{.length = name.length,
-                                  .shards = one_of_each(tables, found.shards)};
+                                  .shards = one_copy_per_shard(tables, found.shards)};
     const placement::Policy policy = metadata::recoded_policy(name.generation)
                                          .value_or(tables.block(name.block)->unmarked_policy());
     if (one.shards.size() < policy.min_shards() && now - found.since < kLateServersWithin) continue;

@@ -18,12 +18,13 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr int kLooksWhileBusy = 5;  // the loop runs this many times as often while tasks are out
-constexpr int kRestPerSurvey = 4;   // the pause between block scans, as a multiple of a scan's time
-constexpr Duration kSurveyRestMax = 30s;
+constexpr int kRestPerBlockScan =
+    4;  // the pause between block scans, as a multiple of a scan's time
+constexpr Duration kScanRestMax = 30s;
 constexpr size_t kLookedAtPerTurn = 4096;
 constexpr size_t kLookedAtPerHeartbeat = 128;
 constexpr uint32_t kFailingAfter = 2;  // failed attempts before a repair is reported as failing
-constexpr size_t kTroubleBytesMax = 512;
+constexpr size_t kFailureTextBytesMax = 512;
 constexpr int kRepairPatienceFactorMax = 32;
 constexpr size_t kMovesMax = 10'000;     // the most shard moves that are queued at a time
 constexpr size_t kUnreadableMax = 1000;  // the most unreadable blocks that are listed by id
@@ -35,12 +36,12 @@ constexpr size_t kLargeWeight = 8;
 constexpr uint64_t kBytesPerWeight = limits::kBlockBytesDefault / kLargeWeight;
 
 // The block's rank in the queue. Only urgent blocks get 0.
-int rank_of(const repair::Need& need) {
+int rank_of(const repair::RepairNeed& need) {
   if (MUTANT("M112", "blocks are repaired by age, whatever their margin")) return 1;
   return need.urgent() || !need.salvage.empty() ? 0 : std::max(need.margin, 1);
 }
 
-bool needs_work(const repair::Need& need) { return need.any() || !need.salvage.empty(); }
+bool needs_work(const repair::RepairNeed& need) { return need.any() || !need.salvage.empty(); }
 
 size_t weight_of(const metadata::BlockRow& row) {
   return std::clamp<size_t>(row.length / kBytesPerWeight, 1, kLargeWeight);
@@ -62,16 +63,16 @@ Task<> Repair::begin_term() {
 
 Task<> Repair::turn(Term) {
   if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
-  look_at_servers();
-  review();
+  check_server_changes();
+  review_assignments();
   while (!left_.empty() && env_.now() - left_.front().since >= kLeftCounts) left_.pop_front();
   const auto budget = group_.budget();
   follow_changes(budget);
-  if (!survey_ && survey_due()) begin_survey();
-  if (survey_) continue_survey(budget);
-  if (dispatch(kLookedAtPerTurn) || survey_ || !changed_.empty()) continue_soon();
-  if (servers_changed_ || surveys_for_servers() || !changed_.empty()) co_return;
-  signs_seen_ = signs();
+  if (!scan_ && scan_is_due()) begin_scan();
+  if (scan_) continue_scan(budget);
+  if (dispatch(kLookedAtPerTurn) || scan_ || !changed_.empty()) continue_soon();
+  if (servers_changed_ || scans_for_servers() || !changed_.empty()) co_return;
+  signs_seen_ = change_digest();
   unneeded_.clear();
   for (const auto& [id, since] : dead_)
     if (!found_.on_dead_server.contains(id))
@@ -101,7 +102,7 @@ void Repair::rows_replaced() {
   servers_changed_ = true;
 }
 
-void Repair::look_at_servers() {
+void Repair::check_server_changes() {
   silence_ = {};
   for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
@@ -116,20 +117,20 @@ void Repair::look_at_servers() {
     const Instant since = dead_.emplace(id, env_.now()).first->second;
     if (env_.now() - since < options_.rebuild_after) silence_.awaited.insert(id);
   }
-  const uint64_t signs = server_signs();
+  const uint64_t signs = server_state_digest();
   if (std::exchange(server_signs_seen_, signs) == signs) return;
   unsalvageable_.clear();
   servers_changed_ = true;
 }
 
 // A digest that changes whenever a block may have come to need repair.
-uint64_t Repair::signs() const {
+uint64_t Repair::change_digest() const {
   Digest digest;
   digest.add(group_.state().counters().blocks_below_full_width).add(shard_changes_);
-  return digest.add(server_signs()).value();
+  return digest.add(server_state_digest()).value();
 }
 
-uint64_t Repair::server_signs() const {
+uint64_t Repair::server_state_digest() const {
   Digest digest;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kChunk)
@@ -145,29 +146,29 @@ uint64_t Repair::server_signs() const {
 }
 
 // Changed rows need no full scan of the blocks. Changed servers do, and so does their free space.
-bool Repair::survey_due() const {
-  if (!surveyed_at_) return true;
-  const Duration since = env_.now() - *surveyed_at_;
-  if (since < std::min(kRestPerSurvey * survey_took_, kSurveyRestMax)) return false;
+bool Repair::scan_is_due() const {
+  if (!scanned_at_) return true;
+  const Duration since = env_.now() - *scanned_at_;
+  if (since < std::min(kRestPerBlockScan * scan_took_, kScanRestMax)) return false;
   if (servers_changed_) return true;
-  const bool lacks_room = !found_.without_room.empty();
-  if (lacks_room && group_.state().cluster_map().version() != map_seen_) return true;
+  const bool lacks_space = !found_.without_room.empty();
+  if (lacks_space && group_.state().cluster_map().version() != map_seen_) return true;
   if (given_.empty() && repaired_ != repaired_seen_ &&
-      (lacks_room || may_move_more_ || balance(options_.apart_percent).is_uneven()))
+      (lacks_space || may_move_more_ || balance(options_.apart_percent).is_uneven()))
     return true;
-  return since >= options_.survey_every &&
-         (may_move_more_ || balance(options_.apart_percent).signs() != room_signs_seen_);
+  return since >= options_.scan_every &&
+         (may_move_more_ || balance(options_.apart_percent).usage_digest() != space_digest_seen_);
 }
 
 // Only a full scan evens out the servers, because it counts the bytes of all moves together.
 void Repair::follow_changes(const metadata::RowBudget& budget) {
   if (changed_.empty()) return;
   const placement::FailureDomains domains(group_.state().cluster_map());
-  repair::Balance zones_only = balance(0);
+  repair::ShardBalancer zones_only = balance(0);
   while (!changed_.empty() && budget.left()) {
     const BlockId block = changed_.take();
     if (const auto row = group_.state().tables().block(block)) {
-      look_at(block, *row, domains, zones_only);
+      classify_block(block, *row, domains, zones_only);
     } else {
       found_.forget(block);
       attempts_.erase(block);
@@ -175,26 +176,26 @@ void Repair::follow_changes(const metadata::RowBudget& budget) {
   }
 }
 
-void Repair::begin_survey() {
-  survey_ = std::make_unique<Survey>(balance(options_.apart_percent), BlockId(), env_.now(),
-                                     std::exchange(servers_changed_, false));
+void Repair::begin_scan() {
+  scan_ = std::make_unique<BlockScan>(balance(options_.apart_percent), BlockId(), env_.now(),
+                                      std::exchange(servers_changed_, false));
   may_move_more_ = false;
   repaired_seen_ = repaired_;
-  room_signs_seen_ = survey_->balance.signs();
+  space_digest_seen_ = scan_->balance.usage_digest();
   map_seen_ = group_.state().cluster_map().version();
 }
 
-void Repair::continue_survey(const metadata::RowBudget& budget) {
+void Repair::continue_scan(const metadata::RowBudget& budget) {
   const placement::FailureDomains domains(group_.state().cluster_map());
-  survey_->after = repair::visit_blocks(group_.state(), survey_->after, budget,
-                                        [&](BlockId block, const metadata::BlockRow& row) {
-                                          look_at(block, row, domains, survey_->balance);
-                                        });
+  scan_->after = repair::visit_blocks(group_.state(), scan_->after, budget,
+                                      [&](BlockId block, const metadata::BlockRow& row) {
+                                        classify_block(block, row, domains, scan_->balance);
+                                      });
   may_move_more_ |= !found_.moves.empty();
-  if (survey_->after) return;
-  surveyed_at_ = env_.now();
-  survey_took_ = env_.now() - survey_->begun;
-  survey_.reset();
+  if (scan_->after) return;
+  scanned_at_ = env_.now();
+  scan_took_ = env_.now() - scan_->begun;
+  scan_.reset();
 }
 
 // Declares dead servers gone that no block needs, unless the cluster would then be too small for
@@ -215,10 +216,10 @@ Task<> Repair::forget_empty() {
   }
 }
 
-repair::Balance Repair::balance(uint32_t apart_percent) const {
-  std::map<NodeId, repair::Space> space;
+repair::ShardBalancer Repair::balance(uint32_t apart_percent) const {
+  std::map<NodeId, repair::ServerSpace> space;
   for (const auto& [node, server] : servers_) space.emplace(node, server.space);
-  for (const Left& left : left_) {
+  for (const LeftoverCopy& left : left_) {
     uint64_t& used = space[left.node].used_bytes;
     used -= std::min(used, left.bytes);
   }
@@ -226,11 +227,12 @@ repair::Balance Repair::balance(uint32_t apart_percent) const {
 }
 
 // Replaces the findings about one block.
-void Repair::look_at(BlockId block, const metadata::BlockRow& row,
-                     const placement::FailureDomains& domains, repair::Balance& balance) {
+void Repair::classify_block(BlockId block, const metadata::BlockRow& row,
+                            const placement::FailureDomains& domains,
+                            repair::ShardBalancer& balance) {
   found_.forget(block);
   if (repair::is_unused_pack(group_.state(), block, row)) return;
-  const repair::Need need = need_of(block, row);
+  const repair::RepairNeed need = need_of(block, row);
   // An open pack is sealed from the servers that are left once the dead ones count as gone.
   const bool does_without = row.pack && row.unsealed() && need.margin >= 0;
   if (!dead_.empty() && !row.is_garbage() && !does_without)
@@ -256,7 +258,7 @@ void Repair::look_at(BlockId block, const metadata::BlockRow& row,
   if (attempts(block) >= kFailingAfter) found_.add(found_.failing, block);
 }
 
-void Repair::note_need(BlockId block, const repair::Need& need) {
+void Repair::note_need(BlockId block, const repair::RepairNeed& need) {
   if (need.lacks) found_.add(found_.blocks, block);
   if (need.lacks && need.margin >= 0) found_.add(found_.by_margin[need.margin], block);
   if (!need.lacks && !need.move.empty()) found_.add(found_.moving, block);
@@ -276,8 +278,8 @@ std::set<BlockId> Repair::unreadable() const {
 }
 
 // Workers of older builds would never say that a block cannot be salvaged.
-repair::Need Repair::need_of(BlockId block, const metadata::BlockRow& row) const {
-  repair::Need need = repair::need_of(row, group_.state().cluster_map(), silence_);
+repair::RepairNeed Repair::need_of(BlockId block, const metadata::BlockRow& row) const {
+  repair::RepairNeed need = repair::need_of(row, group_.state().cluster_map(), silence_);
   const bool known = group_.state().settings().cluster_version >= metadata::kTrustedStatusVersion;
   if (!known || unsalvageable_.contains(block)) need.salvage.clear();
   return need;
@@ -300,7 +302,7 @@ void Repair::working_on(NodeId node, const std::set<BlockId>& blocks) {
 
 void Repair::failed(NodeId node, std::string_view trouble) {
   if (const auto* worker = group_.state().cluster_map().find(node))
-    trouble_ = fmt::format("{}: {}", worker->name, trouble.substr(0, kTroubleBytesMax));
+    last_failure_ = fmt::format("{}: {}", worker->name, trouble.substr(0, kFailureTextBytesMax));
 }
 
 uint64_t Repair::bytes_per_second(NodeId node) const {
@@ -308,14 +310,14 @@ uint64_t Repair::bytes_per_second(NodeId node) const {
   return known == servers_.end() ? 0 : known->second.bytes_per_second;
 }
 
-Repair::Heard Repair::heard_of(NodeId node) const {
+Repair::ServerReport Repair::last_report_of(NodeId node) const {
   const auto known = servers_.find(node);
   if (known == servers_.end()) return {};
   const auto& served = known->second.served_clients;
   return {known->second.space, served && env_.now() - *served < kClientsRecent / 2};
 }
 
-void Repair::heard(NodeId node, repair::Space space, bool serves_clients,
+void Repair::heard(NodeId node, repair::ServerSpace space, bool serves_clients,
                    uint64_t bytes_per_second) {
   Server& server = servers_[node];
   server.space = space;
@@ -324,7 +326,7 @@ void Repair::heard(NodeId node, repair::Space space, bool serves_clients,
 }
 
 // Recounts the load of each worker, and drops the tasks that are done or abandoned.
-void Repair::review() {
+void Repair::review_assignments() {
   at_work_.clear();
   all_at_work_ = 0;
   planned_.clear();
@@ -358,7 +360,7 @@ void Repair::review() {
   }
 }
 
-bool Repair::is_abandoned(BlockId block, const Given& given) const {
+bool Repair::is_abandoned(BlockId block, const AssignedRepair& given) const {
   const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
   // A repair onto a worker that is neither live nor suspect could not be committed.
   if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
@@ -367,7 +369,7 @@ bool Repair::is_abandoned(BlockId block, const Given& given) const {
   return env_.now() - given.at >= patience.after(attempts(block));
 }
 
-void Repair::finish(BlockId block, const Given& given) {
+void Repair::finish(BlockId block, const AssignedRepair& given) {
   attempts_.erase(block);
   const auto row = group_.state().tables().block(block);
   if (!row || row->placement_version != given.task.placement.next()) return;
@@ -396,8 +398,8 @@ bool Repair::dispatch(size_t looks_max) {
     if (blocks == found_.queue.end()) return false;
     block = blocks->second.next(blocks->first == rank ? block : BlockId());
     rank = blocks->first;
-    if (rank > 0 && (urgent_left_ || gives_way_ || surveys_for_servers())) return false;
-    const bool wanted = given_.contains(block) || give(block, rank);
+    if (rank > 0 && (urgent_left_ || yields_ || scans_for_servers())) return false;
+    const bool wanted = given_.contains(block) || assign_repair(block, rank);
     urgent_left_ |= wanted && rank == 0 && attempts(block) == 0;
     shortened |= !wanted;
   }
@@ -406,14 +408,14 @@ bool Repair::dispatch(size_t looks_max) {
 
 // Returns false when the block has left this place in the queue: it needs no work any more, it has
 // become less urgent, or no server can take its shards.
-bool Repair::give(BlockId block, int rank) {
+bool Repair::assign_repair(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
   if (!row || (attempts(block) > 0 && MUTANT("M26", "a failed repair is never retried"))) {
     found_.unqueue(block);
     return false;
   }
-  const repair::Need need = need_of(block, *row);
+  const repair::RepairNeed need = need_of(block, *row);
   if (need.any() && rank_of(need) > rank) {
     found_.unqueue(block);
     found_.add(found_.queue[rank_of(need)], block);
@@ -423,20 +425,20 @@ bool Repair::give(BlockId block, int rank) {
   if (targets.empty()) {
     found_.unqueue(block);
     if (need.any()) found_.add(found_.without_place, block);
-    if (need.any() && repair::lacks_only_room(*row, map)) found_.add(found_.without_room, block);
+    if (need.any() && repair::lacks_only_space(*row, map)) found_.add(found_.without_room, block);
     return false;
   }
   if (!has_capacity(need, targets.front().node)) return true;
-  Given given{.task = {.block = block,
-                       .placement = row->placement_version,
-                       .shards = {},
-                       .urgent = rank_of(need) == 0},
-              .before = {},
-              .at = env_.now(),
-              .margin = need.margin,
-              .shard_bytes = repair::shard_bytes(*row),
-              .weight = weight_of(*row),
-              .moves = need.rebuild.empty() && need.salvage.empty()};
+  AssignedRepair given{.task = {.block = block,
+                                .placement = row->placement_version,
+                                .shards = {},
+                                .urgent = rank_of(need) == 0},
+                       .before = {},
+                       .at = env_.now(),
+                       .margin = need.margin,
+                       .shard_bytes = repair::shard_bytes(*row),
+                       .weight = weight_of(*row),
+                       .moves = need.rebuild.empty() && need.salvage.empty()};
   for (const auto& [index, node] : targets) {
     const metadata::ShardRow& shard = row->shards[index];
     given.task.shards.push_back({.index = index,
@@ -452,14 +454,14 @@ bool Repair::give(BlockId block, int rank) {
   return true;
 }
 
-std::vector<repair::Target> Repair::targets_of(BlockId block, const metadata::BlockRow& row,
-                                               const repair::Need& need) const {
+std::vector<repair::RepairTarget> Repair::targets_of(BlockId block, const metadata::BlockRow& row,
+                                                     const repair::RepairNeed& need) const {
   const auto& map = group_.state().cluster_map();
   if (need.any())
     return repair::targets_for(row, need, map,
                                placement::strategy_of(group_.state().settings().strategy), block,
                                attempts(block), &planned_);
-  std::vector<repair::Target> in_place;
+  std::vector<repair::RepairTarget> in_place;
   in_place.reserve(need.salvage.size());
   for (const uint32_t index : need.salvage) in_place.push_back({index, row.shards[index].node});
   if (!in_place.empty()) return in_place;
@@ -470,7 +472,7 @@ std::vector<repair::Target> Repair::targets_of(BlockId block, const metadata::Bl
 }
 
 // Whether the worker, and the cluster as a whole, can take one more task.
-bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
+bool Repair::has_capacity(const repair::RepairNeed& need, NodeId worker) const {
   const auto known = at_work_.find(worker);
   const size_t at_work = known == at_work_.end() ? 0 : known->second;
   if (at_work >=
@@ -490,8 +492,9 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
 std::vector<metadata::RepairTask> Repair::take(NodeId node) {
   std::vector<metadata::RepairTask> tasks;
   if (!in_term() || held_ || !at_work_.contains(node)) return tasks;
-  look_at_servers();  // refresh first, or a block may leave the queue because of an outdated state
-  review();
+  check_server_changes();  // refresh first, or a block may leave the queue because of an outdated
+                           // state
+  review_assignments();
   dispatch(kLookedAtPerHeartbeat);
   for (auto& [block, given] : given_) {
     if (given.taken || given.task.shards.front().node != node) continue;
@@ -507,12 +510,12 @@ uint32_t Repair::attempts(BlockId block) const {
   return known == attempts_.end() ? 0 : known->second;
 }
 
-// The finding that nothing is missing counts only while signs() is unchanged.
+// The finding that nothing is missing counts only while usage_digest() is unchanged.
 proto::RepairReport Repair::report() const {
   if (!in_term()) return {};
   proto::RepairReport report;
   report.blocks = found_.blocks.size();
-  report.surveyed = surveyed_at_ && (report.blocks > 0 || signs() == signs_seen_);
+  report.surveyed = scanned_at_ && (report.blocks > 0 || change_digest() == signs_seen_);
   if (!found_.by_margin.empty()) {
     const auto& [margin, blocks] = *found_.by_margin.begin();
     report.margin = static_cast<uint32_t>(margin);
@@ -530,7 +533,7 @@ proto::RepairReport Repair::report() const {
   report.exposed = found_.exposed.size();
   if (report.exposed > 0) report.exposed_to = exposed_to_;
   report.failing = found_.failing.size();
-  if (report.failing > 0) report.trouble = trouble_;
+  if (report.failing > 0) report.trouble = last_failure_;
   report.absences = absences();
   return report;
 }

@@ -8,7 +8,7 @@
 // come back with its data directory. A change of leader loses this state; the rows show the
 // remaining work.
 //
-// When no shard is missing, shards are moved to better places (core/repair/balance.h). While
+// When no shard is missing, shards are moved to better places (core/repair/shard_balancer.h). While
 // clients are served, each server works on about one block, however many are missing. Blocks
 // without a margin are finished before any other block is handed out. Owned by the GroupReplica.
 
@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "core/proto/cluster_codec.h"
-#include "core/repair/balance.h"
-#include "core/repair/findings.h"
-#include "core/repair/need.h"
+#include "core/repair/block_findings.h"
+#include "core/repair/repair_need.h"
+#include "core/repair/shard_balancer.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
@@ -38,7 +38,7 @@ struct RepairOptions {
   // more loss would destroy do not wait.
   Duration rebuild_after = std::chrono::minutes(10);
   Duration look_every = std::chrono::milliseconds(500);
-  Duration survey_every = std::chrono::minutes(1);  // least interval of scans for balancing
+  Duration scan_every = std::chrono::minutes(1);    // least interval of scans for balancing
   Duration again_after = std::chrono::seconds(30);  // retry delay; doubles each time
   size_t per_server = 8;                            // large blocks at a time; small ones count less
   size_t moves_per_server = 2;  // like per_server, for blocks that are only moved
@@ -48,9 +48,9 @@ struct RepairOptions {
 
 class RepairTerm {
  protected:
-  struct Given {
+  struct AssignedRepair {
     metadata::RepairTask task;
-    std::vector<repair::Target> before;  // the old places, where copies stay behind
+    std::vector<repair::RepairTarget> before;  // the old places, where copies stay behind
     Instant at{};
     int margin = 0;
     uint64_t shard_bytes = 0;
@@ -58,43 +58,43 @@ class RepairTerm {
     bool moves = false;  // the block lacks no shard, and is only moved
     bool taken = false;
     bool in_progress = false;  // the worker's last heartbeat named the block
-    bool row_changed = false;  // the block's row changed since the last review()
+    bool row_changed = false;  // the block's row changed since the last review_assignments()
   };
   // A pass over all blocks.
-  struct Survey {
-    repair::Balance balance;
+  struct BlockScan {
+    repair::ShardBalancer balance;
     BlockId after;
     Instant begun;
     bool for_servers = false;  // servers changed, so any block may have lost redundancy
   };
 
   std::map<NodeId, Instant> dead_;  // since when each server is dead, as far as this leader knows
-  repair::Silence silence_;
-  repair::Findings found_;
+  repair::UnresponsiveServers silence_;
+  repair::BlockFindings found_;
   std::string exposed_to_;
   metadata::BlockSet changed_;  // blocks whose rows changed since they were last checked
-  std::map<BlockId, Given> given_;
+  std::map<BlockId, AssignedRepair> given_;
   std::map<BlockId, uint32_t> attempts_;  // failed attempts
   std::map<NodeId, size_t> at_work_;      // the total weight of each worker's tasks
   size_t all_at_work_ = 0;
   placement::Planned planned_;       // the bytes that the tasks will store on each server
   std::set<BlockId> unsalvageable_;  // not retried until servers come or go
   uint64_t server_signs_seen_ = 0;
-  std::string trouble_;
+  std::string last_failure_;
   bool urgent_left_ = false;  // the last dispatch left urgent blocks in the queue
   std::map<NodeId, MapVersion> unneeded_;
   uint64_t repaired_ = 0;
-  uint64_t signs_seen_ = 0;  // signs() when the findings were last complete
+  uint64_t signs_seen_ = 0;  // change_digest() when the findings were last complete
 
-  std::unique_ptr<Survey> survey_;  // the running scan of all blocks, or null
+  std::unique_ptr<BlockScan> scan_;  // the running scan of all blocks, or null
   // These five members are relative to the start of the last scan of all blocks.
   bool servers_changed_ = true;
   bool may_move_more_ = false;
   uint64_t repaired_seen_ = 0;
-  uint64_t room_signs_seen_ = 0;
+  uint64_t space_digest_seen_ = 0;
   MapVersion map_seen_;
-  std::optional<Instant> surveyed_at_;
-  Duration survey_took_{};
+  std::optional<Instant> scanned_at_;
+  Duration scan_took_{};
 };
 
 class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
@@ -108,7 +108,8 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
         orphans_(orphans) {}
 
   // Notes the figures from a chunk server's heartbeat.
-  void heard(NodeId node, repair::Space space, bool serves_clients, uint64_t bytes_per_second);
+  void heard(NodeId node, repair::ServerSpace space, bool serves_clients,
+             uint64_t bytes_per_second);
   void serves_clients(NodeId node) { servers_[node].served_clients = env_.now(); }
   // The repair rate limit that this server reported; 0: not known.
   uint64_t bytes_per_second(NodeId node) const;
@@ -137,7 +138,7 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   bool has_work_for(NodeId node) const { return at_work_.contains(node); }
   bool has_urgent() const { return in_term() && urgent_left_; }
   // Set while another group has blocks without redundancy. Only such blocks are handed out then.
-  void give_way(bool gives_way) { gives_way_ = gives_way; }
+  void yield_to_urgent_group(bool yields) { yields_ = yields; }
   // The dead servers that no block needs, with the versions of their rows.
   const std::map<NodeId, MapVersion>& unneeded() const { return unneeded_; }
   // Only the root group declares a server gone, and only if `do_without` says that no other group
@@ -145,21 +146,21 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   void set_others(std::function<bool(const placement::Node&)> do_without) {
     others_do_without_ = std::move(do_without);
   }
-  struct Heard {
-    repair::Space space;
+  struct ServerReport {
+    repair::ServerSpace space;
     bool serves_clients = false;
   };
-  Heard heard_of(NodeId node) const;
+  ServerReport last_report_of(NodeId node) const;
 
  private:
   // A copy that a move left behind, as long as its server counts it as used.
-  struct Left {
+  struct LeftoverCopy {
     Instant since;
     NodeId node;
     uint64_t bytes = 0;
   };
   struct Server {
-    repair::Space space;
+    repair::ServerSpace space;
     uint64_t bytes_per_second = 0;
     std::optional<Instant> served_clients;  // when it last reported serving clients
   };
@@ -169,39 +170,39 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   Task<> begin_term() override;
   Task<> turn(Term term) override;
   Duration pause() const override;
-  void look_at_servers();
-  bool survey_due() const;
-  uint64_t server_signs() const;
-  uint64_t signs() const;
+  void check_server_changes();
+  bool scan_is_due() const;
+  uint64_t server_state_digest() const;
+  uint64_t change_digest() const;
   void follow_changes(const metadata::RowBudget& budget);
-  void begin_survey();
-  void continue_survey(const metadata::RowBudget& budget);
-  bool surveys_for_servers() const { return survey_ && survey_->for_servers; }
-  repair::Balance balance(uint32_t apart_percent) const;
-  void look_at(BlockId block, const metadata::BlockRow& row,
-               const placement::FailureDomains& domains, repair::Balance& balance);
-  void note_need(BlockId block, const repair::Need& need);
-  repair::Need need_of(BlockId block, const metadata::BlockRow& row) const;
+  void begin_scan();
+  void continue_scan(const metadata::RowBudget& budget);
+  bool scans_for_servers() const { return scan_ && scan_->for_servers; }
+  repair::ShardBalancer balance(uint32_t apart_percent) const;
+  void classify_block(BlockId block, const metadata::BlockRow& row,
+                      const placement::FailureDomains& domains, repair::ShardBalancer& balance);
+  void note_need(BlockId block, const repair::RepairNeed& need);
+  repair::RepairNeed need_of(BlockId block, const metadata::BlockRow& row) const;
   std::vector<proto::AbsenceReport> absences() const;
   Task<> forget_empty();
   uint32_t attempts(BlockId block) const;
-  void review();
-  bool is_abandoned(BlockId block, const Given& given) const;
-  void finish(BlockId block, const Given& given);
+  void review_assignments();
+  bool is_abandoned(BlockId block, const AssignedRepair& given) const;
+  void finish(BlockId block, const AssignedRepair& given);
   // Assigns queued blocks to workers. True if some left the queue and more remain unexamined.
   bool dispatch(size_t looks_max);
-  bool give(BlockId block, int rank);
-  bool has_capacity(const repair::Need& need, NodeId worker) const;
-  std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,
-                                         const repair::Need& need) const;
+  bool assign_repair(BlockId block, int rank);
+  bool has_capacity(const repair::RepairNeed& need, NodeId worker) const;
+  std::vector<repair::RepairTarget> targets_of(BlockId block, const metadata::BlockRow& row,
+                                               const repair::RepairNeed& need) const;
 
   const RepairOptions options_;
   Liveness& liveness_;
   Orphans& orphans_;
   std::map<NodeId, Server> servers_;
-  std::deque<Left> left_;
+  std::deque<LeftoverCopy> left_;
   bool held_ = false;
-  bool gives_way_ = false;
+  bool yields_ = false;
   std::function<bool(const placement::Node&)> others_do_without_;
   uint64_t shard_changes_ = 0;
 };

@@ -16,7 +16,7 @@ constexpr int kLooksToFollow = 5;
 // A large server takes long to send its report. The log position that it remembers is evidence
 // enough, unless the copy was made in the last second before the crash.
 constexpr Duration kReportAwaited = waits::kAnswer;
-constexpr Duration kSilentAwaited =
+constexpr Duration kUnresponsiveAwaited =
     waits::kOpinion;  // after the first heartbeat of any chunk server
 
 constexpr std::string_view kWaysOut =
@@ -42,15 +42,15 @@ Task<> RollbackGuard::run() {
   followed_ = true;
 }
 
-Task<Result<void>> RollbackGuard::hear(Testimony testimony) {
-  if (!proof_in(testimony)) {
+Task<Result<void>> RollbackGuard::hear(SeenLogPosition testimony) {
+  if (!rollback_evidence_in(testimony)) {
     if (!own_evidence().empty()) co_await record();
     co_return Result<void>();
   }
   // A leader that is new, or deposed, may just be behind.
   if (!co_await group_.host().read_barrier())
     co_return fail(Code::kUnavailable, "this metadata server may not be the leader any more");
-  auto proof = proof_in(testimony);
+  auto proof = rollback_evidence_in(testimony);
   if (!proof) co_return Result<void>();
   const Incarnation seen = proof->seen;
   if (!proof_ || proof_->at != proof->at)
@@ -74,17 +74,19 @@ std::string RollbackGuard::own_evidence() const {
   return proof_ && proof_->at == group_.state().settings().incarnation ? proof_->text : "";
 }
 
-void RollbackGuard::hear_of_group(std::string evidence, Incarnation seen) {
+void RollbackGuard::note_group_evidence(std::string evidence, Incarnation seen) {
   const Incarnation at = group_.state().settings().incarnation;
-  if (seen >= at && own_evidence().empty()) proof_ = Proof{at, seen, std::move(evidence)};
+  if (seen >= at && own_evidence().empty())
+    proof_ = RollbackEvidence{at, seen, std::move(evidence)};
 }
 
-void RollbackGuard::hear_of_root(std::string evidence, Incarnation incarnation) {
+void RollbackGuard::note_root_evidence(std::string evidence, Incarnation incarnation) {
   root_evidence_ = std::move(evidence);
   root_incarnation_ = incarnation;
 }
 
-std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& testimony) const {
+std::optional<RollbackGuard::RollbackEvidence> RollbackGuard::rollback_evidence_in(
+    const SeenLogPosition& testimony) const {
   const auto& state = group_.state();
   const placement::Node* witness = state.cluster_map().find(testimony.node);
   const metadata::SettingsRow& row = state.tables().settings();
@@ -97,22 +99,23 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
     if (testimony.node.value < row.next_node ||
         state.cluster_map().registered(placement::NodeKind::kChunk) == 0)
       return std::nullopt;
-    return Proof{
+    return RollbackEvidence{
         at, std::max(at, testimony.incarnation),
         fmt::format("a chunk server has the id {}, which the log never gave out", testimony.node)};
   }
   if (testimony.incarnation > at)
-    return Proof{
+    return RollbackEvidence{
         at, testimony.incarnation,
         fmt::format("{} knows of an import or a recovery that the log lacks", witness->name)};
   if (testimony.incarnation == at && !log_has(testimony.furthest))
-    return Proof{at, at,
-                 fmt::format("{} knows entry {} of term {}, which the log lacks", witness->name,
-                             testimony.furthest.index, testimony.furthest.term)};
+    return RollbackEvidence{
+        at, at,
+        fmt::format("{} knows entry {} of term {}, which the log lacks", witness->name,
+                    testimony.furthest.index, testimony.furthest.term)};
   for (const BlockId block : testimony.blocks)
     if (state.tables().local().slots().contains(slot_of(block)) &&
         block >= state.allocation_mark(slot_of(block)))
-      return Proof{
+      return RollbackEvidence{
           at, incarnation_of(block),
           fmt::format("{} has block {}, which the log never gave out", witness->name, block)};
   return std::nullopt;
@@ -159,11 +162,11 @@ bool RollbackGuard::trusted() const {
   return has_heard_all(placement::NodeState::kLive) &&
          std::ranges::any_of(first_heard_, [this](const auto& heard) {
            return env_.now() - heard.second >=
-                  group_.host().stretched(kSilentAwaited, round_trips::kGroupCall);
+                  group_.host().stretched(kUnresponsiveAwaited, round_trips::kGroupCall);
          });
 }
 
-bool RollbackGuard::vouches() const {
+bool RollbackGuard::confirms_log_position() const {
   return !found() && has_heard_all(placement::NodeState::kSuspect);
 }
 

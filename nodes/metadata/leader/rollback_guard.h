@@ -27,7 +27,7 @@
 namespace dogfs::nodes {
 
 // What a chunk server has seen of the log.
-struct Testimony {
+struct SeenLogPosition {
   NodeId node;
   Incarnation incarnation;  // the incarnation of `furthest`; 0: no position is remembered
   raft::LogPosition furthest;
@@ -43,7 +43,7 @@ class RollbackGuard {
 
   // On the leader: checks a chunk server's log position for a rollback. An error means that this
   // server may no longer lead, and the chunk server must get no orders.
-  Task<Result<void>> hear(Testimony testimony);
+  Task<Result<void>> hear(SeenLogPosition testimony);
   // Notes a heartbeat, after hear(). `report_due`: the shard report may bring more evidence.
   void heard_heartbeat(NodeId node, bool report_due);
 
@@ -60,7 +60,7 @@ class RollbackGuard {
   // Whether chunk servers may remember the present log position. If the current disks came back
   // after a rollback, a position of this log would make them look rolled back. So all servers
   // report first.
-  bool vouches() const;
+  bool confirms_log_position() const;
   // kPrecondition after a rollback; kUnavailable for an operation that has to wait for trusted().
   Result<void> check(const metadata::Operation& operation) const;
 
@@ -74,17 +74,17 @@ class RollbackGuard {
   // The rollback evidence that this group found itself, and the incarnation that it refers to.
   std::string own_evidence() const;
   Incarnation seen() const { return proof_ ? proof_->seen : Incarnation(); }
-  void hear_of_group(std::string evidence, Incarnation seen);
-  void hear_of_root(std::string evidence, Incarnation incarnation);
+  void note_group_evidence(std::string evidence, Incarnation seen);
+  void note_root_evidence(std::string evidence, Incarnation incarnation);
 
  private:
-  struct Proof {
+  struct RollbackEvidence {
     Incarnation at;    // the incarnation of this log
     Incarnation seen;  // the incarnation that the chunk server saw; not below `at`
     std::string text;
   };
 
-  std::optional<Proof> proof_in(const Testimony& testimony) const;
+  std::optional<RollbackEvidence> rollback_evidence_in(const SeenLogPosition& testimony) const;
   bool log_has(raft::LogPosition position) const;
   bool has_heard_all(placement::NodeState up_to) const;
   bool found() const;
@@ -100,7 +100,7 @@ class RollbackGuard {
   std::set<NodeId> heard_out_;
   std::string root_evidence_;
   Incarnation root_incarnation_;
-  std::optional<Proof> proof_;  // before cluster version 10 the log cannot hold it
+  std::optional<RollbackEvidence> proof_;  // before cluster version 10 the log cannot hold it
 };
 
 }  // namespace dogfs::nodes

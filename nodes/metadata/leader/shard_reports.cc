@@ -30,7 +30,7 @@ bool ShardReports::any_wanted() const {
   return std::ranges::any_of(servers_, [](const auto& server) { return server.second.wanted; });
 }
 
-bool ShardReports::take_wanted(NodeId node, bool periodic) {
+bool ShardReports::take_report_request(NodeId node, bool periodic) {
   Server& server = servers_[node];
   if (!server.since) server.since = env_.now();
   const bool due = periodic && env_.now() - *server.since >= every_;
@@ -38,9 +38,9 @@ bool ShardReports::take_wanted(NodeId node, bool periodic) {
   return std::exchange(server.wanted, false) || due;
 }
 
-ShardReports::Told ShardReports::told(NodeId node) const {
+ShardReports::ReportedState ShardReports::told(NodeId node) const {
   const auto known = servers_.find(node);
-  return known == servers_.end() ? Told() : known->second.told;
+  return known == servers_.end() ? ReportedState() : known->second.told;
 }
 
 }  // namespace dogfs::nodes

@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 
 class ShardReports {
  public:
-  struct Told {
+  struct ReportedState {
     uint64_t reports = 0;  // the number of complete shard reports
     uint64_t missing = 0;  // missing shards in the last complete report
     uint64_t unknown = 0;
@@ -26,16 +26,16 @@ class ShardReports {
   void add(NodeId node, uint64_t report, uint64_t missing, uint64_t unknown, bool last);
   // The server has sent a whole report to the groups' leaders, and names its sums.
   void add_whole(NodeId node, uint64_t missing, uint64_t unknown);
-  void want(NodeId node) { servers_[node].wanted = true; }
+  void request_report(NodeId node) { servers_[node].wanted = true; }
   // Whether this server should begin a report now; true once for each request. Without `periodic`,
-  // only want() makes a request.
-  bool take_wanted(NodeId node, bool periodic = true);
+  // only request_report() makes a request.
+  bool take_report_request(NodeId node, bool periodic = true);
   bool any_wanted() const;
   bool is_wanted(NodeId node) const {
     const auto known = servers_.find(node);
     return known != servers_.end() && known->second.wanted;
   }
-  Told told(NodeId node) const;
+  ReportedState told(NodeId node) const;
   // Whether the server knows of losses, or may find some, that are not recorded yet. A server is
   // unchecked until a heartbeat says otherwise.
   void set_unchecked(NodeId node, bool unchecked) { servers_[node].unchecked = unchecked; }
@@ -46,9 +46,9 @@ class ShardReports {
 
  private:
   struct Server {
-    Told told;
+    ReportedState told;
     uint64_t report = 0;  // the id of the report that is arriving
-    Told under_way;
+    ReportedState under_way;
     bool wanted = false;
     bool unchecked = true;
     // When the last report began, or this leader first heard the server.

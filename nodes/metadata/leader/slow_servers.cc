@@ -26,7 +26,7 @@ bool SlowServers::in_force() const {
 
 Task<> SlowServers::turn(Term) {
   if (!in_force()) co_return;
-  judge();
+  update_slow_marks();
   find_witnesses();
   co_await propose_marks();
 }
@@ -38,7 +38,7 @@ void SlowServers::hear(const placement::Node& node, const proto::HeartbeatReques
   links_.hear({node.id}, {server.round_trip, node.slow == Slowness::kLinks}, env_.now());
   server.transfer = proto::latency_of(request.transfer_us);
   transfers_.hear({node.id}, {server.transfer, node.slow == Slowness::kLinks}, env_.now());
-  if (request.called_late || transfers_.watched({node.id})) transfers_doubted_ = env_.now();
+  if (request.called_late || transfers_.watched({node.id})) transfers_suspect_ = env_.now();
   server.disks.clear();
   for (const proto::DiskReport& disk : proto::disk_reports(request)) {
     const bool works = disk.failure.empty();
@@ -52,14 +52,14 @@ void SlowServers::hear(const placement::Node& node, const proto::HeartbeatReques
   }
 }
 
-void SlowServers::judge() {
+void SlowServers::update_slow_marks() {
   std::erase_if(servers_, [this](const auto& server) {
     const placement::Node* node = group_.state().cluster_map().find(server.first);
     return node == nullptr || node->state == placement::NodeState::kGone;
   });
   for (Outliers* peers : {&links_, &transfers_}) {
     peers->forget([this](Outliers::Subject subject) { return !servers_.contains(subject.server); });
-    peers->judge(env_.now());
+    peers->update_verdicts(env_.now());
   }
   for (Outliers* peers : {&solid_disks_, &hard_disks_}) {
     peers->forget([&](Outliers::Subject subject) {
@@ -67,21 +67,21 @@ void SlowServers::judge() {
       return server == servers_.end() || subject.disk >= server->second.disks.size() ||
              &peers_of(server->second.disks[subject.disk]) != peers;
     });
-    peers->judge(env_.now());
+    peers->update_verdicts(env_.now());
   }
 }
 
 // Where all links are slow alike, the reference servers' own reports must not keep the tests going.
 bool SlowServers::compares_transfers() const {
-  return transfers_.wants_peers() && transfers_doubted_ &&
-         env_.now() - *transfers_doubted_ < kTransfersComparedFor;
+  return transfers_.needs_peer_reports() && transfers_suspect_ &&
+         env_.now() - *transfers_suspect_ < kTransfersComparedFor;
 }
 
 // The first servers to send a heartbeat become the reference for a comparison. Where keep-alives
 // replace most heartbeats, that can take long.
 void SlowServers::find_witnesses() {
-  if (!links_.wants_peers() && !compares_transfers() && !solid_disks_.wants_peers() &&
-      !hard_disks_.wants_peers()) {
+  if (!links_.needs_peer_reports() && !compares_transfers() && !solid_disks_.needs_peer_reports() &&
+      !hard_disks_.needs_peer_reports()) {
     witnesses_.clear();
     looks_with_suspect_ = 0;
     return;
@@ -138,9 +138,9 @@ void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
     const Outliers& peers = peers_of(server->second.disks[i]);
     if (peers.slow({node, i})) reply.slow_disks.push_back(i);
     measures |= peers.watched({node, i});
-    has_wanted_disk |= peers.wants_peers();
+    has_wanted_disk |= peers.needs_peer_reports();
   }
-  if ((has_wanted_disk || links_.wants_peers() || compares_transfers()) &&
+  if ((has_wanted_disk || links_.needs_peer_reports() || compares_transfers()) &&
       witnesses_.size() < kWitnessesMax)
     witnesses_.insert(node);
   const bool witness = witnesses_.contains(node);
@@ -155,14 +155,14 @@ void SlowServers::describe(proto::DiskReports& row) const {
   const auto server = servers_.find(row.node);
   if (server == servers_.end()) return;
   row.round_trip_us = proto::microseconds_of(server->second.round_trip);
-  row.usual_round_trip_us = proto::microseconds_of(links_.usual());
+  row.usual_round_trip_us = proto::microseconds_of(links_.median_peer_latency());
   if (transfers_.slow({server->first}) && !links_.slow({server->first})) {
     row.transfer_us = proto::microseconds_of(server->second.transfer);
-    row.usual_transfer_us = proto::microseconds_of(transfers_.usual());
+    row.usual_transfer_us = proto::microseconds_of(transfers_.median_peer_latency());
   }
   for (proto::DiskReport& disk : row.disks)
     disk.usual_latency_us =
-        proto::microseconds_of(peers_of({.rotational = disk.rotational}).usual());
+        proto::microseconds_of(peers_of({.rotational = disk.rotational}).median_peer_latency());
 }
 
 }  // namespace dogfs::nodes

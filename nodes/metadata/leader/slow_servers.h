@@ -41,7 +41,7 @@ class SlowServersTerm {
   std::map<NodeId, Server> servers_;
   placement::Outliers links_;
   placement::Outliers transfers_;
-  std::optional<Instant> transfers_doubted_;  // when a report last suggested slow transfers
+  std::optional<Instant> transfers_suspect_;  // when a report last suggested slow transfers
   placement::Outliers solid_disks_;
   placement::Outliers hard_disks_;
   std::set<NodeId> witnesses_;       // the servers that measure for a comparison
@@ -66,7 +66,7 @@ class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
   Task<> turn(Term term) override;
   Duration pause() const override { return 250ms; }
   bool in_force() const;
-  void judge();
+  void update_slow_marks();
   void find_witnesses();
   bool compares_transfers() const;
   const placement::Outliers& peers_of(const Disk& disk) const;

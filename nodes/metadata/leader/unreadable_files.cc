@@ -32,8 +32,8 @@ Task<> UnreadableFiles::turn(Term term) {
 }
 
 Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
-  Harmed harmed;
-  const Harms has_block = [&blocks](const metadata::FileRow& row) {
+  DamagedRows harmed;
+  const DamagePredicate has_block = [&blocks](const metadata::FileRow& row) {
     return std::ranges::any_of(row.extents,
                                [&](const auto& extent) { return blocks.contains(extent.block); });
   };
@@ -42,7 +42,8 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
   // that name knows no span.
   harmed.remembered.clear();
   while (!harmed.spans.empty() && group_.leads(term)) {
-    const Harms has_span = [spans = std::exchange(harmed.spans, {})](const metadata::FileRow& row) {
+    const DamagePredicate has_span = [spans = std::exchange(harmed.spans, {})](
+                                         const metadata::FileRow& row) {
       return std::ranges::any_of(row.spans(), [&](auto span) { return spans.contains(span.file); });
     };
     co_await find_harmed(term, has_span, harmed);
@@ -69,7 +70,7 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
   blocks_ = std::move(blocks);
 }
 
-Task<> UnreadableFiles::find_harmed(Term term, Harms harms, Harmed& found) {
+Task<> UnreadableFiles::find_harmed(Term term, DamagePredicate harms, DamagedRows& found) {
   const InodeId packs = group_.state().tables().local().usage().packs();
   co_await scan(term, [&](const metadata::key::Parsed& key, std::string_view bytes) {
     if (key.tag != Tag::kFile || InodeId(key.id) == packs) return;

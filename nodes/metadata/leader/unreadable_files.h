@@ -41,16 +41,16 @@ class UnreadableFiles final : public LeaderLoopWith<UnreadableFilesTerm> {
   UnreadableFiles(Env& env, MetadataGroup& group, const Repair& repair)
       : LeaderLoopWith(env, group), repair_(repair) {}
 
-  void hear_of_all_groups(std::set<BlockId> blocks) { of_all_groups_ = std::move(blocks); }
+  void note_blocks_of_all_groups(std::set<BlockId> blocks) { of_all_groups_ = std::move(blocks); }
   // The paths of unreadable files, sorted. May be some seconds out of date.
   const std::vector<std::string>& paths() const { return paths_; }
 
  private:
   using Visit = std::function<void(const metadata::key::Parsed&, std::string_view row)>;
 
-  using Harms = std::function<bool(const metadata::FileRow&)>;
+  using DamagePredicate = std::function<bool(const metadata::FileRow&)>;
   // The rows that need a lost block. `remembered` has the parent and name of files that store them.
-  struct Harmed {
+  struct DamagedRows {
     std::set<InodeId> files;
     std::set<InodeId> spans;
     std::map<InodeId, Place> remembered;
@@ -59,7 +59,7 @@ class UnreadableFiles final : public LeaderLoopWith<UnreadableFilesTerm> {
   Task<> turn(Term term) override;
   Duration pause() const override { return 500ms; }
   Task<> find(Term term, std::set<BlockId> blocks);
-  Task<> find_harmed(Term term, Harms harms, Harmed& found);
+  Task<> find_harmed(Term term, DamagePredicate harms, DamagedRows& found);
   Task<> scan(Term term, Visit visit);
   Task<> find_places(Term term, metadata::EntryKind kind, std::set<InodeId> wanted);
   std::string path_of(InodeId file) const;

@@ -12,10 +12,10 @@
 #include <string>
 #include <vector>
 
-#include "core/env/complaint.h"
 #include "core/env/env.h"
+#include "core/env/repeated_warning.h"
 #include "core/namespace/state_machine.h"
-#include "nodes/metadata/membership/greetings.h"
+#include "nodes/metadata/membership/member_greetings.h"
 #include "nodes/metadata/membership/peer_file.h"
 #include "nodes/metadata/raft/raft_server.h"
 #include "nodes/transport/metadata_calls.h"
@@ -39,7 +39,7 @@ class Admission {
  private:
   bool is_blank() const;
   bool has_news() const;
-  bool is_copy() const { return raft_.starts().own() == StartBook::Own::kCopy; }
+  bool is_copy() const { return raft_.starts().own() == StartHistory::Own::kCopy; }
   bool is_apart();
   void look_for_members();
   Task<> ask();
@@ -50,7 +50,7 @@ class Admission {
   Task<Result<void>> write_down(PeerAddresses now);
 
   Env& env_;
-  Complaint complaint_;
+  RepeatedWarning complaint_;
   RaftServer& raft_;
   const metadata::StateMachine& state_;  // a snapshot restore replaces its cluster map object
   const SelfDescription self_;

@@ -13,7 +13,7 @@
 #include "core/wal/snapshot_file.h"
 #include "core/wal/wal.h"
 #include "nodes/metadata/raft/raft_server.h"
-#include "nodes/metadata/raft/start_book.h"
+#include "nodes/metadata/raft/start_history.h"
 #include "nodes/metadata/raft/stored_log.h"
 #include "nodes/server/data_directory.h"
 

@@ -8,7 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/env/disk.h"
-#include "core/namespace/recovery/reunion.h"
+#include "core/namespace/recovery/reconciled_groups.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/proto/namespace_codec.h"
@@ -385,7 +385,7 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   }
   TRY_VOID(check_one_history(servers));
   TRY(keys, describe_keys(servers, states, !dry_run && !force));
-  auto reunion = metadata::reunite(states);
+  auto reunion = metadata::reconcile_groups(states);
   if (!reunion)
     return fail(reunion.error().code,
                 "{}. Nothing was changed. Name the directories of all metadata servers that are "

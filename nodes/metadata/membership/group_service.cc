@@ -296,8 +296,8 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
                    client_.identity().cluster.value);
   if (!group_.leading()) co_return redirect();
   CO_TRY_VOID(co_await group_.host().read_barrier());
-  KeyCensus keys = keys_.census();
-  if (keys.needed != 0) keys = co_await keys_.survey(newcomer_in(request));
+  KeyInventory keys = keys_.inventory();
+  if (keys.needed != 0) keys = co_await keys_.poll_key_holders(newcomer_in(request));
   if (!group_.leading()) co_return redirect();
   raft::MemberChange change;
   if (!request.has_add() && !request.has_remove())
@@ -374,8 +374,8 @@ std::vector<std::string> GroupService::plan(const raft::Membership& wanted) cons
   std::ranges::set_difference(wanted.voters, now.voters, std::back_inserter(newcomers));
   std::ranges::set_difference(now.voters, wanted.voters, std::back_inserter(leaving));
   std::vector<std::string> lines;
-  const Survival before = survival_(now.voters);
-  const Survival after = survival_(wanted.voters);
+  const FaultTolerance before = survival_(now.voters);
+  const FaultTolerance after = survival_(wanted.voters);
   lines.push_back(fmt::format("now: voters {}; survives the loss of {}{}", names(now.voters),
                               before.losses, before.limit));
   if (!newcomers.empty())
@@ -404,8 +404,8 @@ std::vector<std::string> GroupService::plan(const raft::Membership& wanted) cons
 Task<Result<rpc::Reply>> GroupService::transfer(rpc::Call call) {
   proto::TransferLeadershipRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  KeyCensus keys = keys_.census();
-  if (keys.needed != 0 && group_.leading()) keys = co_await keys_.survey();
+  KeyInventory keys = keys_.inventory();
+  if (keys.needed != 0 && group_.leading()) keys = co_await keys_.poll_key_holders();
   if (!group_.leading()) co_return redirect();
   const NodeId node(request.node());
   const raft::Configuration& now = core().configuration();

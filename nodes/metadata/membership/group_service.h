@@ -7,7 +7,7 @@
 // server that an operator removes is "draining" in the cluster map from then on, under that store:
 // it is readmitted only by an operator, or with a new store.
 //
-// Greetings (greetings.h) are answered by every member.
+// Greetings (member_greetings.h) are answered by every member.
 
 #include <functional>
 #include <string>
@@ -15,9 +15,9 @@
 
 #include "core/raft/membership.h"
 #include "core/rpc/server.h"
-#include "nodes/metadata/membership/survival.h"
+#include "nodes/metadata/membership/fault_tolerance.h"
 #include "nodes/metadata/raft/raft_peers.h"
-#include "nodes/metadata/raft/start_book.h"
+#include "nodes/metadata/raft/start_history.h"
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::proto {
@@ -34,7 +34,7 @@ class GroupService {
  public:
   // `client` is used to call back servers that ask to join.
   GroupService(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Client& client,
-               StartBook& starts, KeyWatch& keys)
+               StartHistory& starts, KeyWatch& keys)
       : env_(env), group_(group), peers_(peers), client_(client), starts_(starts), keys_(keys) {}
 
   void register_with(rpc::Server& server);
@@ -42,7 +42,7 @@ class GroupService {
   using RemovalCheck = std::function<Result<void>(const raft::Member&, bool planned)>;
   void set_removal_check(RemovalCheck check) { may_remove_ = std::move(check); }
   // Computes which failures the cluster tolerates if the root group has these voters.
-  using SurvivalCount = std::function<Survival(const std::vector<raft::Member>&)>;
+  using SurvivalCount = std::function<FaultTolerance(const std::vector<raft::Member>&)>;
   void set_survival_count(SurvivalCount count) { survival_ = std::move(count); }
   // Runs the leader's automatic upkeep of the membership, until cancelled.
   Task<> run();
@@ -84,7 +84,7 @@ class GroupService {
   MetadataGroup& group_;
   RaftPeers& peers_;
   rpc::Client& client_;
-  StartBook& starts_;
+  StartHistory& starts_;
   KeyWatch& keys_;
   RemovalCheck may_remove_;
   SurvivalCount survival_;

@@ -8,7 +8,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/read_ahead.h"
-#include "core/namespace/partition/sources.h"
+#include "core/namespace/partition/row_sources.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
@@ -20,10 +20,10 @@
 namespace dogfs::nodes {
 namespace {
 
-using metadata::Hindrance;
+using metadata::Conflict;
 using metadata::Transaction;
 using metadata::TransactionId;
-using metadata::Want;
+using metadata::WantedLock;
 
 // How long conflicts are retried: less than the time after which a client resends its request.
 constexpr Duration kConflictsPatience = waits::kInsideRequest;
@@ -37,7 +37,7 @@ constexpr size_t kWantsKeptMax = 1024;
 // The rows of a step travel in its log entry.
 constexpr uint32_t kStepEntriesMax = 64;
 
-Error deposed() { return {Code::kNotLeader, "this server leads the group no more"}; }
+Error not_leader_error() { return {Code::kNotLeader, "this server leads the group no more"}; }
 
 proto::GroupRequest step_request(const metadata::GroupStep& step) {
   proto::GroupRequest request;
@@ -45,8 +45,10 @@ proto::GroupRequest step_request(const metadata::GroupStep& step) {
   return request;
 }
 
-bool have_common_want(const std::vector<Want>& some, const std::vector<Want>& others) {
-  const auto is_same = [](const Want& a, const Want& b) { return a.fields() == b.fields(); };
+bool have_common_want(const std::vector<WantedLock>& some, const std::vector<WantedLock>& others) {
+  const auto is_same = [](const WantedLock& a, const WantedLock& b) {
+    return a.fields() == b.fields();
+  };
   return std::ranges::find_first_of(some, others, is_same) != some.end();
 }
 
@@ -99,9 +101,9 @@ Coordinator::Coordinator(Env& env, MetadataGroup& group, GroupDirectory& directo
 Coordinator::~Coordinator() { group_.set_finisher({}); }
 
 Task<> Coordinator::run(Nursery& children) {
-  struct Leave {
+  struct ExitGuard {
     Nursery*& children;
-    ~Leave() { children = nullptr; }
+    ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   for (;; co_await env_.sleep(kLookAtDecisionsEvery)) {
     co_await group_.leadership();
@@ -121,16 +123,16 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   // would lock and unlock under the id of one of its successor's transactions.
   if (!group_.leads(running.transaction.id.term) &&
       !MUTANT("M322", "a deposed leader retries a transaction"))
-    co_return fail(deposed());
+    co_return fail(not_leader_error());
   // After an upgrade a command may need fewer locks, and its earlier locks could stop all writes.
   const auto version = [this] { return group_.state().settings().cluster_version; };
   const auto is_outdated = [&] { return !plan.only_reads && plan.version != version(); };
   if (is_outdated()) plan.wants.clear();
   plan.version = version();
   if (!plan.only_reads && !plan.wants.empty()) {
-    if (!co_await review_wants(running, plan) || is_outdated()) co_return false;
+    if (!co_await review_wanted_locks(running, plan) || is_outdated()) co_return false;
   }
-  std::vector<Want> wants = plan.wants;
+  std::vector<WantedLock> wants = plan.wants;
   std::optional<Instant> patience;
   for (int round = 0; round < kRoundsMax; ++round) {
     if (!wants.empty() || round == 0) {
@@ -138,16 +140,16 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
       if (!locked) co_return false;
       CO_TRY_VOID(co_await group_.host().read_barrier());
     }
-    if (!group_.leads(running.transaction.id.term)) co_return fail(deposed());
+    if (!group_.leads(running.transaction.id.term)) co_return fail(not_leader_error());
     if (is_outdated()) co_return false;
     directory_.learn(group_.state().tables().local().slots());
-    auto hindrance = plan.attempt(running.transaction);
-    if (!hindrance) co_return true;
-    wants = std::move(hindrance->wants);
+    auto conflict = plan.attempt(running.transaction);
+    if (!conflict) co_return true;
+    wants = std::move(conflict->wants);
     if (!wants.empty())
       env_.log().debug("group {}: round {} of a transaction wants {:?} of slot {}", group_.id(),
                        round, wants.front().keys.begin, wants.front().slots.first);
-    if (hindrance->locked) {
+    if (conflict->locked) {
       if (!patience) patience = group_.end_of_patience();
       const MetadataGroup::Waiter waiter(group_);
       if (!co_await group_.stepped().wait_until(*patience)) co_return false;
@@ -155,7 +157,7 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
     if (plan.wants.size() + wants.size() <= kWantsKeptMax)
       plan.wants.insert(plan.wants.end(), wants.begin(), wants.end());
     if (plan.place != nullptr && plan.place->must_wait(wants)) co_return false;
-    widen(plan.reach, round);
+    widen_prefetch(plan.reach, round);
     if (round == kRoundsOfRowLocks && plan.only_reads) plan.reach.whole = true;
   }
   co_return fail(too_many_rounds());
@@ -163,11 +165,11 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
 
 // Runs before a retry locks anything. The winning transaction may have made the locks needless, as
 // by lending quota. That shows only once its outcome has arrived; returns false if it has not.
-Task<bool> Coordinator::review_wants(Running& running, Plan& plan) {
+Task<bool> Coordinator::review_wanted_locks(Running& running, Plan& plan) {
   const Instant patience = group_.end_of_patience();
-  while (const auto hindrance = plan.attempt(running.transaction)) {
-    if (!hindrance->locked) {
-      if (have_common_want(hindrance->wants, plan.wants)) co_return true;
+  while (const auto conflict = plan.attempt(running.transaction)) {
+    if (!conflict->locked) {
+      if (have_common_want(conflict->wants, plan.wants)) co_return true;
       break;
     }
     const MetadataGroup::Waiter waiter(group_);
@@ -182,8 +184,8 @@ Task<bool> Coordinator::review_wants(Running& running, Plan& plan) {
 // An unresponsive group goes first and alone, so that no rows are locked while it fails to answer.
 // A retry then asks its lowest group alone. Conflicting transactions meet there, instead of each
 // winning some groups.
-Task<Result<bool>> Coordinator::lock(Running& running, Plan& plan, std::vector<Want> wants) {
-  auto by_group = wants_by_group(directory_, group_.id(), wants);
+Task<Result<bool>> Coordinator::lock(Running& running, Plan& plan, std::vector<WantedLock> wants) {
+  auto by_group = wanted_locks_by_group(directory_, group_.id(), wants);
   Result<bool> locked = true;
   const bool is_retry = plan.place != nullptr && plan.place->has_joined();
   enum class Stage : uint8_t { kMissed, kLowest, kRest };
@@ -211,7 +213,7 @@ Task<> Coordinator::lock_in(GroupId group, LockRequest request, Running& running
   call.set_lock(metadata::pack(request));
   group_.host().note_acting_for(request.transaction.term);
   const auto answer =
-      co_await directory_.ask(group, std::move(call), directory_.patience_with(group));
+      co_await directory_.ask(group, std::move(call), directory_.call_timeout_for(group));
   auto told = answer ? metadata::unpack<std::optional<metadata::ReadSet>>(answer->text())
                      : fail(answer.error());
   if (!told) {
@@ -219,7 +221,7 @@ Task<> Coordinator::lock_in(GroupId group, LockRequest request, Running& running
     if (told.error().is(Code::kPrecondition))
       locked = fail(told.error().as(Code::kUnavailable));
     else if (locked || directory_.is_missed(group))
-      locked = fail(directory_.unanswered(group, told.error()));
+      locked = fail(directory_.no_answer_error(group, told.error()));
     co_return;
   }
   auto& all = running.transaction.read_sets;
@@ -279,18 +281,18 @@ Task<Result<void>> Coordinator::read(Read read, size_t rows) {
 
 Task<Result<std::vector<GroupId>>> Coordinator::freeze(uint64_t export_id,
                                                        std::function<void(uint64_t)> frozen) {
-  const auto attempt = [&](const Transaction& transaction) -> std::optional<Hindrance> {
+  const auto attempt = [&](const Transaction& transaction) -> std::optional<Conflict> {
     const metadata::Tables& tables = group_.state().tables();
     std::vector<metadata::SlotRange> unknown;
-    metadata::Sources(tables, transaction.read_sets).meeting({}, unknown);
-    Hindrance hindrance;
+    metadata::RowSources(tables, transaction.read_sets).participants_overlapping({}, unknown);
+    Conflict conflict;
     for (const metadata::SlotRange& slots : unknown)
-      hindrance.wants.push_back({slots, Want::Kind::kAll});
-    hindrance.locked = unknown.empty() &&
-                       std::ranges::any_of(tables.local().groups().locks(), [](const auto& lock) {
-                         return !lock.second.claim.exclusive.empty();
-                       });
-    if (hindrance.locked || !unknown.empty()) return hindrance;
+      conflict.wants.push_back({slots, WantedLock::Kind::kAll});
+    conflict.locked = unknown.empty() &&
+                      std::ranges::any_of(tables.local().groups().locks(), [](const auto& lock) {
+                        return !lock.second.claim.exclusive.empty();
+                      });
+    if (conflict.locked || !unknown.empty()) return conflict;
     uint64_t clock = tables.settings().trash_clock;
     for (const metadata::ReadSet& told : transaction.read_sets) clock = std::min(clock, told.clock);
     frozen(clock);
@@ -308,17 +310,17 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
   const auto attempt = [&](const Transaction& transaction) {
     Result<metadata::Command>& command = decision.command;
     decision.read_sets.clear();
-    auto hindrance = metadata::read_jointly(group_.state().tables(), transaction.read_sets,
-                                            [&](const metadata::StateMachine& view) {
-                                              command = authorise(view);
-                                              if (command && !shares_work(group_.state().tables()))
-                                                hold_growth(view, command->operation);
-                                            });
-    if (hindrance || !command) return hindrance;
+    auto conflict = metadata::read_jointly(group_.state().tables(), transaction.read_sets,
+                                           [&](const metadata::StateMachine& view) {
+                                             command = authorise(view);
+                                             if (command && !shares_work(group_.state().tables()))
+                                               hold_growth(view, command->operation);
+                                           });
+    if (conflict || !command) return conflict;
     // An earlier copy of the request may have been decided meanwhile. Its entry gives the answer.
-    if (group_.state().tables().local().result(command->client, command->request)) return hindrance;
+    if (group_.state().tables().local().result(command->client, command->request)) return conflict;
     command->wall = group_.time();
-    return metadata::rehearse(group_.state(), *command, transaction, &decision.read_sets);
+    return metadata::dry_run_command(group_.state(), *command, transaction, &decision.read_sets);
   };
   RetryQueue::Place place(retries_);
   Plan plan{
@@ -326,7 +328,7 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
   const Instant begun = env_.now();
   for (int tries = 0;; ++tries) {
     // While all commands are held, no transaction begins. This operation names no path.
-    if (auto readers = group_.holds().in_the_way_of(metadata::RenewLease{}); !readers.empty())
+    if (auto readers = group_.holds().readers_blocking(metadata::RenewLease{}); !readers.empty())
       co_await group_.holds().wait_for(std::move(readers));
     CO_TRY(committed, co_await try_command(plan, decision, tried_at));
     if (committed) co_return *std::move(committed);
@@ -358,7 +360,7 @@ Task<Result<std::optional<Committed>>> Coordinator::try_command(Plan& plan, Deci
   CO_TRY(committed, co_await group_.host().propose(Buffer::take(std::move(entry))));
   const auto decided = group_.state().tables().local().decision(id);
   if (decided)
-    for (const metadata::Outcome& outcome : decided->outcomes) asked.erase(outcome.group);
+    for (const metadata::CommittedWrites& outcome : decided->outcomes) asked.erase(outcome.group);
   running.asked = std::move(asked);
   if (const auto why = unfinished_in(committed); why && why->unread.empty()) co_return std::nullopt;
   if (decided) co_await install(id);
@@ -370,7 +372,7 @@ Task<> Coordinator::install(TransactionId transaction) {
   if (!decision || !installing_.insert(transaction).second) co_return;
   bool all = true;
   co_await nursery(env_, [&](Nursery& outcomes) {
-    for (metadata::Outcome& outcome : decision->outcomes)
+    for (metadata::CommittedWrites& outcome : decision->outcomes)
       outcomes.spawn(install_in(transaction, std::move(outcome), all));
     return outcomes.join();
   });
@@ -380,7 +382,8 @@ Task<> Coordinator::install(TransactionId transaction) {
     installing_.erase(transaction);
 }
 
-Task<> Coordinator::install_in(TransactionId transaction, metadata::Outcome outcome, bool& all) {
+Task<> Coordinator::install_in(TransactionId transaction, metadata::CommittedWrites outcome,
+                               bool& all) {
   while (group_.state().tables().local().snapshots().any() && env_.buggify(kOutcomeHeldUp))
     co_await env_.sleep(kHoldUpStep);
   const GroupId group = outcome.group;
@@ -405,8 +408,8 @@ Task<Result<bool>> Coordinator::may_unlock(DecisionQuestion question) {
   if (!MUTANT("M426", "a leader that has not applied its log denies a decision"))
     CO_TRY_VOID(co_await group_.host().read_barrier());
   const auto decision = group_.state().tables().local().decision(question.transaction);
-  co_return !decision ||
-      std::ranges::count(decision->outcomes, question.participant, &metadata::Outcome::group) == 0;
+  co_return !decision || std::ranges::count(decision->outcomes, question.participant,
+                                            &metadata::CommittedWrites::group) == 0;
 }
 
 struct Coordinator::Finishing {

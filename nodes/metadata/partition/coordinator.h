@@ -22,7 +22,7 @@ class Coordinator {
   // Returns the command for the log, or refuses it. Called in each round, with the rows so far.
   using Authorise = std::function<Result<metadata::Command>(const metadata::StateMachine&)>;
   // Runs the operation on the read sets so far. Returns nothing if the operation lacks no rows.
-  using Attempt = std::function<std::optional<metadata::Hindrance>(const metadata::Transaction&)>;
+  using Attempt = std::function<std::optional<metadata::Conflict>(const metadata::Transaction&)>;
 
   Coordinator(Env& env, MetadataGroup& group, GroupDirectory& directory);
   ~Coordinator();
@@ -55,9 +55,9 @@ class Coordinator {
   class Running;
   struct Plan {
     Attempt attempt;
-    metadata::Reach reach;
+    metadata::PrefetchLimits reach;
     uint64_t export_id = 0;
-    std::vector<metadata::Want> wants = {};  // the locks wanted by all attempts so far
+    std::vector<metadata::WantedLock> wants = {};  // the locks wanted by all attempts so far
     bool only_reads = false;
     uint32_t version = 0;                // the cluster version at which `wants` were found
     RetryQueue::Place* place = nullptr;  // the command's place in the retry queue
@@ -71,14 +71,15 @@ class Coordinator {
 
   // Returns false if another transaction conflicts, or the cluster was upgraded meanwhile.
   Task<Result<bool>> lock_all(Running& running, Plan& plan);
-  Task<bool> review_wants(Running& running, Plan& plan);
-  Task<Result<bool>> lock(Running& running, Plan& plan, std::vector<metadata::Want> wants);
+  Task<bool> review_wanted_locks(Running& running, Plan& plan);
+  Task<Result<bool>> lock(Running& running, Plan& plan, std::vector<metadata::WantedLock> wants);
   Task<> lock_in(GroupId group, LockRequest request, Running& running, Result<bool>& locked);
   Task<Result<void>> lock_for_reading(Plan plan, std::vector<GroupId>* participants);
   Task<Result<std::optional<Committed>>> try_command(Plan& plan, Decision& decision,
                                                      LogIndex tried_at);
   Task<> install(metadata::TransactionId transaction);
-  Task<> install_in(metadata::TransactionId transaction, metadata::Outcome outcome, bool& all);
+  Task<> install_in(metadata::TransactionId transaction, metadata::CommittedWrites outcome,
+                    bool& all);
   Task<> forget(metadata::TransactionId transaction);
   Task<> unlock(GroupId group, metadata::TransactionId transaction);
   Task<bool> pause(Instant begun, int tries);

@@ -63,11 +63,11 @@ std::vector<Address> GroupDirectory::members(GroupId group) const {
   return members;
 }
 
-std::vector<GroupId> GroupDirectory::groups() const { return groups_meeting({}); }
+std::vector<GroupId> GroupDirectory::groups() const { return groups_overlapping({}); }
 
-std::vector<GroupId> GroupDirectory::groups_meeting(metadata::SlotRange slots) const {
+std::vector<GroupId> GroupDirectory::groups_overlapping(metadata::SlotRange slots) const {
   std::vector<GroupId> out;
-  for (auto at = metadata::owner_in(groups_, Slot(slots.first));
+  for (auto at = metadata::group_owning_slot(groups_, Slot(slots.first));
        at != groups_.end() && at->first.value <= slots.last; ++at)
     out.push_back(at->first);
   return out;
@@ -86,11 +86,11 @@ bool GroupDirectory::may_be_starting(GroupId group) const {
 
 Result<void> GroupDirectory::check_not_missed(GroupId group) const {
   if (!is_missed(group)) return {};
-  return fail(
-      group_lost(group, fmt::format("metadata group {} has no quorum; see: dogfs status", group)));
+  return fail(group_lost_error(
+      group, fmt::format("metadata group {} has no quorum; see: dogfs status", group)));
 }
 
-void GroupDirectory::restart_patience() {
+void GroupDirectory::restart_timeouts() {
   for (auto& [group, entry] : groups_) entry.awaited_since = env_.now();
 }
 
@@ -138,17 +138,17 @@ Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest requ
   co_return std::move(answer->body);
 }
 
-Duration GroupDirectory::patience_with(GroupId group) const {
+Duration GroupDirectory::call_timeout_for(GroupId group) const {
   return is_missed(group) ? waits::kGlance : waits::kParticipant;
 }
 
-Error GroupDirectory::unanswered(GroupId group, const Error& cause) const {
+Error GroupDirectory::no_answer_error(GroupId group, const Error& cause) const {
   if (is_missed(group))
-    return group_lost(
+    return group_lost_error(
         group,
         fmt::format("the request needs metadata group {}, which has no quorum; see: dogfs status",
                     group));
-  return group_lost(
+  return group_lost_error(
       group, fmt::format("the request needs metadata group {}, which does not answer: {}", group,
                          cause.message));
 }
@@ -161,9 +161,10 @@ std::optional<GroupId> GroupDirectory::missed_coordinator(const metadata::Tables
 
 Error GroupDirectory::locked_out(const metadata::Tables& tables) const {
   if (const auto missed = missed_coordinator(tables))
-    return group_lost(*missed, fmt::format("the request needs rows that are locked by metadata "
-                                           "group {}, which has no quorum; see: dogfs status",
-                                           *missed));
+    return group_lost_error(*missed,
+                            fmt::format("the request needs rows that are locked by metadata "
+                                        "group {}, which has no quorum; see: dogfs status",
+                                        *missed));
   return {Code::kUnavailable,
           fmt::format("other transactions keep rows of metadata group {} locked; try again",
                       tables.local().slots().group())};

@@ -44,22 +44,22 @@ class GroupDirectory {
   std::vector<Address> members(GroupId group) const;
 
   std::vector<GroupId> groups() const;
-  std::vector<GroupId> groups_meeting(metadata::SlotRange slots) const;
-  GroupId group_of(Slot slot) const { return metadata::owner_in(groups_, slot)->first; }
+  std::vector<GroupId> groups_overlapping(metadata::SlotRange slots) const;
+  GroupId group_of(Slot slot) const { return metadata::group_owning_slot(groups_, slot)->first; }
   // For a group that was never heard, the status holds little more than the id.
   proto::GroupStatus status(GroupId group) const;
   const proto::GroupStatus& last_status(GroupId group) const { return *groups_.at(group).status; }
   bool available(GroupId group) const;
   // True for a while after the group became known, or after this server was elected.
   bool may_be_starting(GroupId group) const;
-  void restart_patience();
+  void restart_timeouts();
   bool is_missed(GroupId group) const {
     return groups_.contains(group) && !available(group) && !may_be_starting(group);
   }
   // kUnavailable if is_missed().
   Result<void> check_not_missed(GroupId group) const;
   // Notes that the group did not answer. It counts as unavailable until it is heard again.
-  void doubt(GroupId group) { groups_.at(group).heard.reset(); }
+  void mark_suspect(GroupId group) { groups_.at(group).heard.reset(); }
 
   // The reply of a server that does not lead the group. `host`: null if it is not hosted here.
   rpc::Reply redirect(GroupId group, const RaftHost* host) const;
@@ -70,9 +70,9 @@ class GroupDirectory {
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);
   // The limit for a call on behalf of a client. It is short for a missed group, so that the client
   // learns which group it is before it times out.
-  Duration patience_with(GroupId group) const;
+  Duration call_timeout_for(GroupId group) const;
   // These build a client's kUnavailable error: for a failed call to a group, and for a locked row.
-  Error unanswered(GroupId group, const Error& cause) const;
+  Error no_answer_error(GroupId group, const Error& cause) const;
   Error locked_out(const metadata::Tables& tables) const;
   // Returns an unresponsive group that coordinates a transaction with locks in `tables`, if any.
   std::optional<GroupId> missed_coordinator(const metadata::Tables& tables) const;

@@ -38,19 +38,19 @@ HeldPaths paths_read_by(const metadata::Query& query) {
 
 }  // namespace
 
-struct JointReader::Gathering {
-  ShareCaller caller;
+struct JointReader::GatherState {
+  PartialAnswerCaller caller;
   metadata::Question question;
   // These members describe the current attempt.
-  metadata::Spread spread = {};
+  metadata::QueryFanOut spread = {};
   std::vector<GroupId> groups;
   std::optional<metadata::QueryResponse> answer;
 };
 
 Task<> JointReader::run(Nursery& children) {
-  struct Leave {
+  struct ExitGuard {
     Nursery*& children;
-    ~Leave() { children = nullptr; }
+    ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   Event never(parts_.env);
   co_await never.wait();
@@ -62,56 +62,57 @@ Task<Result<std::optional<metadata::QueryResponse>>> JointReader::gather(
     rpc::Peer peer, metadata::Question question, bool stale) {
   if (!metadata::may_spread(question.query)) co_return std::nullopt;
   ReadAttempts attempts(parts_, next_id(), paths_read_by(question.query), stale);
-  Gathering gathering{.caller = ShareCaller::of(peer), .question = std::move(question)};
+  GatherState gathering{.caller = PartialAnswerCaller::of(peer), .question = std::move(question)};
   CO_TRY_VOID(co_await attempts.repeat([&] { return try_gather(attempts, gathering); }));
   co_return std::move(gathering.answer);
 }
 
-Task<Result<bool>> JointReader::try_gather(ReadAttempts& attempts, Gathering& gathering) {
+Task<Result<bool>> JointReader::try_gather(ReadAttempts& attempts, GatherState& gathering) {
   const metadata::Query& query = gathering.question.query;
-  std::optional<metadata::Spread> spread;
+  std::optional<metadata::QueryFanOut> spread;
   const auto find_spread = [&] {
-    spread = metadata::spread_of(parts_.group.state().tables(), query);
+    spread = metadata::fan_out_of(parts_.group.state().tables(), query);
   };
   gathering.answer.reset();
-  auto hindrance =
-      metadata::read_alone(parts_.group.state().tables(), find_spread, attempts.unchecked());
-  if (hindrance && hindrance->locked) co_return co_await attempts.hindered(*hindrance);
+  auto conflict = metadata::read_in_single_group(parts_.group.state().tables(), find_spread,
+                                                 attempts.unchecked());
+  if (conflict && conflict->locked) co_return co_await attempts.handle_conflict(*conflict);
   if (!spread) co_return true;
   parts_.directory.learn(parts_.group.state().tables().local().slots());
   gathering.spread = *spread;
-  gathering.groups = parts_.directory.groups_meeting(spread->slots);
+  gathering.groups = parts_.directory.groups_overlapping(spread->slots);
 
-  metadata::ShareMerge merge(query, gathering.groups.size());
+  metadata::PartialAnswerMerge merge(query, gathering.groups.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
     CO_TRY(steady, co_await gather_round(attempts, gathering, merge, std::move(asks)));
     if (!steady) co_return false;
   }
   // This group's partial answer included a read barrier. Check that the directory was unchanged.
-  hindrance = metadata::read_own(parts_.group.state().tables(), attempts.own_moment(), find_spread);
-  if (hindrance) co_return co_await attempts.hindered(*hindrance);
+  conflict = metadata::read_local_rows(parts_.group.state().tables(), attempts.local_read_point(),
+                                       find_spread);
+  if (conflict) co_return co_await attempts.handle_conflict(*conflict);
   if (spread != gathering.spread) co_return false;
-  for (size_t i = 0; attempts.surveys() && i < gathering.groups.size(); ++i)
-    if (const auto reach = merge.reach_of(i))
+  for (size_t i = 0; attempts.is_discovery_attempt() && i < gathering.groups.size(); ++i)
+    if (const auto reach = merge.last_key_read(i))
       attempts.hold_up_to(gathering.groups[i], directory_of(query) + *reach + '\xff');
   gathering.answer = std::move(merge).finish();
   co_return true;
 }
 
-Task<Result<bool>> JointReader::gather_round(ReadAttempts& attempts, Gathering& gathering,
-                                             metadata::ShareMerge& merge,
-                                             std::vector<metadata::ShareMerge::Ask> asks) {
+Task<Result<bool>> JointReader::gather_round(
+    ReadAttempts& attempts, GatherState& gathering, metadata::PartialAnswerMerge& merge,
+    std::vector<metadata::PartialAnswerMerge::SourceRequest> asks) {
   std::vector<ReadAttempts::Call> calls;
   calls.reserve(asks.size());
-  for (metadata::ShareMerge::Ask& ask : asks) {
+  for (metadata::PartialAnswerMerge::SourceRequest& ask : asks) {
     const metadata::Question question{std::move(ask.query), gathering.question.asker};
-    calls.push_back(
-        {gathering.groups[ask.source],
-         ShareWanted{proto::encode_query(question), gathering.caller, std::move(ask.portion)}});
+    calls.push_back({gathering.groups[ask.source],
+                     PartialAnswerRequest{proto::encode_query(question), gathering.caller,
+                                          std::move(ask.portion)}});
   }
   CO_TRY(steady, co_await attempts.ask(calls));
   // Start again if an answer revealed a split, because the new group was not asked.
-  if (!steady || gathering.groups != parts_.directory.groups_meeting(gathering.spread.slots))
+  if (!steady || gathering.groups != parts_.directory.groups_overlapping(gathering.spread.slots))
     co_return false;
   for (size_t i = 0; i < calls.size(); ++i) {
     if (!calls[i].reply.share)
@@ -126,15 +127,15 @@ Task<Result<bool>> JointReader::gather_round(ReadAttempts& attempts, Gathering& 
     else
       merge.add(asks[i].source, *std::move(calls[i].reply.share));
   }
-  for (const std::string& key : merge.take_joint_keys()) {
-    metadata::Share share;
+  for (const std::string& key : merge.take_cross_group_keys()) {
+    metadata::PartialAnswer share;
     const auto list = [&](const metadata::StateMachine& view) {
-      share = metadata::list_joint_key(
+      share = metadata::list_cross_group_key(
           view.tables(), std::get<metadata::ObjectsQuery>(gathering.question.query), key);
     };
     CO_TRY(listed, co_await try_read(attempts, list, limits::kListPageMax, false));
     if (!listed) co_return false;
-    merge.add_joint(std::move(share));
+    merge.add_cross_group_answer(std::move(share));
   }
   co_return true;
 }
@@ -151,19 +152,19 @@ Task<Result<void>> JointReader::read(Read read, size_t rows, bool stale) {
 Task<Result<bool>> JointReader::try_read(ReadAttempts& attempts, Read read, size_t rows,
                                          bool own_barrier) {
   std::vector<metadata::ReadSet> read_sets;
-  metadata::Reach reach = first_reach(rows, parts_.directory.groups().size());
-  for (int round = 0; round < kRoundsMax; widen(reach, round++)) {
+  metadata::PrefetchLimits reach = first_reach(rows, parts_.directory.groups().size());
+  for (int round = 0; round < kRoundsMax; widen_prefetch(reach, round++)) {
     parts_.directory.learn(parts_.group.state().tables().local().slots());
-    const auto hindrance = metadata::read_jointly(parts_.group.state().tables(), read_sets, read,
-                                                  attempts.own_moment());
-    if (!hindrance && !own_barrier) co_return true;
-    if (hindrance && hindrance->wants.empty()) co_return co_await attempts.hindered(*hindrance);
+    const auto conflict = metadata::read_jointly(parts_.group.state().tables(), read_sets, read,
+                                                 attempts.local_read_point());
+    if (!conflict && !own_barrier) co_return true;
+    if (conflict && conflict->wants.empty()) co_return co_await attempts.handle_conflict(*conflict);
     std::vector<ReadAttempts::Call> calls;
-    if (hindrance)
+    if (conflict)
       for (auto& [group, wants] :
-           wants_by_group(parts_.directory, parts_.group.id(), hindrance->wants))
-        calls.push_back({group, RowsWanted{std::move(wants), reach}});
-    if (std::exchange(own_barrier, false)) calls.push_back({parts_.group.id(), RowsWanted{}});
+           wanted_locks_by_group(parts_.directory, parts_.group.id(), conflict->wants))
+        calls.push_back({group, ReadRowsRequest{std::move(wants), reach}});
+    if (std::exchange(own_barrier, false)) calls.push_back({parts_.group.id(), ReadRowsRequest{}});
     CO_TRY(steady, co_await attempts.ask(calls));
     if (!steady) co_return false;
     for (ReadAttempts::Call& call : calls)
@@ -185,7 +186,7 @@ Task<Result<FrozenGroups>> JointReader::freeze() {
 // Each attempt has its own id. A former leader may still keep the state of an earlier attempt, and
 // would give it out when it leads again.
 Task<Result<bool>> JointReader::try_freeze(ReadAttempts& attempts, FrozenGroups& frozen) {
-  const FreezeWanted wanted{parts_.env.random().next() | 1, frozen.export_id};
+  const FreezeRequest wanted{parts_.env.random().next() | 1, frozen.export_id};
   frozen = {wanted.export_id, parts_.directory.groups(), UINT64_MAX};
   std::vector<ReadAttempts::Call> calls;
   calls.reserve(frozen.groups.size());

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/env/nursery.h"
-#include "core/namespace/partition/share_merge.h"
+#include "core/namespace/partition/partial_answer_merge.h"
 #include "nodes/metadata/partition/read_attempts.h"
 
 namespace dogfs::nodes {
@@ -45,16 +45,16 @@ class JointReader {
   Task<Result<FrozenGroups>> freeze();
 
  private:
-  struct Gathering;
+  struct GatherState;
 
   metadata::TransactionId next_id() {
     return {parts_.group.id(), parts_.group.term(), next_number_++};
   }
   // Each of these returns false if the attempt failed and must be repeated.
-  Task<Result<bool>> try_gather(ReadAttempts& attempts, Gathering& gathering);
-  Task<Result<bool>> gather_round(ReadAttempts& attempts, Gathering& gathering,
-                                  metadata::ShareMerge& merge,
-                                  std::vector<metadata::ShareMerge::Ask> asks);
+  Task<Result<bool>> try_gather(ReadAttempts& attempts, GatherState& gathering);
+  Task<Result<bool>> gather_round(ReadAttempts& attempts, GatherState& gathering,
+                                  metadata::PartialAnswerMerge& merge,
+                                  std::vector<metadata::PartialAnswerMerge::SourceRequest> asks);
   Task<Result<bool>> try_read(ReadAttempts& attempts, Read read, size_t rows, bool own_barrier);
   Task<Result<bool>> try_freeze(ReadAttempts& attempts, FrozenGroups& frozen);
 

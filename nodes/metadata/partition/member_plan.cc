@@ -26,25 +26,25 @@ class MemberPlan {
   }
 
   // Returns the group's new voters if it must move, and counts that move as made.
-  std::optional<Voters> needed(const Group& group) {
+  std::optional<Voters> required_voters(const Group& group) {
     if (!group.leader) return std::nullopt;
     if (!group.is_wide()) count(group.voters, -1);
-    Voters voters = group.is_wide() ? narrowed(group) : mended(group);
+    Voters voters = group.is_wide() ? narrowed_voters(group) : with_replaced_directories(group);
     count(voters, 1);
     if (std::ranges::is_permutation(voters, group.voters)) return std::nullopt;
     return voters;
   }
 
-  std::optional<Voters> spread(const Group& group) {
+  std::optional<Voters> spread_voters(const Group& group) {
     if (!is_exposed(group.voters)) return std::nullopt;
     if (group.voters.size() > kGroupVoters && usable_.size() >= group.voters.size()) {
-      Voters voters = filled({}, group.voters.size(), usable_, group);
+      Voters voters = filled_voters({}, group.voters.size(), usable_, group);
       if (!is_exposed(voters)) return voters;
     }
     return nearest_set(group);
   }
 
-  std::optional<Voters> gathered(const Group& group) {
+  std::optional<Voters> gathered_voters(const Group& group) {
     const auto holds = [&](const Voters& set) {
       return std::ranges::is_permutation(set, group.voters);
     };
@@ -54,13 +54,13 @@ class MemberPlan {
   }
 
   // The move that lowers the sum of the squares of the servers' replicas most.
-  std::optional<GroupMove> evening() {
+  std::optional<GroupMove> best_balancing_move() {
     std::optional<GroupMove> best;
     int64_t most = 0;
     for (const Group& group : layout_.data_groups()) {
       count(group.voters, -1);
       const bool on_sets = group.voters.size() == kGroupVoters;
-      const ServerSets swapped = on_sets ? ServerSets() : swaps(group);
+      const ServerSets swapped = on_sets ? ServerSets() : swap_candidates(group);
       for (const Voters& voters : on_sets ? sets_ : swapped) {
         const int64_t gain = load(group.voters) - load(voters);
         if (gain <= most) continue;
@@ -84,9 +84,11 @@ class MemberPlan {
     for (const raft::Member& voter : voters) sum += replicas_[voter.node];
     return sum;
   }
-  bool is_silent(const raft::Member& server) const { return layout_.silent.contains(server.node); }
+  bool is_unresponsive(const raft::Member& server) const {
+    return layout_.silent.contains(server.node);
+  }
   bool is_exposed(const Voters& voters) const {
-    const auto exposure = layout_.sites.exposure(node_ids(voters), node_ids(usable_));
+    const auto exposure = layout_.sites.find_quorum_risk(node_ids(voters), node_ids(usable_));
     return exposure && exposure->avoidable;
   }
 
@@ -101,33 +103,36 @@ class MemberPlan {
     };
     std::optional<Voters> best;
     for (const Voters& set : sets_)
-      if (std::ranges::none_of(set, [&](const raft::Member& one) { return is_silent(one); }) &&
+      if (std::ranges::none_of(set,
+                               [&](const raft::Member& one) { return is_unresponsive(one); }) &&
           (!best || cost(set) < cost(*best)))
         best = set;
     if (!group.is_wide()) count(group.voters, 1);
     return best;
   }
 
-  Voters narrowed(const Group& group) {
+  Voters narrowed_voters(const Group& group) {
     if (auto set = nearest_set(group)) return *std::move(set);
-    return filled({}, std::min(kGroupVoters, layout_.servers.size()), layout_.servers, group);
+    return filled_voters({}, std::min(kGroupVoters, layout_.servers.size()), layout_.servers,
+                         group);
   }
 
   // A member's server that has a new directory keeps the member's place.
-  Voters mended(const Group& group) {
+  Voters with_replaced_directories(const Group& group) {
     Voters voters;
     for (const raft::Member& server : layout_.servers)
       if (has(group.voters, server.node)) voters.push_back(server);
     const size_t wanted =
         std::min(std::max(group.voters.size(), kGroupVoters), layout_.servers.size());
-    voters = filled(std::move(voters), wanted, layout_.servers, group);
+    voters = filled_voters(std::move(voters), wanted, layout_.servers, group);
     return layout_.dead.empty() ? voters : without_dead(voters, group);
   }
 
   // A server that only the root group's leader misses may still serve the group.
   Voters without_dead(const Voters& before, const Group& group) {
     Voters spare = usable_;
-    std::erase_if(spare, [&](const auto& one) { return is_silent(one) || has(before, one.node); });
+    std::erase_if(spare,
+                  [&](const auto& one) { return is_unresponsive(one) || has(before, one.node); });
     Voters voters;
     size_t places = 0;
     for (const raft::Member& voter : before) {
@@ -137,19 +142,19 @@ class MemberPlan {
       else
         voters.push_back(voter);
     }
-    voters = filled(std::move(voters), before.size(), spare, group);
+    voters = filled_voters(std::move(voters), before.size(), spare, group);
     const auto heard = std::ranges::count_if(voters, [&](const raft::Member& voter) {
-      return !is_silent(voter) && !group.silent.contains(voter.node);
+      return !is_unresponsive(voter) && !group.silent.contains(voter.node);
     });
     return static_cast<size_t>(heard) > voters.size() / 2 ? voters : before;
   }
 
   // Adds the best of `candidates`, one by one. Precondition: there are enough of them.
-  Voters filled(Voters voters, size_t size, Voters candidates, const Group& group) {
+  Voters filled_voters(Voters voters, size_t size, Voters candidates, const Group& group) {
     while (voters.size() < size) {
       std::erase_if(candidates, [&](const raft::Member& one) { return has(voters, one.node); });
       voters.push_back(*std::ranges::min_element(candidates, {}, [&](const raft::Member& one) {
-        return std::tuple(is_silent(one), layout_.keyless.contains(one.node),
+        return std::tuple(is_unresponsive(one), layout_.keyless.contains(one.node),
                           neighbours(one, voters), !has(group.voters, one.node),
                           !share_a_set(one, voters), replicas_[one.node], one);
       }));
@@ -160,10 +165,10 @@ class MemberPlan {
 
   // How many of the voters are in the server's zone, and how many on its machine.
   std::pair<size_t, size_t> neighbours(const raft::Member& server, const Voters& voters) const {
-    const placement::Site site = layout_.sites.of(server.node);
+    const placement::ServerLocation site = layout_.sites.of(server.node);
     std::pair<size_t, size_t> near;
     for (const raft::Member& voter : voters) {
-      const placement::Site other = layout_.sites.of(voter.node);
+      const placement::ServerLocation other = layout_.sites.of(voter.node);
       near.first += other.zone == site.zone ? 1 : 0;
       near.second += other == site ? 1 : 0;
     }
@@ -178,7 +183,7 @@ class MemberPlan {
   }
 
   // A group of four or five keeps its size. Its busiest member may give way to any other server.
-  ServerSets swaps(const Group& group) {
+  ServerSets swap_candidates(const Group& group) {
     ServerSets out;
     if (group.voters.size() < kGroupVoters) return out;
     const raft::Member busiest = std::ranges::max(
@@ -207,18 +212,18 @@ std::vector<GroupMove> needed_moves(const GroupLayout& layout, const ServerSets&
   MemberPlan plan(layout, sets);
   std::vector<GroupMove> moves;
   for (const GroupLayout::Group& group : layout.data_groups())
-    if (auto voters = plan.needed(group))
+    if (auto voters = plan.required_voters(group))
       moves.push_back({group.slots.group(), *std::move(voters)});
   return moves;
 }
 
 std::optional<GroupMove> improving_move(const GroupLayout& layout, const ServerSets& sets) {
   MemberPlan plan(layout, sets);
-  for (const auto step : {&MemberPlan::spread, &MemberPlan::gathered})
+  for (const auto step : {&MemberPlan::spread_voters, &MemberPlan::gathered_voters})
     for (const GroupLayout::Group& group : layout.data_groups())
       if (auto voters = (plan.*step)(group))
         return GroupMove{group.slots.group(), *std::move(voters)};
-  return plan.evening();
+  return plan.best_balancing_move();
 }
 
 GroupLayout layout_after(GroupLayout layout, std::vector<raft::Member> servers) {

@@ -51,7 +51,7 @@ Task<> Participant::ask_coordinator(metadata::TransactionId transaction) {
 
 // Commands that wait for locks go before new transactions, or readers could keep them out for ever.
 bool Participant::is_free(const metadata::TransactionId& transaction,
-                          const metadata::Claim& claim) const {
+                          const metadata::LockSet& claim) const {
   const auto& locks = group_.state().tables().local().groups().locks();
   if (group_.has_waiters() && !locks.empty() && !locks.contains(transaction) &&
       std::ranges::none_of(locks, [&](const auto& lock) { return asking_.contains(lock.first); }))
@@ -62,7 +62,7 @@ bool Participant::is_free(const metadata::TransactionId& transaction,
 }
 
 Result<void> Participant::check_not_stuck(const metadata::TransactionId& transaction,
-                                          const metadata::Claim& claim) const {
+                                          const metadata::LockSet& claim) const {
   const metadata::Tables& tables = group_.state().tables();
   for (const auto& [other, lock] : tables.local().groups().locks())
     if (other != transaction && directory_.is_missed(other.coordinator) &&
@@ -75,8 +75,8 @@ Task<Result<std::optional<metadata::ReadSet>>> Participant::lock(LockRequest req
   // A new leader knows its slots and locks only after it has applied an entry of its own term.
   if (!group_.is_current()) CO_TRY_VOID(co_await group_.host().read_barrier());
   const metadata::Tables* tables = nullptr;
-  metadata::Claim claim;
-  metadata::Claim locked;
+  metadata::LockSet claim;
+  metadata::LockSet locked;
   for (const Instant end = group_.end_of_patience();;) {
     tables = &group_.state().tables();
     locked = claim = metadata::plan_claim(*tables, request.wants, request.reach);

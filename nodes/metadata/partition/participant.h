@@ -22,8 +22,8 @@ class GroupDirectory;
 // conflicts.
 struct LockRequest {
   metadata::TransactionId transaction;
-  std::vector<metadata::Want> wants;
-  metadata::Reach reach;
+  std::vector<metadata::WantedLock> wants;
+  metadata::PrefetchLimits reach;
   uint64_t export_id = 0;  // not 0: the locked state is kept for this export
   auto fields(this auto& self) {
     return std::tie(self.transaction, self.wants, self.reach, self.export_id);
@@ -51,9 +51,9 @@ class Participant {
   Task<Result<void>> take_step(metadata::GroupStep step);
 
  private:
-  bool is_free(const metadata::TransactionId& transaction, const metadata::Claim& claim) const;
+  bool is_free(const metadata::TransactionId& transaction, const metadata::LockSet& claim) const;
   Result<void> check_not_stuck(const metadata::TransactionId& transaction,
-                               const metadata::Claim& claim) const;
+                               const metadata::LockSet& claim) const;
   Task<> ask_coordinator(metadata::TransactionId transaction);
 
   Env& env_;

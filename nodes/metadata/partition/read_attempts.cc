@@ -33,14 +33,15 @@ Task<Result<ReadReply>> call_read_server(GroupDirectory& directory, GroupId grou
   proto::GroupRequest call;
   request.stale ? call.set_stale_read(metadata::pack(request))
                 : call.set_read(metadata::pack(request));
-  auto answer = co_await directory.ask(group, std::move(call), directory.patience_with(group));
-  if (!answer) co_return fail(directory.unanswered(group, answer.error()));
+  auto answer = co_await directory.ask(group, std::move(call), directory.call_timeout_for(group));
+  if (!answer) co_return fail(directory.no_answer_error(group, answer.error()));
   co_return decode_read_reply(answer->text());
 }
 
 // If the call is lost, the hold on writers expires by itself.
 Task<> end_hold(GroupDirectory& directory, GroupId group, metadata::TransactionId reader) {
-  (void)co_await call_read_server(directory, group, {.reader = reader, .wanted = ReleaseWanted{}});
+  (void)co_await call_read_server(directory, group,
+                                  {.reader = reader, .wanted = UnfreezeRequest{}});
 }
 
 }  // namespace
@@ -65,7 +66,7 @@ Task<Result<void>> ReadAttempts::repeat(std::function<Task<Result<bool>>()> atte
   for (const Instant end = parts_.env.now() + patience;;) {
     begin();
     CO_TRY(done, co_await attempt());
-    if (done && !surveys()) co_return Result<void>();
+    if (done && !is_discovery_attempt()) co_return Result<void>();
     if (!stale_ && !parts_.group.leading())
       co_return fail(Code::kNotLeader, "this server leads the group no more");
     if (parts_.env.now() > end && obstacle_) co_return fail(*obstacle_);
@@ -74,7 +75,7 @@ Task<Result<void>> ReadAttempts::repeat(std::function<Task<Result<bool>>()> atte
                      "the metadata groups kept changing while they were read; try again");
     // No writer is held while the read itself has to wait.
     if (obstacle_) release();
-    if (!obstacle_ && !stale_) go_on_after_change();
+    if (!obstacle_ && !stale_) retry_after_change();
     if (attempts_in_phase_ >= kFreeAttempts || stale_)
       co_await parts_.env.sleep(kPauseBetweenReads);
   }
@@ -89,7 +90,7 @@ void ReadAttempts::begin() {
   obstacle_.reset();
 }
 
-void ReadAttempts::go_on_after_change() {
+void ReadAttempts::retry_after_change() {
   const Phase before = phase_;
   ++attempts_in_phase_;
   if (phase_ == Phase::kFree && attempts_in_phase_ >= kFreeAttempts)
@@ -104,13 +105,13 @@ void ReadAttempts::go_on_after_change() {
   phase_begun_ = parts_.env.now();
 }
 
-metadata::Moment ReadAttempts::own_moment() const {
+metadata::ReadPoint ReadAttempts::local_read_point() const {
   if (unchecked()) return {.stale = true};
   return {.since = since_.at(parts_.group.id())};
 }
 
-Task<bool> ReadAttempts::hindered(metadata::Hindrance hindrance) {
-  if (!hindrance.locked) co_return false;
+Task<bool> ReadAttempts::handle_conflict(metadata::Conflict conflict) {
+  if (!conflict.locked) co_return false;
   obstacle_ = parts_.directory.locked_out(parts_.group.state().tables());
   const MetadataGroup::Waiter waiter(parts_.group);
   co_await parts_.group.stepped().wait_for(kOwnLockWait);
@@ -120,7 +121,7 @@ Task<bool> ReadAttempts::hindered(metadata::Hindrance hindrance) {
 ReadRequest ReadAttempts::request_for(const Call& call) {
   ReadRequest request{id_, call.wanted, unchecked(), since_[call.group], confirmed_[call.group]};
   if (ReadServer* here = parts_.directory.read_server(call.group))
-    request.witness = here->witness();
+    request.witness = here->follower_ack();
   if (phase_ < Phase::kHoldPaths) return request;
   holding_.insert(call.group);
   request.hold = phase_ == Phase::kHoldAll ? HeldPaths() : paths_;

@@ -44,19 +44,19 @@ class ReadAttempts {
   Task<Result<bool>> ask(std::vector<Call>& calls);
 
   // For reads of local rows: their read point, and the handler of a conflict, which returns false.
-  metadata::Moment own_moment() const;
-  Task<bool> hindered(metadata::Hindrance hindrance);
+  metadata::ReadPoint local_read_point() const;
+  Task<bool> handle_conflict(metadata::Conflict conflict);
 
   // Whether this attempt is the unchecked probe that only finds how far each group is read.
-  bool surveys() const { return phase_ == Phase::kSurvey; }
-  bool unchecked() const { return stale_ || surveys(); }
+  bool is_discovery_attempt() const { return phase_ == Phase::kSurvey; }
+  bool unchecked() const { return stale_ || is_discovery_attempt(); }
   void hold_up_to(GroupId group, std::string path) { ends_[group] = std::move(path); }
 
  private:
   enum class Phase : uint8_t { kFree, kSurvey, kHoldPaths, kHoldAll };
 
   void begin();
-  void go_on_after_change();
+  void retry_after_change();
   void release();
   ReadRequest request_for(const Call& call);
   Task<> make(Call& call, Result<void>& outcome);

@@ -16,7 +16,7 @@ struct PackedReadReply {
   uint64_t clock = 0;
   std::string obstacle;
   std::optional<metadata::ReadSet> rows;
-  metadata::ShareNotes notes = {};
+  metadata::PartialAnswerNotes notes = {};
   std::optional<std::string> answer;
   auto fields(this auto& self) {
     return std::tie(self.state, self.slots, self.applied, self.clock, self.obstacle, self.rows,
@@ -26,7 +26,7 @@ struct PackedReadReply {
 
 }  // namespace
 
-ShareCaller ShareCaller::of(const rpc::Peer& peer) {
+PartialAnswerCaller PartialAnswerCaller::of(const rpc::Peer& peer) {
   const trust::Principal& principal = peer.principal;
   return {.role = static_cast<uint16_t>(principal.role),
           .key = principal.key ? std::string(crypto::view(*principal.key)) : "",
@@ -36,7 +36,7 @@ ShareCaller ShareCaller::of(const rpc::Peer& peer) {
           .host = peer.address.host};
 }
 
-Result<rpc::Peer> ShareCaller::peer() const {
+Result<rpc::Peer> PartialAnswerCaller::peer() const {
   if (role > static_cast<uint16_t>(trust::Role::kUnchecked) ||
       (!key.empty() && key.size() != crypto::kKeyBytes))
     return fail(Code::kInvalid, "a read names a caller with an unknown role or a malformed key");

@@ -9,15 +9,15 @@
 #include <variant>
 #include <vector>
 
+#include "core/namespace/partition/partial_answer.h"
 #include "core/namespace/partition/read_set.h"
-#include "core/namespace/partition/shares.h"
 #include "core/rpc/types.h"
 #include "nodes/metadata/state/write_holds.h"
 
 namespace dogfs::nodes {
 
 // The identity of a query's caller. Each group authorises its own part of the answer.
-struct ShareCaller {
+struct PartialAnswerCaller {
   uint16_t role = 0;
   std::string key;  // the caller's public key; empty if it presented none
   NodeId node;
@@ -25,7 +25,7 @@ struct ShareCaller {
   bool pinned = false;
   std::string host;
 
-  static ShareCaller of(const rpc::Peer& peer);
+  static PartialAnswerCaller of(const rpc::Peer& peer);
   // Returns kInvalid if the role or the key is malformed.
   Result<rpc::Peer> peer() const;
   auto fields(this auto& self) {
@@ -33,31 +33,31 @@ struct ShareCaller {
   }
 };
 
-struct RowsWanted {
-  std::vector<metadata::Want> wants = {};
-  metadata::Reach reach = {};
+struct ReadRowsRequest {
+  std::vector<metadata::WantedLock> wants = {};
+  metadata::PrefetchLimits reach = {};
   auto fields(this auto& self) { return std::tie(self.wants, self.reach); }
 };
-struct ShareWanted {
+struct PartialAnswerRequest {
   std::string question;  // an encoded metadata::Question
-  ShareCaller caller;
-  metadata::Portion portion;
+  PartialAnswerCaller caller;
+  metadata::KeyPortion portion;
   auto fields(this auto& self) { return std::tie(self.question, self.caller, self.portion); }
 };
 // Asks a group to freeze its whole state for this export.
-struct FreezeWanted {
+struct FreezeRequest {
   uint64_t export_id = 0;
   uint64_t replaces = 0;  // the export id of the previous attempt
   auto fields(this auto& self) { return std::tie(self.export_id, self.replaces); }
 };
 // Asks a group to stop delaying writers for this reader.
-struct ReleaseWanted {
+struct UnfreezeRequest {
   static auto fields() { return std::tie(); }
 };
 
 // Says that the reader's server, a member of the group, still followed this term's leader after the
 // read began. It counts as that member's acknowledgement of a read barrier.
-struct Witness {
+struct FollowerAck {
   NodeId node;
   StoreId store;
   Term term;
@@ -65,7 +65,8 @@ struct Witness {
 };
 
 struct ReadRequest {
-  using Wanted = std::variant<RowsWanted, ShareWanted, FreezeWanted, ReleaseWanted>;
+  using Wanted =
+      std::variant<ReadRowsRequest, PartialAnswerRequest, FreezeRequest, UnfreezeRequest>;
 
   metadata::TransactionId reader;
   Wanted wanted;
@@ -73,7 +74,7 @@ struct ReadRequest {
   LogIndex since = {};      // as Moment::since
   LogIndex confirmed = {};  // if not 0, the index of a read barrier made after the read began
   std::optional<HeldPaths> hold = {};
-  std::optional<Witness> witness = {};
+  std::optional<FollowerAck> witness = {};
   auto fields(this auto& self) {
     return std::tie(self.reader, self.wanted, self.stale, self.since, self.confirmed, self.hold,
                     self.witness);
@@ -93,7 +94,7 @@ struct ReadReply {
   uint64_t clock = 0;                  // the group's trash clock
   std::optional<Error> obstacle = {};  // the error for the client, if `state` is kLocked
   std::optional<metadata::ReadSet> rows = {};
-  std::optional<metadata::Share> share = {};
+  std::optional<metadata::PartialAnswer> share = {};
 };
 
 std::string encode_read_reply(const ReadReply& reply);

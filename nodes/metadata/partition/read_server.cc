@@ -15,13 +15,13 @@ namespace {
 // How long one request waits at a locked row. Its reader asks again.
 constexpr Duration kReadWaitsForLock = 100ms;
 
-// Throws a Hindrance unless the group's whole state is unchanged since the read began.
-void require_all_steady(const metadata::Tables& tables, const metadata::Moment& moment) {
+// Throws a Conflict unless the group's whole state is unchanged since the read began.
+void require_all_steady(const metadata::Tables& tables, const metadata::ReadPoint& moment) {
   metadata::require_covered(tables, moment);
   const metadata::KeyInterval all = metadata::all_keys();
   metadata::require_readable(tables, all.begin, all.end);
   if (moment.since && tables.store().journal().any_change(*moment.since))
-    metadata::hinder({.changed = true});
+    metadata::throw_conflict({.changed = true});
 }
 
 }  // namespace
@@ -38,11 +38,11 @@ bool ReadServer::serves(bool stale) {
   return group_.host().is_member() && group_.state().tables().local().partitioned();
 }
 
-std::optional<Witness> ReadServer::witness() {
+std::optional<FollowerAck> ReadServer::follower_ack() {
   const raft::Core& core = group_.host().core();
   if (!group_.host().is_member() || core.role() != raft::Role::kFollower || !core.leader().node)
     return std::nullopt;
-  return Witness{core.self().node, core.self().store, core.term()};
+  return FollowerAck{core.self().node, core.self().store, core.term()};
 }
 
 // Whether the state holds all that was applied anywhere at the read's moment. If a quorum was still
@@ -61,7 +61,7 @@ bool ReadServer::is_confirmed(const ReadRequest& request) {
 }
 
 Task<Result<ReadReply>> ReadServer::serve(ReadRequest request) {
-  if (std::holds_alternative<ReleaseWanted>(request.wanted)) {
+  if (std::holds_alternative<UnfreezeRequest>(request.wanted)) {
     group_.holds().release(request.reader);
     co_return ReadReply{};
   }
@@ -83,36 +83,36 @@ Result<ReadReply> ReadServer::read_now(const ReadRequest& request) {
   ReadReply reply{.slots = tables.local().slots(),
                   .applied = group_.state().applied(),
                   .clock = tables.settings().trash_clock};
-  metadata::Moment moment{.stale = request.stale};
+  metadata::ReadPoint moment{.stale = request.stale};
   if (!request.stale && !MUTANT("M401", "groups answer a read as of different moments"))
     moment.since = request.since;
   Result<void> done;
-  const auto hindrance =
-      metadata::hindrance_of([&] { done = read(request.wanted, moment, reply); });
+  const auto conflict =
+      metadata::catch_conflict([&] { done = read(request.wanted, moment, reply); });
   TRY_VOID(done);
-  if (!hindrance) return reply;
-  reply.state = hindrance->locked ? ReadState::kLocked : ReadState::kChanged;
-  if (hindrance->locked) reply.obstacle = directory_.locked_out(tables);
+  if (!conflict) return reply;
+  reply.state = conflict->locked ? ReadState::kLocked : ReadState::kChanged;
+  if (conflict->locked) reply.obstacle = directory_.locked_out(tables);
   return reply;
 }
 
-Result<void> ReadServer::read(const ReadRequest::Wanted& wanted, const metadata::Moment& moment,
+Result<void> ReadServer::read(const ReadRequest::Wanted& wanted, const metadata::ReadPoint& moment,
                               ReadReply& reply) {
   const metadata::Tables& tables = group_.state().tables();
-  if (const auto* share = std::get_if<ShareWanted>(&wanted))
+  if (const auto* share = std::get_if<PartialAnswerRequest>(&wanted))
     return read_share(*share, moment, reply);
-  if (const auto* rows = std::get_if<RowsWanted>(&wanted)) {
+  if (const auto* rows = std::get_if<ReadRowsRequest>(&wanted)) {
     reply.rows = metadata::read_without_locks(tables, moment, rows->wants, rows->reach);
     return {};
   }
-  const auto& freeze = std::get<FreezeWanted>(wanted);
+  const auto& freeze = std::get<FreezeRequest>(wanted);
   exports_.close(freeze.replaces);
   require_all_steady(tables, moment);
   return exports_.open(freeze.export_id);
 }
 
-Result<void> ReadServer::read_share(const ShareWanted& wanted, const metadata::Moment& moment,
-                                    ReadReply& reply) {
+Result<void> ReadServer::read_share(const PartialAnswerRequest& wanted,
+                                    const metadata::ReadPoint& moment, ReadReply& reply) {
   TRY(question, proto::decode_query(wanted.question));
   TRY(peer, wanted.caller.peer());
   if (!metadata::may_spread(question.query))
@@ -120,8 +120,8 @@ Result<void> ReadServer::read_share(const ShareWanted& wanted, const metadata::M
   const auto answer = [&] {
     reply.share = answerer_(std::move(peer), std::move(question), wanted.portion);
   };
-  if (auto hindrance = metadata::read_own(group_.state().tables(), moment, answer))
-    metadata::hinder(*std::move(hindrance));
+  if (auto conflict = metadata::read_local_rows(group_.state().tables(), moment, answer))
+    metadata::throw_conflict(*std::move(conflict));
   return {};
 }
 

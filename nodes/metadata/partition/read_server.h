@@ -16,9 +16,10 @@ class GroupDirectory;
 
 class ReadServer {
  public:
-  // Authorises the query and returns this group's partial answer. Runs in metadata::read_own().
-  using Answerer =
-      std::function<metadata::Share(rpc::Peer, metadata::Question, const metadata::Portion&)>;
+  // Authorises the query and returns this group's partial answer. Runs in
+  // metadata::read_local_rows().
+  using Answerer = std::function<metadata::PartialAnswer(rpc::Peer, metadata::Question,
+                                                         const metadata::KeyPortion&)>;
 
   ReadServer(Env& env, MetadataGroup& group, GroupDirectory& directory, Exports& exports);
   ~ReadServer();
@@ -30,16 +31,16 @@ class ReadServer {
   // Whether this server can answer: as the leader, or for a stale read as a member.
   bool serves(bool stale);
   // Returns nothing unless this server follows a leader of the group.
-  std::optional<Witness> witness();
+  std::optional<FollowerAck> follower_ack();
   // Errors: kNotLeader, kUnavailable, and those of a request that cannot be decoded.
   Task<Result<ReadReply>> serve(ReadRequest request);
 
  private:
   bool is_confirmed(const ReadRequest& request);
   Result<ReadReply> read_now(const ReadRequest& request);
-  Result<void> read(const ReadRequest::Wanted& wanted, const metadata::Moment& moment,
+  Result<void> read(const ReadRequest::Wanted& wanted, const metadata::ReadPoint& moment,
                     ReadReply& reply);
-  Result<void> read_share(const ShareWanted& wanted, const metadata::Moment& moment,
+  Result<void> read_share(const PartialAnswerRequest& wanted, const metadata::ReadPoint& moment,
                           ReadReply& reply);
 
   Env& env_;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/env/event.h"
-#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/conflict.h"
 
 namespace dogfs::nodes {
 
@@ -17,7 +17,7 @@ class GroupDirectory;
 
 class RetryQueue {
   struct Entry {
-    metadata::Claim claim;
+    metadata::LockSet claim;
     std::shared_ptr<Event> left;
   };
 
@@ -31,15 +31,15 @@ class RetryQueue {
     Place& operator=(const Place&) = delete;
 
     // A command that has joined already keeps its place.
-    void join(const std::vector<metadata::Want>& wants);
+    void join(const std::vector<metadata::WantedLock>& wants);
     void leave();
     bool has_joined() const { return entry_ != queue_.entries_.end(); }
-    bool must_wait(const std::vector<metadata::Want>& wants) const;
+    bool must_wait(const std::vector<metadata::WantedLock>& wants) const;
     // Waits for conflicting commands ahead. Call after join(). Returns false if `end` comes first.
     Task<bool> wait_for_turn(Instant end);
 
    private:
-    const Entry* rival_ahead(const metadata::Claim& claim) const;
+    const Entry* conflicting_entry_ahead(const metadata::LockSet& claim) const;
 
     RetryQueue& queue_;
     std::list<Entry>::iterator entry_;

@@ -91,7 +91,7 @@ class CellPlan {
     return triples;
   }
 
-  std::pair<size_t, size_t> closeness(const Triple& triple) const {
+  std::pair<size_t, size_t> shared_domain_counts(const Triple& triple) const {
     const auto& [a, b, c] = triple;
     const auto held = held_.find(triple);
     return {held == held_.end() ? 0 : held->second, shared(a, b) + shared(a, c) + shared(b, c)};
@@ -103,7 +103,7 @@ class CellPlan {
     if (MUTANT("M418", "groups are placed on any three servers")) return {rest};
     std::multimap<std::pair<size_t, size_t>, Triple, std::greater<>> closest_first;
     for (const Triple& triple : spread_triples(rest))
-      closest_first.emplace(closeness(triple), triple);
+      closest_first.emplace(shared_domain_counts(triple), triple);
     std::vector<Servers> out;
     const size_t count = capacity(rest);
     for (const auto& [rank, triple] : closest_first) {
@@ -129,7 +129,7 @@ class CellPlan {
   }
 
   std::vector<raft::Member> servers_;
-  std::vector<placement::Site> sites_;
+  std::vector<placement::ServerLocation> sites_;
   size_t zone_max_ = 0;  // members of a well spread triple in one zone
   size_t machine_max_ = 0;
   std::map<std::pair<size_t, size_t>, size_t> shared_;  // groups that two servers have in common

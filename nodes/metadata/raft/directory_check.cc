@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/env/disk.h"
-#include "nodes/metadata/raft/start_book.h"
+#include "nodes/metadata/raft/start_history.h"
 #include "nodes/server/data_directory.h"
 
 namespace dogfs::nodes {
@@ -41,10 +41,10 @@ Task<Result<void>> check_complete(Env& env, std::string place) {
   CO_TRY(log, co_await has_file(env, kWalDirectory, "wal-"));
   CO_TRY(snapshots, co_await has_file(env, kSnapshotDirectory, "snapshot-"));
   if (identity ? log : !log && !snapshots) co_return Result<void>();
-  StartBook book(env);
+  StartHistory book(env);
   CO_TRY_VOID(co_await book.read());
   // An interrupted first start, or what was left behind when the directory was set aside.
-  if (book.own() == StartBook::Own::kBlank) co_return Result<void>();
+  if (book.own() == StartHistory::Own::kBlank) co_return Result<void>();
   CO_TRY(shards, co_await has_file(env, "", "shards"));
   CO_TRY(copy, co_await has_file(env, "", "identity.copy"));
   if (shards || copy)

@@ -16,7 +16,7 @@ constexpr Duration kNewGroupPatience = std::chrono::seconds(5);
 constexpr uint64_t kSpareSegments = 4;
 
 // The voter after this one, in a circle, that the leader hears.
-std::optional<raft::Member> next_heard_voter(const raft::Core& core) {
+std::optional<raft::Member> next_responsive_voter(const raft::Core& core) {
   std::vector<raft::Member> voters = core.configuration().voters;
   std::ranges::rotate(voters, std::ranges::upper_bound(voters, core.self()));
   for (const raft::Member& voter : voters)
@@ -84,7 +84,7 @@ RaftHost* HostedGroups::find_or_start(GroupId group) {
   return &host;
 }
 
-RaftHost* HostedGroups::addressee(const raft::Envelope& envelope) {
+RaftHost* HostedGroups::host_for_envelope(const raft::Envelope& envelope) {
   const bool for_this_store = envelope.to == options_.root.raft.self;
   return for_this_store ? find_or_start(envelope.group) : find(envelope.group);
 }
@@ -94,11 +94,11 @@ void HostedGroups::receive(std::vector<raft::Message> messages) {
   std::optional<RaftPeers::Bundle> bundle;
   if (groups_.size() > 1 && messages.size() > 1) bundle.emplace(parts_.peers);
   for (auto& message : messages)
-    if (RaftHost* host = addressee(message.envelope)) host->receive(std::move(message));
+    if (RaftHost* host = host_for_envelope(message.envelope)) host->receive(std::move(message));
 }
 
 Task<Result<uint64_t>> HostedGroups::receive_snapshot_piece(RaftPeers::Piece piece) {
-  RaftHost* host = addressee(piece.offer.envelope);
+  RaftHost* host = host_for_envelope(piece.offer.envelope);
   if (host == nullptr)
     co_return fail(Code::kPrecondition, "this server cannot host group {} as member {}",
                    piece.offer.envelope.group, piece.offer.envelope.to);
@@ -124,12 +124,12 @@ Task<Result<void>> HostedGroups::run() {
 }
 
 Task<> HostedGroups::drive(Nursery& children) {
-  struct Driven {
+  struct DrivenHost {
     Nursery*& children;
-    ~Driven() { children = nullptr; }
+    ~DrivenHost() { children = nullptr; }
   };
   children_ = &children;
-  const Driven driven{children_};
+  const DrivenHost driven{children_};
   for (RaftHost* host : hosts()) {
     host->start();
     children.spawn(drive_host(*host));
@@ -169,7 +169,7 @@ Task<> HostedGroups::upkeep_loop() {
 void HostedGroups::confirm_split(RaftHost& parent) {
   const auto unconfirmed = parent.state().unconfirmed_split();
   if (!unconfirmed) return;
-  Birth& birth = births_.at(parent.core().options().group);
+  LatestSplit& birth = births_.at(parent.core().options().group);
   const RaftHost* child = find(*unconfirmed);
   if (!parent.leading() || (child != nullptr && child->inheriting())) {
     birth.awaited_since = env_.now();
@@ -178,7 +178,7 @@ void HostedGroups::confirm_split(RaftHost& parent) {
   } else if (env_.now() - birth.awaited_since >
              parent.stretched(kNewGroupPatience, round_trips::kElection)) {
     birth.awaited_since = env_.now();
-    if (const auto successor = next_heard_voter(parent.core()))
+    if (const auto successor = next_responsive_voter(parent.core()))
       parent.transfer_leadership(*successor);
   }
 }

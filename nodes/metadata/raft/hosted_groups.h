@@ -54,14 +54,14 @@ class HostedGroups {
     std::unique_ptr<RaftHost> host;
   };
   // The latest split of a group, as this server applied it.
-  struct Birth {
+  struct LatestSplit {
     LogIndex index;
     Instant awaited_since;
   };
 
   RaftHost& add(GroupId group, raft::Recovered recovered);
   RaftHost* find_or_start(GroupId group);
-  RaftHost* addressee(const raft::Envelope& envelope);
+  RaftHost* host_for_envelope(const raft::Envelope& envelope);
   Result<void> split_off(GroupId parent, ReplicatedState::Split split, raft::SnapshotMeta birth);
 
   Task<> drive(Nursery& children);
@@ -75,7 +75,7 @@ class HostedGroups {
   const Options options_;
   const RaftHostParts parts_;
   std::map<GroupId, Hosted> groups_;
-  std::map<GroupId, Birth> births_;  // keyed by the parent group
+  std::map<GroupId, LatestSplit> births_;  // keyed by the parent group
   Added added_;
   RaftHost* root_ = nullptr;
   Nursery* children_ = nullptr;  // set only while the groups are running

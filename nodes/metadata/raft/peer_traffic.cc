@@ -23,7 +23,7 @@ constexpr Duration kOvertakeEvery = 50ms;
 constexpr int kRoundTripsPerPiece = 8;
 
 // Bytes that have not moved for so long are stuck. Heartbeats must not hide that.
-Duration stuck_after(const rpc::LinkEstimate& estimate) {
+Duration stall_threshold(const rpc::LinkEstimate& estimate) {
   return waits::kAnswer + 2 * estimate.round_trip;
 }
 
@@ -32,12 +32,12 @@ Duration stuck_after(const rpc::LinkEstimate& estimate) {
 void PeerTraffic::measured(const rpc::LinkEstimate& estimate, Instant now) {
   estimate_ = estimate;
   std::erase_if(busy_groups_,
-                [&](const auto& group) { return now - group.second > stuck_after(estimate); });
+                [&](const auto& group) { return now - group.second > stall_threshold(estimate); });
 }
 
 void PeerTraffic::sent(GroupId group, size_t bytes, Instant now) {
   const Duration takes = std::chrono::microseconds(bytes * 1'000'000 / kNarrowPeerRate);
-  drained_at_ = std::min(std::max(drained_at_, now) + takes, now + stuck_after(estimate_));
+  drained_at_ = std::min(std::max(drained_at_, now) + takes, now + stall_threshold(estimate_));
   if (bytes >= kBusyGroupBytes) busy_groups_[group] = now;
 }
 
@@ -65,7 +65,8 @@ size_t PeerTraffic::piece_bytes() const {
 }
 
 bool PeerTraffic::may_delay_heartbeats(Instant now) const {
-  return drained_at_ > now + kOvertakeEvery || estimate_.delivered > now - stuck_after(estimate_);
+  return drained_at_ > now + kOvertakeEvery ||
+         estimate_.delivered > now - stall_threshold(estimate_);
 }
 
 bool PeerTraffic::take_turn_to_overtake(GroupId group, Instant now) {

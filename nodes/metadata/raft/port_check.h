@@ -1,7 +1,7 @@
 #pragma once
 // PortCheck: finds out whether this server's own port drops large packets. Raft does not notice
 // that: heartbeats pass, and large requests never arrive. Echoes use connections of their own,
-// because a dropped packet blocks its connection. Owned by a LeaderPace; one thread.
+// because a dropped packet blocks its connection. Owned by a SlowLeaderDetector; one thread.
 
 #include <set>
 

@@ -59,8 +59,8 @@ Task<Result<void>> remove_files(Env& env, std::string directory) {
 }
 
 // Marks the directory as blank first, so that files from a write still in flight do not count.
-Task<Result<void>> set_log_aside(Env& env, StartBook& starts) {
-  if (auto noted = co_await starts.note(StartBook::Own::kBlank);
+Task<Result<void>> set_log_aside(Env& env, StartHistory& starts) {
+  if (auto noted = co_await starts.note(StartHistory::Own::kBlank);
       !noted && !is_shortage(noted.error()))
     co_return noted;
   co_return co_await set_aside(env, {kWalDirectory, kSnapshotDirectory});
@@ -102,7 +102,7 @@ Task<Result<std::unique_ptr<RaftServer>>> RaftServer::open(Env& env, RaftServerO
   // A server that lost its directory was a member before, so it must not bootstrap again.
   if (damaged_before) options.bootstrap.reset();
   CO_TRY_VOID(co_await check_complete(env, options.directory));
-  auto starts = std::make_unique<StartBook>(env);
+  auto starts = std::make_unique<StartHistory>(env);
   CO_TRY_VOID(co_await starts->read());
   auto found = co_await read_back(env, options, *starts);
   if (!found && found.error().is(Code::kCorrupt) && has_peers(options)) {
@@ -120,9 +120,9 @@ Task<Result<std::unique_ptr<RaftServer>>> RaftServer::open(Env& env, RaftServerO
 }
 
 Task<Result<RaftServer::Found>> RaftServer::read_back(Env& env, RaftServerOptions options,
-                                                      StartBook& starts) {
+                                                      StartHistory& starts) {
   CO_TRY(identity, co_await read_identity(env, options.cluster, options.node));
-  if (!identity) CO_TRY_VOID(co_await starts.note(StartBook::Own::kBlank));
+  if (!identity) CO_TRY_VOID(co_await starts.note(StartHistory::Own::kBlank));
   if (!identity && !options.bootstrap) {
     CO_TRY_VOID(co_await remove_files(env, kWalDirectory));
     CO_TRY_VOID(co_await remove_files(env, kSnapshotDirectory));

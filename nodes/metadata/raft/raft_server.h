@@ -25,7 +25,7 @@
 #include "nodes/metadata/raft/hosted_groups.h"
 #include "nodes/metadata/raft/raft_host.h"
 #include "nodes/metadata/raft/raft_peers.h"
-#include "nodes/metadata/raft/start_book.h"
+#include "nodes/metadata/raft/start_history.h"
 
 namespace dogfs::nodes {
 
@@ -88,7 +88,7 @@ class RaftServer {
   const rpc::Identity& identity() const { return identity_; }
   // Whether this is the first start with this data directory.
   bool is_new() const { return found_.blank; }
-  StartBook& starts() { return *found_.starts; }
+  StartHistory& starts() { return *found_.starts; }
   // The host of the root group.
   RaftHost& host() { return groups_.root(); }
   HostedGroups& groups() { return groups_; }
@@ -104,10 +104,10 @@ class RaftServer {
     std::optional<raft::SnapshotMeta> birth;  // the first snapshot, written before all else
     std::unique_ptr<wal::Wal> wal;
     std::map<GroupId, raft::Recovered> recovered;
-    std::unique_ptr<StartBook> starts;
+    std::unique_ptr<StartHistory> starts;
   };
   RaftServer(Env& env, const RaftServerOptions& options, Found found, ReplicatedState& state);
-  static Task<Result<Found>> read_back(Env& env, RaftServerOptions options, StartBook& starts);
+  static Task<Result<Found>> read_back(Env& env, RaftServerOptions options, StartHistory& starts);
   static Task<Result<Found>> read_back_log(Env& env, RaftServerOptions options,
                                            std::optional<StoreId> store);
   Task<Result<void>> make_whole();

@@ -32,7 +32,7 @@ void RelayService::register_with(rpc::Server& server) {
                         proto::FindLeaderRequest request;
                         if (!rpc::parse(call.message, request) || !request.silent().empty())
                           return std::nullopt;
-                        return rpc::Reply{rpc::serialize(own_knowledge(request)), {}};
+                        return rpc::Reply{rpc::serialize(locally_known_state(request)), {}};
                       });
   server.set_leads([this] {
     const RaftHost* const root = member_of(kRootGroup);
@@ -55,7 +55,7 @@ Task<Result<rpc::Reply>> RelayService::relay(rpc::Call call) {
   if (!is_metadata_server(order.target))
     co_return fail(Code::kInvalid, "{} is not a metadata server of this cluster",
                    order.target.to_string());
-  rpc::Voucher voucher = *call.voucher;
+  rpc::RelayedIdentity voucher = *call.voucher;
   voucher.method = order.method;
   auto reply = co_await client_.call(order.target, rpc::Method::kRelayed, std::move(call.message),
                                      call.deadline - env_.now(), rpc::encode_voucher(voucher));
@@ -77,7 +77,8 @@ std::optional<Address> RelayService::leader_of(std::optional<GroupId> group) con
   return leader.host.empty() ? std::nullopt : std::optional(leader);
 }
 
-proto::FindLeaderReply RelayService::own_knowledge(const proto::FindLeaderRequest& request) const {
+proto::FindLeaderReply RelayService::locally_known_state(
+    const proto::FindLeaderRequest& request) const {
   const auto group = request.of_group() ? std::optional(GroupId(request.group())) : std::nullopt;
   const RaftHost* const host = member_of(group);
   proto::FindLeaderReply reply;
@@ -101,7 +102,7 @@ Task<Result<rpc::Reply>> RelayService::find_leader(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   const auto group = request.of_group() ? std::optional(GroupId(request.group())) : std::nullopt;
   RaftHost* const host = member_of(group);
-  proto::FindLeaderReply reply = own_knowledge(request);
+  proto::FindLeaderReply reply = locally_known_state(request);
   const auto silent = Address::parse(request.silent());
   if (silent && is_metadata_server(*silent))
     co_await nursery(env_, [&](Nursery& children) {
@@ -120,7 +121,7 @@ Task<> RelayService::wake_at_new_leaders(RaftHost& host) {
 }
 
 // A server that is no member of the group hears of its elections late, so it asks the members.
-Task<> RelayService::inquire(Inquiry::Subject subject, bool may_pass_on,
+Task<> RelayService::inquire(ReachabilityProbe::Subject subject, bool may_pass_on,
                              proto::FindLeaderReply& reply) {
   const auto members = [&] {
     std::vector<Address> servers;
@@ -129,13 +130,13 @@ Task<> RelayService::inquire(Inquiry::Subject subject, bool may_pass_on,
     std::erase(servers, subject.silent);
     return servers;
   };
-  const Instant end = env_.now() + Inquiry::kLifetime;
+  const Instant end = env_.now() + ReachabilityProbe::kLifetime;
   reply.clear_leader();
-  for (std::shared_ptr<Inquiry> inquiry; env_.now() < end;) {
+  for (std::shared_ptr<ReachabilityProbe> inquiry; env_.now() < end;) {
     if (const auto leader = leader_of(subject.group); leader && *leader != subject.silent)
       co_return reply.set_leader(leader->to_string());
     if (!inquiry || inquiry->expired()) inquiry = inquiries_.join(subject, members);
-    const Inquiry::Findings& found = inquiry->advance();
+    const ReachabilityProbe::Findings& found = inquiry->advance();
     if (found.successor) co_return reply.set_leader(found.successor->to_string());
     if (found.takes_relayed) co_return reply.set_reaches(true);
     if (!subject.waits && inquiry->exhausted()) co_return;

@@ -18,7 +18,7 @@
 #include "core/rpc/server.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/raft_server.h"
-#include "nodes/transport/relay/inquiry.h"
+#include "nodes/transport/relay/reachability_probe.h"
 
 namespace dogfs::proto {
 class FindLeaderReply;
@@ -42,8 +42,9 @@ class RelayService {
   Task<Result<rpc::Reply>> relay(rpc::Call call);
   Task<Result<rpc::Reply>> find_leader(rpc::Call call);
   // What this server knows without asking another.
-  proto::FindLeaderReply own_knowledge(const proto::FindLeaderRequest& request) const;
-  Task<> inquire(Inquiry::Subject subject, bool may_pass_on, proto::FindLeaderReply& reply);
+  proto::FindLeaderReply locally_known_state(const proto::FindLeaderRequest& request) const;
+  Task<> inquire(ReachabilityProbe::Subject subject, bool may_pass_on,
+                 proto::FindLeaderReply& reply);
   Task<> wake_at_new_leaders(RaftHost& host);
   bool is_metadata_server(const Address& address) const;
   // Null unless this server is a member of the group.
@@ -55,7 +56,7 @@ class RelayService {
   const GroupDirectory& directory_;
   const std::function<void()> on_relayed_;
   rpc::Client client_;
-  Inquiries inquiries_;
+  ReachabilityProbes inquiries_;
   uint64_t relayed_ = 0;
 };
 

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "core/namespace/api/queries.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::nodes {
@@ -16,7 +16,7 @@ inline void add_name_hint(const metadata::Tables& tables, metadata::Answer& answ
   if (found == nullptr || found->kind != metadata::EntryKind::kDirectory) return;
   const metadata::SharedDirectory* shared = tables.unguarded().shared(found->id);
   // Every group has such names, so a hint would only tie the client to one that may be lost.
-  if (shared != nullptr && shared->naming == metadata::Naming::kEverywhere) return;
+  if (shared != nullptr && shared->naming == metadata::NameSlotMapping::kEverywhere) return;
   const metadata::SlotRange slots = metadata::slots_of_names(found->id, shared);
   found->names = metadata::Elsewhere{
       .slot = slots.first, .directory = found->id, .first = slots.first, .last = slots.last};

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/buffer.h"
-#include "core/namespace/rules/rewriting/recall.h"
+#include "core/namespace/rules/rewriting/inline_recall.h"
 #include "core/namespace/store/tables.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/partition/joint_reader.h"

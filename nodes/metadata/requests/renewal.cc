@@ -3,7 +3,7 @@
 #include "core/proto/chunk.pb.h"
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/raft/leader_replies.h"
-#include "nodes/metadata/security/issuer.h"
+#include "nodes/metadata/security/capability_issuer.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -22,7 +22,8 @@ Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, Coordi
     co_return fail(Code::kDenied, "the cluster does not know this access key any more");
   Result<std::string> renewed;
   const auto renew = [&](const metadata::StateMachine& state) {
-    renewed = capability::Issuer(env.trust(), state.tables(), caller).renew(request.ticket());
+    renewed =
+        capability::CapabilityIssuer(env.trust(), state.tables(), caller).renew(request.ticket());
   };
   if (group.state().tables().local().partitioned())
     CO_TRY_VOID(co_await coordinator.read(renew, 0));

@@ -12,14 +12,14 @@
 #include "nodes/metadata/requests/name_hints.h"
 #include "nodes/metadata/requests/request_service.h"
 #include "nodes/metadata/security/audit.h"
-#include "nodes/metadata/security/issuer.h"
-#include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/security/capability_issuer.h"
+#include "nodes/metadata/security/keys/encryption_key_guard.h"
 #include "nodes/metadata/snapshots/snapshot_reader.h"
 
 namespace dogfs::nodes {
 namespace {
 
-size_t rows_asked_for(const metadata::Query& query) {
+size_t requested_row_count(const metadata::Query& query) {
   if (const auto* list = std::get_if<metadata::ListQuery>(&query)) return list->limit;
   const auto* objects = std::get_if<metadata::ObjectsQuery>(&query);
   return objects != nullptr ? objects->range.limit : 0;
@@ -34,12 +34,13 @@ bool is_at_snapshot(const metadata::Question& question) {
 void RequestService::set_others(std::function<void(metadata::ClusterStatus&)> add,
                                 std::function<Task<>()> survey) {
   add_others_ = std::move(add);
-  survey_others_ = std::move(survey);
+  refresh_other_groups_ = std::move(survey);
 }
 
 void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Question question) {
   if (!parts_.group.leading()) return respond(redirect());
-  if (auto founded = check_founded(); !founded) return respond(fail(std::move(founded).error()));
+  if (auto founded = check_bootstrapped(); !founded)
+    return respond(fail(std::move(founded).error()));
   ++served_;
   // For a query of several groups, each does its own read barrier, all in parallel.
   if (children_ != nullptr && is_spread(peer, question))
@@ -49,17 +50,17 @@ void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Que
                                     respond = std::move(respond)](Result<LogIndex> safe) mutable {
     if (!safe) return respond(redirect_or(std::move(safe).error()));
     // The state may have moved on since; it holds at least what was acknowledged before the call.
-    if (auto answered = answer_alone(peer, question, false)) return respond(*std::move(answered));
+    if (auto answered = answer_locally(peer, question, false)) return respond(*std::move(answered));
     if (children_ == nullptr) return respond(fail(Code::kUnavailable, "the server stops"));
     children_->spawn(respond_jointly(std::move(peer), std::move(respond), std::move(question)));
   });
 }
 
 Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Question question) {
-  CO_TRY_VOID(check_founded());
+  CO_TRY_VOID(check_bootstrapped());
   if (std::holds_alternative<metadata::KeyRingQuery>(question.query))
     co_await parts_.keys.held().load();
-  if (auto answered = answer_alone(peer, question, true)) co_return *std::move(answered);
+  if (auto answered = answer_locally(peer, question, true)) co_return *std::move(answered);
   if (is_at_snapshot(question))
     co_return co_await read_snapshot(std::move(peer), std::move(question));
   const bool needs_leader = !shares_work(parts_.group.state().tables()) ||
@@ -73,17 +74,18 @@ bool RequestService::is_spread(rpc::Peer& peer, const metadata::Question& questi
   if (!shares_work(tables) || is_at_snapshot(question) || !question.route ||
       !metadata::may_spread(question.query) || !gatekeeper_.identify(peer.principal))
     return false;
-  std::optional<metadata::Spread> spread;
-  metadata::read_alone(tables, [&] { spread = metadata::spread_of(tables, question.query); });
-  return spread && !metadata::is_all_here(tables, *spread);
+  std::optional<metadata::QueryFanOut> spread;
+  metadata::read_in_single_group(tables,
+                                 [&] { spread = metadata::fan_out_of(tables, question.query); });
+  return spread && !metadata::is_answer_local(tables, *spread);
 }
 
-metadata::Share RequestService::share(rpc::Peer peer, metadata::Question question,
-                                      const metadata::Portion& portion) {
+metadata::PartialAnswer RequestService::share(rpc::Peer peer, metadata::Question question,
+                                              const metadata::KeyPortion& portion) {
   if (auto known = gatekeeper_.identify(peer.principal); !known)
     return {fail(std::move(known).error())};
   const metadata::StateMachine& state = parts_.group.state();
-  metadata::Share share;
+  metadata::PartialAnswer share;
   share.answer = gatekeeper_.answer(state, peer, question, [&]() -> metadata::QueryResponse {
     const auto* keys = std::get_if<metadata::ObjectsQuery>(&question.query);
     if (keys != nullptr && !question.asker && !state.tables().settings().importing)
@@ -108,13 +110,14 @@ metadata::QueryResponse RequestService::answer(const metadata::StateMachine& vie
   if (answer && question.route) add_name_hint(view.tables(), *answer);
   if (auto* map = answer && update_space_ ? std::get_if<placement::MapChanges>(&*answer) : nullptr)
     for (placement::Node& node : map->nodes) update_space_(node);
-  if (answer) capability::Issuer(parts_.env.trust(), view.tables(), peer.principal).grant(*answer);
+  if (answer)
+    capability::CapabilityIssuer(parts_.env.trust(), view.tables(), peer.principal).grant(*answer);
   return answer;
 }
 
-std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
-                                                               const metadata::Question& question,
-                                                               bool stale) {
+std::optional<Result<rpc::Reply>> RequestService::answer_locally(rpc::Peer& peer,
+                                                                 const metadata::Question& question,
+                                                                 bool stale) {
   if (auto known = identify(peer, question); !known) return fail(std::move(known).error());
   if (is_at_snapshot(question) && (question.route || !partitioned())) return std::nullopt;
   const metadata::StateMachine& state = parts_.group.state();
@@ -141,19 +144,19 @@ std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
     if (!stale && !response && response.error().is(Code::kUnsupported))
       metadata::require_readable(state.tables(), metadata::key::settings());
   };
-  std::optional<metadata::Spread> spread;
-  auto hindrance = metadata::read_alone(
+  std::optional<metadata::QueryFanOut> spread;
+  auto conflict = metadata::read_in_single_group(
       state.tables(),
       [&] {
-        spread = metadata::spread_of(state.tables(), question.query);
+        spread = metadata::fan_out_of(state.tables(), question.query);
         if (!spread) answer_here();
       },
       stale);
-  if (spread && !metadata::is_all_here(state.tables(), *spread)) return std::nullopt;
-  if (spread) hindrance = metadata::read_own(state.tables(), {.stale = stale}, answer_here);
-  if (!hindrance) return tell(response, false);
-  if (hindrance->elsewhere && question.route->referrals < metadata::Route::kReferralsMax)
-    return tell(metadata::Referral{*hindrance->elsewhere}, true);
+  if (spread && !metadata::is_answer_local(state.tables(), *spread)) return std::nullopt;
+  if (spread) conflict = metadata::read_local_rows(state.tables(), {.stale = stale}, answer_here);
+  if (!conflict) return tell(response, false);
+  if (conflict->elsewhere && question.route->referrals < metadata::Route::kReferralsMax)
+    return tell(metadata::Referral{*conflict->elsewhere}, true);
   return std::nullopt;
 }
 
@@ -189,7 +192,7 @@ Task<Result<rpc::Reply>> RequestService::read_snapshot(rpc::Peer peer,
 Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer, metadata::Question question,
                                                         bool stale) {
   if (std::holds_alternative<metadata::StatusQuery>(question.query)) {
-    co_await survey_others_();
+    co_await refresh_other_groups_();
     const auto known = identify(peer, question);
     auto status = known ? answer(parts_.group.state(), peer, question) : fail(known.error());
     if (status) add_others_(std::get<metadata::ClusterStatus>(*status));
@@ -199,7 +202,7 @@ Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer, metadata
   if (!read) co_return redirect_or(std::move(read).error());
   const metadata::QueryResponse& response = *read;
   if (!response && response.error().is(Code::kUnavailable) &&
-      (response.error().is(Reason::kRightsPending) ||
+      (response.error().is(ErrorReason::kRightsPending) ||
        parts_.keys.watch().expects_successor(parts_.group)))
     co_return fail(response.error());
   co_return reply({}, proto::encode_answer(response), false);
@@ -223,7 +226,7 @@ Task<Result<metadata::QueryResponse>> RequestService::read_jointly(rpc::Peer pee
     const auto known = identify(peer, question);
     response = known ? answer(view, peer, question) : fail(known.error());
   };
-  const size_t rows = rows_asked_for(question.query);
+  const size_t rows = requested_row_count(question.query);
   CO_TRY_VOID(co_await (without_locks ? parts_.reader.read(read, rows, stale)
                                       : parts_.coordinator.read(read, rows)));
   co_return as_result(std::move(response));

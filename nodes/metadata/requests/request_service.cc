@@ -18,8 +18,8 @@
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/requests/memory_admission.h"
 #include "nodes/metadata/security/audit.h"
-#include "nodes/metadata/security/issuer.h"
-#include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/security/capability_issuer.h"
+#include "nodes/metadata/security/keys/encryption_key_guard.h"
 #include "nodes/metadata/snapshots/snapshot_taker.h"
 #include "nodes/metadata/state/cluster_clock.h"
 
@@ -68,16 +68,16 @@ struct RequestService::Execution {
 };
 
 Task<> RequestService::run(Nursery& children) {
-  struct Leave {
+  struct ExitGuard {
     Nursery*& children;
-    ~Leave() { children = nullptr; }
+    ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   Event never(parts_.env);
   co_await never.wait();
 }
 
 rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool with_groups) const {
-  const LogIndex position = index ? metadata::position_in(parts_.group.id(), index) : index;
+  const LogIndex position = index ? metadata::make_group_position(parts_.group.id(), index) : index;
   with_groups = with_groups && partitioned();
   if (with_groups) parts_.directory.learn(parts_.group.state().tables().local().slots());
   rpc::Reply out = with_groups ? parts_.directory.reply_with_groups(position, body)
@@ -99,7 +99,7 @@ Result<rpc::Reply> RequestService::redirect_or(Error error) const {
 
 // Fails in the first moments of a cluster, and on a leader that has applied nothing yet. The error
 // does not come from the log, so the client retries.
-Result<void> RequestService::check_founded() const {
+Result<void> RequestService::check_bootstrapped() const {
   if (parts_.group.state().settings().cluster) return {};
   return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
 }
@@ -119,7 +119,7 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
   const Duration commit_time = parts_.group.host().stretched({}, 2);
   if (backlog_.is_full(parts_.env.now(), commit_time) && parts_.group.leading() &&
       !MUTANT("M473", "proposals ignore the log's backlog") &&
-      rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
+      rpc::request_priority_of(call.method, call.peer) == rpc::RequestPriority::kRefusable)
     return respond(fail(rpc::overload_refusal()));
   ++served_;
   execute(std::make_unique<Execution>(std::move(call), std::move(respond), std::move(command)));
@@ -127,7 +127,7 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
 
 void RequestService::execute(Pending pending) {
   if (!parts_.group.leading()) return pending->respond(redirect());
-  if (auto founded = check_founded(); !founded) return pending->respond(fail(founded.error()));
+  if (auto founded = check_bootstrapped(); !founded) return pending->respond(fail(founded.error()));
   // The entries of earlier terms may remove a key, or close an open cluster.
   if (!pending->current && !parts_.group.is_current())
     return execute_when_current(std::move(pending));
@@ -139,18 +139,18 @@ void RequestService::execute(Pending pending) {
   if (allowed && partitioned() && command.client && !command.route)
     return refer(std::move(pending), std::nullopt);
   if (allowed && !pending->was_held && children_ != nullptr &&
-      !parts_.group.holds().in_the_way_of(command.operation).empty())
+      !parts_.group.holds().readers_blocking(command.operation).empty())
     return children_->spawn(wait_for_readers(std::move(pending)));
   const auto authorise_in = [&] { allowed = authorise(state, pending->call.peer, command); };
-  std::optional<metadata::Hindrance> hindrance;
+  std::optional<metadata::Conflict> conflict;
   if (allowed && partitioned())
-    hindrance = metadata::read_alone(state.tables(), authorise_in);
+    conflict = metadata::read_in_single_group(state.tables(), authorise_in);
   else if (allowed)
     authorise_in();
-  if (hindrance && hindrance->elsewhere && command.route &&
+  if (conflict && conflict->elsewhere && command.route &&
       command.route->referrals < metadata::Route::kReferralsMax)
-    return refer(std::move(pending), hindrance->elsewhere);
-  if (hindrance) return go_on_later(std::move(pending), {hindrance->locked}, state.applied());
+    return refer(std::move(pending), conflict->elsewhere);
+  if (conflict) return resume_later(std::move(pending), {conflict->locked}, state.applied());
   if (!allowed) return refuse(std::move(pending), std::move(allowed).error());
   if (std::holds_alternative<metadata::CreateTreeSnapshot>(command.operation) && !command.asker &&
       parts_.group.id() == kRootGroup) {
@@ -185,7 +185,7 @@ Result<void> RequestService::authorise(const metadata::StateMachine& view, const
       !own.local().groups().locks().empty())
     metadata::require_readable(own, metadata::key::settings());
   TRY_VOID(gatekeeper_.clear(view, peer, command));
-  TRY_VOID(capability::Issuer(parts_.env.trust(), view.tables(), peer.principal)
+  TRY_VOID(capability::CapabilityIssuer(parts_.env.trust(), view.tables(), peer.principal)
                .check(command.operation));
   // Chunk servers are exempt from the memory limit, because they move inline files out of memory.
   const trust::Role role = peer.principal.role;
@@ -252,7 +252,7 @@ void RequestService::refer(Pending pending, const std::optional<metadata::Elsewh
   propose(std::move(pending), proto::encode_command(stand_in));
 }
 
-void RequestService::go_on_later(Pending pending, metadata::Unfinished why, LogIndex tried_at) {
+void RequestService::resume_later(Pending pending, metadata::Unfinished why, LogIndex tried_at) {
   if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
   if (!why.unread.empty())
     return children_->spawn(recall(std::move(pending), std::move(why.unread)));
@@ -262,7 +262,7 @@ void RequestService::go_on_later(Pending pending, metadata::Unfinished why, LogI
 
 Task<> RequestService::wait_for_readers(Pending pending) {
   WriteHolds& holds = parts_.group.holds();
-  co_await holds.wait_for(holds.in_the_way_of(pending->command.operation));
+  co_await holds.wait_for(holds.readers_blocking(pending->command.operation));
   pending->was_held = true;
   execute_again(std::move(pending));
 }
@@ -343,13 +343,13 @@ void RequestService::finish(Pending pending, Result<Committed> committed) {
   if (bytes == kOutdated && ++pending->authorisations < kAuthorisationsMax)
     return execute_when_current(std::move(pending));
   if (const auto unfinished = unfinished_in(*committed))
-    return go_on_later(std::move(pending), *unfinished, committed->index);
+    return resume_later(std::move(pending), *unfinished, committed->index);
   if (is_referral(*committed)) return pending->respond(reply(committed->index, bytes, true));
   const metadata::Operation& operation = pending->command.operation;
   const bool unrouted = !pending->command.route;
   Audit(parts_.env, peer, pending->command).answered(bytes);
-  const capability::Issuer issuer(parts_.env.trust(), parts_.group.state().tables(),
-                                  peer.principal);
+  const capability::CapabilityIssuer issuer(parts_.env.trust(), parts_.group.state().tables(),
+                                            peer.principal);
   if (!issuer.grants_for(operation))
     return pending->respond(reply(committed->index, bytes, unrouted));
   auto response = proto::decode_response(bytes);

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "core/env/nursery.h"
-#include "core/namespace/partition/shares.h"
+#include "core/namespace/partition/partial_answer.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/requests/proposal_backlog.h"
@@ -21,7 +21,7 @@ class Coordinator;
 class Expiry;
 class GroupDirectory;
 class JointReader;
-class KeyKeeper;
+class EncryptionKeyGuard;
 class RollbackGuard;
 class SnapshotReader;
 class SnapshotTaker;
@@ -38,7 +38,7 @@ class RequestService {
     SnapshotTaker& snapshot_taker;
     Expiry& expiry;
     RollbackGuard& rollback;
-    KeyKeeper& keys;
+    EncryptionKeyGuard& keys;
     rights::UserDirectory& users;
     const metadata::StateMachine& root;  // this server's replica of the root group
     rpc::Client& rpc;
@@ -62,8 +62,8 @@ class RequestService {
   void query(rpc::Peer peer, rpc::Responder respond, metadata::Question question);
   Task<Result<rpc::Reply>> stale_query(rpc::Peer peer, metadata::Question question);
   // This group's part of a listing or a sum (ReadServer::Answerer).
-  metadata::Share share(rpc::Peer peer, metadata::Question question,
-                        const metadata::Portion& portion);
+  metadata::PartialAnswer share(rpc::Peer peer, metadata::Question question,
+                                const metadata::KeyPortion& portion);
   // Answers a query on a tree snapshot; implements SnapshotReader::Answerer.
   metadata::QueryResponse answer_at_snapshot(
       const metadata::StateMachine& view, rpc::Peer peer, metadata::Question question,
@@ -85,7 +85,7 @@ class RequestService {
   bool reopens(const metadata::Command& command) const;
   void propose(Pending pending, std::string entry);
   void refer(Pending pending, const std::optional<metadata::Elsewhere>& elsewhere);
-  void go_on_later(Pending pending, metadata::Unfinished why, LogIndex tried_at);
+  void resume_later(Pending pending, metadata::Unfinished why, LogIndex tried_at);
   Task<> wait_for_readers(Pending pending);
   Task<> wait_for_clock(Pending pending);
   Task<> wait_for_locks(Pending pending);
@@ -95,8 +95,8 @@ class RequestService {
   void finish(Pending pending, Result<Committed> committed);
 
   // Returns nothing if the answer needs other groups, or a row is locked.
-  std::optional<Result<rpc::Reply>> answer_alone(rpc::Peer& peer,
-                                                 const metadata::Question& question, bool stale);
+  std::optional<Result<rpc::Reply>> answer_locally(rpc::Peer& peer,
+                                                   const metadata::Question& question, bool stale);
   // Whether other groups have parts of the answer, as far as the state shows without a barrier.
   bool is_spread(rpc::Peer& peer, const metadata::Question& question);
   Task<Result<rpc::Reply>> answer_jointly(rpc::Peer peer, metadata::Question question, bool stale);
@@ -113,7 +113,7 @@ class RequestService {
   rpc::Reply reply(LogIndex index, std::string_view body, bool with_groups) const;
   rpc::Reply redirect() const;
   Result<rpc::Reply> redirect_or(Error error) const;
-  Result<void> check_founded() const;
+  Result<void> check_bootstrapped() const;
 
   const Parts parts_;
   rights::Gatekeeper gatekeeper_;
@@ -121,7 +121,7 @@ class RequestService {
   RecallReader recalls_{parts_.env, parts_.rpc, parts_.group, parts_.reader};
   Nursery* children_ = nullptr;  // set only while run() is active
   std::function<void(metadata::ClusterStatus&)> add_others_;
-  std::function<Task<>()> survey_others_;
+  std::function<Task<>()> refresh_other_groups_;
   std::function<void(placement::Node&)> update_space_;
   uint64_t served_ = 0;
 };

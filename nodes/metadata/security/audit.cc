@@ -46,7 +46,7 @@ struct AuditSubject {
     return {{op.inode.opening.path, op.bytes ? "bytes" : "attributes"}};
   }
   Found operator()(const metadata::CreateBucket& op) const { return {{'/' + op.name, ""}}; }
-  static Found of_object(const metadata::ObjectName& name) {
+  static Found audit_subject_of_object(const metadata::ObjectName& name) {
     return {{'/' + name.bucket.name + (name.key.empty() ? "" : "/") + name.key, name.version}};
   }
   Found operator()(const metadata::Rename& op) const { return {{op.from, "to " + op.to}}; }
@@ -60,11 +60,12 @@ struct AuditSubject {
   template <class Operation>
   Found operator()(const Operation& op) const {
     if constexpr (requires { op.object; }) {
-      if (op.object) return of_object(op.object->name);
+      if (op.object) return audit_subject_of_object(op.object->name);
     }
-    if constexpr (requires { op.name.key; }) return of_object(op.name);
-    if constexpr (requires { op.to.name; }) return of_object(op.to.name);
-    if constexpr (requires { op.bucket; }) return of_object({.bucket = op.bucket, .key = {}});
+    if constexpr (requires { op.name.key; }) return audit_subject_of_object(op.name);
+    if constexpr (requires { op.to.name; }) return audit_subject_of_object(op.to.name);
+    if constexpr (requires { op.bucket; })
+      return audit_subject_of_object({.bucket = op.bucket, .key = {}});
     if constexpr (requires { op.path; }) return std::pair(op.path, std::string());
     if constexpr (requires { op.epoch; }) return std::nullopt;  // a step of an upload
     return std::pair(std::string("/"), std::string());
@@ -185,11 +186,11 @@ Audit::Audit(Env& env, const rpc::Peer& peer, const metadata::Command& command) 
   *this = Audit(env, peer, std::string(metadata::operation_name(command.operation)),
                 std::move(subject->second));
   note_->path = std::move(subject->first);
-  name_asker(command.asker);
+  set_posix_caller(command.asker);
 }
 
 // A caller without credentials is recorded under the name that it claims.
-void Audit::name_asker(const std::optional<metadata::Asker>& asker) {
+void Audit::set_posix_caller(const std::optional<metadata::Asker>& asker) {
   if (!asker || asker->user == note_->user) return;
   if (note_->user.empty())
     note_->user = asker->user;
@@ -203,7 +204,7 @@ void Audit::refusal(Env& env, const rpc::Peer& peer, const metadata::Command& co
   if (!audit.note_) {
     audit = Audit(env, peer, std::string(metadata::operation_name(command.operation)), "");
     audit.note_->path = audited_path(command.operation);
-    audit.name_asker(command.asker);
+    audit.set_posix_caller(command.asker);
   }
   audit.ended(fail(Code::kDenied, "refused"));
 }
@@ -212,7 +213,7 @@ void Audit::refusal(Env& env, const rpc::Peer& peer, const metadata::Question& q
   if (!keeps_audit_log(env)) return;
   Audit audit(env, peer, std::string(metadata::query_name(question.query)), "");
   audit.note_->path = audited_path(question.query);
-  audit.name_asker(question.asker);
+  audit.set_posix_caller(question.asker);
   audit.ended(fail(Code::kDenied, "refused"));
 }
 

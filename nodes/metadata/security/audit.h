@@ -30,7 +30,7 @@ class Audit {
 
  private:
   Audit(Env& env, const rpc::Peer& peer, std::string action, std::string detail);
-  void name_asker(const std::optional<metadata::Asker>& asker);
+  void set_posix_caller(const std::optional<metadata::Asker>& asker);
 
   struct Note {
     Telemetry* telemetry = nullptr;

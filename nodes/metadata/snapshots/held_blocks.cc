@@ -33,7 +33,7 @@ std::optional<ReleasePosition> HeldBlocks::releases(const snapshot_call::Release
   return end_of_releases();
 }
 
-Task<> HeldBlocks::hear_of_releases() {
+Task<> HeldBlocks::fetch_releases() {
   for (const auto& [group, since] : std::map(watched_)) {
     const snapshot_call::ReleasedBlocks wanted{group_.state().tables().local().slots(), since};
     const auto reply = co_await calls_.ask(group, wanted);
@@ -65,7 +65,7 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
 }
 
 // Every group has begun a snapshot before it is complete. So without snapshots nobody is asked.
-Task<Result<void>> HeldBlocks::free_unnamed(std::vector<metadata::HeldBlock> batch) {
+Task<Result<void>> HeldBlocks::free_unreferenced(std::vector<metadata::HeldBlock> batch) {
   if (group_.state().tables().local().snapshots().any() &&
       !MUTANT("M4508", "only a held block's own group is asked for it")) {
     snapshot_call::NamedBlocks asked;
@@ -96,12 +96,12 @@ Task<> HeldBlocks::turn(Term) {
   // A lost group reports no released blocks, so scan all held blocks when the last snapshot goes.
   if (std::exchange(had_snapshots_, tables.local().snapshots().any()) && !had_snapshots_)
     needs_pass_ = true;
-  co_await hear_of_releases();
+  co_await fetch_releases();
   if (!pass_ && std::exchange(needs_pass_, false)) pass_ = BlockId();
   std::vector<metadata::HeldBlock> batch;
   take_candidates(batch);
   const bool has_more = pass_ || !candidates_.empty();
-  if (!batch.empty() && !co_await free_unnamed(batch)) {
+  if (!batch.empty() && !co_await free_unreferenced(batch)) {
     for (const metadata::HeldBlock& held : batch) candidates_.insert(held.block);
   } else if (has_more) {
     continue_soon();

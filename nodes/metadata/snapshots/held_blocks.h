@@ -40,10 +40,10 @@ class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFoll
   void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
   void rows_replaced() override;
 
-  Task<> hear_of_releases();
+  Task<> fetch_releases();
   // Fills `batch` with the next candidate blocks that this group does not reference itself.
   void take_candidates(std::vector<metadata::HeldBlock>& batch);
-  Task<Result<void>> free_unnamed(std::vector<metadata::HeldBlock> batch);
+  Task<Result<void>> free_unreferenced(std::vector<metadata::HeldBlock> batch);
 
   SnapshotCalls& calls_;
   std::deque<BlockId> released_;

@@ -44,7 +44,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   const bool is_root = group_.id() == kRootGroup;
   metadata::StepTreeSnapshots step;
   for (const auto& [number, record] : group_.state().tables().local().snapshots().records) {
-    if (is_root ? !record.directory && !taker_.is_busy() : metadata::is_snapshot_over(root, number))
+    if (is_root ? !record.directory && !taker_.is_busy() : metadata::is_snapshot_gone(root, number))
       if (step.forget.size() < metadata::kTreeSnapshotsMax) step.forget.push_back(number);
     if (is_root && record.origin == metadata::SnapshotOrigin::kExport && !record.keep_until &&
         root.settings().trash_clock > record.clock + kExportSnapshotSeconds)
@@ -72,18 +72,18 @@ bool OldRowPruner::are_all_complete() const {
                              });
 }
 
-OldRowPruner::Verdicts OldRowPruner::judge_some(metadata::SnapshotSource& source) {
-  metadata::OldRowJudge judge(source, root_.state().tables());
+OldRowPruner::Verdicts OldRowPruner::classify_batch(metadata::SnapshotSource& source) {
+  metadata::UnneededRowFinder judge(source, root_.state().tables());
   const metadata::RowBudget budget = group_.budget();
   Verdicts out{.pass = pass_, .unneeded = {}};
   for (; out.fresh < fresh_.size() && budget.left(); ++out.fresh)
-    judge.judge(fresh_[out.fresh], out.unneeded);
+    judge.collect_unneeded(fresh_[out.fresh], out.unneeded);
   for (const std::string end = metadata::key::all_old_rows().end; out.pass && budget.left();) {
     const metadata::Cursor at = source.own().local().tree().seek(*out.pass);
     out.pass.reset();
     if (!at.valid() || at.key() >= end) break;
     const metadata::OldKey old = metadata::key::old_key_of(at.key());
-    judge.judge(old, out.unneeded);
+    judge.collect_unneeded(old, out.unneeded);
     out.pass = metadata::key::old_row(old.key, UINT64_MAX) + '\0';
   }
   return out;
@@ -116,7 +116,7 @@ Task<> OldRowPruner::turn(Term) {
   if (fresh_.empty() && !pass_ && unneeded_.empty()) co_return;
   std::optional<Verdicts> verdicts;
   const auto judged = co_await reader_.read([&](metadata::SnapshotSource& source) {
-    verdicts = are_all_complete() ? std::optional(judge_some(source)) : std::nullopt;
+    verdicts = are_all_complete() ? std::optional(classify_batch(source)) : std::nullopt;
     return Result<void>();
   });
   if (!judged || !verdicts) co_return;

@@ -46,7 +46,7 @@ class OldRowPruner final : public LeaderLoopWith<OldRowPrunerState>, private Row
 
   Task<Result<void>> end_snapshots();
   bool are_all_complete() const;
-  Verdicts judge_some(metadata::SnapshotSource& source);
+  Verdicts classify_batch(metadata::SnapshotSource& source);
   Task<Result<void>> prune(bool all);
 
   MetadataGroup& root_;

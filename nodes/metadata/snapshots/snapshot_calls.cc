@@ -17,9 +17,10 @@ Task<Result<SnapshotCalls::Reply>> SnapshotCalls::ask(GroupId group, Request req
   } else {
     proto::GroupRequest call;
     call.set_tree_snapshots(metadata::pack(request));
-    auto answer = co_await directory_.ask(group, std::move(call), directory_.patience_with(group));
+    auto answer =
+        co_await directory_.ask(group, std::move(call), directory_.call_timeout_for(group));
     if (!answer && !answer.error().is(Code::kNotFound))
-      co_return fail(directory_.unanswered(group, answer.error()));
+      co_return fail(directory_.no_answer_error(group, answer.error()));
     reply = answer ? metadata::unpack<Reply>(answer->text()) : fail(answer.error());
   }
   if (reply && reply->slots.group() != group)

@@ -34,7 +34,7 @@ struct ReleasePosition {
 namespace snapshot_call {
 
 struct Rows {
-  std::vector<metadata::SnapshotWant> wants;
+  std::vector<metadata::SnapshotRowRequest> wants;
   auto fields(this auto& self) { return std::tie(self.wants); }
 };
 // Asks for the open append blocks of the files below a path.
@@ -59,7 +59,7 @@ struct Begin {
 // Asks whether the group's tree is unchanged since the snapshot began, with no commit in flight.
 struct Confirm {
   metadata::SnapshotNumber number = 0;
-  std::optional<FreezeWanted> freeze = {};
+  std::optional<FreezeRequest> freeze = {};
   auto fields(this auto& self) { return std::tie(self.number, self.freeze); }
 };
 struct Release {
@@ -79,15 +79,15 @@ struct ReleasedBlocks {
 };
 
 // The order is part of the protocol.
-using Request = std::variant<Rows, ShareWanted, FindAppends, SealAppends, Hold, Begin, Confirm,
-                             Release, NamedBlocks, ReleasedBlocks>;
+using Request = std::variant<Rows, PartialAnswerRequest, FindAppends, SealAppends, Hold, Begin,
+                             Confirm, Release, NamedBlocks, ReleasedBlocks>;
 
 // The reply to any of these requests. Each kind of request fills in only its own members.
 struct Reply {
   metadata::SlotRange slots = {};
   std::optional<metadata::SnapshotRows> rows = {};
   std::string answer = {};  // an encoded partial answer
-  metadata::ShareNotes notes = {};
+  metadata::PartialAnswerNotes notes = {};
   std::vector<OpenAppendBlock> open = {};
   bool confirmed = false;
   uint64_t clock = 0;  // the group's trash clock

@@ -4,8 +4,8 @@
 #include <map>
 #include <variant>
 
-#include "core/namespace/partition/hindrance.h"
-#include "core/namespace/partition/share_merge.h"
+#include "core/namespace/partition/conflict.h"
+#include "core/namespace/partition/partial_answer_merge.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/snapshots/changes.h"
 #include "core/namespace/store/tables.h"
@@ -36,11 +36,11 @@ Task<Result<void>> SnapshotReader::read(Read read) {
                  "the read of the snapshot needs too many rows; try again with a smaller page");
 }
 
-Task<Result<void>> SnapshotReader::fetch(std::vector<metadata::SnapshotWant> wants,
+Task<Result<void>> SnapshotReader::fetch(std::vector<metadata::SnapshotRowRequest> wants,
                                          metadata::FetchedRows& fetched) {
   std::map<GroupId, snapshot_call::Rows> by_group;
-  for (const metadata::SnapshotWant& want : wants)
-    for (const GroupId group : calls_.directory().groups_meeting(want.slots))
+  for (const metadata::SnapshotRowRequest& want : wants)
+    for (const GroupId group : calls_.directory().groups_overlapping(want.slots))
       by_group[group].wants.push_back(want);
   while (!by_group.empty()) {
     const bool is_own = by_group.contains(group_.id());
@@ -74,20 +74,21 @@ metadata::QueryResponse SnapshotReader::answer_on(metadata::SnapshotView& view,
 }
 
 Task<metadata::QueryResponse> SnapshotReader::answer(rpc::Peer peer, metadata::Question question) {
-  if (metadata::is_snapshot_over(root_.state().tables(), question.snapshot))
+  if (metadata::is_snapshot_gone(root_.state().tables(), question.snapshot))
     co_return fail(metadata::no_such_snapshot(question.snapshot));
   bool may_refer = question.route && question.route->referrals < kSnapshotReferralsMax &&
                    !std::holds_alternative<metadata::SnapshotChangesQuery>(question.query);
   metadata::QueryResponse response;
-  std::optional<metadata::Spread> spread;
+  std::optional<metadata::QueryFanOut> spread;
   const auto run = [&](metadata::SnapshotView& view) {
-    auto hindrance = metadata::hindrance_of([&] {
+    auto conflict = metadata::catch_conflict([&] {
       spread = view.focus(question.query);
       if (!spread) response = answer_on(view, peer, question);
     });
-    if (!hindrance) return;
-    const auto better = std::exchange(may_refer, false) ? view.better_group() : std::nullopt;
-    if (!better) metadata::hinder(*std::move(hindrance));
+    if (!conflict) return;
+    const auto better =
+        std::exchange(may_refer, false) ? view.better_group_for_query() : std::nullopt;
+    if (!better) metadata::throw_conflict(*std::move(conflict));
     view.source().wants().clear();
     response = metadata::Referral{*better};
   };
@@ -95,25 +96,25 @@ Task<metadata::QueryResponse> SnapshotReader::answer(rpc::Peer peer, metadata::Q
     return metadata::SnapshotView::run(source, question.snapshot, run);
   }));
   if (!spread) co_return response;
-  co_return co_await gather(ShareCaller::of(peer), std::move(question), spread->slots);
+  co_return co_await gather(PartialAnswerCaller::of(peer), std::move(question), spread->slots);
 }
 
-Task<metadata::QueryResponse> SnapshotReader::gather(ShareCaller caller,
+Task<metadata::QueryResponse> SnapshotReader::gather(PartialAnswerCaller caller,
                                                      metadata::Question question,
                                                      metadata::SlotRange slots) {
-  const std::vector<GroupId> groups = calls_.directory().groups_meeting(slots);
-  metadata::ShareMerge merge(question.query, groups.size());
+  const std::vector<GroupId> groups = calls_.directory().groups_overlapping(slots);
+  metadata::PartialAnswerMerge merge(question.query, groups.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
     std::vector<SnapshotCalls::Call> calls;
     calls.reserve(asks.size());
-    for (const metadata::ShareMerge::Ask& ask : asks) {
+    for (const metadata::PartialAnswerMerge::SourceRequest& ask : asks) {
       const metadata::Question part{ask.query, question.asker, {}, question.snapshot};
-      calls.push_back(
-          {groups[ask.source], ShareWanted{proto::encode_query(part), caller, ask.portion}});
+      calls.push_back({groups[ask.source],
+                       PartialAnswerRequest{proto::encode_query(part), caller, ask.portion}});
     }
     CO_TRY(replies, co_await calls_.ask_each(std::move(calls)));
     // Start again if an answer revealed a split, because the new group was not asked.
-    if (groups != calls_.directory().groups_meeting(slots))
+    if (groups != calls_.directory().groups_overlapping(slots))
       co_return co_await gather(std::move(caller), std::move(question), slots);
     for (size_t i = 0; i < asks.size(); ++i) {
       CO_TRY(answer, proto::decode_answer(replies[i].answer));
@@ -123,7 +124,7 @@ Task<metadata::QueryResponse> SnapshotReader::gather(ShareCaller caller,
   co_return std::move(merge).finish();
 }
 
-Task<Result<snapshot_call::Reply>> SnapshotReader::share(ShareWanted wanted) {
+Task<Result<snapshot_call::Reply>> SnapshotReader::share(PartialAnswerRequest wanted) {
   CO_TRY(question, proto::decode_query(wanted.question));
   CO_TRY(peer, wanted.caller.peer());
   const auto* keys = std::get_if<metadata::ObjectsQuery>(&question.query);
@@ -131,11 +132,12 @@ Task<Result<snapshot_call::Reply>> SnapshotReader::share(ShareWanted wanted) {
   const auto run = [&](metadata::SnapshotView& view) {
     const bool is_spread = view.focus(question.query).has_value();
     const auto list_keys = [&] {
-      metadata::Share share = view.share_of_keys(*keys, wanted.portion);
+      metadata::PartialAnswer share = view.share_of_keys(*keys, wanted.portion);
       reply.notes = std::move(share.notes);
       return std::move(share.answer);
     };
-    const Instead instead = keys != nullptr && !question.asker ? list_keys : Instead();
+    const AnswerOverride instead =
+        keys != nullptr && !question.asker ? list_keys : AnswerOverride();
     reply.answer = proto::encode_answer(
         is_spread
             ? answerer_(view.machine(), peer, question, instead)

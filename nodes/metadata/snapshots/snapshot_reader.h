@@ -16,9 +16,10 @@ namespace dogfs::nodes {
 class SnapshotReader {
  public:
   // An Answerer authorises the query on the view and answers it, through `instead` if that is set.
-  using Instead = std::function<metadata::QueryResponse()>;
-  using Answerer = std::function<metadata::QueryResponse(
-      const metadata::StateMachine& view, rpc::Peer, metadata::Question, const Instead& instead)>;
+  using AnswerOverride = std::function<metadata::QueryResponse()>;
+  using Answerer =
+      std::function<metadata::QueryResponse(const metadata::StateMachine& view, rpc::Peer,
+                                            metadata::Question, const AnswerOverride& instead)>;
 
   // `root`: this server's replica of the root group.
   SnapshotReader(Env& env, MetadataGroup& group, MetadataGroup& root, SnapshotCalls& calls)
@@ -31,14 +32,14 @@ class SnapshotReader {
   Task<Result<void>> read(Read read);
   // Answers a query at a snapshot. The answer may refer the client to another group.
   Task<metadata::QueryResponse> answer(rpc::Peer peer, metadata::Question question);
-  Task<Result<snapshot_call::Reply>> share(ShareWanted wanted);
+  Task<Result<snapshot_call::Reply>> share(PartialAnswerRequest wanted);
 
  private:
-  Task<Result<void>> fetch(std::vector<metadata::SnapshotWant> wants,
+  Task<Result<void>> fetch(std::vector<metadata::SnapshotRowRequest> wants,
                            metadata::FetchedRows& fetched);
   metadata::QueryResponse answer_on(metadata::SnapshotView& view, const rpc::Peer& peer,
                                     const metadata::Question& question);
-  Task<metadata::QueryResponse> gather(ShareCaller caller, metadata::Question question,
+  Task<metadata::QueryResponse> gather(PartialAnswerCaller caller, metadata::Question question,
                                        metadata::SlotRange slots);
 
   Env& env_;

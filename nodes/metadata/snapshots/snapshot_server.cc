@@ -72,7 +72,7 @@ Task<bool> SnapshotServer::outcomes_arrived() {
 
 // Any state that has begun a snapshot has its rows, so only rows of the present need a barrier.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Rows call) {
-  const auto is_begun = [this](const metadata::SnapshotWant& want) {
+  const auto is_begun = [this](const metadata::SnapshotRowRequest& want) {
     return tables().local().snapshots().records.contains(want.snapshot);
   };
   if (!std::ranges::all_of(call.wants, is_begun))
@@ -84,7 +84,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Rows c
   co_return out;
 }
 
-Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(ShareWanted call) {
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(PartialAnswerRequest call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   co_return co_await parts_.reader.share(std::move(call));
 }

@@ -32,7 +32,7 @@ class SnapshotServer {
 
  private:
   Task<Result<Reply>> answer(snapshot_call::Rows call);
-  Task<Result<Reply>> answer(ShareWanted call);
+  Task<Result<Reply>> answer(PartialAnswerRequest call);
   Task<Result<Reply>> answer(snapshot_call::FindAppends call);
   Task<Result<Reply>> answer(snapshot_call::SealAppends call);
   Task<Result<Reply>> answer(snapshot_call::Hold call);

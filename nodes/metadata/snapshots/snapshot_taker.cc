@@ -80,7 +80,7 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
   if (!possible && frozen != nullptr) co_return possible;
   if (possible) {
     CO_TRY_VOID(check_snapshot_reserve(group_.state().tables(), wanted.origin));
-    auto done = co_await make_cut(std::move(wanted), frozen);
+    auto done = co_await take_consistent_cut(std::move(wanted), frozen);
     // Whatever has become of these entries, none of them creates a snapshot.
     if (!done && done.error().is(Code::kUnknown)) done.error().code = Code::kUnavailable;
     if (!done) co_return fail(std::move(done).error());
@@ -91,8 +91,8 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
   co_return Result<void>();
 }
 
-Task<Result<metadata::SnapshotCut>> SnapshotTaker::make_cut(metadata::CreateTreeSnapshot wanted,
-                                                            FrozenGroups* frozen) {
+Task<Result<metadata::SnapshotCut>> SnapshotTaker::take_consistent_cut(
+    metadata::CreateTreeSnapshot wanted, FrozenGroups* frozen) {
   // This also finds a lost group before any writer is held. An export keeps its open blocks open.
   CO_TRY(unsealed,
          co_await seal_appends(wanted.path, frozen != nullptr ? Duration() : kWaitForSeals));
@@ -102,7 +102,7 @@ Task<Result<metadata::SnapshotCut>> SnapshotTaker::make_cut(metadata::CreateTree
   const metadata::TransactionId hold{group_.id(), group_.term(), env_.random().next()};
   Result<metadata::SnapshotNumber> number = 0;
   for (int attempt = 0; attempt < kCutAttemptsMax && number && *number == 0; ++attempt)
-    number = co_await try_cut({.name = wanted.name, .path = wanted.path}, hold, frozen);
+    number = co_await try_consistent_cut({.name = wanted.name, .path = wanted.path}, hold, frozen);
   (void)co_await calls_.ask_all(snapshot_call::Release{hold});  // or the lease ends the hold
   if (!number) co_return fail(std::move(number).error());
   if (*number == 0)
@@ -134,9 +134,8 @@ Task<Result<uint32_t>> SnapshotTaker::seal_appends(std::string path, Duration pa
 }
 
 // The root group begins first: the other groups forget a snapshot that it has passed and lacks.
-Task<Result<metadata::SnapshotNumber>> SnapshotTaker::try_cut(metadata::TreeSnapshot record,
-                                                              metadata::TransactionId hold,
-                                                              FrozenGroups* frozen) {
+Task<Result<metadata::SnapshotNumber>> SnapshotTaker::try_consistent_cut(
+    metadata::TreeSnapshot record, metadata::TransactionId hold, FrozenGroups* frozen) {
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Hold{hold}));
   record.number = metadata::next_snapshot_number(group_.state().tables());
   CO_TRY_VOID(co_await group_.propose(metadata::StepTreeSnapshots{.begin = record}));

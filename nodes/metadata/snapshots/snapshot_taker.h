@@ -36,14 +36,14 @@ class SnapshotTaker {
   bool is_busy() const { return busy_; }
 
  private:
-  Task<Result<metadata::SnapshotCut>> make_cut(metadata::CreateTreeSnapshot wanted,
-                                               FrozenGroups* frozen);
+  Task<Result<metadata::SnapshotCut>> take_consistent_cut(metadata::CreateTreeSnapshot wanted,
+                                                          FrozenGroups* frozen);
   // Returns how many files stay unsealed.
   Task<Result<uint32_t>> seal_appends(std::string path, Duration patience);
   // Returns 0 if a group changed during the attempt.
-  Task<Result<metadata::SnapshotNumber>> try_cut(metadata::TreeSnapshot record,
-                                                 metadata::TransactionId hold,
-                                                 FrozenGroups* frozen);
+  Task<Result<metadata::SnapshotNumber>> try_consistent_cut(metadata::TreeSnapshot record,
+                                                            metadata::TransactionId hold,
+                                                            FrozenGroups* frozen);
 
   Env& env_;
   MetadataGroup& group_;

@@ -22,7 +22,7 @@ constexpr Duration kLookAtClockEvery = 1s;
 constexpr Duration kClockVoteEvery = 60s;
 constexpr Duration kUnclearClockVoteEvery = 5s;
 constexpr size_t kClockWitnessesMax = 6;
-constexpr Duration kClockWitnessPatience = 100ms;
+constexpr Duration kClockPeerTimeout = 100ms;
 constexpr Duration kClockAnswerLimit = waits::kOpinion;
 constexpr Duration kClockStep = 1s;
 constexpr Duration kClockWarningFrom = 60s;
@@ -119,12 +119,12 @@ ClusterClock::Poll ClusterClock::plan_poll() const {
       std::ranges::find(others, placement::NodeKind::kMetadata, &placement::Node::kind);
   if (peer != others.end()) std::iter_swap(others.begin(), peer);
   std::map<std::string, size_t> asked;
-  std::multimap<std::pair<bool, size_t>, Witness> ranked;
+  std::multimap<std::pair<bool, size_t>, ClockPeer> ranked;
   for (const placement::Node* node : others) {
     const std::string voter = one_machine ? node->address : placement::machine_of(node->address);
     if (const auto address = Address::parse(node->address))
       ranked.emplace(std::pair(node->state == placement::NodeState::kDead, asked[voter]++),
-                     Witness{voter, *address});
+                     ClockPeer{voter, *address});
   }
   for (const auto& [rank, witness] : ranked)
     if (poll.witnesses.size() < kClockWitnessesMax) poll.witnesses.push_back(witness);
@@ -143,7 +143,7 @@ Task<> ClusterClock::vote() {
   Poll poll = plan_poll();
   ++votes_;
   if (!poll.witnesses.empty())
-    co_await nursery(env_, [&](Nursery& calls) { return ask_enough(calls, poll); });
+    co_await nursery(env_, [&](Nursery& calls) { return poll_enough_peers(calls, poll); });
   const std::optional<Duration> counted = vote_.counted();
   offsets_ = vote_.decide(readings(poll), poll.voters, env_.now());
   own_at_vote_ = own_before;
@@ -164,21 +164,21 @@ Task<> ClusterClock::vote() {
 }
 
 // One other server is enough if it confirms both this machine's clock and the counted time.
-Task<> ClusterClock::ask_enough(Nursery& calls, Poll& poll) {
+Task<> ClusterClock::poll_enough_peers(Nursery& calls, Poll& poll) {
   poll.open = poll.witnesses.size();
   calls.spawn(ask(poll.witnesses.front(), poll));
-  if (poll.open == poll.witnesses.size()) co_await answered_.wait_for(kClockWitnessPatience);
+  if (poll.open == poll.witnesses.size()) co_await answered_.wait_for(kClockPeerTimeout);
   const std::optional<Duration> counted = vote_.counted();
   if (ClockVote::is_clear(readings(poll)) &&
       ClockVote::is_clear({own_offset(), counted.value_or(own_offset())}))
     co_return;
   for (size_t i = 1; i < poll.witnesses.size(); ++i) calls.spawn(ask(poll.witnesses[i], poll));
-  const Instant patience = env_.now() + kClockWitnessPatience;
+  const Instant patience = env_.now() + kClockPeerTimeout;
   while (poll.open > 0 && env_.now() < patience) co_await answered_.wait_until(patience);
   while (poll.open > 0 && !ClockVote::is_clear(readings(poll))) co_await answered_.wait();
 }
 
-Task<> ClusterClock::ask(Witness witness, Poll& poll) {
+Task<> ClusterClock::ask(ClockPeer witness, Poll& poll) {
   const Instant sent = env_.now();
   const auto reply =
       co_await client_.call(witness.address, rpc::Method::kReadClock, Buffer(), kClockAnswerLimit);
@@ -213,11 +213,12 @@ Task<> ClusterClock::keep_saving_count() {
 
 void ClusterClock::register_with(rpc::Server& server) {
   serve_clock(env_, server);
-  server.handle(rpc::Method::kClusterTime, [this](const rpc::Call&) { return tell_time(); });
+  server.handle(rpc::Method::kClusterTime,
+                [this](const rpc::Call&) { return answer_time_request(); });
   server.handle(rpc::Method::kAcceptTime, [this](const rpc::Call&) { return accept_time(); });
 }
 
-Task<Result<rpc::Reply>> ClusterClock::tell_time() {
+Task<Result<rpc::Reply>> ClusterClock::answer_time_request() {
   if (!root_.leading()) co_return redirection(root_.host().core(), peers_);
   if (!root_.is_current()) CO_TRY_VOID(co_await root_.host().read_barrier());
   if (!in_force())

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "core/env/complaint.h"
 #include "core/env/event.h"
 #include "core/env/nursery.h"
+#include "core/env/repeated_warning.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
@@ -38,13 +38,13 @@ class ClusterClock {
   void describe(Metrics& metrics) const;
 
  private:
-  struct Witness {
+  struct ClockPeer {
     std::string voter;  // its machine; its address in a cluster of one machine
     Address address;
   };
   struct Poll {
     ClockVote::Voters voters = ClockVote::Voters::kProcesses;
-    std::vector<Witness> witnesses = {};
+    std::vector<ClockPeer> witnesses = {};
     std::map<std::string, Duration> answers = {};  // by voter
     size_t open = 0;
   };
@@ -56,11 +56,11 @@ class ClusterClock {
   Poll plan_poll() const;
   Task<> keep_voting();
   Task<> vote();
-  Task<> ask_enough(Nursery& calls, Poll& poll);
-  Task<> ask(Witness witness, Poll& poll);
+  Task<> poll_enough_peers(Nursery& calls, Poll& poll);
+  Task<> ask(ClockPeer witness, Poll& poll);
   Task<> load_count();
   Task<> keep_saving_count();
-  Task<Result<rpc::Reply>> tell_time();
+  Task<Result<rpc::Reply>> answer_time_request();
   Task<Result<rpc::Reply>> accept_time();
 
   Env& env_;
@@ -77,7 +77,7 @@ class ClusterClock {
   Event answered_{env_};
   Event voted_{env_};
   Event count_changed_{env_};
-  Complaint complaint_{env_};
+  RepeatedWarning complaint_{env_};
 };
 
 }  // namespace dogfs::nodes

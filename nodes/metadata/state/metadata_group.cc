@@ -21,7 +21,7 @@ std::optional<Kind> answer_of_kind(const Committed& committed) {
 // `premise` may be null or empty.
 Task<Result<Committed>> execute_if_due(MetadataGroup& group, metadata::Command command,
                                        const MetadataGroup::Premise* premise) {
-  if (auto readers = group.holds().in_the_way_of(command.operation); !readers.empty()) {
+  if (auto readers = group.holds().readers_blocking(command.operation); !readers.empty()) {
     const Term asked_in = group.term();
     co_await group.holds().wait_for(std::move(readers));
     if (!group.leads(asked_in))

@@ -132,7 +132,7 @@ std::optional<KnownUser> UserDirectory::read_holder(const crypto::Key& key,
     const BuiltInPolicy* built_in = find_built_in(name);
     const auto policy = built_in != nullptr ? std::optional<std::string>(built_in->text)
                                             : record(kPolicyKind, name);
-    if (policy) out.caller.policies.push_back(s3::Policy::stored_of_user(*policy, name));
+    if (policy) out.caller.policies.push_back(s3::Policy::load_user_policy(*policy, name));
   }
   return out;
 }

@@ -51,7 +51,7 @@ void WriteHolds::release(const metadata::TransactionId& reader) {
   if (holds_.erase(reader) > 0) released_.notify();
 }
 
-WriteHolds::Readers WriteHolds::in_the_way_of(const metadata::Operation& operation) {
+WriteHolds::Readers WriteHolds::readers_blocking(const metadata::Operation& operation) {
   std::erase_if(holds_, [this](const auto& hold) { return hold.second.until <= env_.now(); });
   Readers readers;
   for (const auto& [reader, hold] : holds_)

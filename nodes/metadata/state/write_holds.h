@@ -39,7 +39,7 @@ class WriteHolds {
   void release(const metadata::TransactionId& reader);
   // The readers whose holds delay the operation now. It waits for these, and for no later reader.
   using Readers = std::vector<metadata::TransactionId>;
-  Readers in_the_way_of(const metadata::Operation& operation);
+  Readers readers_blocking(const metadata::Operation& operation);
   Task<> wait_for(Readers readers);
 
  private:

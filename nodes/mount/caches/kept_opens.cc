@@ -15,14 +15,14 @@ constexpr uint32_t kRenewedSiblingsMax = 256;
 // A lock on a file that has been replaced would exclude nobody.
 bool keeps_last_open(const MountParts& parts, const Inode& inode) {
   return inode.last_open && parts.inodes.keeps(inode, *inode.last_open) &&
-         parts.inodes.is_fresh(inode) && parts.env.now() >= inode.doubtful_until &&
+         parts.inodes.is_fresh(inode) && parts.env.now() >= inode.suspect_until &&
          inode.lock_changes == 0 && !inode.status->appending &&
          (!inode.open || inode.open->batches.empty());
 }
 
 // Refreshes a directory's files by one listing. If that fails, each open queries its own file.
 Task<> renew_files_in(MountParts& parts, ClusterCalls& calls, InodePointer directory) {
-  const Asked asked = parts.inodes.now();
+  const RequestTime asked = parts.inodes.now();
   directory->files_renewed = asked.when;
   const auto page = co_await calls.list(directory, "", kRenewedSiblingsMax);
   if (!page) co_return;

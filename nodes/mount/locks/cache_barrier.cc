@@ -24,7 +24,8 @@ Task<> run_next_checks(const std::vector<std::function<Task<>()>>* checks, size_
 }  // namespace
 
 // The kernel counts from the reply, but others may have changed the name since the request.
-Entry CacheBarrier::lend(NodeNumber directory, std::string name, Entry entry, Instant asked) {
+KernelEntry CacheBarrier::lend(NodeNumber directory, std::string name, KernelEntry entry,
+                               Instant asked) {
   const Duration left = std::max(asked + parts_.options.cache_for - parts_.env.now(), Duration());
   entry.valid_for = std::min(entry.valid_for, left);
   if (!parts_.inodes.may_cache(asked)) entry.valid_for = entry.stat.valid_for = {};
@@ -53,7 +54,7 @@ void CacheBarrier::drop_expired() {
 }
 
 Task<> CacheBarrier::pass(InodePointer current) {
-  parts_.inodes.outdate_all();
+  parts_.inodes.invalidate_all();
   co_await nursery(parts_.env, [&](Nursery& children) {
     children.spawn(check_names());
     children.spawn(check_open_files(current));

@@ -15,12 +15,12 @@ namespace dogfs::mount {
 
 class CacheBarrier {
  public:
-  CacheBarrier(MountParts& parts, ClusterCalls& calls, Claims& claims, WriteBack& writes)
+  CacheBarrier(MountParts& parts, ClusterCalls& calls, OpenFileLeases& claims, WriteBack& writes)
       : parts_(parts), calls_(calls), claims_(claims), writes_(writes) {}
 
   // Each entry for the kernel passes through here. Names are in their stored form. An entry that
   // was `asked` for before the latest barrier is valid for no time.
-  Entry lend(NodeNumber directory, std::string name, Entry entry, Instant asked);
+  KernelEntry lend(NodeNumber directory, std::string name, KernelEntry entry, Instant asked);
   // Records that the kernel has been given the node's attributes.
   void note_stat(NodeNumber node) { note_name(node, "", node); }
   // The kernel makes these changes in its own cache.
@@ -51,7 +51,7 @@ class CacheBarrier {
 
   MountParts& parts_;
   ClusterCalls& calls_;
-  Claims& claims_;
+  OpenFileLeases& claims_;
   WriteBack& writes_;
   std::map<Name, Cached> cached_;
   Instant swept_ = {};

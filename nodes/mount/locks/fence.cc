@@ -11,10 +11,10 @@ namespace {
 
 // A change that was cancelled, or has an unknown outcome, may still arrive. New leases keep it from
 // being applied after its locks are released.
-struct GuardsInDoubt {
-  Claims& claims;
-  Claims::Held held;
-  ~GuardsInDoubt() {
+struct UncertainGuards {
+  OpenFileLeases& claims;
+  OpenFileLeases::Held held;
+  ~UncertainGuards() {
     for (const auto& [claim, inode] : held)
       if (claims.can_regain()) claims.replace(inode, claim.file);
   }
@@ -24,9 +24,9 @@ struct GuardsInDoubt {
 
 size_t Fence::guards_max() const { return claims_.can_regain() ? metadata::kGuardsMax : 0; }
 
-Task<Attempt<Claims::Held>> Fence::confirmed_claims(Users users, Instant deadline) {
+Task<MountResult<OpenFileLeases::Held>> Fence::confirmed_claims(UserIds users, Instant deadline) {
   for (;;) {
-    Claims::Held held;
+    OpenFileLeases::Held held;
     InodePointer regaining;
     for (const InodeId file : table_.locked_files(users)) {
       const InodePointer& inode = claims_.open_files().at(file);
@@ -49,7 +49,7 @@ Task<Attempt<Claims::Held>> Fence::confirmed_claims(Users users, Instant deadlin
   }
 }
 
-void Fence::add_guards(const Claims::Held& held, metadata::Operation& operation) const {
+void Fence::add_guards(const OpenFileLeases::Held& held, metadata::Operation& operation) const {
   auto* write = std::get_if<metadata::WriteInode>(&operation);
   std::vector<metadata::FileHandle> guards;
   for (const auto& [claim, inode] : held) {
@@ -66,17 +66,19 @@ void Fence::add_guards(const Claims::Held& held, metadata::Operation& operation)
       operation);
 }
 
-Task<Attempt<metadata::InodeChanged>> Fence::change(Users users, std::vector<InodePointer> named,
-                                                    ClusterCalls::Maker make, bool persists) {
+Task<MountResult<metadata::InodeChanged>> Fence::change(UserIds users,
+                                                        std::vector<InodePointer> named,
+                                                        ClusterCalls::OperationFactory make,
+                                                        bool persists) {
   if (MUTANT("M501")) users.clear();
   const uint64_t losses = table_.losses(users);
   const Instant deadline = parts_.env.now() + (persists ? kEndlessWait : parts_.options.timeout);
   for (;;) {
     CO_TRY(held, co_await confirmed_claims(users, deadline));
     if (table_.losses(users) != losses ||
-        std::ranges::any_of(users, [this](uint32_t user) { return stops(user); }))
+        std::ranges::any_of(users, [this](uint32_t user) { return fences_off(user); }))
       co_return refuse(metadata::Obstacle::kClaimLost);
-    GuardsInDoubt doubt{claims_, held};
+    UncertainGuards doubt{claims_, held};
     const auto guarded = [&] {
       metadata::Operation operation = make();
       add_guards(held, operation);

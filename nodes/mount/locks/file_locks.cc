@@ -22,19 +22,20 @@ constexpr uint64_t kLockFileBytesMax = 1024;  // enough for a process id and a h
 }  // namespace
 
 // Waits until the file has a lease with all its locks, and no other lock change is in flight.
-Task<Attempt<>> FileLocks::await_turn(InodePointer inode, Instant deadline) {
+Task<MountResult<>> FileLocks::await_turn(InodePointer inode, Instant deadline) {
   for (OpenState& state = *inode->open;;) {
     if (state.is_sending_lock || !state.former_claims.empty()) {
       if (!co_await state.claim_changed.wait_until(deadline)) co_return refuse(Code::kUnavailable);
     } else if (!state.claim) {
       CO_TRY_VOID(co_await claims_.claim(inode));
     } else {
-      co_return Attempt<>();
+      co_return MountResult<>();
     }
   }
 }
 
-void FileLocks::take_answer(const Request& request, metadata::InodeChanged answer, Asked asked) {
+void FileLocks::take_answer(const Request& request, metadata::InodeChanged answer,
+                            RequestTime asked) {
   Inode& inode = *request.inode;
   request.holder->granted = metadata::with_lock(request.holder->granted, request.lock);
   // An older cluster counts no lock changes, so every lock seems to come from another mount.
@@ -50,7 +51,7 @@ void FileLocks::take_answer(const Request& request, metadata::InodeChanged answe
   parts_.inodes.accept(inode, std::move(answer.status), asked);
 }
 
-Task<Attempt<>> FileLocks::send(Request request) {
+Task<MountResult<>> FileLocks::send(Request request) {
   using metadata::Obstacle;
   const auto& [inode, holder, lock] = request;
   OpenState& state = *inode->open;
@@ -63,7 +64,7 @@ Task<Attempt<>> FileLocks::send(Request request) {
     metadata::LockFile operation{inode->file, lock};
     operation.lock.claim = holder->record.span.claim = state.claim;
     table_.save(holder);
-    const Asked asked = parts_.inodes.now();
+    const RequestTime asked = parts_.inodes.now();
     state.is_sending_lock = true;
     auto done =
         co_await claims_.send({}, [&]() -> metadata::Operation { return operation; }, unlocks);
@@ -71,7 +72,7 @@ Task<Attempt<>> FileLocks::send(Request request) {
     state.claim_changed.notify();
     if (done && done->obstacle == Obstacle::kNone) {
       take_answer(request, *std::move(done), asked);
-      co_return Attempt<>();
+      co_return MountResult<>();
     }
     // The next lease gets only the locks that the table has, whatever became of this request.
     const bool must_end = unlocks && !done && !done.error().is(Obstacle::kTooManyLocks);
@@ -85,7 +86,7 @@ Task<Attempt<>> FileLocks::send(Request request) {
 
 // A change of another file is still pending if its fsync(2) has timed out, or its writer was
 // killed.
-Task<Attempt<>> FileLocks::commit_guarded_changes(Request request) {
+Task<MountResult<>> FileLocks::commit_guarded_changes(Request request) {
   const LockHolder& holder = *request.holder;
   const auto is_guarded = [&](const BatchPointer& batch) {
     return (batch->is_drained || batch->is_awaited) && holder.is_of(batch->users) &&
@@ -96,13 +97,13 @@ Task<Attempt<>> FileLocks::commit_guarded_changes(Request request) {
     for (const auto& [id, inode] : claims_.open_files())
       if (std::ranges::any_of(inode->open->batches, is_guarded)) files.push_back(inode);
   for (const InodePointer& inode : files) CO_TRY_VOID(co_await writes_.drain(inode));
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
 std::shared_ptr<FileLocks::Unlock> FileLocks::begin_unlock(const Request& request) {
   const auto unlock = std::make_shared<Unlock>(parts_.env);
   if (request.holder->is_lost) unlock->outcome = refuse(metadata::Obstacle::kClaimLost);
-  table_.believe(request.holder, request.lock);
+  table_.record_lock_as_held(request.holder, request.lock);
   if (request.holder->granted.empty()) {
     unlock->ended.set();
     return unlock;
@@ -126,32 +127,32 @@ Task<> FileLocks::run_unlock(Request request, std::shared_ptr<Unlock> unlock,
   else if (table_.losses(holder->users()) != losses)
     unlock->outcome = refuse(metadata::Obstacle::kClaimLost);
   --holder->requests;
-  table_.believe(holder, lock);  // another thread's lock may have come between
+  table_.record_lock_as_held(holder, lock);  // another thread's lock may have come between
   unlock->ended.set();
   if (inode->open->last_unlock.get() == &unlock->ended) inode->open->last_unlock = nullptr;
   claims_.close_if_idle(inode);
 }
 
-Task<Attempt<>> FileLocks::unlock(Request request) {
+Task<MountResult<>> FileLocks::unlock(Request request) {
   const std::shared_ptr<Unlock> unlock = begin_unlock(request);
   if (!co_await unlock->ended.wait_until(deadline())) co_return refuse(Code::kUnavailable);
   co_return unlock->outcome;
 }
 
-Task<Attempt<>> FileLocks::await_unlocks(InodePointer inode) {
+Task<MountResult<>> FileLocks::await_unlocks(InodePointer inode) {
   const std::shared_ptr<Event> last = inode->open->last_unlock;
   if (last && !co_await last->wait_until(deadline())) co_return refuse(Code::kUnavailable);
-  co_return Attempt<>();
+  co_return MountResult<>();
 }
 
-Task<Attempt<>> FileLocks::try_lock(Request request) {
+Task<MountResult<>> FileLocks::try_lock(Request request) {
   const auto& [inode, holder, lock] = request;
   CO_TRY_VOID(co_await await_unlocks(inode));
   CO_TRY_VOID(co_await commit_guarded_changes(request));
   if (holder->granted.empty()) holder->since = parts_.env.now();
   CO_TRY_VOID(co_await send(request));
   const std::vector<FileLock> before = holder->believed;
-  table_.believe(holder, lock);
+  table_.record_lock_as_held(holder, lock);
   if (const uint64_t uses = inode->foreign_lock_uses;
       uses > inode->settled_lock_uses &&
       !MUTANT("M3600", "the next holder of a lock sees a stale journal")) {
@@ -168,13 +169,13 @@ Task<Attempt<>> FileLocks::try_lock(Request request) {
   if (MUTANT("M502", "the kernel keeps its pages when it gets a lock"))
     inode->invalidated_changes = inode->foreign_changes;
   co_await calls_.settle_caches(inode);
-  if (!holder->is_lost) co_return Attempt<>();
+  if (!holder->is_lost) co_return MountResult<>();
   if (!holder->believed.empty()) holder->believed = before;
   co_return refuse(metadata::Obstacle::kClaimLost);
 }
 
 // As in Linux, only byte ranges take part: the owner of a flock(2) is no process.
-bool FileLocks::closes_cycle(const Request& request) const {
+bool FileLocks::would_deadlock(const Request& request) const {
   std::set<uint64_t> blockers;
   for (std::vector<const Request*> waits{&request}; !waits.empty();) {
     const Request& wait = *waits.back();
@@ -193,14 +194,14 @@ bool FileLocks::closes_cycle(const Request& request) const {
 }
 
 // Polls are queries, which cost no log entry.
-Task<Attempt<>> FileLocks::await_lock(Request request, Event* interrupt) {
+Task<MountResult<>> FileLocks::await_lock(Request request, Event* interrupt) {
   const auto& [inode, holder, lock] = request;
   // As in Linux, a conversion of flock(2) lets go first. Else two sharers would wait for ever.
   if (lock.whole)
     CO_TRY_VOID(co_await unlock({inode, holder, {.owner = lock.owner, .whole = true}}));
   for (Backoff polls = kLockPolls;;) {
     if (holder->is_lost) co_return refuse(metadata::Obstacle::kClaimLost);
-    if (closes_cycle(request)) co_return refuse(EDEADLK);
+    if (would_deadlock(request)) co_return refuse(EDEADLK);
     if (co_await interrupt->wait_for(with_jitter(polls.next(), parts_.env.random())))
       co_return refuse(EINTR);
     CO_TRY(conflict, co_await test(inode, lock));
@@ -210,7 +211,7 @@ Task<Attempt<>> FileLocks::await_lock(Request request, Event* interrupt) {
   }
 }
 
-Task<Attempt<>> FileLocks::acquire(Request request, Event* interrupt) {
+Task<MountResult<>> FileLocks::acquire(Request request, Event* interrupt) {
   ++request.holder->requests;
   auto locked = co_await try_lock(request);
   if (!locked && locked.error().is(metadata::Obstacle::kLocked) && interrupt != nullptr) {
@@ -223,7 +224,7 @@ Task<Attempt<>> FileLocks::acquire(Request request, Event* interrupt) {
   co_return locked;
 }
 
-Task<Attempt<std::optional<FileLock>>> FileLocks::test(InodePointer inode, FileLock lock) {
+Task<MountResult<std::optional<FileLock>>> FileLocks::test(InodePointer inode, FileLock lock) {
   CO_TRY_VOID(co_await await_unlocks(inode));
   CO_TRY_VOID(co_await claims_.await_replaced(inode, deadline()));
   lock.claim = inode->open->claim;

@@ -16,7 +16,7 @@ namespace dogfs::mount {
 
 class FileLocks {
  public:
-  FileLocks(MountParts& parts, ClusterCalls& calls, Claims& claims, LockTable& table,
+  FileLocks(MountParts& parts, ClusterCalls& calls, OpenFileLeases& claims, LockTable& table,
             WriteBack& writes, CacheBarrier& barrier)
       : parts_(parts),
         calls_(calls),
@@ -32,37 +32,37 @@ class FileLocks {
   };
   // With `interrupt` it waits for the lock: EINTR once that event is set, and EDEADLK if the wait
   // would close a cycle within this mount. Without, EAGAIN.
-  Task<Attempt<>> acquire(Request request, Event* interrupt);
+  Task<MountResult<>> acquire(Request request, Event* interrupt);
   // The unlock goes on in the background, however long the cluster is away. EIO: the lock was lost
   // before, or the cluster has not answered within the mount's timeout.
-  Task<Attempt<>> unlock(Request request);
+  Task<MountResult<>> unlock(Request request);
   // Returns the first conflicting lock. Its process id is 0 if another mount holds it.
-  Task<Attempt<std::optional<metadata::FileLock>>> test(InodePointer inode,
-                                                        metadata::FileLock lock);
+  Task<MountResult<std::optional<metadata::FileLock>>> test(InodePointer inode,
+                                                            metadata::FileLock lock);
 
   // As unlock(), without the wait. Later requests for locks of the file wait for it.
   struct Unlock {
     explicit Unlock(Env& env) : ended(env) {}
     Event ended;
-    Attempt<> outcome;
+    MountResult<> outcome;
   };
   std::shared_ptr<Unlock> begin_unlock(const Request& request);
 
  private:
   Instant deadline() const { return parts_.env.now() + parts_.options.timeout; }
   Task<> run_unlock(Request request, std::shared_ptr<Unlock> unlock, std::shared_ptr<Event> before);
-  Task<Attempt<>> await_unlocks(InodePointer inode);
-  Task<Attempt<>> commit_guarded_changes(Request request);
-  Task<Attempt<>> try_lock(Request request);
-  Task<Attempt<>> await_lock(Request request, Event* interrupt);
-  bool closes_cycle(const Request& request) const;
-  Task<Attempt<>> await_turn(InodePointer inode, Instant deadline);
-  Task<Attempt<>> send(Request request);
-  void take_answer(const Request& request, metadata::InodeChanged answer, Asked asked);
+  Task<MountResult<>> await_unlocks(InodePointer inode);
+  Task<MountResult<>> commit_guarded_changes(Request request);
+  Task<MountResult<>> try_lock(Request request);
+  Task<MountResult<>> await_lock(Request request, Event* interrupt);
+  bool would_deadlock(const Request& request) const;
+  Task<MountResult<>> await_turn(InodePointer inode, Instant deadline);
+  Task<MountResult<>> send(Request request);
+  void take_answer(const Request& request, metadata::InodeChanged answer, RequestTime asked);
 
   MountParts& parts_;
   ClusterCalls& calls_;
-  Claims& claims_;
+  OpenFileLeases& claims_;
   LockTable& table_;
   WriteBack& writes_;
   CacheBarrier& barrier_;

@@ -43,7 +43,7 @@ std::vector<HolderPointer> LockTable::holders_of(InodeId file) const {
   return out;
 }
 
-std::set<InodeId> LockTable::locked_files(const Users& users) const {
+std::set<InodeId> LockTable::locked_files(const UserIds& users) const {
   std::set<InodeId> out;
   for (const auto& [key, holder] : holders_)
     if (!holder->granted.empty() && holder->is_of(users)) out.insert(holder->record.file.file);
@@ -69,7 +69,7 @@ void LockTable::save(const HolderPointer& holder) {
   holders_.erase(key_of(holder->record));
 }
 
-void LockTable::believe(const HolderPointer& holder, const metadata::FileLock& lock) {
+void LockTable::record_lock_as_held(const HolderPointer& holder, const metadata::FileLock& lock) {
   holder->believed = metadata::with_lock(holder->believed, lock);
   save(holder);
 }
@@ -90,7 +90,7 @@ bool LockTable::is_fenced(uint32_t user) const {
   return handover_.is_evicted || std::ranges::any_of(fenced_, stops);
 }
 
-uint64_t LockTable::losses(const Users& users) const {
+uint64_t LockTable::losses(const UserIds& users) const {
   uint64_t sum = 0;
   for (const uint32_t user : users)
     if (const auto found = losses_.find(user); found != losses_.end()) sum += found->second;

@@ -14,7 +14,7 @@
 
 namespace dogfs::mount {
 
-using Users = std::set<uint32_t>;
+using UserIds = std::set<uint32_t>;
 
 // One owner of locks in one file. Its ranges name no lease.
 struct LockHolder {
@@ -26,8 +26,8 @@ struct LockHolder {
   bool is_lost = false;   // stays set until the program has unlocked all ranges
   uint32_t requests = 0;  // lock requests in progress
 
-  Users users() const { return {record.users.begin(), record.users.end()}; }
-  bool is_of(const Users& users) const {
+  UserIds users() const { return {record.users.begin(), record.users.end()}; }
+  bool is_of(const UserIds& users) const {
     return users.contains(record.users[0]) || users.contains(record.users[1]);
   }
 };
@@ -43,16 +43,16 @@ class LockTable {
   HolderPointer find_or_add(const LockRecord& record, Instant now);
   std::vector<HolderPointer> holders_of(InodeId file) const;
   // The files in which the cluster has granted locks to these users.
-  std::set<InodeId> locked_files(const Users& users) const;
+  std::set<InodeId> locked_files(const UserIds& users) const;
   // Call it after each change of a holder. It drops a holder without locks and requests.
   void save(const HolderPointer& holder);
   // Records that the program now regards this lock or unlock as done.
-  void believe(const HolderPointer& holder, const metadata::FileLock& lock);
+  void record_lock_as_held(const HolderPointer& holder, const metadata::FileLock& lock);
 
   void lose(const HolderPointer& holder);
   bool is_fenced(uint32_t user) const;
   // Counts the locks that these users have lost, so it also reveals a fence that has since ended.
-  uint64_t losses(const Users& users) const;
+  uint64_t losses(const UserIds& users) const;
 
   // The leases under which the crashed worker had locks.
   const std::set<metadata::FileHandle>& inherited_claims() const { return inherited_claims_; }
@@ -65,7 +65,7 @@ class LockTable {
 
   Handover& handover_;
   std::map<Key, HolderPointer> holders_;
-  std::map<Key, Users> fenced_;
+  std::map<Key, UserIds> fenced_;
   std::map<uint32_t, uint64_t> losses_;
   std::set<metadata::FileHandle> inherited_claims_;
 };

@@ -6,7 +6,7 @@
 
 namespace dogfs::mount {
 
-bool PageFence::stops(InodeId file) const {
+bool PageFence::fences_off(InodeId file) const {
   const auto is_fenced = [this](uint32_t user) { return table_.is_fenced(user); };
   const auto is_file = [file](const auto& suspect) { return suspect.second.mapped_file == file; };
   return std::ranges::any_of(parts_.records.mappers_of(file), is_fenced) ||

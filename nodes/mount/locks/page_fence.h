@@ -15,7 +15,7 @@ class PageFence {
   PageFence(MountParts& parts, const LockTable& table) : parts_(parts), table_(table) {}
 
   // Whether the file's dirty pages may hold stores of a fenced user.
-  bool stops(InodeId file) const;
+  bool fences_off(InodeId file) const;
   // Call it before each unlock, and purge() afterwards.
   void note_unlock(const LockHolder& holder);
   Task<> purge(InodeId locked_file);

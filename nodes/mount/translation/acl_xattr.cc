@@ -19,12 +19,12 @@ constexpr uint32_t kNoAclId = UINT32_MAX;
 // The rights of each tag and id, in the kernel's order.
 using LocalAcl = std::map<std::pair<AclTag, uint32_t>, uint32_t>;
 
-Owners::Kind account_kind_of(AclTag tag) {
-  return tag == AclTag::kUser ? Owners::Kind::kUser : Owners::Kind::kGroup;
+OwnerMapping::Kind account_kind_of(AclTag tag) {
+  return tag == AclTag::kUser ? OwnerMapping::Kind::kUser : OwnerMapping::Kind::kGroup;
 }
 
 // Two names with one id get only the rights that both have.
-Task<Attempt<LocalAcl>> local_acl_of(Owners& owners, metadata::PosixAcl acl) {
+Task<MountResult<LocalAcl>> local_acl_of(OwnerMapping& owners, metadata::PosixAcl acl) {
   LocalAcl out;
   for (const metadata::AclEntry& entry : acl.entries) {
     std::optional<uint32_t> id = kNoAclId;
@@ -40,7 +40,7 @@ Task<Attempt<LocalAcl>> local_acl_of(Owners& owners, metadata::PosixAcl acl) {
 }  // namespace
 
 // The kernel's tags are single bits, in the order of AclTag.
-Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value) {
+Task<MountResult<metadata::PosixAcl>> acl_from_xattr(OwnerMapping& owners, std::string value) {
   metadata::PosixAcl acl;
   Decoder in(value);
   if (!value.empty() && in.u32() != kAclXattrVersion) co_return refuse(EINVAL);
@@ -61,7 +61,7 @@ Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string val
   co_return acl;
 }
 
-Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl) {
+Task<MountResult<std::string>> acl_to_xattr(OwnerMapping& owners, metadata::PosixAcl acl) {
   CO_TRY(local, co_await local_acl_of(owners, std::move(acl)));
   Encoder out;
   out.u32(kAclXattrVersion);
@@ -73,8 +73,8 @@ Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl) 
 }
 
 // The kernel compares ids, so here their digits stand for the names.
-Task<Attempt<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
-                                  uint32_t rights) {
+Task<MountResult<bool>> kernel_grants(OwnerMapping& owners, Caller caller, Stat stat,
+                                      metadata::PosixAcl acl, uint32_t rights) {
   if (caller.uid == 0) co_return true;
   metadata::InodeAttributes inode{.owner = std::to_string(stat.uid),
                                   .group = std::to_string(stat.gid)};

@@ -7,17 +7,17 @@
 #include <string>
 
 #include "core/namespace/api/posix/protection.h"
-#include "nodes/mount/translation/owners.h"
+#include "nodes/mount/translation/owner_mapping.h"
 
 namespace dogfs::mount {
 
 // EINVAL for a malformed ACL, E2BIG for too many entries.
-Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value);
+Task<MountResult<metadata::PosixAcl>> acl_from_xattr(OwnerMapping& owners, std::string value);
 // Leaves out the names that have no account here.
-Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl);
+Task<MountResult<std::string>> acl_to_xattr(OwnerMapping& owners, metadata::PosixAcl acl);
 
 // Whether the kernel would give the caller these rights, by the inode's mode and stored ACL.
-Task<Attempt<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
-                                  uint32_t rights);
+Task<MountResult<bool>> kernel_grants(OwnerMapping& owners, Caller caller, Stat stat,
+                                      metadata::PosixAcl acl, uint32_t rights);
 
 }  // namespace dogfs::mount

@@ -27,7 +27,7 @@ uint64_t scaled_by_time(uint64_t bytes, Duration part, Duration whole) {
 
 ReadWindow::Slot::Slot(ReadWindow& window, uint64_t bytes)
     : window_(window), bytes_(bytes > kUnqueuedReadBytesMax ? bytes : 0), granted_(window.env_) {
-  queued_ = bytes_ > 0 && !(window_.queue_.empty() && window_.has_room(bytes_));
+  queued_ = bytes_ > 0 && !(window_.queue_.empty() && window_.has_capacity(bytes_));
   if (queued_)
     place_ = window_.queue_.insert(window_.queue_.end(), this);
   else
@@ -49,7 +49,7 @@ void ReadWindow::Slot::release() {
   if (bytes_ == 0) return;
   if (queued_) window_.grant(*this);
   window_.asked_bytes_ -= std::exchange(bytes_, 0);
-  while (!window_.queue_.empty() && window_.has_room(window_.queue_.front()->bytes_))
+  while (!window_.queue_.empty() && window_.has_capacity(window_.queue_.front()->bytes_))
     window_.grant(*window_.queue_.front());
 }
 
@@ -60,7 +60,7 @@ void ReadWindow::grant(Slot& slot) {
   slot.granted_.set();
 }
 
-bool ReadWindow::has_room(uint64_t bytes) const {
+bool ReadWindow::has_capacity(uint64_t bytes) const {
   return asked_bytes_ == 0 ||
          asked_bytes_ + bytes <= kReadWindowBytesMin + recent_bytes() + stream_bytes();
 }

@@ -47,7 +47,7 @@ class ReadWindow {
  private:
   Duration period() const;
   uint64_t recent_bytes() const;
-  bool has_room(uint64_t bytes) const;
+  bool has_capacity(uint64_t bytes) const;
   void grant(Slot& slot);
 
   Env& env_;

@@ -101,7 +101,7 @@ Task<FirstContact::Count> FirstContact::poll(std::vector<Address> servers, Durat
     if (2 * found.votes.most() > servers.size() || found.leaders.contains(known_.saved().cluster))
       enough = std::min(enough, found.leaders.empty() ? now + found.round_trip : now);
     else if (found.votes.most() > 0)
-      enough = std::min(enough, now + ClusterVotes::second_opinion(found.round_trip));
+      enough = std::min(enough, now + ClusterVotes::extra_vote_wait(found.round_trip));
     const Instant end =
         std::min(enough, std::max(begun, found.moved) +
                              std::max(limit, waits::kRoundTrips * found.round_trip));

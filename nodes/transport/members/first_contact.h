@@ -25,7 +25,8 @@ class FirstContact {
 
   bool is_needed() const;
   // Settles the cluster of the rpc client, unless no server names one. Returns the server to ask
-  // first: the leader, if that has answered. `limit` is an idle timeout. Errors of cluster_of_most.
+  // first: the leader, if that has answered. `limit` is an idle timeout. Errors of
+  // plurality_cluster_id.
   Task<Result<std::optional<Address>>> make(Duration limit, TransitTime& transit);
   // Learns the members from the servers that have answered by now.
   void collect();

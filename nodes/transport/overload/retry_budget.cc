@@ -17,10 +17,12 @@ constexpr int kManyRefusals = 8;
 
 }  // namespace
 
-bool RetryBudget::has_room() const { return under_way_ < window_ || env_.now() >= limited_until_; }
+bool RetryBudget::has_capacity() const {
+  return under_way_ < window_ || env_.now() >= limited_until_;
+}
 
 void RetryBudget::admit_waiting() {
-  for (; !line_.empty() && has_room(); line_.pop_front()) {
+  for (; !line_.empty() && has_capacity(); line_.pop_front()) {
     Request& next = *line_.front();
     ++under_way_;
     next.placed_ = true;
@@ -34,7 +36,7 @@ RetryBudget::Request::Request(RetryBudget& budget, Instant deadline)
     : budget_(budget),
       last_attempt_(deadline - kAttemptNeeds),
       sent_(budget.env_.now()),
-      placed_(budget.line_.empty() && budget.has_room()),
+      placed_(budget.line_.empty() && budget.has_capacity()),
       turn_(budget.env_) {
   if (placed_)
     ++budget_.under_way_;

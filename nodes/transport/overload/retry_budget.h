@@ -33,7 +33,7 @@ class RetryBudget {
     Request& operator=(const Request&) = delete;
 
     // Whether the request may be sent now. If not, call wait() first.
-    bool has_place() const { return placed_; }
+    bool may_send_now() const { return placed_; }
     // Waits until the request may be sent. Returns false if too little time is left for an attempt.
     Task<bool> wait();
     void answered();
@@ -59,7 +59,7 @@ class RetryBudget {
   static constexpr int kAnswersPerRetry = 10;
   static constexpr int kSavedAnswersMax = 10 * kAnswersPerRetry;
 
-  bool has_room() const;
+  bool has_capacity() const;
   void admit_waiting();
 
   Env& env_;

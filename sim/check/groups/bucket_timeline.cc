@@ -59,13 +59,13 @@ void BucketTimeline::refused(File file) {
   files_[file].pop_back();
 }
 
-BucketTimeline::Span BucketTimeline::possibly(Naming naming) const {
+BucketTimeline::Span BucketTimeline::span_possibly_present(Naming naming) const {
   const std::vector<Change>& changes = files_[naming.file];
   const bool last = naming.change + 1 == changes.size();
   return {changes[naming.change].asked, last ? kUnanswered : changes[naming.change + 1].answered};
 }
 
-BucketTimeline::Span BucketTimeline::surely(Naming naming) const {
+BucketTimeline::Span BucketTimeline::span_surely_present(Naming naming) const {
   const std::vector<Change>& changes = files_[naming.file];
   const bool last = naming.change + 1 == changes.size();
   return {changes[naming.change].answered, last ? kUnanswered : changes[naming.change + 1].asked};
@@ -79,12 +79,13 @@ BucketTimeline::Spans BucketTimeline::when_page_fits(File file, const Page& page
     const std::string& name = changes[i].name;
     if (!page_covers(page, name) ||
         std::ranges::binary_search(page.entries, entry_for_name(page, name), std::less<>()))
-      spans.push_back(possibly({file, i}));
+      spans.push_back(span_possibly_present({file, i}));
   }
   return spans;
 }
 
-std::optional<std::string> BucketTimeline::contradiction(Moment asked, const Page& page) const {
+std::optional<std::string> BucketTimeline::page_contradiction(Moment asked,
+                                                              const Page& page) const {
   if (auto fault = fault_of_form(page)) return fault;
   std::vector<Moment> moments(now_ - asked + 1);
   std::iota(moments.begin(), moments.end(), asked);
@@ -103,7 +104,7 @@ std::optional<std::string> BucketTimeline::contradiction(Moment asked, const Pag
     const std::string_view entry = entry_for_name(page, name);
     if (entry <= page.after) continue;
     if (!page_covers(page, name)) break;
-    existed[entry].push_back(possibly(naming));
+    existed[entry].push_back(span_possibly_present(naming));
     const bool listed = std::ranges::binary_search(page.entries, entry, std::less<>());
     if (listed && !entry.ends_with('/') && !shown.insert(naming.file).second)
       return fmt::format("it shows {} and that file's other name", name);
@@ -146,8 +147,8 @@ std::vector<BucketTimeline::Bounds> BucketTimeline::entry_bounds(Moment asked) c
   for (const auto& [name, naming] : names_)
     for (size_t end = name.find('/'); end != std::string::npos; end = name.find('/', end + 1)) {
       Life& life = folders[std::string_view(name).substr(0, end)];
-      life.surely.push_back(surely(naming));
-      life.possibly.push_back(possibly(naming));
+      life.surely.push_back(span_surely_present(naming));
+      life.possibly.push_back(span_possibly_present(naming));
     }
   for (const auto& [folder, life] : folders) add(life);
   for (Bounds& each : bounds) each = {each.least + lasting, each.most + lasting};

@@ -44,7 +44,7 @@ class BucketTimeline {
   // Readers call this before they send a request.
   Moment ask() { return ++now_; }
   // Call when the reply arrives. Returns the reason if no moment since `asked` explains the reply.
-  std::optional<std::string> contradiction(Moment asked, const Page& page) const;
+  std::optional<std::string> page_contradiction(Moment asked, const Page& page) const;
   // Checks a reported total. `entries` counts files, versions and folders.
   std::optional<std::string> contradiction_of_sum(Moment asked, uint64_t entries) const;
   // The most entries that the bucket may have had since `asked`.
@@ -74,8 +74,8 @@ class BucketTimeline {
     uint64_t most = 0;
   };
 
-  Span possibly(Naming naming) const;
-  Span surely(Naming naming) const;
+  Span span_possibly_present(Naming naming) const;
+  Span span_surely_present(Naming naming) const;
   Spans when_page_fits(File file, const Page& page) const;
   // Returns the bounds on the bucket's entry count for each moment from `asked` on.
   std::vector<Bounds> entry_bounds(Moment asked) const;

@@ -8,12 +8,13 @@
 namespace dogfs::sim {
 namespace {
 
-Result<> check_lent_room_of(const std::vector<const metadata::Tables*>& groups, InodeId directory,
-                            const metadata::Quota& quota) {
-  metadata::Credit lent;
+Result<> check_quota_credits_of(const std::vector<const metadata::Tables*>& groups,
+                                InodeId directory, const metadata::Quota& quota) {
+  metadata::QuotaCredit lent;
   metadata::Use used;
   for (const metadata::Tables* group : groups) {
-    const metadata::Credit credit = group_credit(*group, group->local().slots().group(), directory);
+    const metadata::QuotaCredit credit =
+        group_credit(*group, group->local().slots().group(), directory);
     lent = {lent.bytes + credit.bytes, lent.entries + credit.entries};
     used.bytes += group->local().usage().below(directory).bytes;
     used.entries += group->local().usage().below(directory).entries;
@@ -32,7 +33,7 @@ Result<> check_lent_room_of(const std::vector<const metadata::Tables*>& groups, 
 
 }  // namespace
 
-Result<> check_lent_room(const std::vector<const metadata::Tables*>& groups) {
+Result<> check_quota_credits(const std::vector<const metadata::Tables*>& groups) {
   const auto is_locked = [](const metadata::Tables* group) {
     return !group->local().groups().locks().empty();
   };
@@ -40,7 +41,7 @@ Result<> check_lent_room(const std::vector<const metadata::Tables*>& groups) {
   for (const metadata::Tables* group : groups)
     for (const auto& [directory, quota] : group->local().usage().quotas())
       if (group->local().lends(directory) && group->local().slots().contains(slot_of(directory)))
-        TRY_VOID(check_lent_room_of(groups, directory, quota));
+        TRY_VOID(check_quota_credits_of(groups, directory, quota));
   return {};
 }
 

@@ -11,6 +11,6 @@ namespace dogfs::sim {
 
 // Returns kCorrupt if the groups' credits and usage for a directory exceed its quota. Checks
 // nothing while a group has locks, because that group may still await a transaction's outcome.
-Result<> check_lent_room(const std::vector<const metadata::Tables*>& groups);
+Result<> check_quota_credits(const std::vector<const metadata::Tables*>& groups);
 
 }  // namespace dogfs::sim

@@ -8,10 +8,10 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr size_t kJudgedVoters = 3;
+constexpr size_t kCheckedVoters = 3;
 
 std::string flaw_of_voters(const SeenLayout& layout, const std::set<NodeId>& voters) {
-  if (voters.size() != kJudgedVoters) return fmt::format("has {} voters", voters.size());
+  if (voters.size() != kCheckedVoters) return fmt::format("has {} voters", voters.size());
   for (const NodeId voter : voters)
     if (!layout.running.contains(voter)) return fmt::format("keeps dead node {}", voter.value);
   for (const auto domain : {&SeenLayout::Server::zone, &SeenLayout::Server::machine}) {
@@ -20,7 +20,7 @@ std::string flaw_of_voters(const SeenLayout& layout, const std::set<NodeId>& vot
     std::set<std::string> used;
     for (const NodeId voter : voters) {
       const std::string& name = layout.running.at(voter).*domain;
-      if (!used.insert(name).second && all.size() >= kJudgedVoters)
+      if (!used.insert(name).second && all.size() >= kCheckedVoters)
         return "has its majority in " + name;
     }
   }
@@ -33,7 +33,7 @@ bool share_a_server(const std::set<NodeId>& a, const std::set<NodeId>& b) {
 
 }  // namespace
 
-std::string flaw_of_layout(const SeenLayout& layout) {
+std::string find_layout_violation(const SeenLayout& layout) {
   for (const auto& [group, voters] : layout.voters)
     if (const std::string flaw = flaw_of_voters(layout, voters); !flaw.empty())
       return fmt::format("group {} {}", group.value, flaw);

@@ -22,6 +22,6 @@ struct SeenLayout {
 // Describes the first broken rule, or returns "". Each group has three running voters. They are in
 // different zones, and on different machines, if three of those are up. Groups use few sets of
 // servers: two groups that each share a server with a third group also share one with each other.
-std::string flaw_of_layout(const SeenLayout& layout);
+std::string find_layout_violation(const SeenLayout& layout);
 
 }  // namespace dogfs::sim

@@ -12,7 +12,7 @@ namespace {
 
 // A change that was refused may name the position of a query that it made on its way.
 LogIndex merged_position(const Operation& operation, const MergedLog& log, Violations& violations) {
-  const GroupId group = metadata::group_at(operation.position);
+  const GroupId group = metadata::group_of_position(operation.position);
   const LogIndex index = metadata::index_at(operation.position);
   const auto entry = log.merged(operation.position);
   if (!entry) {

@@ -114,7 +114,7 @@ bool MergedLog::take_next() {
   if (group.shadow.commands().size() > before) take_command(id, group.shadow.commands().back());
   const auto split = group.shadow.take_split();
   if ((split && !add_group(id, *split)) || !in_order) return false;
-  const auto lent = partitioned() ? check_lent_room(tables()) : Result<>();
+  const auto lent = partitioned() ? check_quota_credits(tables()) : Result<>();
   if (!lent) violations_.add(Oracle::kInvariants, "at merged index {}: {}", applied_, lent.error());
   return true;
 }
@@ -202,7 +202,7 @@ std::vector<GroupId> MergedLog::groups() const {
 }
 
 std::optional<LogIndex> MergedLog::merged(LogIndex position) const {
-  const auto found = groups_.find(metadata::group_at(position));
+  const auto found = groups_.find(metadata::group_of_position(position));
   if (found == groups_.end()) return std::nullopt;
   const Group& group = found->second;
   const LogIndex index = metadata::index_at(position);

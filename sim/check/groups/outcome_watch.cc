@@ -48,7 +48,8 @@ bool brings_outcome(const metadata::Command& command, const metadata::Transactio
 Result<> check_pending_settings(const metadata::Tables& participant,
                                 const metadata::TransactionId& transaction,
                                 const metadata::Operation& change) {
-  if (metadata::read_alone(participant, [] {})) return fail(Code::kUnavailable, "every read");
+  if (metadata::read_in_single_group(participant, [] {}))
+    return fail(Code::kUnavailable, "every read");
   const bool only_tunes = std::holds_alternative<metadata::SetInlineBytes>(change) ||
                           std::holds_alternative<metadata::SetTrash>(change) ||
                           std::holds_alternative<metadata::SetStandIns>(change) ||
@@ -72,7 +73,7 @@ void OutcomeWatch::follow(GroupId group, const metadata::Command& command) {
   for (const metadata::TransactionId& transaction : tables.local().groups().decisions()) {
     if (!decided_.insert(transaction).second) continue;
     const metadata::DecisionRow decision = *tables.local().decision(transaction);
-    for (const metadata::Outcome& outcome : decision.outcomes) {
+    for (const metadata::CommittedWrites& outcome : decision.outcomes) {
       decided(transaction, outcome);
       if (const auto serves =
               check_pending_settings(tables_of_(outcome.group), transaction, command.operation);
@@ -85,7 +86,7 @@ void OutcomeWatch::follow(GroupId group, const metadata::Command& command) {
 }
 
 void OutcomeWatch::decided(const metadata::TransactionId& transaction,
-                           const metadata::Outcome& outcome) {
+                           const metadata::CommittedWrites& outcome) {
   const metadata::LockRow* lock = lock_since(tables_of_(outcome.group), transaction, outcome.since);
   if (lock == nullptr)
     return violations_.add(Oracle::kInvariants,

@@ -33,7 +33,8 @@ class OutcomeWatch {
   void follow(GroupId group, const metadata::Command& command);
 
  private:
-  void decided(const metadata::TransactionId& transaction, const metadata::Outcome& outcome);
+  void decided(const metadata::TransactionId& transaction,
+               const metadata::CommittedWrites& outcome);
   void check_releases(GroupId group, const metadata::Command& command);
 
   const TablesOf tables_of_;

@@ -18,13 +18,13 @@ constexpr uint64_t kContentSearchStepsMax = 200'000;
 
 // A copy reads its source before it changes its target, and a native append finds its file before
 // it adds the record. Other steps may come in between.
-bool has_two_moments(const Step& step) {
+bool has_two_moments(const JournalStep& step) {
   return step.action == Action::kCopy || step.action == Action::kCopyRange ||
          step.is_native_append();
 }
 
 struct Moment {
-  const Step* step;
+  const JournalStep* step;
   bool prepares = false;
 };
 
@@ -34,13 +34,13 @@ struct SharedFiles {
   std::map<size_t, Records> files;
   std::map<size_t, size_t> held;  // file ids, by the step that opened, removed or copied the file
 
-  bool hold(const Step& step) {
+  bool hold(const JournalStep& step) {
     if (!names.contains(step.path)) return false;
     held[step.number] = names.at(step.path);
     return true;
   }
 
-  bool prepare(const Step& step) {
+  bool prepare(const JournalStep& step) {
     if (step.action == Action::kAppend) return hold(step);
     if (step.origin ? !held.contains(*step.origin) : !names.contains(step.source)) return false;
     Records copied = files.at(step.origin ? held.at(*step.origin) : names.at(step.source));
@@ -53,7 +53,7 @@ struct SharedFiles {
     return true;
   }
 
-  bool change_bytes(const Step& step) {
+  bool change_bytes(const JournalStep& step) {
     const auto opened = held.find(step.handle.value_or(step.number));
     if (opened == held.end()) return false;
     Records& file = files.at(opened->second);
@@ -68,10 +68,10 @@ struct SharedFiles {
 
   // As in POSIX, a rename between two names of one file does nothing. A gateway moves a hard
   // link within or between buckets as a copy.
-  bool rename(const Step& step) {
+  bool rename(const JournalStep& step) {
     if (!names.contains(step.source)) return false;
     size_t file = names.at(step.source);
-    if (step.via == Via::kRest && is_in_bucket(step.source) && is_in_bucket(step.path) &&
+    if (step.via == ClientKind::kRest && is_in_bucket(step.source) && is_in_bucket(step.path) &&
         std::ranges::count_if(names, [&](const auto& name) { return name.second == file; }) > 1) {
       files[step.number] = files.at(file);
       file = step.number;
@@ -83,7 +83,7 @@ struct SharedFiles {
   }
 
   // Returns false if the step cannot succeed in this state.
-  bool perform(const Step& step) {
+  bool perform(const JournalStep& step) {
     if (has_two_moments(step) && !held.contains(step.number)) return false;
     switch (step.action) {
       case Action::kCreate:
@@ -99,13 +99,14 @@ struct SharedFiles {
       case Action::kRestore:
         return held.contains(*step.origin) &&
                names.emplace(step.path, held.at(*step.origin)).second;
-      case Action::kRemove: return hold(step) ? names.erase(step.path) > 0 : step.via == Via::kS3;
+      case Action::kRemove:
+        return hold(step) ? names.erase(step.path) > 0 : step.via == ClientKind::kS3;
       default: return change_bytes(step);
     }
   }
 
-  bool explains(const Step& step) const {
-    if (step.ending == Ending::kMissing)
+  bool explains(const JournalStep& step) const {
+    if (step.ending == StepOutcome::kMissing)
       return !names.contains(step.source.empty() ? step.path : step.source);
     if (step.handle ? !held.contains(*step.handle) : !names.contains(step.path)) return false;
     const Records& file = files.at(step.handle ? held.at(*step.handle) : names.at(step.path));
@@ -113,8 +114,8 @@ struct SharedFiles {
   }
 };
 
-bool only_observes(const Step& step) {
-  return step.ending == Ending::kMissing || step.action == Action::kRead ||
+bool only_observes(const JournalStep& step) {
+  return step.ending == StepOutcome::kMissing || step.action == Action::kRead ||
          step.action == Action::kStat;
 }
 
@@ -144,12 +145,12 @@ struct ContentModel {
   std::vector<Moment> moments;
 };
 
-bool concerns_contents(const Journal& journal, const Step& step) {
+bool concerns_contents(const Journal& journal, const JournalStep& step) {
   if (step.action == Action::kReadVersion || step.action == Action::kDeleteVersion ||
       step.action == Action::kChmod)
     return false;
   // In a race, "not found" may mean a file that was replaced after the step had found it.
-  if (step.ending == Ending::kMissing)
+  if (step.ending == StepOutcome::kMissing)
     return step.alone && !step.handle && !step.origin && step.version.empty();
   if (step.is_open()) return step.changes();
   if (!step.is_done() || !step.handle || !only_observes(step)) return step.is_done();
@@ -161,7 +162,7 @@ bool concerns_contents(const Journal& journal, const Step& step) {
 
 void check_contents(const Journal& journal, Tally& judged, Violations& violations) {
   ContentModel model;
-  for (const Step& step : journal.steps) {
+  for (const JournalStep& step : journal.steps) {
     if (!concerns_contents(journal, step)) continue;
     if (has_two_moments(step) && !only_observes(step)) model.moments.push_back({&step, true});
     model.moments.push_back({&step});
@@ -180,7 +181,7 @@ void check_contents(const Journal& journal, Tally& judged, Violations& violation
       LinearizationSearch(model, std::move(calls), kContentSearchStepsMax).run();
   judged["mixed_undecided"] += found.verdict == Verdict::kUndecided ? 1 : 0;
   if (found.verdict != Verdict::kRefuted) return;
-  const Step& stuck = *model.moments[*found.stuck].step;
+  const JournalStep& stuck = *model.moments[*found.stuck].step;
   violations.add({.oracle = Oracle::kFileRules, .when = stuck.ended},
                  "contents: no order of {} steps explains {}", journal.steps.size(),
                  describe(stuck));

@@ -17,14 +17,14 @@ namespace {
 constexpr Duration kBriefly = 1s;
 
 // The isolated step that made each version, by its path and id.
-using Authors = std::map<std::pair<std::string, std::string>, const Step*>;
+using VersionAuthors = std::map<std::pair<std::string, std::string>, const JournalStep*>;
 
-bool replaces_file(const Step& step) {
+bool replaces_file(const JournalStep& step) {
   return step.action >= Action::kPut && step.action <= Action::kCopy;
 }
 
 // Plain bytes that were sent before the directory was encrypted must be sent again.
-bool is_put_during_encryption_change(const Journal& journal, const Step& step) {
+bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step) {
   if (!replaces_file(step)) return false;
   const Timeline::Bounds encrypts =
       journal.during(Setting::kEncryption, directory_of(step.path), {step.began, step.ended});
@@ -33,7 +33,7 @@ bool is_put_during_encryption_change(const Journal& journal, const Step& step) {
 
 class StepEffect {
  public:
-  StepEffect(const Journal& journal, const Step& step, Tally& judged, Violations& violations)
+  StepEffect(const Journal& journal, const JournalStep& step, Tally& judged, Violations& violations)
       : journal_(journal),
         step_(step),
         judged_(judged),
@@ -43,9 +43,9 @@ class StepEffect {
         source_(find_source()),
         path_(old_ == nullptr ? step.path : old_->path) {}
 
-  void check(const Surroundings& surroundings, Authors& authors) {
-    if (step_.ending == Ending::kOverQuota) check_quota_refusal();
-    if (step_.ending == Ending::kRefused) check_refusal();
+  void check(const SharedRunFacts& surroundings, VersionAuthors& authors) {
+    if (step_.ending == StepOutcome::kOverQuota) check_quota_refusal();
+    if (step_.ending == StepOutcome::kRefused) check_refusal();
     if (!step_.is_done()) return;
     if (step_.action == Action::kRemove) check_trash(surroundings.trash);
     if (stores() || step_.action == Action::kRemove || step_.action == Action::kRename)
@@ -62,19 +62,20 @@ class StepEffect {
  private:
   // The file that an earlier step opened, wherever it is now. Null if it has no name, or is
   // unknown.
-  const Item* opened_by(size_t number, const Inventory& inventory) const {
-    const Step& opening = journal_.steps[number];
-    const Item* opened = opening.is_isolated() ? opening.after->current(opening.path) : nullptr;
+  const InventoryItem* opened_by(size_t number, const Inventory& inventory) const {
+    const JournalStep& opening = journal_.steps[number];
+    const InventoryItem* opened =
+        opening.is_isolated() ? opening.after->current(opening.path) : nullptr;
     return opened == nullptr ? nullptr : inventory.current(opened->file);
   }
-  const Item* subject_in(const Inventory& inventory) const {
+  const InventoryItem* subject_in(const Inventory& inventory) const {
     return step_.handle ? opened_by(*step_.handle, inventory) : inventory.current(step_.path);
   }
-  const Item* find_source() const {
+  const InventoryItem* find_source() const {
     if (step_.action != Action::kRestore)
       return step_.origin ? opened_by(*step_.origin, *step_.before)
                           : step_.before->current(step_.source);
-    const auto found = std::ranges::find(step_.before->trash, step_.source, &Item::path);
+    const auto found = std::ranges::find(step_.before->trash, step_.source, &InventoryItem::path);
     return found == step_.before->trash.end() ? nullptr : &*found;
   }
 
@@ -100,7 +101,7 @@ class StepEffect {
   // The names of a file with hard links can be in directories with different settings.
   void check_storage() {
     if (new_->linked) return;
-    const Item* kept = replaces_file(step_) ? nullptr : old_;
+    const InventoryItem* kept = replaces_file(step_) ? nullptr : old_;
     const uint64_t least = std::min<uint64_t>(setting(Setting::kLosses, directory_of(path_)).least,
                                               kept == nullptr ? kAnyLosses : kept->losses);
     const bool from_weaker = source_ != nullptr && source_->losses < least;
@@ -122,7 +123,7 @@ class StepEffect {
   }
 
   // A native append reaches the metadata only when its block is sealed.
-  void check_time(const Surroundings& surroundings) {
+  void check_time(const SharedRunFacts& surroundings) {
     if (step_.is_native_append()) return;
     const Instant modified(
         Duration(new_->modified.nanoseconds - surroundings.wall_start.nanoseconds));
@@ -134,7 +135,7 @@ class StepEffect {
   }
 
   void check_owner() {
-    const Item* model = moves() ? source_ : old_;
+    const InventoryItem* model = moves() ? source_ : old_;
     if (step_.action == Action::kChmod)
       return demand("owner",
                     new_->mode == step_.mode && (step_.owner.empty() || new_->owner == step_.owner),
@@ -177,15 +178,15 @@ class StepEffect {
   }
 
   // A version that began while versioning was suspended has no id that a commit could renew.
-  void check_versions(Authors& authors) {
+  void check_versions(VersionAuthors& authors) {
     if (setting(Setting::kVersioning, bucket_of(path_)).least != kVersionsOn) return;
     if (new_ != nullptr) authors.try_emplace({path_, new_->version}, &step_);
     if (old_ == nullptr || (step_.is_native_append() && old_->version != kUnversioned)) return;
     if (moves() && source_ != nullptr && source_->file == old_->file) return;
     if (step_.is_native_append() && old_->appending) return;
-    const Item* kept = step_.after->version(path_, old_->version);
+    const InventoryItem* kept = step_.after->version(path_, old_->version);
     const auto found = authors.find({path_, old_->version});
-    const Step* author = found == authors.end() ? nullptr : found->second;
+    const JournalStep* author = found == authors.end() ? nullptr : found->second;
     if (!step_.handle || old_->retained || (author != nullptr && author->client != step_.client))
       return demand(
           "version_kept",
@@ -211,7 +212,7 @@ class StepEffect {
   void check_quota_refusal() {
     if (step_.handle && (old_ == nullptr || old_->linked)) return;
     uint64_t records = step_.offset + step_.count + step_.records.size();
-    for (const Step& other : journal_.steps)
+    for (const JournalStep& other : journal_.steps)
       if (other.is_native_append() || (other.action == Action::kMultipart && !other.is_done()))
         records += 2 * other.records.size();
     const uint64_t needed = records * journal_.record_bytes + (old_ == nullptr ? 0 : old_->length) +
@@ -234,7 +235,7 @@ class StepEffect {
     const bool versions = setting(Setting::kVersioning, bucket_of(path_)).most != kVersionsOff;
     switch (step_.action) {
       case Action::kMultipart: return is_put_during_encryption_change(journal_, step_);
-      case Action::kCopy: return linked || (encrypts && step_.via != Via::kS3);
+      case Action::kCopy: return linked || (encrypts && step_.via != ClientKind::kS3);
       case Action::kRename: return linked || encrypts;
       case Action::kRestore: return old_ != nullptr || encrypts;
       case Action::kLink:
@@ -247,7 +248,7 @@ class StepEffect {
       case Action::kTruncate:
         return step_.is_native_append() || old_ == nullptr || (linked && versions);
       case Action::kDeleteVersion: {
-        const Item* version = step_.after->version(step_.path, step_.version);
+        const InventoryItem* version = step_.after->version(step_.path, step_.version);
         return version != nullptr && version->retained;
       }
       case Action::kReadVersion: return step_.before->version(step_.path, step_.version) == nullptr;
@@ -259,26 +260,26 @@ class StepEffect {
   }
 
   const Journal& journal_;
-  const Step& step_;
+  const JournalStep& step_;
   Tally& judged_;
   Violations& violations_;
-  const Item* const old_;
-  const Item* const new_;
-  const Item* const source_;
+  const InventoryItem* const old_;
+  const InventoryItem* const new_;
+  const InventoryItem* const source_;
   const std::string path_;
 };
 
 }  // namespace
 
-void check_effects(const Journal& journal, const Surroundings& surroundings, Tally& judged,
+void check_effects(const Journal& journal, const SharedRunFacts& surroundings, Tally& judged,
                    Violations& violations) {
-  Authors authors;
-  for (const Step& step : journal.steps) {
+  VersionAuthors authors;
+  for (const JournalStep& step : journal.steps) {
     if (step.is_isolated())
       StepEffect(journal, step, judged, violations).check(surroundings, authors);
     const bool must_work = (step.alone && step.began >= surroundings.calm_from) ||
                            (step.is_last_attempt && surroundings.durable);
-    if (must_work && step.ended != kNever && step.ending >= Ending::kFailed &&
+    if (must_work && step.ended != kNever && step.ending >= StepOutcome::kFailed &&
         !is_put_during_encryption_change(journal, step))
       violations.add({.oracle = Oracle::kFileRules, .when = step.ended},
                      "service: {} failed in a healthy cluster", describe(step));

@@ -17,7 +17,7 @@ using metadata::NamedDentry;
 using metadata::Tables;
 
 template <class Condition>
-const Item* first_item(const std::vector<Item>& items, Condition condition) {
+const InventoryItem* first_item(const std::vector<InventoryItem>& items, Condition condition) {
   const auto found = std::ranges::find_if(items, condition);
   return found == items.end() ? nullptr : &*found;
 }
@@ -30,7 +30,7 @@ class OwnedRows {
       groups_.emplace_back(group->local().slots(),
                            group->local().groups().locks().empty()
                                ? &group->local().tree()
-                               : &settled_.emplace_back(settled_rows(*group, groups)));
+                               : &settled_.emplace_back(rows_after_decisions(*group, groups)));
   }
 
   template <class Row>
@@ -74,7 +74,7 @@ uint32_t losses_of_block(const OwnedRows& rows, const metadata::BlockRow& block)
   return std::min(losses, block.converts_to->parity_shards());
 }
 
-void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item) {
+void add_storage(const OwnedRows& rows, const metadata::FileRow& row, InventoryItem& item) {
   for (const metadata::Extent& extent : row.extents) {
     const auto block = rows.read<metadata::BlockRow>(metadata::key::block(extent.block));
     item.losses = std::min(item.losses, block ? losses_of_block(rows, *block) : 0);
@@ -89,24 +89,25 @@ void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item
 
 // A hard link has the labels of its own version, and the bytes of the file that it names.
 void add_item(const OwnedRows& rows, const NamedDentry& entry, std::string path,
-              std::vector<Item>& items) {
+              std::vector<InventoryItem>& items) {
   const auto name = rows.file(entry.dentry.file());
   if (!name || has_label(name->attributes.labels, metadata::kMarkerLabel)) return;
   const metadata::FileHandle file = name->identity(entry.dentry.file());
   const metadata::FileRow row = name->posix.link ? rows.file(file).value_or(*name) : *name;
   const metadata::Labels& labels = name->attributes.labels;
-  Item item{.path = std::move(path),
-            .version = find_label(labels, metadata::LabelKind::kXattr, metadata::kVersionLabel)
-                           .value_or(std::string(kUnversioned)),
-            .noncurrent = metadata::is_version_name(entry.name),
-            .file = file.file,
-            .linked = row.posix.is_linked(),
-            .length = row.length(),
-            .appending = row.unsealed(),
-            .modified = row.modified,
-            .owner = row.attributes.owner,
-            .mode = row.attributes.mode,
-            .retained = has_label(labels, metadata::kRetentionLabel)};
+  InventoryItem item{
+      .path = std::move(path),
+      .version = find_label(labels, metadata::LabelKind::kXattr, metadata::kVersionLabel)
+                     .value_or(std::string(kUnversioned)),
+      .noncurrent = metadata::is_version_name(entry.name),
+      .file = file.file,
+      .linked = row.posix.is_linked(),
+      .length = row.length(),
+      .appending = row.unsealed(),
+      .modified = row.modified,
+      .owner = row.attributes.owner,
+      .mode = row.attributes.mode,
+      .retained = has_label(labels, metadata::kRetentionLabel)};
   add_storage(rows, row, item);
   items.push_back(std::move(item));
 }
@@ -125,26 +126,28 @@ void add_tree(const OwnedRows& rows, InodeId directory, const std::string& path,
 
 }  // namespace
 
-const Item* Inventory::current(std::string_view path) const {
-  return first_item(items, [&](const Item& item) { return !item.noncurrent && item.path == path; });
+const InventoryItem* Inventory::current(std::string_view path) const {
+  return first_item(
+      items, [&](const InventoryItem& item) { return !item.noncurrent && item.path == path; });
 }
 
-const Item* Inventory::current(InodeId file) const {
-  return first_item(items, [&](const Item& item) { return !item.noncurrent && item.file == file; });
+const InventoryItem* Inventory::current(InodeId file) const {
+  return first_item(
+      items, [&](const InventoryItem& item) { return !item.noncurrent && item.file == file; });
 }
 
-const Item* Inventory::version(std::string_view path, std::string_view id) const {
-  return first_item(items,
-                    [&](const Item& item) { return item.version == id && item.path == path; });
+const InventoryItem* Inventory::version(std::string_view path, std::string_view id) const {
+  return first_item(
+      items, [&](const InventoryItem& item) { return item.version == id && item.path == path; });
 }
 
-const Item* Inventory::in_trash(InodeId file) const {
-  return first_item(trash, [&](const Item& item) { return item.file == file; });
+const InventoryItem* Inventory::in_trash(InodeId file) const {
+  return first_item(trash, [&](const InventoryItem& item) { return item.file == file; });
 }
 
 uint64_t Inventory::bytes_below(std::string_view directory, bool linked) const {
   uint64_t bytes = 0;
-  for (const Item& item : items)
+  for (const InventoryItem& item : items)
     if (is_below(item.path, directory) && item.linked == linked) bytes += item.length;
   return bytes;
 }

@@ -23,7 +23,7 @@ inline constexpr uint32_t kAnyLosses = UINT32_MAX;
 inline constexpr std::string_view kUnversioned = "null";
 
 // One name of a file, or one noncurrent version.
-struct Item {
+struct InventoryItem {
   std::string path;
   std::string version = std::string(kUnversioned);
   bool noncurrent = false;
@@ -37,18 +37,19 @@ struct Item {
   uint32_t losses = kAnyLosses;  // chunk server losses that the weakest block tolerates
   uint64_t plain_bytes = 0;
   bool retained = false;
-  bool operator==(const Item&) const = default;
+  bool operator==(const InventoryItem&) const = default;
 };
 
 struct Inventory {
-  std::vector<Item> items;       // without delete markers
-  std::vector<Item> trash = {};  // files removed from these buckets, with their trash paths
+  std::vector<InventoryItem> items;  // without delete markers
+  std::vector<InventoryItem> trash =
+      {};  // files removed from these buckets, with their trash paths
 
   // These lookups return null if there is no such item.
-  const Item* current(std::string_view path) const;
-  const Item* current(InodeId file) const;
-  const Item* version(std::string_view path, std::string_view id) const;
-  const Item* in_trash(InodeId file) const;
+  const InventoryItem* current(std::string_view path) const;
+  const InventoryItem* current(InodeId file) const;
+  const InventoryItem* version(std::string_view path, std::string_view id) const;
+  const InventoryItem* in_trash(InodeId file) const;
   // Sums the lengths of files with one name or, if `linked`, of each name of hard-linked files.
   uint64_t bytes_below(std::string_view directory, bool linked) const;
   bool operator==(const Inventory&) const = default;

@@ -10,8 +10,8 @@ uint64_t default_of(Setting setting) { return setting == Setting::kQuota ? kUnli
 
 }  // namespace
 
-Step& Journal::begin(Step step, Instant now, std::optional<Inventory> inventory) {
-  for (Step& other : steps) {
+JournalStep& Journal::begin(JournalStep step, Instant now, std::optional<Inventory> inventory) {
+  for (JournalStep& other : steps) {
     if (other.ended != kNever && !other.is_open()) continue;
     if (other.changes()) step.alone = false;
     if (step.changes()) other.alone = false;
@@ -22,7 +22,7 @@ Step& Journal::begin(Step step, Instant now, std::optional<Inventory> inventory)
   return steps.emplace_back(std::move(step));
 }
 
-void Journal::end(Step& step, Instant now, std::optional<Inventory> inventory) {
+void Journal::end(JournalStep& step, Instant now, std::optional<Inventory> inventory) {
   step.ended = now;
   step.after = note(now, std::move(inventory));
 }
@@ -55,12 +55,12 @@ std::string_view name_of(Action action) {
   return kNames[std::to_underlying(action)];
 }
 
-std::string_view name_of(Via via) {
+std::string_view name_of(ClientKind via) {
   constexpr std::string_view kNames[] = {"native", "s3", "rest", "mount"};
   return kNames[std::to_underlying(via)];
 }
 
-std::string describe(const Step& step) {
+std::string describe(const JournalStep& step) {
   constexpr std::string_view kEndings[] = {"done",    "missing", "over quota",
                                            "refused", "failed",  "unknown"};
   std::string text = fmt::format("step {} of {} ({} {} {}", step.number, step.client,

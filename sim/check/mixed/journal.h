@@ -24,7 +24,7 @@ using Records = std::vector<uint32_t>;
 inline constexpr uint32_t kZeroRecord = 0;
 inline constexpr uint32_t kForeignRecord = UINT32_MAX;  // bytes that nobody wrote
 
-enum class Via : uint8_t { kNative, kS3, kRest, kMount };
+enum class ClientKind : uint8_t { kNative, kS3, kRest, kMount };
 
 enum class Action : uint8_t {
   kRead,
@@ -48,7 +48,7 @@ enum class Action : uint8_t {
   kChmod,
 };
 
-enum class Ending : uint8_t {
+enum class StepOutcome : uint8_t {
   kDone,
   kMissing,
   kOverQuota,
@@ -57,9 +57,9 @@ enum class Ending : uint8_t {
   kUnknown,
 };
 
-struct Step {
+struct JournalStep {
   Action action = Action::kRead;
-  Via via = Via::kNative;
+  ClientKind via = ClientKind::kNative;
   std::string path = {};
   std::string source = {};
   std::string version = {};
@@ -73,7 +73,7 @@ struct Step {
   bool appends = false;          // the file is opened with O_APPEND
   bool is_last_attempt = false;  // the final audit's last attempt to read the file
 
-  Ending ending = Ending::kUnknown;
+  StepOutcome ending = StepOutcome::kUnknown;
   std::string error = {};
   std::string etag = {};
   std::optional<WallTime> modified = {};  // the modification time that a stat returned
@@ -89,8 +89,8 @@ struct Step {
 
   bool changes() const { return action >= Action::kCreate; }
   bool is_native_append() const { return action == Action::kAppend && !handle; }
-  bool is_done() const { return ending == Ending::kDone; }
-  bool is_open() const { return ending == Ending::kUnknown; }
+  bool is_done() const { return ending == StepOutcome::kDone; }
+  bool is_open() const { return ending == StepOutcome::kUnknown; }
   // Whether the step alone caused the difference between `before` and `after`.
   bool is_isolated() const { return alone && before && after; }
 };
@@ -105,30 +105,30 @@ enum class Setting : uint8_t {
 inline constexpr uint64_t kVersionsOff = 0, kVersionsSuspended = 1, kVersionsOn = 2;
 inline constexpr uint64_t kUnlimited = UINT64_MAX;
 
-struct Sighting {
+struct Observation {
   Instant when;
   std::shared_ptr<const Inventory> inventory;
 };
 
 struct Journal {
   // begin() and end() record the current inventory. The returned reference stays valid.
-  Step& begin(Step step, Instant now, std::optional<Inventory> inventory);
-  void end(Step& step, Instant now, std::optional<Inventory> inventory);
+  JournalStep& begin(JournalStep step, Instant now, std::optional<Inventory> inventory);
+  void end(JournalStep& step, Instant now, std::optional<Inventory> inventory);
   std::shared_ptr<const Inventory> note(Instant now, std::optional<Inventory> inventory);
 
   Timeline& timeline(Setting setting, const std::string& directory);
   Timeline::Bounds during(Setting setting, const std::string& directory, Interval time) const;
 
   uint64_t record_bytes = 1;
-  std::deque<Step> steps = {};
-  std::vector<Sighting> sightings = {};
+  std::deque<JournalStep> steps = {};
+  std::vector<Observation> sightings = {};
   std::map<std::pair<Setting, std::string>, Timeline> settings = {};
   bool settled = false;  // by the last inventory, every writer had closed its files or expired
 };
 
 std::string_view name_of(Action action);
-std::string_view name_of(Via via);
+std::string_view name_of(ClientKind via);
 // Returns text like "step 7 of mount-1 (mount write /a/b at 2 [41 42]: done)".
-std::string describe(const Step& step);
+std::string describe(const JournalStep& step);
 
 }  // namespace dogfs::sim::mixed

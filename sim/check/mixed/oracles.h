@@ -11,7 +11,7 @@
 namespace dogfs::sim::mixed {
 
 // The facts of a run that all its workspaces share.
-struct Surroundings {
+struct SharedRunFacts {
   Timeline trash{0};           // 1: the cluster has a trash
   WallTime wall_start = {};    // the true time when the run began
   Duration clock_error = {};   // no wall clock is ever further from the true time
@@ -22,7 +22,7 @@ struct Surroundings {
 // One order of the steps must explain all names and bytes that clients found.
 void check_contents(const Journal& journal, Tally& judged, Violations& violations);
 // The effect of each isolated step must obey the settings of its directory.
-void check_effects(const Journal& journal, const Surroundings& surroundings, Tally& judged,
+void check_effects(const Journal& journal, const SharedRunFacts& surroundings, Tally& judged,
                    Violations& violations);
 // Quotas, versions, retention and ETags must hold at all times, also in races.
 void check_lasting_rules(const Journal& journal, Tally& judged, Violations& violations);

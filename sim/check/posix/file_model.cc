@@ -21,8 +21,8 @@ ChangeTimes& FileModel::truncate(ChangeTimes times, uint64_t length) {
 
 // The same changes cover the whole range, but a kernel may have cached its pages at different
 // times.
-void FileModel::explain_stretch(const Read& read, uint64_t begin, uint64_t end,
-                                const std::vector<const Change*>& visible, Finding& finding) {
+void FileModel::explain_range(const Read& read, uint64_t begin, uint64_t end,
+                              const std::vector<const Change*>& visible, Finding& finding) {
   const std::string_view got =
       std::string_view(read.bytes).substr(begin - read.offset, end - begin);
   const auto gives = [&](const Change* change, size_t at, size_t count) {
@@ -68,7 +68,7 @@ FileModel::Finding FileModel::explain(const Read& read, const ReadTimes& times) 
     covering.clear();
     for (const Change* change : touching)
       if (change->begin <= begin && begin < change->end) covering.push_back(change);
-    explain_stretch(read, begin, *edge, visible_changes(covering, times), finding);
+    explain_range(read, begin, *edge, visible_changes(covering, times), finding);
   }
   return finding;
 }
@@ -80,14 +80,14 @@ std::optional<std::string> FileModel::length_fault(const ReadTimes& read, uint64
   bool is_explained = length == 0;
   for (const Change& change : changes_) {
     if (change.reach() < length || !read.may_see(change.times)) continue;
-    const auto surely_cuts = [&](const Change* cut) {
+    const auto surely_truncates = [&](const Change* cut) {
       return read.must_see(cut->times) && change.times.precedes(cut->times);
     };
     const auto may_cut = [&](const Change* cut) {
       return cut->begin <= length && !cut->times.precedes(change.times);
     };
     if (change.reach() == length)
-      is_explained = is_explained || std::ranges::none_of(cuts, surely_cuts);
+      is_explained = is_explained || std::ranges::none_of(cuts, surely_truncates);
     else if (read.must_see(change.times) && std::ranges::none_of(cuts, may_cut))
       return fmt::format("it reaches {} by {}", change.reach(), describe(change.times));
   }
@@ -95,7 +95,7 @@ std::optional<std::string> FileModel::length_fault(const ReadTimes& read, uint64
   return "no change has left it so";
 }
 
-void FileModel::judge(std::string_view name, Violations& violations) const {
+void FileModel::find_violations(std::string_view name, Violations& violations) const {
   for (const auto& [times, length] : lengths_)
     if (const auto fault = length_fault(times, length))
       violations.add({.oracle = Oracle::kPosixModel, .when = times.ended},

@@ -33,7 +33,7 @@ class FileModel {
   void read_length(ReadTimes times, uint64_t length) { lengths_.emplace_back(times, length); }
 
   // Reports kPosixModel for each read that the changes do not explain.
-  void judge(std::string_view name, Violations& violations) const;
+  void find_violations(std::string_view name, Violations& violations) const;
 
  private:
   struct Change {
@@ -52,8 +52,8 @@ class FileModel {
   };
 
   Finding explain(const Read& read, const ReadTimes& times) const;
-  static void explain_stretch(const Read& read, uint64_t begin, uint64_t end,
-                              const std::vector<const Change*>& visible, Finding& finding);
+  static void explain_range(const Read& read, uint64_t begin, uint64_t end,
+                            const std::vector<const Change*>& visible, Finding& finding);
   std::optional<std::string> length_fault(const ReadTimes& read, uint64_t length) const;
 
   std::deque<Change> changes_;

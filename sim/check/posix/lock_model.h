@@ -14,7 +14,7 @@
 namespace dogfs::sim::posix {
 
 // A critical section, from the grant of a lock to its release.
-struct Section {
+struct CriticalSection {
   MountId mount = 0;
   bool exclusive = true;
   Instant granted;
@@ -29,14 +29,14 @@ struct Section {
 class LockModel {
  public:
   // Records a critical section. The caller fills in the returned section, which the model owns.
-  Section& enter(Section section) { return sections_.emplace_back(section); }
+  CriticalSection& enter(CriticalSection section) { return sections_.emplace_back(section); }
   // Reports kPosixModel for locks that overlap, for lost updates and for stale reads.
-  void judge(std::string_view name, Violations& violations) const;
+  void find_violations(std::string_view name, Violations& violations) const;
 
  private:
-  void judge_exclusion(std::string_view name, Violations& violations) const;
+  void check_exclusion(std::string_view name, Violations& violations) const;
 
-  std::deque<Section> sections_;  // in the order of their grants
+  std::deque<CriticalSection> sections_;  // in the order of their grants
 };
 
 }  // namespace dogfs::sim::posix

@@ -15,7 +15,7 @@ ChangeTimes& LogModel::append(ChangeTimes times, Buffer record) {
   return added->second.times;
 }
 
-std::string LogModel::fault_of(const Read& read, std::vector<const Record*>& order) const {
+std::string LogModel::violation_in(const Read& read, std::vector<const Record*>& order) const {
   std::set<std::string_view> seen;
   const Record* latest = nullptr;
   std::string_view rest = read.bytes;
@@ -45,10 +45,10 @@ std::string LogModel::fault_of(const Read& read, std::vector<const Record*>& ord
   return {};
 }
 
-void LogModel::judge(std::string_view name, Violations& violations) const {
+void LogModel::find_violations(std::string_view name, Violations& violations) const {
   std::vector<const Record*> order;
   for (const Read& read : reads_)
-    if (const std::string fault = fault_of(read, order); !fault.empty())
+    if (const std::string fault = violation_in(read, order); !fault.empty())
       violations.add({.oracle = Oracle::kPosixModel, .when = read.times.ended},
                      "{}, read by {}, {}", name, describe(read.times), fault);
 }

@@ -32,7 +32,7 @@ class LogModel {
   void read(Read read) { reads_.push_back(std::move(read)); }
 
   // Reports kPosixModel for each read with torn, repeated, missing or reordered records.
-  void judge(std::string_view name, Violations& violations) const;
+  void find_violations(std::string_view name, Violations& violations) const;
 
  private:
   struct Record {
@@ -41,7 +41,7 @@ class LogModel {
   };
 
   // Describes the read's violation, or returns "". `order` has the records of earlier reads.
-  std::string fault_of(const Read& read, std::vector<const Record*>& order) const;
+  std::string violation_in(const Read& read, std::vector<const Record*>& order) const;
 
   std::map<std::string, Record, std::less<>> records_;  // by name
   std::vector<Read> reads_;

@@ -187,7 +187,7 @@ bool NameModel::is_used_up() const {
          std::ranges::count_if(calls_, has_failed) >= kOpenNameCallsMax;
 }
 
-Verdict NameModel::judge(std::string_view name, Violations& violations) const {
+Verdict NameModel::find_violations(std::string_view name, Violations& violations) const {
   const NameSearchModel model{calls_to_order(calls_)};
   std::vector<Call> calls;
   calls.reserve(model.calls.size());

@@ -56,7 +56,7 @@ class NameModel {
   bool is_used_up() const;
 
   // Reports kPosixModel if no order of the calls explains their results.
-  Verdict judge(std::string_view name, Violations& violations) const;
+  Verdict find_violations(std::string_view name, Violations& violations) const;
 
  private:
   std::deque<NameCall> calls_;

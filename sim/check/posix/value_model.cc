@@ -13,7 +13,7 @@ void ValueModel::read(ReadTimes times, std::string value) {
   reads_.push_back({times, std::move(value)});
 }
 
-void ValueModel::judge(std::string_view name, Violations& violations) const {
+void ValueModel::find_violations(std::string_view name, Violations& violations) const {
   std::vector<const Change*> all;
   all.reserve(changes_.size());
   for (const Change& change : changes_) all.push_back(&change);

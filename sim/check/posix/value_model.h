@@ -20,7 +20,7 @@ class ValueModel {
   void read(ReadTimes times, std::string value);
 
   // Reports kPosixModel for each read that close-to-open does not allow.
-  void judge(std::string_view name, Violations& violations) const;
+  void find_violations(std::string_view name, Violations& violations) const;
 
  private:
   struct Change {

@@ -64,8 +64,8 @@ void RaftLeadership::note_log(const Seen& seen, const raft::Log& log) {
 }
 
 // By log matching, a log that has the leader's entry at `match` has all before it.
-void RaftLeadership::believes(const Seen& leader, const raft::Log& log,
-                              const raft::Member& follower, LogIndex match) {
+void RaftLeadership::check_follower_progress(const Seen& leader, const raft::Log& log,
+                                             const raft::Member& follower, LogIndex match) {
   Held& held = held_[{follower, leader.state.term}];
   if (match <= held.judged) return;
   held.judged = match;

@@ -39,8 +39,8 @@ class RaftLeadership {
   // Call after each Raft step of a member.
   void stepped(const Seen& seen, const raft::Log& log);
   // Checks a leader's match index. Call for each follower, after the leader's stepped().
-  void believes(const Seen& leader, const raft::Log& log, const raft::Member& follower,
-                LogIndex match);
+  void check_follower_progress(const Seen& leader, const raft::Log& log,
+                               const raft::Member& follower, LogIndex match);
 
   struct Counts {
     uint64_t elections = 0;

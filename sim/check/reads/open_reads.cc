@@ -4,7 +4,7 @@
 
 namespace dogfs::sim {
 
-bool gives_file_up(const Error& error, bool durable) {
+bool abandons_file(const Error& error, bool durable) {
   return error.message.contains("while it was read") || (durable && error.is(Code::kCorrupt));
 }
 
@@ -28,7 +28,7 @@ void check_open_read(const OpenRead& read, const Result<Buffer>& got, Violations
     report(Oracle::kWrongBytes, fmt::format("met a bad frame: {}", error));
   else if (!lost && !error.is(Code::kUnavailable) && !error.is(Code::kUnknown))
     report(Oracle::kLiveness, fmt::format("failed with {}", error));
-  else if (!read.disturbed && gives_file_up(error, read.durable))
+  else if (!read.disturbed && abandons_file(error, read.durable))
     report(Oracle::kDurability, fmt::format("failed, though nobody changed it: {}", error));
 }
 

@@ -22,7 +22,7 @@ struct OpenRead {
 };
 
 // Whether the error reports the file as changed, or as lost although it should be `durable`.
-bool gives_file_up(const Error& error, bool durable);
+bool abandons_file(const Error& error, bool durable);
 
 void check_open_read(const OpenRead& read, const Result<Buffer>& got, Violations& violations);
 

@@ -8,7 +8,7 @@ namespace {
 
 // A holder renews its pin every ten seconds. These times allow three attempts, one without faults.
 constexpr Duration kLongPin = 40s;
-constexpr Duration kCalmBeforeRelease = 15s;
+constexpr Duration kSettleBeforeRelease = 15s;
 
 class PinLedger {
  public:
@@ -32,7 +32,7 @@ class PinLedger {
         if (pin.holder == expiry->client) expire(pin, when);
   }
 
-  bool excuses(const PinnedFailure& failure) const {
+  bool is_failure_excused(const PinnedFailure& failure) const {
     const auto expired = first_expiry_.find(failure.file);
     return expired != first_expiry_.end() && expired->second <= failure.when;
   }
@@ -60,7 +60,7 @@ class PinLedger {
 
   void release(Pin& pin, Instant when) {
     pin.ended = true;
-    if (when - pin.taken < kLongPin || when - run_.faults_until < kCalmBeforeRelease) return;
+    if (when - pin.taken < kLongPin || when - run_.faults_until < kSettleBeforeRelease) return;
     ++long_pins_;
     if (pin.renewed) return;
     violations_.add({.oracle = Oracle::kExpiry, .when = when},
@@ -82,7 +82,7 @@ uint64_t check_pins(const PinnedRun& run, const std::vector<CommittedCommand>& c
   PinLedger ledger(run, violations);
   for (const CommittedCommand& committed : commands) ledger.follow(committed);
   for (const PinnedFailure& failure : run.failures)
-    if (!ledger.excuses(failure))
+    if (!ledger.is_failure_excused(failure))
       violations.add({.oracle = Oracle::kDurability, .when = failure.when},
                      "{} (file {}) is open, its pin has not expired, and a read failed: {}",
                      failure.path, failure.file, failure.error);

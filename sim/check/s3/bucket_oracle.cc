@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "sim/check/s3/expected_result.h"
 #include "sim/check/s3/expirations.h"
-#include "sim/check/s3/ruling.h"
 
 namespace dogfs::sim::model {
 namespace {
@@ -20,7 +20,7 @@ constexpr int64_t kGuessCost = 6;
 
 class OrderSearch {
  public:
-  OrderSearch(const Site& site, const BucketHistory& history, Instant upgraded)
+  OrderSearch(const AccountFacts& site, const BucketHistory& history, Instant upgraded)
       : site_(site), history_(history), upgraded_(upgraded) {
     for (size_t i = 0; i < history.size(); ++i) {
       if (!history[i].open()) answered_.push_back(i);
@@ -79,7 +79,7 @@ class OrderSearch {
     if (!request.id.empty() && has_item(kOfWhatExists, answer.status))
       shown_by_[{request.key, request.id}].push_back(i);
     if (answer.status != Status::kDone) return;
-    for (const Item& item : answer.items) shown_by_[{item.key, item.id}].push_back(i);
+    for (const ListingItem& item : answer.items) shown_by_[{item.key, item.id}].push_back(i);
     if (!request.source_id.empty()) shown_by_[{request.source, request.source_id}].push_back(i);
     // A delete or a completion succeeds even if its version or upload is gone.
     const bool idempotent = request.verb == Verb::kDelete || request.verb == Verb::kComplete;
@@ -102,9 +102,9 @@ class OrderSearch {
            });
   }
 
-  Ruling ruling_on(const Node& node, size_t i, bool joins = false) {
+  ExpectedResult ruling_on(const Node& node, size_t i, bool joins = false) {
     ++verdict_.steps;
-    return rule_on(
+    return evaluate_request(
         site_, node.state, history_[i].request,
         {.serial = i + 1, .earliest = history_[i].began, .latest = node.deadline, .joins = joins});
   }
@@ -123,7 +123,7 @@ class OrderSearch {
   // Puts request `i` next in the order. Returns false if the model does not give its answer there.
   bool place(Node& node, size_t i, bool joins) {
     const Exchange& exchange = history_[i];
-    Ruling ruling = ruling_on(node, i, joins);
+    ExpectedResult ruling = ruling_on(node, i, joins);
     if (joins && exchange.request.verb == Verb::kCopy) {
       node.state = std::move(ruling.after);
       return ruling.may_succeed;
@@ -177,7 +177,7 @@ class OrderSearch {
   }
 
   // An expiration can wait until a request comes that it may concern.
-  bool concerns(const Node& node, const Expiration& expiration, size_t i) const {
+  bool expiration_affects(const Node& node, const Expiration& expiration, size_t i) const {
     const Request& request = history_[i].request;
     return request.key.empty() || request.key == expiration.key ||
            request.source == expiration.key || request.verb == Verb::kMoveTree ||
@@ -209,8 +209,9 @@ class OrderSearch {
         next.push_back(i);
     node.due = expirations(site_, node.state, node.deadline, node.deadline);
     std::erase_if(node.due, [&](const Expiration& expiration) {
-      return is_shown_later(node, expiration) ||
-             std::ranges::none_of(next, [&](size_t i) { return concerns(node, expiration, i); });
+      return is_shown_later(node, expiration) || std::ranges::none_of(next, [&](size_t i) {
+               return expiration_affects(node, expiration, i);
+             });
     });
     // An item that is due and never seen again has most likely expired, oldest first. Skipping it
     // has a cost, or else every subset of such items would be tried at each dead end.
@@ -241,7 +242,7 @@ class OrderSearch {
     furthest_node_ = nodes_.size();
   }
 
-  const Site& site_;
+  const AccountFacts& site_;
   const BucketHistory& history_;
   const Instant upgraded_;
   bool encrypts_ = false;
@@ -257,8 +258,8 @@ class OrderSearch {
 
 }  // namespace
 
-BucketVerdict judge_bucket(const Site& site, const BucketHistory& history, uint64_t steps_max,
-                           Instant upgraded) {
+BucketVerdict check_bucket_history(const AccountFacts& site, const BucketHistory& history,
+                                   uint64_t steps_max, Instant upgraded) {
   return OrderSearch(site, history, upgraded).run(steps_max);
 }
 

@@ -38,11 +38,11 @@ struct Version {
   std::string etag_when_opened = {};  // the ETag when the file was opened for appends
   std::string upload = {};            // the multipart upload that created the version
   std::string tag = {};
-  Who owner = Who::kRoot;
+  Requester owner = Requester::kRoot;
   Acl acl = Acl::kPrivate;
   Retention retention = {};
   bool legal_hold = false;
-  Sses sses = only(Sse::kNone);
+  SseSet sses = sse_set_of(Sse::kNone);
   std::vector<uint64_t> writers = {};  // the writers that opened the version for appends
   Instant made{};
   Instant noncurrent_since{};
@@ -52,7 +52,7 @@ struct Version {
 struct Part {
   Pieces bytes;
   std::string etag;  // the digest of the part's bytes
-  Sses sses = only(Sse::kNone);
+  SseSet sses = sse_set_of(Sse::kNone);
 };
 
 struct Upload {
@@ -78,7 +78,7 @@ struct Trashed {
 
 struct BucketState {
   bool exists = false;
-  Who owner = Who::kRoot;
+  Requester owner = Requester::kRoot;
   Acl acl = Acl::kPrivate;
   bool owner_enforced = false;  // ACLs are ignored, and the bucket's owner owns all objects
   bool blocks_public_acls = false;
@@ -95,7 +95,7 @@ struct BucketState {
   std::map<std::string, KeyState> keys;
   std::vector<Trashed> trash;  // by key, then the oldest first; it outlasts the bucket
   // The following members also survive the deletion of the bucket.
-  Sses former_sses;                          // every default encryption that the bucket has had
+  SseSet former_sses;                        // every default encryption that the bucket has had
   std::map<uint64_t, Version> sources_read;  // the sources that in-flight copies have read
 
   // Returns the version or delete marker with this id (the latest for ""), or null.

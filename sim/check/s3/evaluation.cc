@@ -17,7 +17,7 @@ std::string action_on_version(std::string_view action) {
 }
 
 // HEAD, REST and native commands have fewer error codes than other requests.
-Status as_told_to(const Request& request, Status status) {
+Status status_for_interface(const Request& request, Status status) {
   const bool missing = status == Status::kNoSuchBucket || status == Status::kNoSuchVersion;
   if (request.verb == Verb::kHead && missing) return Status::kNoSuchKey;
   const bool of_path =
@@ -27,7 +27,7 @@ Status as_told_to(const Request& request, Status status) {
 
 }  // namespace
 
-Ruling Evaluation::rule() && {
+ExpectedResult Evaluation::rule() && {
   const Verb verb = request_.verb;
   if (before_.exists || verb == Verb::kCreateBucket || verb == Verb::kListTrash ||
       verb == Verb::kListBuckets || verb == Verb::kAppend)
@@ -38,18 +38,20 @@ Ruling Evaluation::rule() && {
   refuse_if(verb == Verb::kUnsupported, Status::kNotImplemented);
   refuse_if(request_.bad_digest, Status::kBadDigest);
   may_refuse_if(request_.may_lack_path, Status::kPathRefused);
-  may_refuse_if(!before_.exists && request_.via == Interface::kRest && request_.who != Who::kRoot,
-                Status::kDenied);
+  may_refuse_if(
+      !before_.exists && request_.via == Interface::kRest && request_.who != Requester::kRoot,
+      Status::kDenied);
   const Retention& retention = request_.retention;
   may_refuse_if(retention.until != Instant() && retention.until <= moment_.latest + 1s,
                 Status::kInvalid);
 
-  Ruling ruling;
+  ExpectedResult ruling;
   ruling.may_succeed = certain_.empty();
   if (request_.overdue && !expirations(site_, before_, kNever, Instant()).empty())
     ruling.may_succeed = false;
   certain_.merge(possible_);
-  for (const Status status : certain_) ruling.refusals.insert(as_told_to(request_, status));
+  for (const Status status : certain_)
+    ruling.refusals.insert(status_for_interface(request_, status));
   ruling.after = std::move(after_);
   ruling.answers = std::move(pages_);
   if (ruling.answers.empty()) ruling.answers.push_back(std::move(answer_));
@@ -59,7 +61,8 @@ Ruling Evaluation::rule() && {
 
 void Evaluation::dispatch() {
   switch (request_.verb) {
-    case Verb::kUnsupported: return may_refuse_if(request_.who != Who::kRoot, Status::kDenied);
+    case Verb::kUnsupported:
+      return may_refuse_if(request_.who != Requester::kRoot, Status::kDenied);
     case Verb::kCreateBucket: return create_bucket();
     case Verb::kDeleteBucket: return delete_bucket();
     case Verb::kGetVersioning:
@@ -114,9 +117,9 @@ void Evaluation::may_refuse_if(bool possible, Status status) {
   if (possible) possible_.insert(status);
 }
 
-Right Evaluation::right(std::string_view action, const std::string& key,
-                        const Version* object) const {
-  Question question{.who = request_.who, .action = action, .key = key, .object = object};
+RightsVerdict Evaluation::right(std::string_view action, const std::string& key,
+                                const Version* object) const {
+  RightsQuestion question{.who = request_.who, .action = action, .key = key, .object = object};
   if (request_.tag) question.request_tag = *request_.tag;
   // A copy is authorized with the tag that it inherits from its source.
   const Version* source = source_read_ahead();
@@ -139,13 +142,13 @@ const Version* Evaluation::source_read_ahead() const {
   return found == before_.sources_read.end() ? nullptr : &found->second;
 }
 
-void Evaluation::need(Right right) {
-  refuse_if(right == Right::kNo, Status::kDenied);
-  may_refuse_if(right == Right::kUnspecified, Status::kDenied);
+void Evaluation::require_right(RightsVerdict right) {
+  refuse_if(right == RightsVerdict::kNo, Status::kDenied);
+  may_refuse_if(right == RightsVerdict::kUnspecified, Status::kDenied);
 }
 
-void Evaluation::need(std::string_view action, const Version* object) {
-  need(right(action, request_.key, object));
+void Evaluation::require_right(std::string_view action, const Version* object) {
+  require_right(right(action, request_.key, object));
 }
 
 // Returns the version that a request reads or labels. If none exists, refuses and returns null.
@@ -153,19 +156,20 @@ const Version* Evaluation::open(const std::string& key, const std::string& id,
                                 std::string_view action) {
   const Version* version = before_.find(key, id);
   const bool there = version != nullptr && !version->marker;
-  const Right allowed = right(id.empty() ? std::string(action) : action_on_version(action), key,
-                              there ? version : nullptr);
+  const RightsVerdict allowed = right(id.empty() ? std::string(action) : action_on_version(action),
+                                      key, there ? version : nullptr);
   if (there) {
-    need(allowed);
+    require_right(allowed);
     return version;
   }
   // Only a caller who may list the bucket learns that an object is missing.
-  const Question listing{.who = request_.who, .action = "s3:ListBucket", .list_prefix = key};
-  const bool lists = right_to(site_, before_, listing) == Right::kYes;
-  refuse_if(!lists || allowed != Right::kYes, Status::kDenied);
-  if (!lists && (allowed == Right::kNo || action == "s3:GetObject")) return nullptr;
+  const RightsQuestion listing{.who = request_.who, .action = "s3:ListBucket", .list_prefix = key};
+  const bool lists = right_to(site_, before_, listing) == RightsVerdict::kYes;
+  refuse_if(!lists || allowed != RightsVerdict::kYes, Status::kDenied);
+  if (!lists && (allowed == RightsVerdict::kNo || action == "s3:GetObject")) return nullptr;
   refuse_if(id.empty(), Status::kNoSuchKey);
-  refuse_if(!id.empty() && (version == nullptr || allowed != Right::kYes), Status::kNoSuchVersion);
+  refuse_if(!id.empty() && (version == nullptr || allowed != RightsVerdict::kYes),
+            Status::kNoSuchVersion);
   const bool reads = action == "s3:GetObject";
   const bool copies = request_.verb == Verb::kCopy;
   const Status of_copy = is_s3() ? Status::kInvalid : Status::kNoSuchKey;
@@ -185,8 +189,8 @@ void Evaluation::check_etag(const Version& object, const std::string& etag, bool
 // A change that names an ETag needs the right to read the object.
 void Evaluation::need_to_compare(const Version* object, std::string_view action) {
   if (request_.if_match.empty() || request_.if_match == "*") return;
-  if (object != nullptr && !object->marker) return need(action, object);
-  may_refuse_if(request_.who != Who::kRoot, Status::kDenied);
+  if (object != nullptr && !object->marker) return require_right(action, object);
+  may_refuse_if(request_.who != Requester::kRoot, Status::kDenied);
 }
 
 void Evaluation::check_write_conditions() {

@@ -1,30 +1,30 @@
 #pragma once
-// Evaluation: computes the Ruling for one request against one state of a bucket. Each operation
-// notes every refusal that applies, and makes its change in a copy of the state; the change counts
-// only if no refusal is certain. Made for one rule(); the arguments outlive it.
+// Evaluation: computes the ExpectedResult for one request against one state of a bucket. Each
+// operation notes every refusal that applies, and makes its change in a copy of the state; the
+// change counts only if no refusal is certain. Made for one rule(); the arguments outlive it.
 
+#include "sim/check/s3/expected_result.h"
 #include "sim/check/s3/rights.h"
-#include "sim/check/s3/ruling.h"
 
 namespace dogfs::sim::model {
 
 class Evaluation {
  public:
-  Evaluation(const Site& site, const BucketState& bucket, const Request& request,
-             const Moment& moment)
+  Evaluation(const AccountFacts& site, const BucketState& bucket, const Request& request,
+             const RequestTimes& moment)
       : site_(site), before_(bucket), request_(request), moment_(moment), after_(bucket) {}
 
-  Ruling rule() &&;
+  ExpectedResult rule() &&;
 
  private:
   // evaluation.cc: the checks that operations share.
   void dispatch();
   void refuse_if(bool certain, Status status);
   void may_refuse_if(bool possible, Status status);
-  Right right(std::string_view action, const std::string& key, const Version* object) const;
+  RightsVerdict right(std::string_view action, const std::string& key, const Version* object) const;
   const Version* source_read_ahead() const;
-  void need(Right right);
-  void need(std::string_view action, const Version* object = nullptr);
+  void require_right(RightsVerdict right);
+  void require_right(std::string_view action, const Version* object = nullptr);
   const Version* open(const std::string& key, const std::string& id, std::string_view action);
   void check_etag(const Version& object, const std::string& etag, bool must_match, Status status);
   void need_to_compare(const Version* object, std::string_view action);
@@ -44,7 +44,7 @@ class Evaluation {
 
   // Defined in object_operations.cc.
   Version blank_object() const;
-  Right right_to_new(std::string_view action) const;
+  RightsVerdict right_to_create(std::string_view action) const;
   Version requested_object();
   void store(Version object);
   void delete_current(const std::string& key, bool to_trash);
@@ -57,9 +57,9 @@ class Evaluation {
 
   // Defined in encryption_operations.cc.
   void configure_encryption();
-  Sses new_encryption(Sse asked);
-  Sses kept_encryption(const Version& source);
-  void check_customer_key(Sses stored, Sse offered);
+  SseSet new_encryption(Sse asked);
+  SseSet kept_encryption(const Version& source);
+  void check_customer_key(SseSet stored, Sse offered);
   void hide_digest(Version& object) const;
   void read_ahead_of_copy();
 
@@ -76,10 +76,10 @@ class Evaluation {
   void move_tree();
   void restore();
 
-  const Site& site_;
+  const AccountFacts& site_;
   const BucketState& before_;
   const Request& request_;
-  const Moment moment_;
+  const RequestTimes moment_;
   BucketState after_;
   Answer answer_{.status = Status::kDone};
   std::vector<Answer> pages_;  // a listing's valid answers, used instead of `answer_`

@@ -7,13 +7,13 @@ namespace {
 constexpr uint64_t kExpirySerials = 1'000'000;
 
 // S3 tells times in whole seconds.
-Instant days_after(const Site& site, Instant when, uint32_t days) {
+Instant days_after(const AccountFacts& site, Instant when, uint32_t days) {
   return when - site.clocks_behind + days * site.day - std::chrono::seconds(1);
 }
 
 // Returns when the rule expires the version, or kNever if it does not.
-Instant due_by(const Site& site, const Rule& rule, const std::vector<Version>& versions,
-               size_t place) {
+Instant is_due_by(const AccountFacts& site, const Rule& rule, const std::vector<Version>& versions,
+                  size_t place) {
   const Version& version = versions[place];
   if (!rule.tag.empty() && rule.tag != version.tag) return kNever;
   if (place > 0) {
@@ -27,8 +27,8 @@ Instant due_by(const Site& site, const Rule& rule, const std::vector<Version>& v
 
 }  // namespace
 
-std::vector<Expiration> expirations(const Site& site, const BucketState& bucket, Instant now,
-                                    Instant locks_at) {
+std::vector<Expiration> expirations(const AccountFacts& site, const BucketState& bucket,
+                                    Instant now, Instant locks_at) {
   using Kind = Expiration::Kind;
   std::vector<Expiration> all;
   for (const Rule& rule : bucket.lifecycle)
@@ -38,7 +38,7 @@ std::vector<Expiration> expirations(const Site& site, const BucketState& bucket,
         const Version& version = state.versions[place];
         const Kind kind = place == 0 && !version.marker ? Kind::kCurrent : Kind::kVersion;
         if (kind == Kind::kCurrent || !is_locked(version, locks_at, false))
-          all.push_back({kind, key, version.id, due_by(site, rule, state.versions, place)});
+          all.push_back({kind, key, version.id, is_due_by(site, rule, state.versions, place)});
       }
       if (rule.upload_days == 0) continue;
       for (const Upload& upload : state.uploads)
@@ -49,7 +49,7 @@ std::vector<Expiration> expirations(const Site& site, const BucketState& bucket,
   return all;
 }
 
-void expire(const Site& site, const Expiration& expiration, BucketState& bucket) {
+void expire(const AccountFacts& site, const Expiration& expiration, BucketState& bucket) {
   const std::string& key = expiration.key;
   if (expiration.kind == Expiration::Kind::kUpload) return bucket.erase_upload(key, expiration.id);
   if (expiration.kind == Expiration::Kind::kVersion) return bucket.erase(key, expiration.id);

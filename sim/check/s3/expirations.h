@@ -22,8 +22,8 @@ struct Expiration {
 };
 
 // Returns the expirations due at `now`. A retention that ends by `locks_at` protects nothing.
-std::vector<Expiration> expirations(const Site& site, const BucketState& bucket, Instant now,
-                                    Instant locks_at);
-void expire(const Site& site, const Expiration& expiration, BucketState& bucket);
+std::vector<Expiration> expirations(const AccountFacts& site, const BucketState& bucket,
+                                    Instant now, Instant locks_at);
+void expire(const AccountFacts& site, const Expiration& expiration, BucketState& bucket);
 
 }  // namespace dogfs::sim::model

@@ -83,14 +83,14 @@ void Evaluation::restore() {
   if (entry == after_.trash.end()) return;
   Version object = std::move(entry->object);
   after_.trash.erase(entry);
-  need(right_to(site_, before_,
-                {.who = request_.who,
-                 .action = "s3:PutObject",
-                 .key = request_.key,
-                 .request_tag = object.tag}));
+  require_right(right_to(site_, before_,
+                         {.who = request_.who,
+                          .action = "s3:PutObject",
+                          .key = request_.key,
+                          .request_tag = object.tag}));
   // A user may be unable to read the trash entry, and does not see those of an earlier bucket.
-  may_refuse_if(request_.who != Who::kRoot, Status::kDenied);
-  may_refuse_if(request_.who != Who::kRoot, Status::kNoSuchKey);
+  may_refuse_if(request_.who != Requester::kRoot, Status::kDenied);
+  may_refuse_if(request_.who != Requester::kRoot, Status::kNoSuchKey);
   object.serial = moment_.serial;
   object.sses = kept_encryption(object);
   if (!object.etag_is_digest) object.etag = placeholder('e', moment_.serial);

@@ -9,7 +9,7 @@ namespace dogfs::sim::model {
 
 // The objects of the root key and of anonymous callers belong to the owner of the bucket.
 Version Evaluation::blank_object() const {
-  const bool is_user = request_.who != Who::kRoot && request_.who != Who::kAnonymous;
+  const bool is_user = request_.who != Requester::kRoot && request_.who != Requester::kAnonymous;
   return {.serial = moment_.serial,
           .etag = placeholder('e', moment_.serial),
           .owner = is_user && !before_.owner_enforced ? request_.who : before_.owner,
@@ -17,7 +17,7 @@ Version Evaluation::blank_object() const {
 }
 
 // A WRITE grant in the ACL of the bucket covers the tags and the ACL of a new object.
-Right Evaluation::right_to_new(std::string_view action) const {
+RightsVerdict Evaluation::right_to_create(std::string_view action) const {
   return right_to(site_, before_,
                   {.who = request_.who,
                    .action = action,
@@ -34,14 +34,14 @@ Version Evaluation::requested_object() {
   object.retention = request_.retention;
   object.legal_hold = request_.legal_hold;
   object.sses = new_encryption(request_.sse);
-  need("s3:PutObject");
-  if (!object.tag.empty()) need(right_to_new("s3:PutObjectTagging"));
+  require_right("s3:PutObject");
+  if (!object.tag.empty()) require_right(right_to_create("s3:PutObjectTagging"));
   if (object.acl != Acl::kPrivate) {
-    need(right_to_new("s3:PutObjectAcl"));
+    require_right(right_to_create("s3:PutObjectAcl"));
     check_acl_allowed();
   }
-  if (object.retention.mode != LockMode::kNone) need("s3:PutObjectRetention");
-  if (object.legal_hold) need("s3:PutObjectLegalHold");
+  if (object.retention.mode != LockMode::kNone) require_right("s3:PutObjectRetention");
+  if (object.legal_hold) require_right("s3:PutObjectLegalHold");
   const bool locks = object.legal_hold || object.retention.mode != LockMode::kNone;
   refuse_if(locks && !before_.object_lock, Status::kInvalid);
   return object;
@@ -109,7 +109,7 @@ void Evaluation::put() {
 void Evaluation::copy() {
   Version object = requested_object();
   const bool moves = request_.verb == Verb::kMove;
-  if (moves) need(right("s3:DeleteObject", request_.source, nullptr));
+  if (moves) require_right(right("s3:DeleteObject", request_.source, nullptr));
   const Version* source = source_read_ahead();
   after_.sources_read.erase(moment_.serial);
   if (source == nullptr) source = open(request_.source, request_.source_id, "s3:GetObject");
@@ -123,7 +123,7 @@ void Evaluation::copy() {
   if (!request_.tag) object.tag = source->tag;
   // Copied tags may need the rights to read and to write tags.
   const bool copies_tag = !request_.tag && !source->tag.empty();
-  may_refuse_if(copies_tag && request_.who != Who::kRoot, Status::kDenied);
+  may_refuse_if(copies_tag && request_.who != Requester::kRoot, Status::kDenied);
   if (request_.via == Interface::kNative) {  // a file keeps its attributes
     object.owner = source->owner;
     object.acl = source->acl;
@@ -139,10 +139,10 @@ void Evaluation::copy() {
 
 void Evaluation::remove() {
   const std::string& key = request_.key;
-  need(request_.id.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion");
+  require_right(request_.id.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion");
   const Version* version = request_.id.empty() ? before_.live(key) : before_.find(key, request_.id);
-  const Right bypass = right("s3:BypassGovernanceRetention", key, nullptr);
-  may_refuse_if(request_.bypass && bypass != Right::kYes, Status::kDenied);
+  const RightsVerdict bypass = right("s3:BypassGovernanceRetention", key, nullptr);
+  may_refuse_if(request_.bypass && bypass != RightsVerdict::kYes, Status::kDenied);
   need_to_compare(version, request_.id.empty() ? "s3:GetObject" : "s3:GetObjectVersion");
   if (version != nullptr) check_etag(*version, request_.if_match, true, Status::kConditionFailed);
   if (version == nullptr && !request_.if_match.empty()) {
@@ -157,13 +157,13 @@ void Evaluation::remove() {
     // REST does not tell that a file is missing to a user who may not see it.
     const bool missing = version == nullptr && !is_s3() && !of_tree;
     may_refuse_if(missing, Status::kNoSuchKey);
-    refuse_if(missing && request_.who == Who::kRoot, Status::kNoSuchKey);
+    refuse_if(missing && request_.who == Requester::kRoot, Status::kNoSuchKey);
     // The trash has a tree as one entry, which the model leaves out.
     if (version != nullptr || !of_tree) delete_current(key, site_.trash && !of_tree);
     return;
   }
   if (version == nullptr) return;
-  check_unlocked(before_.finished(*version), request_.bypass && bypass == Right::kYes);
+  check_unlocked(before_.finished(*version), request_.bypass && bypass == RightsVerdict::kYes);
   answer_.marker = version->marker;
   answer_.id = version->id;
   after_.erase(key, request_.id);
@@ -180,8 +180,9 @@ void Evaluation::label() {
   refuse_if(locks && !before_.object_lock, Status::kInvalid);
   if (verb == Verb::kSetAcl) check_acl_allowed();
   if (request_.bypass)
-    may_refuse_if(right("s3:BypassGovernanceRetention", request_.key, nullptr) != Right::kYes,
-                  Status::kDenied);
+    may_refuse_if(
+        right("s3:BypassGovernanceRetention", request_.key, nullptr) != RightsVerdict::kYes,
+        Status::kDenied);
   const Version* found = open(request_.key, request_.id, action);
   if (found == nullptr) return;
   Version& version =
@@ -197,11 +198,11 @@ void Evaluation::set_retention(Version& version) {
   version.retention = before_.finished(version).retention;
   const Retention& asked = request_.retention;
   if (asked.mode != version.retention.mode || asked.until < version.retention.until) {
-    const Right bypass = right("s3:BypassGovernanceRetention", request_.key, nullptr);
+    const RightsVerdict bypass = right("s3:BypassGovernanceRetention", request_.key, nullptr);
     const Version retained{.retention = version.retention};
     const bool tightens =
         asked.mode == LockMode::kCompliance && asked.until >= version.retention.until;
-    const bool bypasses = request_.bypass && bypass == Right::kYes;
+    const bool bypasses = request_.bypass && bypass == RightsVerdict::kYes;
     if (tightens)
       may_refuse_if(is_locked(retained, Instant(), bypasses), Status::kDenied);
     else

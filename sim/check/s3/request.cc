@@ -60,7 +60,7 @@ void add_settings(const Request& request, Line& line) {
 
 }  // namespace
 
-std::string_view name_of(Who who) {
+std::string_view name_of(Requester who) {
   constexpr std::string_view kNames[] = {"root", "alice", "bob", "carol", "anonymous"};
   return kNames[std::to_underlying(who)];
 }
@@ -123,8 +123,8 @@ std::string describe(const Answer& answer) {
   line.text("tag", answer.tag.value_or("")).retention(answer.retention.value_or(Retention()));
   line.flag("hold", answer.legal_hold.value_or(false));
   line.number("versioning", answer.versioning.value_or(Versioning::kNever));
-  if (answer.sses != only(Sse::kNone)) line.number("sses", answer.sses.to_ulong());
-  for (const Item& item : answer.items) {
+  if (answer.sses != sse_set_of(Sse::kNone)) line.number("sses", answer.sses.to_ulong());
+  for (const ListingItem& item : answer.items) {
     line.text("| key", item.key).text("id", item.id).text("etag", item.etag.substr(0, kEtagShown));
     line.number("length", item.length).flag("marker", item.marker).flag("latest", item.latest);
   }

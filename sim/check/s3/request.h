@@ -80,7 +80,7 @@ struct NamedPart {
 struct Request {
   Verb verb = Verb::kGet;
   Interface via = Interface::kS3;
-  Who who = Who::kRoot;
+  Requester who = Requester::kRoot;
   std::string key = {};
   std::string id = {};  // identifies a version, an upload or a trash entry
   std::string source = {};
@@ -153,7 +153,7 @@ enum class Status : uint8_t {
 };
 
 // A line of a listing: a version, an upload, a part, or a file in the trash.
-struct Item {
+struct ListingItem {
   std::string key;
   std::string id = {};
   std::string etag = {};
@@ -174,8 +174,8 @@ struct Answer {
   std::optional<Retention> retention = {};
   std::optional<bool> legal_hold = {};
   std::optional<Versioning> versioning = {};
-  Sses sses = {};  // the encryption, if reported; the model may allow several kinds
-  std::vector<Item> items = {};
+  SseSet sses = {};  // the encryption, if reported; the model may allow several kinds
+  std::vector<ListingItem> items = {};
   std::vector<std::string> prefixes = {};
   bool more = false;
   std::string token = {};  // the continuation token; not checked
@@ -192,7 +192,7 @@ struct Exchange {
 };
 using BucketHistory = std::vector<Exchange>;
 
-std::string_view name_of(Who who);
+std::string_view name_of(Requester who);
 std::string_view name_of(Verb verb);
 std::string_view name_of(Status status);
 // Each overload returns one line of text for reports.

@@ -9,14 +9,14 @@
 
 namespace dogfs::sim::model {
 
-enum class Right : uint8_t {
+enum class RightsVerdict : uint8_t {
   kNo,
   kUnspecified,  // Amazon's documentation allows both answers
   kYes,
 };
 
-struct Question {
-  Who who = Who::kRoot;
+struct RightsQuestion {
+  Requester who = Requester::kRoot;
   std::string_view action;
   std::string_view key = {};          // empty if the action is on the bucket itself
   const Version* object = nullptr;    // the existing object, or an upload's future object
@@ -25,6 +25,7 @@ struct Question {
   bool of_new_object = false;
 };
 
-Right right_to(const Site& site, const BucketState& bucket, const Question& question);
+RightsVerdict right_to(const AccountFacts& site, const BucketState& bucket,
+                       const RightsQuestion& question);
 
 }  // namespace dogfs::sim::model

@@ -13,7 +13,7 @@
 
 namespace dogfs::sim::model {
 
-enum class Who : uint8_t { kRoot, kAlice, kBob, kCarol, kAnonymous };
+enum class Requester : uint8_t { kRoot, kAlice, kBob, kCarol, kAnonymous };
 inline constexpr size_t kCallers = 5;
 
 enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
@@ -27,11 +27,11 @@ inline constexpr std::string_view kKmsKeyName = "objects";
 constexpr bool is_customer(Sse sse) { return sse >= Sse::kCustomerA; }
 
 // The set of encryption kinds that an object may have. An SSE-C key is always the only member.
-using Sses = std::bitset<std::to_underlying(Sse::kCustomerB) + 1>;
-constexpr Sses only(Sse sse) { return {1U << std::to_underlying(sse)}; }
-inline bool has(Sses kinds, Sse sse) { return kinds[std::to_underlying(sse)]; }
+using SseSet = std::bitset<std::to_underlying(Sse::kCustomerB) + 1>;
+constexpr SseSet sse_set_of(Sse sse) { return {1U << std::to_underlying(sse)}; }
+inline bool has(SseSet kinds, Sse sse) { return kinds[std::to_underlying(sse)]; }
 // Returns the SSE-C key in `kinds`, or kNone.
-inline Sse customer_key_of(Sses kinds) {
+inline Sse customer_key_of(SseSet kinds) {
   if (has(kinds, Sse::kCustomerA)) return Sse::kCustomerA;
   return has(kinds, Sse::kCustomerB) ? Sse::kCustomerB : Sse::kNone;
 }
@@ -60,8 +60,8 @@ enum class ConditionKey : uint8_t {
 // A statement of an access policy. Its resources are the bucket, and the keys with the prefix.
 struct Statement {
   bool deny = false;
-  std::optional<Who> principal = {};  // if absent: everybody, or the user who has this policy
-  std::vector<std::string> actions;   // a star at the end stands for any text
+  std::optional<Requester> principal = {};  // if absent: everybody, or the user who has this policy
+  std::vector<std::string> actions;         // a star at the end stands for any text
   std::string prefix = {};
   ConditionKey condition = ConditionKey::kNone;
   bool negated = false;  // StringNotEquals instead of StringEquals
@@ -82,8 +82,8 @@ struct Rule {
 using Lifecycle = std::vector<Rule>;
 
 // The facts that hold for all buckets of a run.
-struct Site {
-  std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // indexed by Who
+struct AccountFacts {
+  std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // indexed by Requester
   bool trash = false;
   Duration day = std::chrono::hours(24);  // the length of a day in lifecycle rules
   Duration clocks_behind{};               // how much too early a leader may timestamp a version

@@ -12,7 +12,7 @@ void Evaluation::begin_upload() {
   answer_.id = placeholder('u', moment_.serial);
   state.ids.push_back(*answer_.id);
   const Sse sse = request_.sse != Sse::kNone ? request_.sse : before_.default_sse;
-  answer_.sses = only(sse);
+  answer_.sses = sse_set_of(sse);
   state.uploads.push_back(
       {.id = *answer_.id, .object = requested_object(), .sse = sse, .checksum = request_.checksum});
 }
@@ -21,9 +21,9 @@ void Evaluation::use_upload() {
   const Verb verb = request_.verb;
   const Upload* upload = before_.find_upload(request_.key, request_.id);
   const Version* object = upload != nullptr ? &upload->object : nullptr;
-  if (verb == Verb::kAbort) need("s3:AbortMultipartUpload", object);
-  if (verb == Verb::kListParts) need("s3:ListMultipartUploadParts", object);
-  if (verb == Verb::kPutPart || verb == Verb::kComplete) need("s3:PutObject");
+  if (verb == Verb::kAbort) require_right("s3:AbortMultipartUpload", object);
+  if (verb == Verb::kListParts) require_right("s3:ListMultipartUploadParts", object);
+  if (verb == Verb::kPutPart || verb == Verb::kComplete) require_right("s3:PutObject");
   if (upload == nullptr) {
     // A completion that is repeated may succeed again, and changes nothing.
     const Version* current = before_.live(request_.key);
@@ -39,7 +39,7 @@ void Evaluation::use_upload() {
   // Only parts and checksums need the customer's key, but another key is never right.
   if (verb == Verb::kPutPart || (verb == Verb::kComplete && upload->checksum) ||
       request_.sse != Sse::kNone)
-    check_customer_key(only(upload->sse), request_.sse);
+    check_customer_key(sse_set_of(upload->sse), request_.sse);
   if (verb == Verb::kComplete) return complete(*upload);
   if (verb == Verb::kAbort) return after_.erase_upload(request_.key, request_.id);
   if (verb == Verb::kPutPart) return put_part(*upload);
@@ -78,7 +78,7 @@ void Evaluation::complete(const Upload& upload) {
     if (part == upload.parts.end()) continue;
     refuse_if(&named != &request_.parts.back() && part->second.bytes.length() < kPartBytesMin,
               Status::kPartTooSmall);
-    refuse_if(before_.default_sse != Sse::kNone && part->second.sses == only(Sse::kNone) &&
+    refuse_if(before_.default_sse != Sse::kNone && part->second.sses == sse_set_of(Sse::kNone) &&
                   part->second.bytes.length() > 0,
               Status::kInvalidPart);
     object.sses |= part->second.sses;

@@ -48,7 +48,9 @@ class Series {
 
   // Returns nothing if no client was active in the window.
   std::optional<ServiceMeasure> measure(TimeWindow window) const;
-  std::optional<ServiceMeasure> calm() const { return measure({.until = first_fault_}); }
+  std::optional<ServiceMeasure> baseline_measure() const {
+    return measure({.until = first_fault_});
+  }
 
  private:
   struct Entry {

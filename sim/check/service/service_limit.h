@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 
 struct ServiceLimit {
-  enum class During : uint8_t { kRun, kCalm, kFaults, kRecovery };
+  enum class During : uint8_t { kRun, kBaseline, kFaults, kRecovery };
   During during = During::kRun;
   std::optional<Duration> fault_at;     // replaces `during`: the faults planned for this time
   std::optional<Duration> from, until;  // optional bounds that narrow the window

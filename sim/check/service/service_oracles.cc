@@ -26,12 +26,12 @@ std::vector<TimeWindow> whole_windows(const ServiceRecord& record, const Service
   } else if (limit.during == During::kRecovery) {
     if (const auto recovery = record.recovery()) windows.push_back(*recovery);
   } else {
-    windows.push_back({.until = limit.during == During::kCalm ? record.first_fault() : kNever});
+    windows.push_back({.until = limit.during == During::kBaseline ? record.first_fault() : kNever});
   }
   return windows;
 }
 
-std::vector<TimeWindow> judged_windows(const ServiceRecord& record, const ServiceLimit& limit) {
+std::vector<TimeWindow> checked_windows(const ServiceRecord& record, const ServiceLimit& limit) {
   std::vector<TimeWindow> windows = whole_windows(record, limit);
   std::erase_if(windows, [](const TimeWindow& window) { return window.from == kNever; });
   for (TimeWindow& window : windows) {
@@ -58,7 +58,7 @@ Duration election_length(const ServiceRecord& record, const ServiceMeasure& foun
 }
 
 // Checks one measurement against one service limit.
-class LimitJudge {
+class LimitChecker {
  public:
   struct Subject {
     size_t number;    // the limit's index in `expect.service`
@@ -67,18 +67,18 @@ class LimitJudge {
     std::optional<ServiceMeasure> calm;
     Duration election;
   };
-  LimitJudge(Subject subject, Violations& violations)
+  LimitChecker(Subject subject, Violations& violations)
       : subject_(std::move(subject)), violations_(violations) {}
 
-  void judge(const ServiceLimit& limit) {
+  void check_limit(const ServiceLimit& limit) {
     const ServiceMeasure& found = subject_.found;
     const ServiceMeasure calm = subject_.calm.value_or(ServiceMeasure());
-    judge_rate(limit, calm);
-    judge_latency("median", found.median, limit.median_max);
-    judge_latency("p99", found.p99, limit.p99_max);
-    judge_growth("median", found.median, calm.median, limit.median_percent_max);
-    judge_growth("p99", found.p99, calm.p99, limit.p99_percent_max);
-    judge_pause(limit);
+    check_rate(limit, calm);
+    check_latency("median", found.median, limit.median_max);
+    check_latency("p99", found.p99, limit.p99_max);
+    check_growth("median", found.median, calm.median, limit.median_percent_max);
+    check_growth("p99", found.p99, calm.p99, limit.p99_percent_max);
+    check_pause(limit);
     if (limit.refused_max && found.refused > *limit.refused_max)
       report("refused_max", std::to_string(*limit.refused_max),
              fmt::format("{} operations were refused", found.refused));
@@ -88,13 +88,13 @@ class LimitJudge {
   }
 
  private:
-  void judge_rate(const ServiceLimit& limit, const ServiceMeasure& calm) {
+  void check_rate(const ServiceLimit& limit, const ServiceMeasure& calm) {
     const double rate = subject_.found.rate;
     if (limit.rate_min && rate < static_cast<double>(*limit.rate_min))
       report("rate_min", std::to_string(*limit.rate_min),
              fmt::format("{:.1f} operations a second were served", rate));
     if (!limit.rate_percent_min) return;
-    if (!calm.can_be_compared_with(subject_.found)) return lacks_calm("rate_percent_min");
+    if (!calm.can_be_compared_with(subject_.found)) return lacks_baseline("rate_percent_min");
     const double percent = 100 * rate / calm.rate;
     if (percent < static_cast<double>(*limit.rate_percent_min))
       report("rate_percent_min", fmt::format("{} %", *limit.rate_percent_min),
@@ -102,18 +102,18 @@ class LimitJudge {
                          rate, percent, calm.rate));
   }
 
-  void judge_latency(std::string_view name, std::optional<Duration> latency,
+  void check_latency(std::string_view name, std::optional<Duration> latency,
                      std::optional<Duration> most) {
     if (!most || (latency && *latency <= *most)) return;
     if (lacks_latency(fmt::format("{}_max", name))) return;
     report(fmt::format("{}_max", name), limit_text(*most), latency_words(name, latency));
   }
 
-  void judge_growth(std::string_view name, std::optional<Duration> latency,
+  void check_growth(std::string_view name, std::optional<Duration> latency,
                     std::optional<Duration> calm, std::optional<uint64_t> percent) {
     if (!percent) return;
     const std::string member = fmt::format("{}_percent_max", name);
-    if (!calm) return lacks_calm(member);
+    if (!calm) return lacks_baseline(member);
     if (lacks_latency(member)) return;
     if (latency && *latency * 100.0 <= *calm * static_cast<double>(*percent)) return;
     report(member, fmt::format("{} %", *percent),
@@ -121,7 +121,7 @@ class LimitJudge {
                        latency_text(*calm)));
   }
 
-  void judge_pause(const ServiceLimit& limit) {
+  void check_pause(const ServiceLimit& limit) {
     const ServiceMeasure& found = subject_.found;
     const std::string words = "a client was not served for " + latency_text(found.pause);
     if (limit.pause_max && found.pause > *limit.pause_max)
@@ -166,7 +166,7 @@ class LimitJudge {
     return true;
   }
 
-  void lacks_calm(std::string_view member) {
+  void lacks_baseline(std::string_view member) {
     violations_.add({.oracle = Oracle::kSituation,
                      .expectation = fmt::format("service[{}].{}", subject_.number, member)},
                     "{} had too few operations to compare; the calm time and the window must each "
@@ -179,7 +179,7 @@ class LimitJudge {
 };
 
 // Returns the clients to check. An empty name stands for all clients together.
-std::set<std::string_view> judged_clients(const ServiceRecord& record, const ServiceLimit& limit) {
+std::set<std::string_view> checked_clients(const ServiceRecord& record, const ServiceLimit& limit) {
   if (!limit.each_client) return {""};
   std::set<std::string_view> clients;
   for (const Sample& sample : record.samples)
@@ -194,9 +194,9 @@ Duration check_service(const ServiceRecord& record, std::span<const ServiceLimit
   Duration judged{};
   for (size_t number = 0; number < limits.size(); ++number) {
     const ServiceLimit& limit = limits[number];
-    const std::vector<TimeWindow> windows = judged_windows(record, limit);
+    const std::vector<TimeWindow> windows = checked_windows(record, limit);
     Duration longest{};
-    for (const std::string_view client : judged_clients(record, limit)) {
+    for (const std::string_view client : checked_clients(record, limit)) {
       const Series series(record.samples, {limit.operation, client}, record.first_fault());
       std::string who(client.empty() ? "the clients" : client);
       if (!limit.operation.empty()) who += fmt::format(" ({})", limit.operation);
@@ -206,9 +206,10 @@ Duration check_service(const ServiceRecord& record, std::span<const ServiceLimit
         if (!found) continue;
         const bool asked = found->served + found->refused + found->unknown > 0 || found->pause > 0s;
         if (asked) length += found->window.until - found->window.from;
-        LimitJudge({number, who, *found, series.calm(), election_length(record, *found)},
-                   violations)
-            .judge(limit);
+        LimitChecker(
+            {number, who, *found, series.baseline_measure(), election_length(record, *found)},
+            violations)
+            .check_limit(limit);
       }
       longest = std::max(longest, length);
     }

@@ -49,7 +49,7 @@ ServiceTable ServiceTable::of(const ServiceRecord& record) {
   for (const Sample& sample : record.samples) kinds.insert(sample.kind);
   for (const std::string_view kind : kinds) {
     const Series series(record.samples, {.kind = kind}, record.first_fault());
-    const auto calm = series.calm();
+    const auto calm = series.baseline_measure();
     for (size_t i = 0; i < windows.size(); ++i)
       if (const auto found = windows[i] ? series.measure(*windows[i]) : std::nullopt)
         table.rows[i].kinds.emplace(kind.empty() ? kAllKinds : kind, table_values(*found, calm));

@@ -34,7 +34,7 @@ class SnapshotRowCheck {
     for (auto at = then_.local().tree().seek(keys.begin); at.valid() && at.key() < keys.end;
          at.next())
       expected.emplace(at.key(), at.value());
-    if (found != expected) wrong(path, "has other names");
+    if (found != expected) report_mismatch(path, "has other names");
     for (const auto& [key, value] : expected) {
       const metadata::DentryRow entry = *metadata::decode_dentry(value, id);
       const std::string below = path + '/' + key.substr(keys.begin.size());
@@ -53,7 +53,7 @@ class SnapshotRowCheck {
                                   [slot](auto* group) { return group->local().owns_slot(slot); });
   }
 
-  void wrong(const std::string& path, std::string_view fault) {
+  void report_mismatch(const std::string& path, std::string_view fault) {
     violations_.add(Oracle::kTreeSnapshot, "in snapshot {} of {}, {:?} {} than at its moment",
                     record_.number, record_.path, path, fault);
   }
@@ -61,7 +61,7 @@ class SnapshotRowCheck {
   void compare(const std::string& key, Slot slot, const std::string& path) {
     if (row_at(owner(slot).local(), record_.number, key).value !=
         then_.local().tree().find(key).value_or(""))
-      wrong(path, "has another row");
+      report_mismatch(path, "has another row");
   }
 
   // Returns the storage policy that the snapshot shows. A conversion may have lowered it.
@@ -73,7 +73,7 @@ class SnapshotRowCheck {
         metadata::decode<metadata::FileRow>(row_at(owner(slot).local(), record_.number, key).value);
     if (now && then.block_count() > 0 && now->policy.is_weaker_than(then.policy)) {
       then.policy = now->policy;
-      if (then != *now) wrong(path, "has another row");
+      if (then != *now) report_mismatch(path, "has another row");
     } else {
       compare(key, slot, path);
     }

@@ -7,7 +7,7 @@
 
 namespace dogfs::sim {
 
-void LossWatch::look(const Holdings& holdings, Instant now) {
+void LossWatch::look(const StoredShards& holdings, Instant now) {
   const auto before = std::exchange(losses_, {});
   for (const auto& [block, holding] : holdings) {
     const auto held =
@@ -32,7 +32,7 @@ std::optional<Instant> LossWatch::lost_at(const metadata::StateMachine& state,
   return earliest;
 }
 
-void LossWatch::judge(Violations& violations) const {
+void LossWatch::find_violations(Violations& violations) const {
   const auto first =
       std::ranges::min_element(losses_, {}, [](const auto& loss) { return loss.second.since; });
   if (first == losses_.end()) return;

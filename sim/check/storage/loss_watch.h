@@ -8,19 +8,19 @@
 
 #include "core/base/time.h"
 #include "core/namespace/state_machine.h"
-#include "sim/check/storage/holdings.h"
+#include "sim/check/storage/stored_shards.h"
 #include "sim/check/violation.h"
 
 namespace dogfs::sim {
 
 class LossWatch {
  public:
-  void look(const Holdings& holdings, Instant now);
+  void look(const StoredShards& holdings, Instant now);
   // Returns when the file first lost a block, or nothing if no block is lost.
   std::optional<Instant> lost_at(const metadata::StateMachine& state,
                                  const std::string& path) const;
   // Reports kDurability for the block that was lost first.
-  void judge(Violations& violations) const;
+  void find_violations(Violations& violations) const;
 
  private:
   struct Loss {

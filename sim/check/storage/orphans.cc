@@ -27,10 +27,10 @@ std::vector<Orphan> find_orphans(const metadata::StateMachine& state,
   return orphans;
 }
 
-void check_orphans_deleted(const std::vector<Orphan>& orphans, Duration calm_for,
+void check_orphans_deleted(const std::vector<Orphan>& orphans, Duration fault_free_for,
                            Violations& violations) {
   for (const Orphan& orphan : orphans)
-    violations.add({.oracle = Oracle::kSpace, .limit = limit_text(calm_for)},
+    violations.add({.oracle = Oracle::kSpace, .limit = limit_text(fault_free_for)},
                    "{} is an orphan on {}, and was not deleted: {}", chunk::describe(orphan.name),
                    orphan.server,
                    orphan.has_row ? "its row names another place" : "its block has no row");

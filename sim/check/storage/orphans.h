@@ -24,8 +24,9 @@ struct Orphan {
 std::vector<Orphan> find_orphans(const metadata::StateMachine& state,
                                  const std::vector<const DurableDisk*>& disks);
 
-// Reports kSpace for each orphan. Faults ended `calm_for` ago, which is enough to delete them all.
-void check_orphans_deleted(const std::vector<Orphan>& orphans, Duration calm_for,
+// Reports kSpace for each orphan. Faults ended `fault_free_for` ago, which is enough to delete them
+// all.
+void check_orphans_deleted(const std::vector<Orphan>& orphans, Duration fault_free_for,
                            Violations& violations);
 
 }  // namespace dogfs::sim

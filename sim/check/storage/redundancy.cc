@@ -5,7 +5,7 @@
 
 #include "core/namespace/store/tables.h"
 #include "core/placement/reserve.h"
-#include "core/placement/room.h"
+#include "core/placement/space_level.h"
 
 namespace dogfs::sim {
 namespace {
@@ -17,10 +17,10 @@ using placement::NodeState;
 
 // Repair goes by the last heartbeat, and the map may lag behind it by an eighth of the free bytes.
 bool takes_moved_shard(const placement::Node& node, uint64_t bytes) {
-  constexpr auto kUse = placement::RoomUse::kRepair;
-  const uint64_t unrecorded = placement::free_for(node, kUse) / 8;
+  constexpr auto kUse = placement::SpaceUse::kRepair;
+  const uint64_t unrecorded = placement::free_bytes_for(node, kUse) / 8;
   return placement::takes_shards(node) &&
-         placement::room_on(node, bytes, kUse, unrecorded) != placement::Room::kNone;
+         placement::space_level_on(node, bytes, kUse, unrecorded) != placement::SpaceLevel::kNone;
 }
 
 // Live servers that have a shard of the block, or free space for one.
@@ -52,7 +52,7 @@ std::string shards_of(const BlockRow& row) {
 
 }  // namespace
 
-uint32_t fewest_together(const ServersByDomain& servers, uint32_t shards) {
+uint32_t min_shards_per_domain(const ServersByDomain& servers, uint32_t shards) {
   for (uint32_t most = 1; most < shards; ++most) {
     uint32_t room = 0;
     for (const auto& [zone, count] : servers) room += std::min(count, most);
@@ -61,7 +61,7 @@ uint32_t fewest_together(const ServersByDomain& servers, uint32_t shards) {
   return shards;
 }
 
-std::string lack_of(const BlockRow& row, const ClusterMap& map) {
+std::string missing_redundancy_of(const BlockRow& row, const ClusterMap& map) {
   if (row.state != metadata::BlockState::kSealed || row.has_log()) return "";
   std::set<NodeId> holders;
   ServersByDomain shards;
@@ -77,7 +77,7 @@ std::string lack_of(const BlockRow& row, const ClusterMap& map) {
   }
   const uint64_t shard_bytes = row.length / std::max(1u, row.policy.data_shards());
   const uint32_t allowed =
-      fewest_together(live_servers(map, holders, shard_bytes), row.policy.width());
+      min_shards_per_domain(live_servers(map, holders, shard_bytes), row.policy.width());
   for (const auto& [zone, count] : shards)
     if (count > allowed)
       return fmt::format("has {} shards in zone {}, and {} would do", count, zone, allowed);
@@ -90,7 +90,7 @@ std::string find_lack(const metadata::StateMachine& state) {
     const auto parsed = metadata::key::parse(at.key());
     if (!parsed || parsed->tag != metadata::Tag::kBlock) continue;
     const BlockRow row = *state.tables().block(BlockId(parsed->id));
-    const std::string lack = lack_of(row, state.cluster_map());
+    const std::string lack = missing_redundancy_of(row, state.cluster_map());
     if (!lack.empty()) return fmt::format("block {} {}: {}", parsed->id, lack, shards_of(row));
   }
   return "";

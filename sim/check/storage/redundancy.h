@@ -15,10 +15,10 @@ namespace dogfs::sim {
 using ServersByDomain = std::map<std::string, uint32_t>;
 
 // Returns how many of a block's shards the fullest failure domain holds under the best spread.
-uint32_t fewest_together(const ServersByDomain& servers, uint32_t shards);
+uint32_t min_shards_per_domain(const ServersByDomain& servers, uint32_t shards);
 
 // Describes the block's missing redundancy, or returns "" if it has full redundancy.
-std::string lack_of(const metadata::BlockRow& row, const placement::ClusterMap& map);
+std::string missing_redundancy_of(const metadata::BlockRow& row, const placement::ClusterMap& map);
 
 // Describes the first block that lacks redundancy, or returns "". Skips garbage blocks and append
 // logs.

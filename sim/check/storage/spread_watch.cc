@@ -9,7 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/placement/failure_domains.h"
-#include "core/placement/room.h"
+#include "core/placement/space_level.h"
 #include "sim/check/storage/redundancy.h"
 
 namespace dogfs::sim {
@@ -27,19 +27,19 @@ struct Domains {
   uint32_t fewest_possible() const {
     uint32_t total = 0;
     for (const auto& [name, count] : shards) total += count;
-    return fewest_together(servers, total);
+    return min_shards_per_domain(servers, total);
   }
 };
 
-uint32_t most_in_one(const ServersByDomain& counts) {
+uint32_t most_shards_in_one_domain(const ServersByDomain& counts) {
   return counts.empty() ? 0 : std::ranges::max(counts | std::views::values);
 }
 
-bool could_take(const placement::Node& node, const Placing& placing) {
+bool could_take(const placement::Node& node, const PlacementEvent& placing) {
   return node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive &&
          std::ranges::count(placing.avoid, node.id) == 0 &&
-         placement::room_on(node, placing.bytes, placement::RoomUse::kNewData) ==
-             placement::Room::kAmple;
+         placement::space_level_on(node, placing.bytes, placement::SpaceUse::kNewData) ==
+             placement::SpaceLevel::kAmple;
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
     for (const metadata::PlacedBlock& block : reply->blocks) bytes += block.length;
     const auto* allocate = std::get_if<metadata::AllocateBlocks>(&operation);
     for (const metadata::PlacedBlock& block : reply->blocks) {
-      Placing placing{.bytes = bytes};
+      PlacementEvent placing{.bytes = bytes};
       // Only stand-in replicas avoid the servers that have failed their writer.
       if (const auto row = tables.block(block.block); allocate && row && row->stands_in_for)
         placing.avoid = allocate->failed;
@@ -82,13 +82,13 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
 }
 
 // A later reply that repeats the block's placement is not checked against the newer cluster map.
-void SpreadWatch::take(const metadata::PlacedBlock& block, Placing placing,
+void SpreadWatch::take(const metadata::PlacedBlock& block, PlacementEvent placing,
                        const placement::ClusterMap& map) {
   const auto [known, fresh] = placed_.try_emplace({block.block, block.generation});
   if (!fresh) return;
   placing.block = block.block;
   for (const metadata::PlacedShard& shard : block.shards) placing.servers.push_back(shard.node);
-  known->second = {placing.servers, judge(placing, map), block.length};
+  known->second = {placing.servers, check_placement(placing, map), block.length};
 }
 
 void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
@@ -98,9 +98,9 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
   // A repeated commit may come after a repair.
   if (placed == placed_.end() || placed->second.servers.empty() || !row) return;
   const std::vector<NodeId> before = std::exchange(placed->second.servers, {});
-  Placing placing{.block = block.block,
-                  .bytes = std::max<uint64_t>(block.length, placed->second.bytes),
-                  .in_zone_before = placed->second.in_zone};
+  PlacementEvent placing{.block = block.block,
+                         .bytes = std::max<uint64_t>(block.length, placed->second.bytes),
+                         .in_zone_before = placed->second.in_zone};
   bool moved = false;
   for (const metadata::ShardRow& shard : row->shards) {
     if (!shard.durable) continue;
@@ -115,10 +115,11 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
   if (const auto newest = newest_at_choice_.find(block.block); newest != newest_at_choice_.end())
     for (const auto& [id, node] : tables.map().nodes())
       if (id > newest->second) placing.avoid.push_back(id);
-  if (moved) judge(placing, tables.map());
+  if (moved) check_placement(placing, tables.map());
 }
 
-uint32_t SpreadWatch::judge(const Placing& placing, const placement::ClusterMap& map) {
+uint32_t SpreadWatch::check_placement(const PlacementEvent& placing,
+                                      const placement::ClusterMap& map) {
   Domains zones;
   std::map<std::string, Domains> machines;  // by zone
   for (const auto& [id, node] : map.nodes()) {
@@ -143,8 +144,8 @@ uint32_t SpreadWatch::judge(const Placing& placing, const placement::ClusterMap&
   const uint32_t allowed = std::max(zones.fewest_possible(), placing.in_zone_before);
   demand(zones, allowed);
   for (const auto& [zone, within] : machines) demand(within, within.fewest_possible());
-  with_choice_ += most_in_one(zones.servers) > allowed ? 1 : 0;
-  return most_in_one(zones.shards);
+  with_choice_ += most_shards_in_one_domain(zones.servers) > allowed ? 1 : 0;
+  return most_shards_in_one_domain(zones.shards);
 }
 
 void SpreadWatch::count(Tally& tally) const {

@@ -20,7 +20,7 @@
 
 namespace dogfs::sim {
 
-struct Placing {
+struct PlacementEvent {
   BlockId block;
   std::vector<NodeId> servers;     // the servers that get one shard each
   uint64_t bytes = 0;              // the most bytes that this log entry may reserve on one server
@@ -35,7 +35,7 @@ class SpreadWatch {
   // `tables` belong to the group that has just applied the command.
   void follow(const CommittedCommand& committed, const metadata::Tables& tables);
   // Reports kSpread for a bad placement. Returns the most shards that one zone has.
-  uint32_t judge(const Placing& placing, const placement::ClusterMap& map);
+  uint32_t check_placement(const PlacementEvent& placing, const placement::ClusterMap& map);
   void count(Tally& tally) const;
 
  private:
@@ -45,7 +45,8 @@ class SpreadWatch {
     uint64_t bytes = 0;  // as allocated; spares need this much space even if the block is shorter
   };
 
-  void take(const metadata::PlacedBlock& block, Placing placing, const placement::ClusterMap& map);
+  void take(const metadata::PlacedBlock& block, PlacementEvent placing,
+            const placement::ClusterMap& map);
   void take_commit(const metadata::CommittedBlock& block, const metadata::Tables& tables);
 
   Violations& violations_;

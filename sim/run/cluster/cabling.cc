@@ -21,7 +21,7 @@ void link_all_hosts(World& world, const NetworkShape& network) {
 
 }  // namespace
 
-void lay_cables(World& world, const Scenario& scenario) {
+void configure_network(World& world, const Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   NetworkOptions options;
   options.latency_max = shape.latency_max;

@@ -9,6 +9,6 @@ namespace dogfs::sim {
 class World;
 
 // Hosts that are added later, such as those of operators, are near all others.
-void lay_cables(World& world, const Scenario& scenario);
+void configure_network(World& world, const Scenario& scenario);
 
 }  // namespace dogfs::sim

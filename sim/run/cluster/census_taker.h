@@ -13,10 +13,10 @@
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/history.h"
 #include "sim/check/storage/compaction_watch.h"
-#include "sim/check/storage/holdings.h"
 #include "sim/check/storage/replacement.h"
 #include "sim/check/storage/shard_census.h"
 #include "sim/check/storage/space_census.h"
+#include "sim/check/storage/stored_shards.h"
 
 namespace dogfs::sim {
 
@@ -48,7 +48,7 @@ class CensusTaker {
     return shadow_;
   }
   // Returns the servers whose disks really store each block's shards.
-  Holdings holdings() { return take_holdings(state(), disks_); }
+  StoredShards holdings() { return scan_stored_shards(state(), disks_); }
   // The trash clock of the group that is furthest behind; UINT64_MAX if entries are unknown.
   uint64_t earliest_trash_clock();
   // Whether no pack block in the committed metadata needs compaction.

@@ -346,7 +346,7 @@ void Cluster::restart_if_ended(Host& host) {
   const bool joins = server.token && certified_trust(host) == nullptr;
   const bool revoked = server.exposed && (server.role == trust::Role::kChunk || joins);
   if (!blank_.contains(host.name()) && host.mounted() && !troubled && !revoked &&
-      !builds_.is_left_behind(host.name()))
+      !builds_.has_outdated_build(host.name()))
     unexplained_ends_.push_back(host.name());
   trouble_seen_[host.name()] = trouble;
   changed_();

@@ -17,12 +17,12 @@
 #include "core/env/network.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
-#include "sim/check/service/turn_watch.h"
-#include "sim/run/cluster/builds.h"
+#include "sim/check/service/row_budget_watch.h"
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/cluster/machines.h"
 #include "sim/run/cluster/master_key_files.h"
 #include "sim/run/cluster/raft_watch.h"
+#include "sim/run/cluster/server_builds.h"
 #include "sim/run/scenario/scenario.h"
 #include "sim/world/host.h"
 
@@ -86,8 +86,8 @@ class Cluster final : public Machines {
   const std::map<Instant, Duration>& skips() const { return skips_; }
 
   const ClusterShape& shape() const { return shape_; }
-  TurnWatch& turns() { return turns_; }
-  Builds& builds() { return builds_; }
+  RowBudgetWatch& turns() { return turns_; }
+  ServerBuilds& builds() { return builds_; }
   Keyring& keyring() { return keyring_; }
   const Keyring& keyring() const { return keyring_; }
   const std::vector<Host*>& metadata() const { return metadata_; }
@@ -164,10 +164,10 @@ class Cluster final : public Machines {
 
   World& world_;
   const ClusterShape shape_;
-  Builds builds_{shape_};
+  ServerBuilds builds_{shape_};
   bool groups_await_upgrade_ = shape_.groups.upgrade_at.has_value();
   RaftWatch& watch_;
-  TurnWatch turns_;
+  RowBudgetWatch turns_;
   Keyring keyring_;
   std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;
   std::set<std::string> restarting_;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kLookForToken = 20ms;
 
-crypto::Key drawn_key(Random random) {
+crypto::Key generate_random_key(Random random) {
   crypto::Key key{};
   for (uint8_t& byte : key) byte = static_cast<uint8_t>(random.next());
   return key;
@@ -34,12 +34,12 @@ Keyring::Keyring(World& world, const ClusterShape& shape)
       capability_period_(shape.capability_period),
       issues_tokens_(shape.security == Security::kRequired) {
   if (!secure()) return;
-  auto made = trust::Foundation::make(drawn_key(world.random("cluster secret")),
-                                      drawn_key(world.random("authority")), root().access_key,
-                                      root().secret);
+  auto made = trust::BootstrapSecrets::make(generate_random_key(world.random("cluster secret")),
+                                            generate_random_key(world.random("authority")),
+                                            root().access_key, root().secret);
   CHECK(made, "{}", made.error());
-  foundation_ = std::move(*made);
-  world.on_boot([this](Host& host, Env& env) { equip(host, env); });
+  bootstrap_secrets_ = std::move(*made);
+  world.on_boot([this](Host& host, Env& env) { install_credentials(host, env); });
 }
 
 trust::ClientCredentials Keyring::root() { return credentials_of("root"); }
@@ -68,13 +68,14 @@ void Keyring::expose(const std::string& server) {
     found->second.exposed = true;
 }
 
-void Keyring::equip(const Host& host, Env& env) const {
+void Keyring::install_credentials(const Host& host, Env& env) const {
   if (servers_.contains(host.name())) return;
   const auto assigned = assigned_.find(host.name());
   trust::ClientCredentials credentials = assigned == assigned_.end() ? root() : assigned->second;
   credentials.follows |= security_ == Security::kMoved;
   // Half of the clients have a profile with the fingerprint; the others rely on their endorsement.
-  if (host.random("profile").chance(1, 2)) credentials.authorities = {foundation_->fingerprint()};
+  if (host.random("profile").chance(1, 2))
+    credentials.authorities = {bootstrap_secrets_->fingerprint()};
   env.set_trust(trust_of(credentials));
 }
 
@@ -96,7 +97,7 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   const bool is_member = server.role == trust::Role::kMetadata && !may_be_refused &&
                          security_ != Security::kRequired && has_file(server, "identity");
   if (founds && security_ == Security::kRequired)
-    options.foundation = foundation_;
+    options.foundation = bootstrap_secrets_;
   else if (blank && issues_tokens_ && !is_member)
     server.waits = true;
   while (server.waits) co_await env.sleep(kLookForToken);

@@ -13,7 +13,7 @@
 #include "core/env/task.h"
 #include "core/trust/trust.h"
 #include "nodes/server/trust_options.h"
-#include "sim/check/trust/trials.h"
+#include "sim/check/trust/access_attempts.h"
 #include "sim/run/scenario/scenario.h"
 
 namespace dogfs {
@@ -39,7 +39,7 @@ class Keyring {
 
   bool secure() const { return security_ != Security::kOff; }
   // The cluster's original bootstrap secrets. Requires a secure run.
-  const trust::Foundation& foundation() const { return *foundation_; }
+  const trust::BootstrapSecrets& bootstrap_secrets() const { return *bootstrap_secrets_; }
   TrustHistory& history() { return history_; }
   const TrustHistory& history() const { return history_; }
 
@@ -68,12 +68,12 @@ class Keyring {
   void begin_tokens() { issues_tokens_ = true; }
 
  private:
-  void equip(const Host& host, Env& env) const;
+  void install_credentials(const Host& host, Env& env) const;
 
   World& world_;
   const Security security_;
   const Duration capability_period_;
-  std::optional<trust::Foundation> foundation_;
+  std::optional<trust::BootstrapSecrets> bootstrap_secrets_;
   bool issues_tokens_;
   std::map<std::string, Server> servers_;
   std::map<std::string, trust::ClientCredentials> assigned_;

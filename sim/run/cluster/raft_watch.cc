@@ -127,7 +127,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
     leadership.stepped(now, core.log());
     if (core.followers() == nullptr) return;
     for (const auto& [follower, progress] : *core.followers())
-      leadership.believes(now, core.log(), follower, progress.match());
+      leadership.check_follower_progress(now, core.log(), follower, progress.match());
   }
   void note_leading(const raft::Core& core) {
     const GroupId id = core.options().group;
@@ -184,8 +184,8 @@ metadata::RaftObserver* RaftWatch::observer(const std::string& host, Duration ti
   return listener.get();
 }
 
-std::vector<Leaderless> RaftWatch::leaderless() const {
-  std::vector<Leaderless> times = leaderless_;
+std::vector<LeaderlessPeriod> RaftWatch::leaderless() const {
+  std::vector<LeaderlessPeriod> times = leaderless_;
   for (const auto& [id, group] : groups_)
     if (group.led_at) times.push_back({id, *group.led_at, world_.now()});
   return times;

@@ -12,7 +12,7 @@
 
 #include "nodes/metadata/raft/raft_observer.h"
 #include "sim/check/expiry.h"
-#include "sim/check/groups/leaderless.h"
+#include "sim/check/groups/leaderless_period.h"
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/raft/raft_leadership.h"
 #include "sim/check/raft/raft_membership.h"
@@ -59,7 +59,7 @@ class RaftWatch {
   const std::vector<FirstCommit>& order() const { return order_; }
 
   // Returns the longer periods without a leader, from each group's first election until now.
-  std::vector<Leaderless> leaderless() const;
+  std::vector<LeaderlessPeriod> leaderless() const;
 
   // The following callbacks run inside a simulated server.
   // `elected` is called when a member of any group is first seen to lead a term.
@@ -109,7 +109,7 @@ class RaftWatch {
   Violations& violations_;
   std::map<GroupId, Group> groups_;
   std::vector<FirstCommit> order_;
-  std::vector<Leaderless> leaderless_;  // only the periods that have ended
+  std::vector<LeaderlessPeriod> leaderless_;  // only the periods that have ended
   std::map<std::string, Seen> hosts_;
   std::function<void(const raft::Core&)> elected_;
   std::function<void(GroupId)> reconfigured_;

@@ -7,7 +7,7 @@
 namespace dogfs::sim {
 namespace {
 
-nodes::Founding founding_of(const ClusterShape& shape) {
+nodes::Founding bootstrap_settings_of(const ClusterShape& shape) {
   const auto policy = placement::Policy::parse(shape.policy);
   CHECK(policy, "{}", shape.policy);
   const auto version = shape.older_build ? shape.older_build : shape.version;
@@ -22,7 +22,7 @@ nodes::Founding founding_of(const ClusterShape& shape) {
 
 nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape) {
   nodes::MetadataNodeOptions options;
-  options.founding = founding_of(shape);
+  options.founding = bootstrap_settings_of(shape);
   options.deletion.grace = shape.deletion_grace;
   options.deletion.step_entries = shape.removal_step;
   options.rewrites.sparse_for = shape.compact_after;
@@ -42,7 +42,7 @@ nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape) {
   options.raft.reserve_bytes = shape.reserve_bytes;
   options.raft.tail_entries = shape.log_tail.value_or(options.raft.tail_entries);
   if (!shape.scaled) return options;
-  options.repair.survey_every = 5s;
+  options.repair.scan_every = 5s;
   options.report_every = 20s;
   options.groups.hibernate_after = 1s;
   options.groups.gather_pulses_from = 6;  // so that runs cover gathered and direct pulses

@@ -32,7 +32,8 @@ Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name,
   co_return Result<void>();
 }
 
-Task<> insist_on_user(Env& env, nodes::Client& root, std::string name, std::string policy) {
+Task<> create_user_with_retries(Env& env, nodes::Client& root, std::string name,
+                                std::string policy) {
   for (;; co_await env.sleep(200ms)) {
     const auto made = co_await create_user(env, root, name, policy);
     if (made) co_return;

@@ -19,6 +19,7 @@ namespace dogfs::sim {
 // Creates a user with the key Keyring::credentials_of(name) and this access policy (JSON; empty:
 // none). May be retried after any failure.
 Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name, std::string policy);
-Task<> insist_on_user(Env& env, nodes::Client& root, std::string name, std::string policy);
+Task<> create_user_with_retries(Env& env, nodes::Client& root, std::string name,
+                                std::string policy);
 
 }  // namespace dogfs::sim

@@ -34,7 +34,7 @@ std::string victim_and_fault(const Fault& fault) {
                               : fmt::format("{}: {}", fault.victim, fault_in_words(fault));
 }
 
-std::string and_more(size_t faults) {
+std::string and_more_text(size_t faults) {
   return faults > 1 ? fmt::format(", and {} more", faults - 1) : "";
 }
 
@@ -45,11 +45,11 @@ size_t FaultLog::begin(const Fault& fault, Instant now) {
   return strikes_.size() - 1;
 }
 
-TimeWindow FaultLog::window_of(const Strike& strike) const {
+TimeWindow FaultLog::window_of(const InjectedFault& strike) const {
   if (strike.time.until > strike.time.from) return strike.time;
   const Instant healed(scenario_.faults_until);
   TimeWindow window{strike.time.from, strike.time.from < healed ? healed : kNever};
-  for (const Strike& other : strikes_)
+  for (const InjectedFault& other : strikes_)
     if (other.time.from > window.from && other.fault.at != strike.fault.at)
       window.until = std::min(window.until, other.time.from);
   return window;
@@ -58,7 +58,7 @@ TimeWindow FaultLog::window_of(const Strike& strike) const {
 void FaultLog::add(const Fault& fault, FaultWindow& window, ServiceRecord& record) const {
   bool came = false;
   bool effect = false;
-  for (const Strike& strike : strikes_) {
+  for (const InjectedFault& strike : strikes_) {
     if (strike.fault != fault) continue;
     came = true;
     effect = effect || strike.effect;
@@ -83,13 +83,13 @@ void FaultLog::describe_in(ServiceRecord& record) const {
     if (times.size() > 1) window.name += fmt::format(", {} times", times.size());
     const size_t entries_of_each = faults.front()->every ? 1 : times.size();
     window.name +=
-        ", " + victim_and_fault(*faults.front()) + and_more(faults.size() / entries_of_each);
+        ", " + victim_and_fault(*faults.front()) + and_more_text(faults.size() / entries_of_each);
     for (const Fault* fault : faults) add(*fault, window, record);
     record.faults.push_back(std::move(window));
   }
   if (scenario_.lasting.empty()) return;
   FaultWindow window{.name = "lasting, " + victim_and_fault(scenario_.lasting.front()) +
-                             and_more(scenario_.lasting.size()),
+                             and_more_text(scenario_.lasting.size()),
                      .planned = {scenario_.faults_until},
                      .time = {}};
   for (const Fault& fault : scenario_.lasting) add(fault, window, record);

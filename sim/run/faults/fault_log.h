@@ -28,16 +28,16 @@ class FaultLog {
   void describe_in(ServiceRecord& record) const;
 
  private:
-  struct Strike {
+  struct InjectedFault {
     Fault fault;
     TimeWindow time;
     bool effect = true;
   };
-  TimeWindow window_of(const Strike& strike) const;
+  TimeWindow window_of(const InjectedFault& strike) const;
   void add(const Fault& fault, FaultWindow& window, ServiceRecord& record) const;
 
   const Scenario& scenario_;
-  std::vector<Strike> strikes_;
+  std::vector<InjectedFault> strikes_;
 };
 
 }  // namespace dogfs::sim

@@ -15,8 +15,8 @@
 #include "core/raft/types.h"
 #include "sim/check/availability.h"
 #include "sim/check/floors.h"
-#include "sim/run/faults/aimed_faults.h"
 #include "sim/run/faults/link_faults.h"
+#include "sim/run/faults/targeted_faults.h"
 #include "sim/run/faults/upgrade_operator.h"
 #include "sim/run/scenario/scenario.h"
 
@@ -123,7 +123,7 @@ class Injector {
   const Scenario& scenario_;
   Random random_;
   Host* damaged_;  // the only chunk server whose durable data may be damaged
-  AimedFaults aimed_;
+  TargetedFaults aimed_;
   LinkFaults links_{world_};
   UpgradeOperator upgrades_{cluster_, watch_, scenario_};
   Host* blank_ = nullptr;  // once chosen, the only metadata server whose disk may be damaged

@@ -19,21 +19,21 @@ std::function<void()> LinkFaults::begin(const Fault& fault, Host& host, std::vec
   const auto in = std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = fault.amount});
   const auto out = std::make_shared<Bottleneck>(*in);
   // A change wakes connections, so its order must not depend on the hosts' memory addresses.
-  std::vector<Way> ways;
+  std::vector<DirectedLink> ways;
   for (const Host* peer : peers) {
     if (fault.direction != Direction::kOut) active->ways[ways.emplace_back(peer, &host)] = in;
     if (fault.direction != Direction::kIn) active->ways[ways.emplace_back(&host, peer)] = out;
   }
-  for (const Way& way : ways) apply(way);
+  for (const DirectedLink& way : ways) apply(way);
   return [this, active, ways] {
     active_.erase(active);
-    for (const Way& way : ways) apply(way);
+    for (const DirectedLink& way : ways) apply(way);
   };
 }
 
-void LinkFaults::apply(const Way& way) {
+void LinkFaults::apply(const DirectedLink& way) {
   std::map<FaultKind, uint64_t> worst;
-  LinkTrouble trouble;
+  LinkImpairment trouble;
   for (const Active& active : active_) {
     const auto found = active.ways.find(way);
     if (found == active.ways.end()) continue;

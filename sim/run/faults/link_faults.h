@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/run/scenario/scenario.h"
-#include "sim/world/link_trouble.h"
+#include "sim/world/link_impairment.h"
 
 namespace dogfs::sim {
 
@@ -27,14 +27,15 @@ class LinkFaults {
   std::function<void()> begin(const Fault& fault, Host& host, std::vector<Host*> peers);
 
  private:
-  using Way = std::pair<const Host*, const Host*>;  // one direction of a link: sender, receiver
+  using DirectedLink =
+      std::pair<const Host*, const Host*>;  // one direction of a link: sender, receiver
   struct Active {
     FaultKind kind;
     uint64_t amount;
-    std::map<Way, std::shared_ptr<Bottleneck>> ways;
+    std::map<DirectedLink, std::shared_ptr<Bottleneck>> ways;
   };
 
-  void apply(const Way& way);
+  void apply(const DirectedLink& way);
 
   World& world_;
   std::list<Active> active_;

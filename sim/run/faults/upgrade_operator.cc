@@ -6,7 +6,7 @@
 
 #include "nodes/client/group_admin.h"
 #include "sim/run/cluster/cluster.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/cluster/raft_watch.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -31,12 +31,13 @@ void UpgradeOperator::ask_for_upgrade() {
   cluster_.builds().upgrade_asked();
   Host& host = cluster_.world().add_host(fmt::format("upgrade-operator-{}", number), {});
   host.set_main([this](Env& env) {
-    return work_at_desk(env, cluster_.client_options(), [this](Desk desk) { return ask(desk); });
+    return run_as_operator(env, cluster_.client_options(),
+                           [this](OperatorClients desk) { return ask(desk); });
   });
   host.boot();
 }
 
-Task<> UpgradeOperator::ask(Desk desk) {
+Task<> UpgradeOperator::ask(OperatorClients desk) {
   const std::set<std::string> before = older_members();
   const auto plan = co_await desk.admin.upgrade(false);
   cluster_.world().trace().act("operator", "asked for an upgrade: {}",
@@ -66,7 +67,7 @@ std::set<std::string> UpgradeOperator::older_members() const {
 void UpgradeOperator::heal() {
   for (const auto* hosts : {&cluster_.metadata(), &cluster_.chunk()})
     for (Host* host : *hosts) {
-      if (!cluster_.builds().is_left_behind(host->name())) continue;
+      if (!cluster_.builds().has_outdated_build(host->name())) continue;
       cluster_.builds().install(host->name(), false);
       cluster_.restart(*host);
     }

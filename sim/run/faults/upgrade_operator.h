@@ -17,7 +17,7 @@ namespace dogfs::sim {
 class Cluster;
 class Host;
 class RaftWatch;
-struct Desk;
+struct OperatorClients;
 
 class UpgradeOperator {
  public:
@@ -36,7 +36,7 @@ class UpgradeOperator {
   void count(Tally& tally) const;
 
  private:
-  Task<> ask(Desk desk);
+  Task<> ask(OperatorClients desk);
   std::set<std::string> older_members() const;
 
   Cluster& cluster_;

@@ -12,9 +12,9 @@
 #include "sim/check/service/service_record.h"
 #include "sim/run/cluster/cabling.h"
 #include "sim/run/faults/fault_watch.h"
-#include "sim/run/faults/hold_ups.h"
+#include "sim/run/faults/stalls.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/witness/witness.h"
+#include "sim/run/runner/witness/run_observer.h"
 #include "sim/run/workloads/workloads.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -51,14 +51,14 @@ class Run {
         faults_(world_, injector_, scenario_, [this] { judge_alarms(); }),
         witness_(cluster_, watch_, options, true) {
     witness_.watch(injector_);
-    witness_.on_calm([this] {
+    witness_.on_faults_stopped([this] {
       injector_.withhold();
-      workloads_.cut_short();
+      workloads_.stop_early();
     });
     witness_.on_end([this](Recording& recording) { workloads_.record(recording); });
     cluster_.master_key_files().on_keyless([this] { injector_.note_by_hand(); });
     if (options.trace) trace_with_marks();
-    lay_cables(world_, scenario);
+    configure_network(world_, scenario);
   }
 
   RunResult run(uint64_t seed) {
@@ -127,7 +127,7 @@ class Run {
     if (!take(workloads_.starting())) return false;
     injector_.start();
     if (scenario_.within_budget && scenario_.cluster.buggify)
-      draw_hold_ups(cluster_, Instant(scenario_.faults_until));
+      schedule_random_stalls(cluster_, Instant(scenario_.faults_until));
     workloads_.faults_begin();
     if (!run_until(scenario_.faults_until)) return false;
     injector_.heal();
@@ -181,8 +181,8 @@ class Run {
   void judge(bool verified) {
     const MergedLog& log = census_.finish();
     lookout_.finish();
-    cluster_.turns().judge(violations_);
-    workloads_.judge({.verified = verified, .commands = &log.commands(), .log = &log});
+    cluster_.turns().find_violations(violations_);
+    workloads_.find_violations({.verified = verified, .commands = &log.commands(), .log = &log});
     if (MUTANT("CANARY", "an oracle fires in every run"))
       violations_.add(Oracle::kCanary, "the canary sings");
   }
@@ -213,12 +213,12 @@ class Run {
   RaftWatch watch_;
   Cluster cluster_;
   CensusTaker census_;
-  Lookout lookout_;
+  ClusterSampler lookout_;
   Injector injector_;
   const Simulation simulation_;
   Workloads workloads_;
   FaultWatch faults_;
-  Witness witness_;
+  RunObserver witness_;
   std::deque<Violation> marks_;  // violations that the trace has yet to mark
 };
 

@@ -26,13 +26,13 @@ class SeedChoice {
   std::optional<uint64_t> take(bool more_will_come);
 
  private:
-  struct Prospect {
+  struct SeedCandidate {
     uint64_t seed;
     double promise;  // 0: the fault did not come, or no oracle of the mutant judges the run
   };
 
   const Mutant* mutant_;
-  std::vector<Prospect> untried_;
+  std::vector<SeedCandidate> untried_;
   uint64_t taken_ = 0;
   uint64_t waits_ = 0;
 };

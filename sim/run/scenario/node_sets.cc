@@ -15,7 +15,7 @@ constexpr std::string_view kZonePrefix = "zone-";
 constexpr std::string_view kGatewayPrefix = "gateway-";
 
 // Returns the number that follows `prefix` in `name`, or 0 if the name has another form.
-uint32_t number_behind(std::string_view prefix, std::string_view name) {
+uint32_t number_after_prefix(std::string_view prefix, std::string_view name) {
   uint32_t number = 0;
   if (name.starts_with(prefix)) std::from_chars(name.begin() + prefix.size(), name.end(), number);
   return number;
@@ -60,12 +60,12 @@ std::vector<std::string> members_of_name(const Scenario& scenario, const std::st
     return hosts_in_site(scenario, std::string_view(name).substr(kSitePrefix.size()));
   const ClusterShape& shape = scenario.cluster;
   std::vector<std::string> hosts;
-  if (const uint32_t zone = number_behind(kZonePrefix, name); zone > 0) {
+  if (const uint32_t zone = number_after_prefix(kZonePrefix, name); zone > 0) {
     for (uint32_t i = 1; i <= shape.chunk; ++i)
       if (shape.zone_of_chunk_server(i) == zone) hosts.push_back(fmt::format("chunk-{}", i));
     return hosts;
   }
-  const uint32_t gateway = number_behind(kGatewayPrefix, name);
+  const uint32_t gateway = number_after_prefix(kGatewayPrefix, name);
   if (gateway == 0 && name != "gateway:all") return {name};
   if (scenario.objects.clients + scenario.mixed.clients == 0 && gateway > 0)
     return {name};  // the host of Cluster::add_outside_gateway()

@@ -295,7 +295,7 @@ std::string_view fault_name(FaultKind kind);  // as in reports: "power_loss"
 
 enum class Direction : uint8_t { kBoth, kIn, kOut };
 
-// The protocol steps of metadata servers that can trigger a fault (aimed_faults.h).
+// The protocol steps of metadata servers that can trigger a fault (targeted_faults.h).
 enum class FaultStep : uint8_t {
   kElection,         // the root group elects a leader
   kReconfiguration,  // the root group's leader appends a configuration

@@ -38,7 +38,7 @@ class OperationLog {
   void end(size_t number, int error_number);
   void leave_out(size_t number) { entries_.at(number).sample.client.clear(); }
 
-  // begin() and end() around a task that gives a Result or a mount::Outcome.
+  // begin() and end() around a task that gives a Result or a mount::ErrnoResult.
   template <class Answer>
   Task<Answer> timed(Call call, Task<Answer> task) {
     const size_t number = begin(std::move(call));

@@ -19,7 +19,7 @@
 #include "sim/check/violation.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
-#include "sim/run/cluster/lookout.h"
+#include "sim/run/cluster/cluster_sampler.h"
 #include "sim/run/faults/injector.h"
 #include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/operation_log.h"
@@ -32,7 +32,7 @@ struct Simulation {
   Cluster& cluster;
   RaftWatch& watch;
   CensusTaker& census;
-  Lookout& lookout;
+  ClusterSampler& lookout;
   Injector& injector;
 };
 
@@ -52,7 +52,7 @@ struct RunEvidence {
   const MergedLog* log = nullptr;  // null when the servers are real
 };
 
-// The methods are a workload's phases, in order. A run that hangs skips to judge().
+// The methods are a workload's phases, in order. A run that hangs skips to find_violations().
 class WorkloadRun {
  public:
   WorkloadRun() = default;
@@ -79,7 +79,7 @@ class WorkloadRun {
   // One workload after the other, in reverse order, reads its data from the healed cluster.
   virtual void verify() {}
   virtual bool verified() { return true; }
-  virtual void judge(const RunEvidence&) {}
+  virtual void find_violations(const RunEvidence&) {}
   virtual void count(Tally&) const {}
 
   // For a workload that reports from its own history instead of RunContext::operations.

@@ -34,7 +34,7 @@ Workloads::Workloads(const Scenario& scenario, Machines& machines, Violations& v
       entries_.push_back({&kind, kind.make(context_)});
 }
 
-void Workloads::tell_all(void (WorkloadRun::*phase)()) {
+void Workloads::notify_workloads(void (WorkloadRun::*phase)()) {
   for (const Entry& entry : entries_) (*entry.run.*phase)();
 }
 
@@ -47,14 +47,14 @@ std::vector<Workloads::Step> Workloads::starting() {
   for (const auto& [kind, run] : entries_)
     steps.push_back({fmt::format("{} had started", kind->name), kWorkloadStartsWithin, [] {},
                      [&run] { return run->started(); }});
-  steps[entries_.size()].begin = [this] { tell_all(&WorkloadRun::start); };
+  steps[entries_.size()].begin = [this] { notify_workloads(&WorkloadRun::start); };
   return steps;
 }
 
-void Workloads::cut_short() {
+void Workloads::stop_early() {
   cut_short_ = context_.machines.now();
   faults_end();
-  tell_all(&WorkloadRun::stop);
+  notify_workloads(&WorkloadRun::stop);
 }
 
 bool Workloads::lack_operations() const {
@@ -65,7 +65,7 @@ bool Workloads::lack_operations() const {
 std::vector<Workloads::Step> Workloads::stopping() {
   const auto stop = [this] {
     has_stopped_ = true;
-    tell_all(&WorkloadRun::stop);
+    notify_workloads(&WorkloadRun::stop);
   };
   const auto ended = [this] {
     return std::ranges::all_of(entries_, [](const Entry& entry) { return entry.run->ended(); });
@@ -88,8 +88,8 @@ std::vector<Workloads::Step> Workloads::verifying() {
   return steps;
 }
 
-void Workloads::judge(const RunEvidence& evidence) {
-  for (const Entry& entry : entries_) entry.run->judge(evidence);
+void Workloads::find_violations(const RunEvidence& evidence) {
+  for (const Entry& entry : entries_) entry.run->find_violations(evidence);
   const Expectation& expect = context_.scenario.expect;
   const std::vector<Sample> all = samples();
   if (has_stopped_ && cut_short_ == kNever)

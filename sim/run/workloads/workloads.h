@@ -33,17 +33,17 @@ class Workloads {
   Workloads& operator=(const Workloads&) = delete;
 
   std::vector<Step> starting();
-  void faults_begin() { tell_all(&WorkloadRun::faults_begin); }
-  void faults_end() { tell_all(&WorkloadRun::faults_end); }
+  void faults_begin() { notify_workloads(&WorkloadRun::faults_begin); }
+  void faults_end() { notify_workloads(&WorkloadRun::faults_end); }
   // Stops operators and clients early. `operations_min` is then not checked.
-  void cut_short();
+  void stop_early();
   bool lack_operations() const;
   std::vector<Step> stopping();
   std::optional<Violation> unsettled() const;
   std::vector<Step> verifying();
 
   // Runs each workload's oracles, then checks `operations_min` and `write_gap_max`.
-  void judge(const RunEvidence& evidence);
+  void find_violations(const RunEvidence& evidence);
   void count(Tally& tally) const;
   std::vector<Sample> samples() const;
   void record(Recording& recording) const;
@@ -53,7 +53,7 @@ class Workloads {
     const WorkloadKind* kind;
     std::unique_ptr<WorkloadRun> run;
   };
-  void tell_all(void (WorkloadRun::*phase)());
+  void notify_workloads(void (WorkloadRun::*phase)());
 
   OperationLog operations_;
   const RunContext context_;

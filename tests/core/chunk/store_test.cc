@@ -430,10 +430,10 @@ Task<> reserve_space(Env& env) {
   // The last of them fits only into the reserve.
   CHECK_EQ(code_of(next), Code::kNoSpace);
   writers.push_back((co_await store->begin(shard_name(101), kShape, limits::kBlockBytesMax, {},
-                                           RoomUse::kFreeing))
+                                           SpaceUse::kFreeing))
                         .value());
-  next =
-      co_await store->begin(shard_name(102), kShape, limits::kBlockBytesMax, {}, RoomUse::kFreeing);
+  next = co_await store->begin(shard_name(102), kShape, limits::kBlockBytesMax, {},
+                               SpaceUse::kFreeing);
   CHECK_EQ(writers.size(), free / limits::kBlockBytesMax);
   CHECK_EQ(code_of(next), Code::kNoSpace);
   CHECK_LT((co_await store->space()).value().free_bytes, limits::kBlockBytesMax);

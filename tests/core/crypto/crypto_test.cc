@@ -62,9 +62,10 @@ TEST_CASE("crypto: a wrapped secret opens only unchanged, with its key and what 
 TEST_CASE(
     "crypto: a sealed secret opens only unchanged, for its recipient and what is bound to it") {
   for (uint8_t seed = 1; seed < 16; ++seed)
-    CHECK(unseal({seed}, "", seal_for(public_key({seed}), {0, seed}, "", "secret").value()) ==
+    CHECK(unseal({seed}, "",
+                 encrypt_for_recipient(public_key({seed}), {0, seed}, "", "secret").value()) ==
           "secret");
-  const std::string sealed = seal_for(public_key({1}), {2}, "owner", "secret").value();
+  const std::string sealed = encrypt_for_recipient(public_key({1}), {2}, "owner", "secret").value();
   CHECK_FALSE(unseal({3}, "owner", sealed).has_value());
   CHECK_FALSE(unseal({1}, "other", sealed).has_value());
   for (size_t byte = 0; byte < sealed.size(); ++byte) {
@@ -77,7 +78,7 @@ TEST_CASE(
 
 TEST_CASE("crypto: nothing is sealed for a point of small order") {
   for (const Key& point : {Key{0}, Key{1}})
-    CHECK_FALSE(seal_for(point, {2}, "", "secret").has_value());
+    CHECK_FALSE(encrypt_for_recipient(point, {2}, "", "secret").has_value());
 }
 
 TEST_CASE("crypto: hexadecimal text has two digits for each byte, and nothing else") {

@@ -74,25 +74,26 @@ TEST_CASE("a range is cut to what there is") {
 }
 
 TEST_CASE("conditions are judged as their standard has it") {
-  const Validators there{.tag = "abc", .modified = 784'111'777};
+  const CacheValidators there{.tag = "abc", .modified = 784'111'777};
   const auto judge = [&](const char* name, const char* value) {
     Headers headers;
     headers.add(name, value);
-    return judge_read(headers, there);
+    return evaluate_read_preconditions(headers, there);
   };
-  CHECK_EQ(judge("If-Match", "\"x\", \"abc\""), Verdict::kGoOn);
-  CHECK_EQ(judge("If-Match", "W/\"abc\""), Verdict::kPreconditionFailed);
-  CHECK_EQ(judge("If-Match", "\"x,abc,y\""), Verdict::kPreconditionFailed);
-  CHECK_EQ(judge("If-Match", "*"), Verdict::kGoOn);
-  CHECK_EQ(judge("If-Match", "\"x\""), Verdict::kPreconditionFailed);
-  CHECK_EQ(judge("If-None-Match", "W/\"abc\""), Verdict::kNotModified);
-  CHECK_EQ(judge("If-None-Match", "abc"), Verdict::kNotModified);
-  CHECK_EQ(judge("If-None-Match", "\"x\""), Verdict::kGoOn);
-  CHECK_EQ(judge("If-Modified-Since", "Sun, 06 Nov 1994 08:49:37 GMT"), Verdict::kNotModified);
-  CHECK_EQ(judge("If-Modified-Since", "Sun, 06 Nov 1994 08:49:36 GMT"), Verdict::kGoOn);
-  CHECK_EQ(judge("If-Modified-Since", "yesterday"), Verdict::kGoOn);
+  CHECK_EQ(judge("If-Match", "\"x\", \"abc\""), PreconditionResult::kGoOn);
+  CHECK_EQ(judge("If-Match", "W/\"abc\""), PreconditionResult::kPreconditionFailed);
+  CHECK_EQ(judge("If-Match", "\"x,abc,y\""), PreconditionResult::kPreconditionFailed);
+  CHECK_EQ(judge("If-Match", "*"), PreconditionResult::kGoOn);
+  CHECK_EQ(judge("If-Match", "\"x\""), PreconditionResult::kPreconditionFailed);
+  CHECK_EQ(judge("If-None-Match", "W/\"abc\""), PreconditionResult::kNotModified);
+  CHECK_EQ(judge("If-None-Match", "abc"), PreconditionResult::kNotModified);
+  CHECK_EQ(judge("If-None-Match", "\"x\""), PreconditionResult::kGoOn);
+  CHECK_EQ(judge("If-Modified-Since", "Sun, 06 Nov 1994 08:49:37 GMT"),
+           PreconditionResult::kNotModified);
+  CHECK_EQ(judge("If-Modified-Since", "Sun, 06 Nov 1994 08:49:36 GMT"), PreconditionResult::kGoOn);
+  CHECK_EQ(judge("If-Modified-Since", "yesterday"), PreconditionResult::kGoOn);
   CHECK_EQ(judge("If-Unmodified-Since", "Sun, 06 Nov 1994 08:49:36 GMT"),
-           Verdict::kPreconditionFailed);
+           PreconditionResult::kPreconditionFailed);
 }
 
 TEST_CASE("If-Range gives the range only for the same strong ETag or date") {

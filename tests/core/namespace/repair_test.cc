@@ -16,9 +16,9 @@ namespace {
 constexpr uint32_t kServers = 9;
 
 // A file of one block of rs-4-2 on nine servers.
-class Repairing : public ClusterFixture {
+class RepairFixture : public ClusterFixture {
  public:
-  explicit Repairing(size_t durable = 6) : ClusterFixture(kServers) {
+  explicit RepairFixture(size_t durable = 6) : ClusterFixture(kServers) {
     const auto upload =
         std::get<UploadStarted>(*ask(StartUpload{.path = "/f", .policy = {}, .overwrite = true}));
     const auto placed = std::get<BlocksAllocated>(*ask(AllocateBlocks{
@@ -44,7 +44,7 @@ class Repairing : public ClusterFixture {
             .shards = std::move(shards)};
   }
   // "0@3": the shards of that node that an order would delete, and until which placement.
-  std::string strays(NodeId on, uint32_t index, Generation generation = Generation(1)) {
+  std::string orphan_shards(NodeId on, uint32_t index, Generation generation = Generation(1)) {
     const auto ordered = std::get<StraysOrdered>(*lead(OrderStrays{
         .node = on,
         .shards = {{.block = block, .index = index, .generation = generation, .until = {}}}}));
@@ -68,7 +68,7 @@ class Repairing : public ClusterFixture {
 };
 
 TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width") {
-  Repairing fs;
+  RepairFixture fs;
   const NodeId gone = fs.node(2);
   REQUIRE_EQ(outcome(fs.lead(JudgeShards{gone, {{fs.block, 2, Generation(1)}}})), "ok");
   CHECK_EQ(fs.machine.counters().blocks_below_full_width, 1u);
@@ -85,7 +85,7 @@ TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width
 }
 
 TEST_CASE("a repair is refused when it would break what is promised of a block") {
-  Repairing fs(5);
+  RepairFixture fs(5);
   const std::vector<NodeId> free = fs.others();
   const auto outcome_of = [&](const CommitRepair& repair) { return outcome(fs.lead(repair)); };
   CHECK_EQ(outcome_of(fs.repair({})), "invalid");
@@ -116,45 +116,45 @@ TEST_CASE("a repair is refused when it would break what is promised of a block")
 }
 
 TEST_CASE("only what no row names may be deleted, and only up to the placement of that moment") {
-  Repairing fs;
+  RepairFixture fs;
   const NodeId old = fs.node(3);
   const NodeId fresh = fs.others()[0];
-  CHECK_EQ(fs.strays(old, 3), "none");
-  CHECK_EQ(fs.strays(fresh, 3), "1");  // an in-flight repair has written placement 2 there
+  CHECK_EQ(fs.orphan_shards(old, 3), "none");
+  CHECK_EQ(fs.orphan_shards(fresh, 3), "1");  // an in-flight repair has written placement 2 there
   REQUIRE(fs.lead(fs.repair({{.index = 3, .node = fresh, .checksum = 1003}})));
-  CHECK_EQ(fs.strays(fresh, 3), "none");
-  CHECK_EQ(fs.strays(old, 3), "2");
-  CHECK_EQ(fs.strays(old, 4), "2");
-  CHECK_EQ(fs.strays(old, 3, Generation(2)), "none");  // a conversion may be in flight
+  CHECK_EQ(fs.orphan_shards(fresh, 3), "none");
+  CHECK_EQ(fs.orphan_shards(old, 3), "2");
+  CHECK_EQ(fs.orphan_shards(old, 4), "2");
+  CHECK_EQ(fs.orphan_shards(old, 3, Generation(2)), "none");  // a conversion may be in flight
   // The shard moves back. Earlier deletion orders cover placements up to 2, and this one is 3.
   REQUIRE(fs.lead(fs.repair({{.index = 3, .node = old, .checksum = 1003}})));
   CHECK_EQ(fs.row().placement_version, PlacementVersion(3));
-  CHECK_EQ(fs.strays(old, 3), "none");
+  CHECK_EQ(fs.orphan_shards(old, 3), "none");
 }
 
 TEST_CASE("a shard without a row is nobody's if its block was allocated here and is gone") {
-  Repairing fs;
+  RepairFixture fs;
   const NodeId node = fs.node(0);
   REQUIRE(fs.remove("/f"));
-  CHECK_EQ(fs.strays(node, 0), "none");  // garbage has its own orders
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // garbage has its own orders
   REQUIRE(fs.lead(OrderDeletion{.blocks = {fs.block}, .former = {}}));
-  CHECK_EQ(fs.strays(node, 0), "none");
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");
   const auto shards = fs.row().shards;
   for (uint32_t i = 0; i < shards.size(); ++i)
     REQUIRE(fs.lead(AckDeleted{shards[i].node, {{fs.block, i, Generation(1)}}}));
   CHECK_FALSE(fs.machine.tables().block(fs.block).has_value());
-  CHECK_EQ(fs.strays(node, 0), "any");
+  CHECK_EQ(fs.orphan_shards(node, 0), "any");
   const BlockId last = fs.block;
   fs.block = BlockId(last.value + 1);
-  CHECK_EQ(fs.strays(node, 0), "none");  // not allocated yet
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // not allocated yet
   // A block from before a forced recovery is kept, since the recovery may have lost its row.
   fs.block = last;
   REQUIRE(fs.lead(RaiseIncarnation{}));
-  CHECK_EQ(fs.strays(node, 0), "none");
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");
 }
 
 TEST_CASE("a shard is adopted only if it is ahead of an old row that misses it") {
-  Repairing fs;
+  RepairFixture fs;
   const FoundShard moved = fs.found(3, fs.others()[0]);
   fs.lose(3);
   CHECK_FALSE(fs.adopts(moved));  // the log knows every move of this block
@@ -176,7 +176,7 @@ TEST_CASE("a shard is adopted only if it is ahead of an old row that misses it")
 }
 
 TEST_CASE("two shards that changed places are both adopted") {
-  Repairing fs;
+  RepairFixture fs;
   REQUIRE(fs.lead(RaiseIncarnation{}));
   const FoundShard first = fs.found(0, fs.node(1));
   const FoundShard second = fs.found(1, fs.node(0));

@@ -276,10 +276,10 @@ TEST_CASE("every response survives its encoding") {
 }
 
 TEST_CASE("a refusal is stored with its reason only where the cluster version allows it") {
-  const Response refusal = fail(Code::kNoSpace, Reason::kQuota, "full");
+  const Response refusal = fail(Code::kNoSpace, ErrorReason::kQuota, "full");
   CHECK_EQ(encode_response(refusal), encode_response(fail(Code::kNoSpace, "full")));
   const std::string bytes = encode_response(refusal, true);
-  CHECK(decode_response(bytes).value().error().is(Reason::kQuota));
+  CHECK(decode_response(bytes).value().error().is(ErrorReason::kQuota));
   CHECK_FALSE(decode_response(bytes.substr(0, bytes.size() - 1)).has_value());
 }
 

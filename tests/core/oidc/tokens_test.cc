@@ -16,8 +16,9 @@ constexpr int64_t kNow = 1'800'000'000;
 constexpr crypto::Key kSeed = {7};
 
 // `changes` is a JSON merge patch: null removes a claim.
-Result<void> judged(std::string_view changes, std::optional<std::string> nonce = std::nullopt,
-                    std::string type = "") {
+Result<void> verify_patched_token(std::string_view changes,
+                                  std::optional<std::string> nonce = std::nullopt,
+                                  std::string type = "") {
   json claims = {{"iss", "https://idp"}, {"aud", "dogfs"}, {"iat", kNow}, {"exp", kNow + 60}};
   claims.merge_patch(json::parse(changes));
   return check_claims({.type = std::move(type), .claims = claims.dump()},
@@ -30,7 +31,7 @@ Result<void> verified(std::string_view key_changes, std::string algorithm, std::
               {"kid", "a"},
               {"x", to_base64url(crypto::view(crypto::public_key(kSeed)))}};
   key.merge_patch(json::parse(key_changes));
-  return KeySet::read(json{{"keys", json::array({key})}}.dump())
+  return JsonWebKeySet::read(json{{"keys", json::array({key})}}.dump())
       .value()
       .verify({std::move(algorithm), std::move(key_id), "text", crypto::sign(kSeed, "text")});
 }
@@ -40,7 +41,7 @@ TEST_CASE("claims pass only with the issuer, trusted audiences and a time within
        {"{}", R"({"aud": ["cli", "dogfs"], "azp": "cli"})", R"({"exp": 1799999941})",
         R"({"nbf": 1800000060})", R"({"iat": 1800000060.5})"}) {
     CAPTURE(good);
-    CHECK(judged(good).has_value());
+    CHECK(verify_patched_token(good).has_value());
   }
   for (const char* bad :
        {R"({"iss": "https://idp/"})", R"({"iss": null})", R"({"aud": null})", R"({"aud": []})",
@@ -49,21 +50,21 @@ TEST_CASE("claims pass only with the issuer, trusted audiences and a time within
         R"({"exp": 1e300})", R"({"exp": 18446744073709551615})", R"({"iat": null})",
         R"({"iat": 1800000061})", R"({"nbf": 1800000061})", R"({"events": {"logout": 1}})"}) {
     CAPTURE(bad);
-    const auto verdict = judged(bad);
+    const auto verdict = verify_patched_token(bad);
     CHECK((!verdict && verdict.error().is(Code::kDenied)));
   }
-  CHECK(judged(R"({"exp": 1799999940})").error().is(Code::kDeadline));
-  CHECK(judged("{}", std::nullopt, "at+jwt").has_value());
-  CHECK_FALSE(judged("{}", std::nullopt, "logout+jwt").has_value());
+  CHECK(verify_patched_token(R"({"exp": 1799999940})").error().is(Code::kDeadline));
+  CHECK(verify_patched_token("{}", std::nullopt, "at+jwt").has_value());
+  CHECK_FALSE(verify_patched_token("{}", std::nullopt, "logout+jwt").has_value());
 }
 
 TEST_CASE("a login takes only an ID token for the gateway itself, with its nonce") {
-  CHECK(judged(R"({"nonce": "n"})", "n").has_value());
-  CHECK_FALSE(judged(R"({"nonce": "n"})", "n", "at+jwt").has_value());
+  CHECK(verify_patched_token(R"({"nonce": "n"})", "n").has_value());
+  CHECK_FALSE(verify_patched_token(R"({"nonce": "n"})", "n", "at+jwt").has_value());
   for (const char* bad : {"{}", R"({"nonce": "m"})", R"({"nonce": "n", "aud": "cli"})",
                           R"({"nonce": "n", "azp": "cli"})"}) {
     CAPTURE(bad);
-    CHECK_FALSE(judged(bad, "n").has_value());
+    CHECK_FALSE(verify_patched_token(bad, "n").has_value());
   }
 }
 
@@ -95,7 +96,7 @@ TEST_CASE("a key verifies only under its id, its algorithm and its use") {
 TEST_CASE("weak RSA keys and points off the curve are left out") {
   const auto is_kept = [](json key) {
     key["kid"] = "a";
-    const auto keys = KeySet::read(json{{"keys", json::array({key})}}.dump());
+    const auto keys = JsonWebKeySet::read(json{{"keys", json::array({key})}}.dump());
     return keys.value().verify({"RS256", "a", "text", "x"}).error().is(Code::kDenied);
   };
   const auto ones = [](size_t bytes) { return to_base64url(std::string(bytes, '\xff')); };

@@ -12,15 +12,15 @@ namespace dogfs::placement {
 namespace {
 
 // Servers that report twice a second. A server without a latency does not report.
-struct Reporters {
-  explicit Reporters(size_t count = 9, Duration usual = 1ms) : latencies(count, usual) {}
+struct LatencyReporters {
+  explicit LatencyReporters(size_t count = 9, Duration usual = 1ms) : latencies(count, usual) {}
 
   void pass(Duration time) {
     for (const Instant until = now + time; now < until;) {
       now += 500ms;
       for (uint32_t i = 0; i < latencies.size(); ++i)
         if (latencies[i]) outliers.hear({NodeId(i + 1)}, {.latency = latencies[i]}, now);
-      outliers.judge(now);
+      outliers.update_verdicts(now);
     }
   }
   // The indexes of the slow servers, as digits.
@@ -37,14 +37,14 @@ struct Reporters {
 };
 
 TEST_CASE("an outlier is called slow after three seconds, and is sound after five quick ones") {
-  Reporters servers;
+  LatencyReporters servers;
   servers.latencies[2] = 400ms;
   servers.pass(3s);
   CHECK_EQ(servers.slow(), "");
-  CHECK(servers.outliers.wants_peers());
+  CHECK(servers.outliers.needs_peer_reports());
   servers.pass(1s);
   CHECK_EQ(servers.slow(), "2");
-  CHECK_FALSE(servers.outliers.wants_peers());
+  CHECK_FALSE(servers.outliers.needs_peer_reports());
   servers.latencies[2] = 1ms;
   servers.pass(5s);
   CHECK_EQ(servers.slow(), "2");
@@ -54,7 +54,7 @@ TEST_CASE("an outlier is called slow after three seconds, and is sound after fiv
 
 TEST_CASE("an outlier needs both the factor and the margin") {
   const auto verdict = [](Duration usual, Duration own) {
-    Reporters servers(9, usual);
+    LatencyReporters servers(9, usual);
     servers.latencies[0] = own;
     servers.pass(60s);
     return servers.slow();
@@ -66,7 +66,7 @@ TEST_CASE("an outlier needs both the factor and the margin") {
 }
 
 TEST_CASE("fewer than half of the servers are ever slow, also when they slow down one by one") {
-  Reporters servers;
+  LatencyReporters servers;
   for (auto& latency : servers.latencies) {
     latency = 2s;
     servers.pass(10s);
@@ -76,7 +76,7 @@ TEST_CASE("fewer than half of the servers are ever slow, also when they slow dow
 }
 
 TEST_CASE("hiccups do not add up") {
-  Reporters servers;
+  LatencyReporters servers;
   for (int i = 0; i < 20; ++i) {
     servers.latencies[0] = 900ms;
     servers.pass(2500ms);
@@ -87,7 +87,7 @@ TEST_CASE("hiccups do not add up") {
 }
 
 TEST_CASE("nobody is called slow without fresh reports of two peers") {
-  Reporters servers;
+  LatencyReporters servers;
   servers.pass(1s);
   std::fill(servers.latencies.begin() + 2, servers.latencies.end(), std::nullopt);
   servers.pass(4s);
@@ -100,7 +100,7 @@ TEST_CASE("nobody is called slow without fresh reports of two peers") {
 }
 
 TEST_CASE("a slow server that wavers about the limit stays slow") {
-  Reporters servers;
+  LatencyReporters servers;
   servers.latencies[0] = 120ms;
   servers.pass(4s);
   servers.latencies[0] = 80ms;
@@ -109,7 +109,7 @@ TEST_CASE("a slow server that wavers about the limit stays slow") {
 }
 
 TEST_CASE("a far server that stays within the limit for over a minute is sound again") {
-  Reporters servers;
+  LatencyReporters servers;
   servers.latencies[0] = 400ms;
   servers.pass(4s);
   servers.latencies[0] = 80ms;
@@ -118,7 +118,7 @@ TEST_CASE("a far server that stays within the limit for over a minute is sound a
 }
 
 TEST_CASE("each relapse doubles the wait, up to a minute") {
-  Reporters servers;
+  LatencyReporters servers;
   for (const Duration wait : {5s, 10s, 20s, 40s, 60s, 60s}) {
     servers.latencies[0] = 1s;
     servers.pass(4s);
@@ -131,7 +131,7 @@ TEST_CASE("each relapse doubles the wait, up to a minute") {
 }
 
 TEST_CASE("a new leader keeps the verdict of the last leader until it has reason not to") {
-  Reporters servers;
+  LatencyReporters servers;
   servers.outliers.hear({NodeId(1)}, {.latency = std::nullopt, .called_slow = true}, servers.now);
   servers.pass(2s);
   CHECK_EQ(servers.slow(), "0");

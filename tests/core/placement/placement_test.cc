@@ -223,7 +223,7 @@ TEST_CASE("servers of one machine share a failure domain, unless all do or zones
     REQUIRE(map.put(node).has_value());
   }
   for (uint64_t seed = 0; seed < 100; ++seed) CHECK_EQ(machines_of(WeightedSpread(), seed), 3);
-  CHECK(FailureDomains(cluster(6)).one_machine());
+  CHECK(FailureDomains(cluster(6)).is_single_machine());
   CHECK_EQ(FailureDomains(cluster(6)).count(), 6);
 }
 

@@ -7,16 +7,16 @@ using namespace metadata;
 
 namespace {
 
-KeyReference key_reference(Distinct& next) { return {next, next.text("seed")}; }
+KeyReference key_reference(DistinctValues& next) { return {next, next.text("seed")}; }
 
-ChangeKeyRing ring_change(Distinct& next) {
+ChangeKeyRing ring_change(DistinctValues& next) {
   return {{{next, next.text("key"), next, next, next, next.text("wrapped")}}, next};
 }
 
 }  // namespace
 
 Examples<Operation> encryption_operation_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"change_key_ring", ring_change(next)},
           {"start_upload.encrypted", StartUpload{.encrypted = true}},
           {"publish.key", Publish{.key = key_reference(next)}},
@@ -28,14 +28,14 @@ Examples<Operation> encryption_operation_examples() {
 }
 
 Examples<Query> encryption_query_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"key_ring", KeyRingQuery{next.text("key"), true}},
           {"key_grant", KeyGrantQuery{next.text("key")}},
           {"locate.plain", LocateQuery{.reading = Reading::kPlain}}};
 }
 
 Examples<Answer> encryption_answer_examples() {
-  Distinct next;
+  DistinctValues next;
   const LocatedSegment segment{{key_reference(next), next, next}, next, next, next.text("key")};
   const FileEncryption encryption{key_reference(next), next.text("key")};
   const uint64_t master = next;

@@ -13,7 +13,7 @@ placement::Policy example_policy(std::string_view text) {
   return placement::Policy::parse(text).value();
 }
 
-InodeAttributes example_inode(Distinct& next) {
+InodeAttributes example_inode(DistinctValues& next) {
   return {.owner = next.text("owner"),
           .group = next.text("group"),
           .mode = 0751,
@@ -22,16 +22,16 @@ InodeAttributes example_inode(Distinct& next) {
                      {LabelKind::kTag, next.text("tag"), ""}}};
 }
 
-std::vector<DurableShard> durable(Distinct& next) {
+std::vector<DurableShard> durable(DistinctValues& next) {
   return {{.index = 0, .checksum = next}, {.index = 3, .checksum = next}};
 }
 
-std::vector<PlacedShard> placed(Distinct& next) {
+std::vector<PlacedShard> placed(DistinctValues& next) {
   return {{.index = 0, .node = next, .address = next.text("host")},
           {.index = 5, .node = next, .address = next.text("host")}};
 }
 
-PlacedBlock example_placed_block(Distinct& next) {
+PlacedBlock example_placed_block(DistinctValues& next) {
   return {.block = next,
           .generation = next,
           .file_offset = next,
@@ -39,12 +39,12 @@ PlacedBlock example_placed_block(Distinct& next) {
           .shards = placed(next)};
 }
 
-AppendLog example_append_log(Distinct& next) {
+AppendLog example_append_log(DistinctValues& next) {
   return {
       .block = next, .generation = next, .length = next, .ordinal = next, .holders = placed(next)};
 }
 
-void add_cluster(Examples<Operation>& out, Distinct& next) {
+void add_cluster(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("create_cluster", CreateCluster{.cluster = next,
                                                    .policy = example_policy("rs-6-3"),
                                                    .block_bytes = next,
@@ -85,7 +85,7 @@ void add_cluster(Examples<Operation>& out, Distinct& next) {
   out.emplace_back("finish_import", FinishImport{.rows = next});
 }
 
-void add_directories(Examples<Operation>& out, Distinct& next) {
+void add_directories(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("make_directory", MakeDirectory{.path = next.text("/path"),
                                                    .parents = true,
                                                    .policy = example_policy("rs-2-1")});
@@ -123,7 +123,7 @@ void add_directories(Examples<Operation>& out, Distinct& next) {
                                                           .accessed = WallTime()});
 }
 
-void add_uploads(Examples<Operation>& out, Distinct& next) {
+void add_uploads(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("start_upload", StartUpload{.path = next.text("/path"),
                                                .policy = example_policy("rs-4-2"),
                                                .overwrite = true,
@@ -158,7 +158,7 @@ void add_uploads(Examples<Operation>& out, Distinct& next) {
   out.emplace_back("expire_lease", ExpireLease{.file = next, .epoch = next});
 }
 
-void add_files(Examples<Operation>& out, Distinct& next) {
+void add_files(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("put_inline", PutInline{.path = next.text("/path"),
                                            .policy = example_policy("rs-2-2"),
                                            .content = next.text("content"),
@@ -194,7 +194,7 @@ void add_files(Examples<Operation>& out, Distinct& next) {
   out.emplace_back("concatenate.start", Concatenate{.path = {}, .sources = {}, .at = 0});
 }
 
-void add_appends(Examples<Operation>& out, Distinct& next) {
+void add_appends(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("open_append", OpenAppend{.path = next.text("/path"),
                                              .create = true,
                                              .policy = example_policy("rs-3-2"),
@@ -218,7 +218,7 @@ void add_appends(Examples<Operation>& out, Distinct& next) {
                    CommitConversion{.block = next, .generation = next, .shards = durable(next)});
 }
 
-void add_background(Examples<Operation>& out, Distinct& next) {
+void add_background(Examples<Operation>& out, DistinctValues& next) {
   out.emplace_back("remove_step", RemoveStep{.limit = next});
   out.emplace_back("order_deletion",
                    OrderDeletion{.blocks = {next, next}, .former = {{next, next}, {next, next}}});
@@ -280,7 +280,7 @@ void add_background(Examples<Operation>& out, Distinct& next) {
                                                                    .checksum = 7}}});
 }
 
-LocatedBlock example_located(Distinct& next) {
+LocatedBlock example_located(DistinctValues& next) {
   return {.file_offset = next,
           .length = 10,
           .block_offset = 20,
@@ -303,7 +303,7 @@ LocatedBlock example_located(Distinct& next) {
           .digest = Sha256::of("d")};
 }
 
-Attributes example_attributes(Distinct& next) {
+Attributes example_attributes(DistinctValues& next) {
   return {.kind = EntryKind::kFile,
           .id = next,
           .home = next,
@@ -320,7 +320,7 @@ Attributes example_attributes(Distinct& next) {
           .layout_from = {next, next, next, next}};
 }
 
-ClusterStatus status(Distinct& next) {
+ClusterStatus status(DistinctValues& next) {
   return {.settings = {.cluster = next,
                        .incarnation = next,
                        .cluster_version = next,
@@ -355,7 +355,7 @@ Asker asker_example() { return {.user = "anna", .groups = {"staff", "", "wheel"}
 ImportedRow row_example() { return {.key = std::string("k\0ey", 4), .value = "value"}; }
 
 placement::Node node_example() {
-  Distinct next;
+  DistinctValues next;
   return {.id = next,
           .kind = placement::NodeKind::kMetadata,
           .name = "chunk-3",
@@ -374,7 +374,7 @@ Examples<Operation> operation_examples() {
   Examples<Operation> out;
   for (auto* add :
        {add_cluster, add_directories, add_uploads, add_files, add_appends, add_background}) {
-    Distinct next;
+    DistinctValues next;
     add(out, next);
   }
   std::ranges::move(object_operation_examples(), std::back_inserter(out));
@@ -389,7 +389,7 @@ Examples<Operation> operation_examples() {
 }
 
 Examples<Reply> reply_examples() {
-  Distinct next;
+  DistinctValues next;
   Examples<Reply> out;
   out.emplace_back("done", Done{});
   out.emplace_back("node_registered", NodeRegistered{.node = next, .version = next});
@@ -443,7 +443,7 @@ Examples<Reply> reply_examples() {
 }
 
 Examples<Query> query_examples() {
-  Distinct next;
+  DistinctValues next;
   Examples<Query> out;
   out.emplace_back("stat", StatQuery{.path = next.text("/path")});
   out.emplace_back(
@@ -471,7 +471,7 @@ Examples<Query> query_examples() {
 }
 
 Examples<Answer> answer_examples() {
-  Distinct next;
+  DistinctValues next;
   Examples<Answer> out;
   out.emplace_back("attributes", example_attributes(next));
   out.emplace_back(

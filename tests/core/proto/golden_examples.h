@@ -57,7 +57,7 @@ placement::Node node_example();
 metadata::ImportedRow row_example();
 
 // Yields a different number, id or text each time. Its 64-bit values do not fit in 32 bits.
-class Distinct {
+class DistinctValues {
  public:
   template <std::integral T>
   operator T() {

@@ -106,7 +106,7 @@ TEST_CASE("answers to commands have the bytes that they always had, sent and kep
   const Response refused = fail(Code::kPrecondition, "why");
   golden.check("refused", proto::encode_response(refused));
   kept.check("refused", metadata::encode_response(refused));
-  for (const Reason reason : {Reason::kNone, Reason::kQuota}) {
+  for (const ErrorReason reason : {ErrorReason::kNone, ErrorReason::kQuota}) {
     const Response typed = fail(Code::kExists, reason, "/a is a directory");
     const std::string name = fmt::format("refused.reason.{}", static_cast<int>(reason));
     const std::string sent = proto::encode_response(typed);
@@ -145,7 +145,7 @@ TEST_CASE("queries and their answers have the bytes that they always had") {
 
 TEST_CASE("parts of an export have the bytes that they always had") {
   Golden golden("exports");
-  Distinct next;
+  DistinctValues next;
   golden.check("question", encode_export({.id = next, .position = "here"}));
   golden.check("question.default", encode_export({}));
   const ExportPart part{.id = next,
@@ -166,7 +166,7 @@ std::string wire(const auto& value) { return WireWriter::measured_bytes_of(value
 
 TEST_CASE("what servers report has the bytes that it always had") {
   Golden golden("reports");
-  Distinct next;
+  DistinctValues next;
   golden.check("map", wire(placement::MapChanges{next, true, {node_example()}}));
   golden.check(
       "verdict",
@@ -197,7 +197,7 @@ TEST_CASE("what servers report has the bytes that it always had") {
 
 TEST_CASE("messages of raft have the bytes that they always had") {
   Golden golden("raft");
-  Distinct next;
+  DistinctValues next;
   const auto member = [&] { return raft::Member{next, next}; };
   const auto position = [&] { return raft::LogPosition{next, next}; };
   const raft::Envelope envelope{next, member(), member(), next};

@@ -8,14 +8,14 @@ using namespace metadata;
 namespace {
 
 Elsewhere referral_example() {
-  Distinct next;
+  DistinctValues next;
   return {next, next, next, next, next};
 }
 
 }  // namespace
 
 Examples<Operation> group_operation_examples() {
-  Distinct next;
+  DistinctValues next;
   const ImportTarget target{16, 31, Incarnation(3)};
   return {{"step_group", StepGroup{next.text("step")}},
           {"begin_import_in_group", BeginImport{.target = target}},

@@ -25,17 +25,17 @@ void check_packed(Golden& golden, const std::string& name, const T& value) {
   CHECK_EQ(pack(*back), bytes);
 }
 
-TransactionId transaction_example(Distinct& next) { return {next, next, next}; }
+TransactionId transaction_example(DistinctValues& next) { return {next, next, next}; }
 
-Claim claim_example(Distinct& next) {
-  Claim claim;
+LockSet claim_example(DistinctValues& next) {
+  LockSet claim;
   claim.shared.intervals = {{"a", "b"}, {"c", "d"}};
   claim.exclusive.intervals = {{"e", "f"}};
   claim.sums = {InodeId(5), InodeId(uint64_t(next))};
   return claim;
 }
 
-Outcome outcome_example(Distinct& next) {
+CommittedWrites outcome_example(DistinctValues& next) {
   return {
       .group = next,
       .since = next,
@@ -45,7 +45,7 @@ Outcome outcome_example(Distinct& next) {
 
 TEST_CASE("routes have the bytes that they always had") {
   Golden golden("routes");
-  Distinct next;
+  DistinctValues next;
   const Route route{next, next, next};
   const Command command{.client = next,
                         .request = next,
@@ -66,7 +66,7 @@ TEST_CASE("routes have the bytes that they always had") {
 
 TEST_CASE("steps of groups and transactions have the bytes that they always had") {
   Golden golden("group_steps");
-  Distinct next;
+  DistinctValues next;
   const Examples<GroupStep> steps{
       {"lock_rows", LockRows{transaction_example(next), {next, next}, claim_example(next)}},
       {"unlock_rows", UnlockRows{transaction_example(next), outcome_example(next)}},
@@ -100,10 +100,10 @@ TEST_CASE("steps of groups and transactions have the bytes that they always had"
 
 TEST_CASE("rows of groups and their keys have the bytes that they always had") {
   Golden golden("group_rows");
-  Distinct next;
+  DistinctValues next;
   check_packed(golden, "group", GroupRow{{next, next}, next, next, next, true});
   check_packed(golden, "shared_directory",
-               SharedDirectory{{next, next}, next, Naming::kStriped, {next, next}});
+               SharedDirectory{{next, next}, next, NameSlotMapping::kStriped, {next, next}});
   check_packed(golden, "shared_file", SharedFile{next, next, true});
   check_packed(golden, "lock", LockRow{next, claim_example(next)});
   check_packed(golden, "decision", DecisionRow{{outcome_example(next), outcome_example(next)}});

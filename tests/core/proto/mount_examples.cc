@@ -10,15 +10,15 @@ namespace {
 constexpr FileHandle kExampleClaim{InodeId(4), InodeId(5)};
 constexpr FileLock kExampleLock{InodeId(7), 8, true, LockType::kShared, 9, 10, 11};
 
-InodeName inode_name(Distinct& next) {
+InodeName inode_name(DistinctValues& next) {
   return {next, next, {next.text("/path"), next.text("ticket")}};
 }
 
-FileLock file_lock(Distinct& next) {
+FileLock file_lock(DistinctValues& next) {
   return {next, next, true, LockType::kExclusive, next, next, next};
 }
 
-InodeStatus inode_status(Distinct& next) {
+InodeStatus inode_status(DistinctValues& next) {
   return {.file = next,
           .type = FileType::kBlockDevice,
           .device = next,
@@ -39,11 +39,11 @@ InodeStatus inode_status(Distinct& next) {
           .partial = true};
 }
 
-WriteLayout write_layout(Distinct& next) {
+WriteLayout write_layout(DistinctValues& next) {
   return {*placement::Policy::parse("rs-6-3"), next.text("key"), true};
 }
 
-WriteInode inode_write(Distinct& next) {
+WriteInode inode_write(DistinctValues& next) {
   return {
       .inode = inode_name(next),
       .claim = next,
@@ -66,7 +66,7 @@ WriteInode inode_write(Distinct& next) {
 }
 
 // A hole, inline bytes, and a slice of an encrypted segment in a block.
-FileLocation location_in_pieces(Distinct& next) {
+FileLocation location_in_pieces(DistinctValues& next) {
   const SegmentSlice slice{{next, next.text("seed")}, 5, 20};
   const LocatedBlock block{
       .length = slice.stored_bytes(7), .block = next, .block_length = 100, .cell_bytes = 4096};
@@ -79,7 +79,7 @@ FileLocation location_in_pieces(Distinct& next) {
 }  // namespace
 
 Examples<Operation> mount_operation_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"enable_mounts", EnableMounts{}},
           {"create_entry",
            CreateEntry{next.text("/path"), next, true, FileType::kSymlink, next.text("target"),
@@ -107,7 +107,7 @@ Examples<Operation> mount_operation_examples() {
 }
 
 Examples<Reply> mount_reply_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"inode_changed", InodeChanged{.obstacle = Obstacle::kOtherGroup,
                                          .detail = next.text("detail"),
                                          .status = inode_status(next),
@@ -121,7 +121,7 @@ Examples<Reply> mount_reply_examples() {
 }
 
 Examples<Query> mount_query_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"inode", InodeQuery{next.text("/path"), next, inode_name(next), next, true,
                                FileRange{next, next}, file_lock(next), true, true}},
           {"leases", LeasesQuery{1, kExampleClaim, ClientId(2)}},
@@ -130,7 +130,7 @@ Examples<Query> mount_query_examples() {
 }
 
 Examples<Answer> mount_answer_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"inode", InodeFound{.obstacle = Obstacle::kStale,
                                .status = inode_status(next),
                                .layout = write_layout(next),

@@ -7,16 +7,16 @@ using namespace metadata;
 
 namespace {
 
-BucketName bucket(Distinct& next) { return {.name = next.text("bucket"), .stamp = next}; }
+BucketName bucket(DistinctValues& next) { return {.name = next.text("bucket"), .stamp = next}; }
 
-ObjectName name(Distinct& next) {
+ObjectName name(DistinctValues& next) {
   return {.bucket = bucket(next),
           .key = next.text("key"),
           .version = next.text("version"),
           .judged = FileVersion(next)};
 }
 
-ObjectConditions conditions(Distinct& next) {
+ObjectConditions conditions(DistinctValues& next) {
   return {.match = {next.text("etag"), "*"},
           .none_match = {next.text("etag")},
           .length = uint64_t(next),
@@ -26,24 +26,24 @@ ObjectConditions conditions(Distinct& next) {
           .only_version = true};
 }
 
-ObjectWrite write(Distinct& next) {
+ObjectWrite write(DistinctValues& next) {
   return {.name = name(next),
           .conditions = conditions(next),
           .upload = next.text("upload"),
           .part = next};
 }
 
-std::vector<Label> example_labels(Distinct& next) {
+std::vector<Label> example_labels(DistinctValues& next) {
   return {{LabelKind::kHeader, next.text("header"), next.text("value")},
           {LabelKind::kTag, next.text("tag"), ""}};
 }
 
-std::vector<LabelChange> example_changes(Distinct& next) {
+std::vector<LabelChange> example_changes(DistinctValues& next) {
   return {{LabelKind::kXattr, next.text("xattr"), next.text("value")},
           {LabelKind::kTag, next.text("tag"), {}}};
 }
 
-KeyRange range(Distinct& next) {
+KeyRange range(DistinctValues& next) {
   return {.prefix = next.text("prefix"),
           .delimiter = "/",
           .after = next.text("key"),
@@ -51,7 +51,7 @@ KeyRange range(Distinct& next) {
           .limit = next};
 }
 
-ObjectVersion object(Distinct& next) {
+ObjectVersion object(DistinctValues& next) {
   return {.key = next.text("key"),
           .version = next.text("version"),
           .latest = true,
@@ -67,7 +67,7 @@ ObjectVersion object(Distinct& next) {
           .path = next.text("/path")};
 }
 
-BegunUpload upload(Distinct& next) {
+BegunUpload upload(DistinctValues& next) {
   return {.key = next.text("key"),
           .id = next.text("id"),
           .begun = next,
@@ -77,7 +77,7 @@ BegunUpload upload(Distinct& next) {
 }  // namespace
 
 Examples<Operation> object_operation_examples() {
-  Distinct next;
+  DistinctValues next;
   Examples<Operation> out;
   out.emplace_back("create_bucket", CreateBucket{next.text("bucket"), example_labels(next)});
   out.emplace_back("change_bucket", ChangeBucket{bucket(next), example_changes(next), true});
@@ -103,13 +103,13 @@ Examples<Operation> object_operation_examples() {
 }
 
 Examples<Reply> object_reply_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"object_changed",
            ObjectChanged{ObjectOutcome::kDeleteMarker, next.text("version"), true, next}}};
 }
 
 Examples<Query> object_query_examples() {
-  Distinct next;
+  DistinctValues next;
   return {{"bucket", BucketQuery{next.text("bucket")}},
           {"object", ObjectQuery{name(next), true}},
           {"objects", ObjectsQuery{bucket(next), range(next), true, true}},
@@ -119,7 +119,7 @@ Examples<Query> object_query_examples() {
 }
 
 Examples<Answer> object_answer_examples() {
-  Distinct next;
+  DistinctValues next;
   const auto stale = ObjectOutcome::kStale;
   const UploadedPart part{next, next, next, next, next, next.text("etag"), example_labels(next)};
   return {{"bucket", BucketFound{stale, next, next, example_labels(next), next}},

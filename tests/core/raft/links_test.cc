@@ -106,8 +106,8 @@ TEST_CASE("repeated kills and a long partition do not slow the next failover") {
 }
 
 TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
-  Patience patience(10);
-  const Patience::RoundTrip queued{.likely = 0, .longest = 30};
+  TimeoutEstimator patience(10);
+  const TimeoutEstimator::RoundTrip queued{.likely = 0, .longest = 30};
   patience.begin_term(10);
   patience.begin_term(20);
   CHECK_EQ(patience.ticks(queued), 40);

@@ -60,7 +60,7 @@ TEST_CASE("blocks are counted by what is left of them without some servers") {
 TEST_CASE("a server that died while it was emptied has nothing to read from") {
   auto map = seven_servers();
   REQUIRE(map.set_state(NodeId(3), NodeState::kDraining));
-  const auto unreadable = [&](Silence silence) {
+  const auto unreadable = [&](UnresponsiveServers silence) {
     StopEffect effect(map, {NodeId(1), NodeId(2)}, std::move(silence));
     effect.add(block_on({1, 2, 3, 4, 5, 6}));
     return effect.unreadable();
@@ -110,7 +110,7 @@ TEST_CASE("a drain plan counts only the room of servers that may take the shards
     REQUIRE(map.set_space(NodeId(7), capacity_of_seventh, 0));
     DrainPlan plan(map, {NodeId(1)}, {}, placement::strategy_of({}));
     for (uint64_t id = 1; id <= 8; ++id) plan.add(BlockId(id), block);
-    return plan.without_room();
+    return plan.blocks_without_space();
   };
   CHECK_EQ(without_room(9 << 20), 0);
   CHECK_EQ(without_room(4 << 20), 5);

@@ -15,8 +15,8 @@ namespace dogfs::rpc::testing {
 namespace {
 
 // The client host plays the relay. The server knows node 2 as a metadata server.
-struct VouchingScene {
-  Result<Result<Reply>> relay(Voucher voucher) {
+struct RelayFixture {
+  Result<Result<Reply>> relay(RelayedIdentity voucher) {
     nodes.serve([this](Env& env, Server& serving) {
       env.set_trust(target);
       serving.accept_relayed([](NodeId node) { return node == NodeId(2); });
@@ -32,7 +32,7 @@ struct VouchingScene {
     REQUIRE(nodes.finish(10s));
     return unwrap_outcome(*std::move(outcome));
   }
-  Task<> send(Env* env, Client* client, Voucher voucher) {
+  Task<> send(Env* env, Client* client, RelayedIdentity voucher) {
     co_await env->sleep(100ms);
     outcome = co_await client->call(nodes.address, Method::kRelayed, Buffer::copy("beat"), 5s,
                                     encode_voucher(voucher));
@@ -41,14 +41,14 @@ struct VouchingScene {
     target = trust::Trust::of_server(cluster.certify(1, trust::Role::kMetadata));
     relays = trust::Trust::of_server(cluster.certify(2, relay_role));
   }
-  Voucher voucher_for(std::optional<TlsProof> proof) const {
+  RelayedIdentity voucher_for(std::optional<TlsProof> proof) const {
     return {.method = Method::kHeartbeat,
             .peer = {.identity = {.cluster = {}, .node = NodeId(3), .store = {}, .credentials = {}},
                      .address = {"chunk-3", 4711},
                      .window = Options().window},
             .proof = std::move(proof)};
   }
-  Voucher voucher_for_chunk_server() const {
+  RelayedIdentity voucher_for_chunk_server() const {
     return voucher_for(cluster.proof(3, trust::Role::kChunk));
   }
 
@@ -60,7 +60,7 @@ struct VouchingScene {
 };
 
 TEST_CASE("rpc: a relayed request reaches its handler with its caller's identity and address") {
-  VouchingScene scene;
+  RelayFixture scene;
   scene.secure(trust::Role::kMetadata);
   const auto answer = scene.relay(scene.voucher_for_chunk_server());
   REQUIRE((answer && *answer));
@@ -72,9 +72,9 @@ TEST_CASE("rpc: a relayed request reaches its handler with its caller's identity
 }
 
 TEST_CASE("rpc: the target refuses a relayed request of a key that it has revoked") {
-  VouchingScene scene;
+  RelayFixture scene;
   REQUIRE(scene.cluster.pin(3, trust::Role::kChunk));
-  const Voucher voucher = scene.voucher_for_chunk_server();
+  const RelayedIdentity voucher = scene.voucher_for_chunk_server();
   trust::revoke_node(scene.cluster.state, NodeId(3));
   scene.secure(trust::Role::kMetadata);
   const auto answer = scene.relay(voucher);
@@ -84,7 +84,7 @@ TEST_CASE("rpc: the target refuses a relayed request of a key that it has revoke
 }
 
 TEST_CASE("rpc: a chunk server cannot vouch, and that is no refusal of the caller") {
-  VouchingScene scene;
+  RelayFixture scene;
   scene.secure(trust::Role::kChunk);
   const auto answer = scene.relay(scene.voucher_for_chunk_server());
   REQUIRE(!answer);
@@ -95,7 +95,7 @@ TEST_CASE("rpc: a chunk server cannot vouch, and that is no refusal of the calle
 TEST_CASE("rpc: in an open cluster a metadata server vouches for callers, but not for keys") {
   for (const uint32_t node : {0U, 2U})
     for (const bool with_key : {false, true}) {
-      VouchingScene scene;
+      RelayFixture scene;
       scene.nodes.client_identity.node = NodeId(node);
       scene.nodes.client_identity.store = StoreId(node);
       const auto answer =

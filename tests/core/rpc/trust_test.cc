@@ -12,9 +12,9 @@ using trust::Trust;
 using trust::testing::SecureCluster;
 
 // A metadata server that echoes after a second, and a client that calls it every 100 ms.
-struct SecureScene {
-  SecureScene(const trust::ServerCredentials& own, const std::shared_ptr<Trust>& caller,
-              Method method)
+struct SecureRpcFixture {
+  SecureRpcFixture(const trust::ServerCredentials& own, const std::shared_ptr<Trust>& caller,
+                   Method method)
       : server(Trust::of_server(own)) {
     nodes.serve([this, method](Env& env, Server& serving) {
       env.set_trust(server);
@@ -61,7 +61,7 @@ TEST_CASE("rpc: a caller without the role hears why, and the handler does not ru
   const SecureCluster cluster;
   const auto chunk_server = Trust::of_server(cluster.certify(2, Role::kChunk));
   for (const auto& caller : {std::shared_ptr<Trust>(), chunk_server}) {
-    SecureScene scene(cluster.certify(1, Role::kMetadata), caller, Method::kMetadataExport);
+    SecureRpcFixture scene(cluster.certify(1, Role::kMetadata), caller, Method::kMetadataExport);
     scene.run_for(1s);
     CHECK(scene.served.empty());
     REQUIRE_FALSE(scene.errors.empty());
@@ -73,7 +73,7 @@ TEST_CASE("rpc: nothing is sent to a server of another cluster, or of another ro
   const SecureCluster cluster;
   for (const auto& posing :
        {cluster.certify(1, Role::kChunk), SecureCluster(101).certify(1, Role::kMetadata)}) {
-    SecureScene scene(posing, Trust::of_server(cluster.certify(2, Role::kChunk)), kEcho);
+    SecureRpcFixture scene(posing, Trust::of_server(cluster.certify(2, Role::kChunk)), kEcho);
     scene.run_for(1s);
     CHECK_EQ(scene.nodes.server->stats().calls, 0);
     CHECK_FALSE(scene.errors.empty());
@@ -83,8 +83,8 @@ TEST_CASE("rpc: nothing is sent to a server of another cluster, or of another ro
 TEST_CASE("rpc: a revocation holds for a connection that is open") {
   SecureCluster cluster;
   REQUIRE(cluster.pin(2, Role::kChunk));
-  SecureScene scene(cluster.certify(1, Role::kMetadata),
-                    Trust::of_server(cluster.certify(2, Role::kChunk)), kEcho);
+  SecureRpcFixture scene(cluster.certify(1, Role::kMetadata),
+                         Trust::of_server(cluster.certify(2, Role::kChunk)), kEcho);
   scene.run_for(1s);
   const size_t before = scene.served.size();
   REQUIRE(before > 0);
@@ -102,7 +102,7 @@ TEST_CASE("rpc: a gateway follows from off to require, and no call fails") {
                                          .secret = std::string(trust::testing::kRootSecret),
                                          .use = trust::KeyUse::kGateway,
                                          .follows = true});
-  SecureScene scene({.seed = {1}}, gateway.value(), kEcho);
+  SecureRpcFixture scene({.seed = {1}}, gateway.value(), kEcho);
   for (const trust::Mode mode : {trust::Mode::kAllow, trust::Mode::kRequire}) {
     scene.run_for(3s);
     cluster.state.mode = mode;

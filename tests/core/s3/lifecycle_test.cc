@@ -20,19 +20,19 @@ TEST_CASE("an object expires at the midnight after its days, if every condition 
       "Expiration>");
   REQUIRE(rules.has_value());
   const std::vector<Tag> tags = {{"a", "1"}, {"b", "2"}};
-  CHECK_EQ(rules->of_current({"logs/x", 11, tags}, 500).at, 4 * kDaySeconds);
-  CHECK_EQ(rules->of_current({"logs/x", 10, tags}, 500).rule, "");
-  CHECK_EQ(rules->of_current({"log", 11, tags}, 500).rule, "");
-  CHECK_EQ(rules->of_current({"logs/x", 11, std::vector<Tag>{{"a", "2"}}}, 500).rule, "");
-  CHECK_EQ(rules->of_former({"logs/x", 11, tags}, 500, 0).rule, "");
+  CHECK_EQ(rules->expiry_of_current({"logs/x", 11, tags}, 500).at, 4 * kDaySeconds);
+  CHECK_EQ(rules->expiry_of_current({"logs/x", 10, tags}, 500).rule, "");
+  CHECK_EQ(rules->expiry_of_current({"log", 11, tags}, 500).rule, "");
+  CHECK_EQ(rules->expiry_of_current({"logs/x", 11, std::vector<Tag>{{"a", "2"}}}, 500).rule, "");
+  CHECK_EQ(rules->expiry_of_noncurrent({"logs/x", 11, tags}, 500, 0).rule, "");
 }
 
 TEST_CASE("the newest noncurrent versions are spared, and a disabled rule does nothing") {
   const std::string rule =
       "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
       "<NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
-  CHECK_EQ(lifecycle_of(rule).value().of_former({.key = "k"}, 0, 1).rule, "");
-  CHECK_EQ(lifecycle_of(rule).value().of_former({.key = "k"}, 0, 2).at, 2 * kDaySeconds);
+  CHECK_EQ(lifecycle_of(rule).value().expiry_of_noncurrent({.key = "k"}, 0, 1).rule, "");
+  CHECK_EQ(lifecycle_of(rule).value().expiry_of_noncurrent({.key = "k"}, 0, 2).at, 2 * kDaySeconds);
   CHECK(lifecycle_of(rule, "Disabled").value().rules.empty());
 }
 
@@ -75,8 +75,8 @@ TEST_CASE("of two prefixes that both have to hold, the longer one counts") {
   };
   for (const auto& rules : {with("logs/", "logs"), with("logs", "logs/")}) {
     REQUIRE(rules.has_value());
-    CHECK_NE(rules->of_current({"logs/x", 1, {}}, 500).rule, "");
-    CHECK_EQ(rules->of_current({"logs.txt", 1, {}}, 500).rule, "");
+    CHECK_NE(rules->expiry_of_current({"logs/x", 1, {}}, 500).rule, "");
+    CHECK_EQ(rules->expiry_of_current({"logs.txt", 1, {}}, 500).rule, "");
   }
   CHECK_FALSE(with("logs", "tmp").has_value());
 }

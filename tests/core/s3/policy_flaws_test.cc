@@ -26,18 +26,18 @@ std::string policy_with(Elements changes, std::string_view effect = "Deny") {
                      effect, elements);
 }
 
-Judgement judge_stored(const std::string& text, std::string bucket = "b", std::string key = "k",
-                       std::string action = "s3:GetObject") {
-  return Policy::stored_of_bucket(text, bucket)
-      .judge({.action = std::move(action),
-              .resource = fmt::format("arn:aws:s3:::{}/{}", bucket, key),
-              .user = "alice",
-              .user_id = "alice.0123456789abcdef",
-              .facts = [](std::string_view) { return std::vector<std::string>(); }});
+PolicyDecision evaluate_stored_policy(const std::string& text, std::string bucket = "b",
+                                      std::string key = "k", std::string action = "s3:GetObject") {
+  return Policy::load_bucket_policy(text, bucket)
+      .decision_for({.action = std::move(action),
+                     .resource = fmt::format("arn:aws:s3:::{}/{}", bucket, key),
+                     .user = "alice",
+                     .user_id = "alice.0123456789abcdef",
+                     .facts = [](std::string_view) { return std::vector<std::string>(); }});
 }
 
 std::string refusal_of(const std::string& text) {
-  const auto policy = Policy::of_bucket(text, "b");
+  const auto policy = Policy::parse_bucket_policy(text, "b");
   return policy ? "" : policy.error().message;
 }
 
@@ -80,8 +80,8 @@ TEST_CASE("a part that cannot be enforced is refused with its place, and denies 
     INFO(flaw.second, " gives: ", refusal);
     CHECK(refusal.starts_with("Statement 2, " + flaw.first + ": "));
     CHECK_FALSE(refusal_of(policy_with(changes, "Allow")).empty());
-    CHECK(judge_stored(policy_with(changes)) == Judgement::kDenied);
-    CHECK(judge_stored(policy_with(changes, "Allow")) == Judgement::kSilent);
+    CHECK(evaluate_stored_policy(policy_with(changes)) == PolicyDecision::kDenied);
+    CHECK(evaluate_stored_policy(policy_with(changes, "Allow")) == PolicyDecision::kSilent);
   }
   CHECK_EQ(refusal_of(policy_with({})), "");
 }
@@ -95,22 +95,22 @@ TEST_CASE("a Deny that could never hold is refused") {
     CAPTURE(idle.begin()->second);
     CHECK_FALSE(refusal_of(policy_with(idle)).empty());
     CHECK_EQ(refusal_of(policy_with(idle, "Allow")), "");
-    CHECK(judge_stored(policy_with(idle)) == Judgement::kDenied);
+    CHECK(evaluate_stored_policy(policy_with(idle)) == PolicyDecision::kDenied);
   }
   CHECK(refusal_of(policy_with({{"Principal", R"({"AWS": "root"})"}})).contains("root key"));
-  CHECK_FALSE(Policy::of_user(R"({"Statement": {"Effect": "Deny", "Action": "s3:*",
+  CHECK_FALSE(Policy::parse_user_policy(R"({"Statement": {"Effect": "Deny", "Action": "s3:*",
       "Resource": "arn:aws:s3:::${aws:username}/*"}})"));
 }
 
 TEST_CASE("the understood parts of a stored policy keep their meaning") {
   const Elements two{{"Action", R"(["s3:GetObject", "s3:HeadObject"])"}};
-  CHECK(judge_stored(policy_with(two, "Allow")) == Judgement::kAllowed);
+  CHECK(evaluate_stored_policy(policy_with(two, "Allow")) == PolicyDecision::kAllowed);
   const Elements other{{"Action", R"("s3:PutObject")"}, {"Principal", R"({"AWS": "bob"})"}};
-  CHECK(judge_stored(policy_with(other)) == Judgement::kSilent);
+  CHECK(evaluate_stored_policy(policy_with(other)) == PolicyDecision::kSilent);
   const Elements all_but{{"Action", ""}, {"NotAction", R"("s3:GetObjects")"}};
-  CHECK(judge_stored(policy_with(all_but, "Allow")) == Judgement::kSilent);
-  CHECK(judge_stored(policy_with(all_but)) == Judgement::kDenied);
-  CHECK(judge_stored("{") == Judgement::kDenied);
+  CHECK(evaluate_stored_policy(policy_with(all_but, "Allow")) == PolicyDecision::kSilent);
+  CHECK(evaluate_stored_policy(policy_with(all_but)) == PolicyDecision::kDenied);
+  CHECK(evaluate_stored_policy("{") == PolicyDecision::kDenied);
 }
 
 TEST_CASE("an exported policy allows the actions that exist here, and no others") {
@@ -121,33 +121,35 @@ TEST_CASE("an exported policy allows the actions that exist here, and no others"
       {"Effect": "Allow", "Action": ["s3:HeadBucket", "s3:GetObject", "kms:Decrypt"],
        "Resource": ["arn:aws:kms:r:1:key/k", "*"], "NotAction": [], "Condition": null}]})";
   for (const std::string& whole : {text, R"({"PolicyName": "p", "Policy": )" + text + "}"}) {
-    const auto policy = Policy::of_user(whole);
+    const auto policy = Policy::parse_user_policy(whole);
     REQUIRE(policy);
     const auto ruling = [&](std::string action) {
-      return policy->judge({.action = std::move(action), .resource = "arn:aws:s3:::b/k"});
+      return policy->decision_for({.action = std::move(action), .resource = "arn:aws:s3:::b/k"});
     };
-    CHECK(ruling("s3:GetObject") == Judgement::kAllowed);
-    CHECK(ruling("admin:ServerInfo") == Judgement::kAllowed);
-    CHECK(ruling("s3:PutObject") == Judgement::kSilent);
-    CHECK(ruling("admin:CreateUser") == Judgement::kSilent);
+    CHECK(ruling("s3:GetObject") == PolicyDecision::kAllowed);
+    CHECK(ruling("admin:ServerInfo") == PolicyDecision::kAllowed);
+    CHECK(ruling("s3:PutObject") == PolicyDecision::kSilent);
+    CHECK(ruling("admin:CreateUser") == PolicyDecision::kSilent);
   }
   for (const char* unsafe : {R"("Effect": "Deny", "Action": "kms:Decrypt", "Resource": "*")",
                              R"("Effect": "Allow", "NotAction": "admin:Heal", "Resource": "*")",
                              R"("Effect": "Allow", "NotAction": [], "Resource": "*")",
                              R"("Effect": "Allow", "Action": ["admin:*", "s3:*"])"})
-    CHECK_FALSE(Policy::of_user(fmt::format(R"({{"Statement": {{{}}}}})", unsafe)));
+    CHECK_FALSE(Policy::parse_user_policy(fmt::format(R"({{"Statement": {{{}}}}})", unsafe)));
 }
 
 TEST_CASE("a renamed bucket keeps its denials, and loses permissions for its old name") {
   const Elements secret{{"Resource", R"("arn:aws:s3:::b/secret/*")"}};
-  CHECK(judge_stored(policy_with(secret), "new", "secret/k") == Judgement::kDenied);
-  CHECK(judge_stored(policy_with(secret), "new", "open/k") == Judgement::kSilent);
-  CHECK(judge_stored(policy_with(secret, "Allow"), "new", "secret/k") == Judgement::kSilent);
+  CHECK(evaluate_stored_policy(policy_with(secret), "new", "secret/k") == PolicyDecision::kDenied);
+  CHECK(evaluate_stored_policy(policy_with(secret), "new", "open/k") == PolicyDecision::kSilent);
+  CHECK(evaluate_stored_policy(policy_with(secret, "Allow"), "new", "secret/k") ==
+        PolicyDecision::kSilent);
   const Elements wild{{"Resource", R"("arn:aws:s3:::b*")"}};
-  CHECK(judge_stored(policy_with(wild), "new") == Judgement::kDenied);
+  CHECK(evaluate_stored_policy(policy_with(wild), "new") == PolicyDecision::kDenied);
   const Elements all_but{{"Resource", ""}, {"NotResource", R"("arn:aws:s3:::b/secret/*")"}};
-  CHECK(judge_stored(policy_with(all_but, "Allow"), "new", "secret/k") == Judgement::kSilent);
-  CHECK_FALSE(Policy::stored_of_bucket(policy_with(secret), "new").flaw().empty());
+  CHECK(evaluate_stored_policy(policy_with(all_but, "Allow"), "new", "secret/k") ==
+        PolicyDecision::kSilent);
+  CHECK_FALSE(Policy::load_bucket_policy(policy_with(secret), "new").flaw().empty());
 }
 
 TEST_CASE("a refusal gives line and column of broken JSON, and cites text harmlessly") {

@@ -26,8 +26,8 @@ std::string statement(std::string_view parts, std::string_view effect = "Allow")
                      effect, parts);
 }
 
-PolicyQuestion ask(std::string action, std::string resource, std::string user = "alice",
-                   Facts facts = {}) {
+PolicyInput ask(std::string action, std::string resource, std::string user = "alice",
+                Facts facts = {}) {
   return {.action = std::move(action),
           .resource = "arn:aws:s3:::" + std::move(resource),
           .user = user,
@@ -35,8 +35,8 @@ PolicyQuestion ask(std::string action, std::string resource, std::string user = 
           .facts = facts_of(std::move(facts))};
 }
 
-bool allows(const Policy& policy, const PolicyQuestion& question) {
-  return policy.judge(question) == Judgement::kAllowed;
+bool allows(const Policy& policy, const PolicyInput& question) {
+  return policy.decision_for(question) == PolicyDecision::kAllowed;
 }
 
 bool is_malformed(const Result<Policy>& policy) {
@@ -44,7 +44,7 @@ bool is_malformed(const Result<Policy>& policy) {
 }
 
 bool holds(std::string_view condition, Facts facts) {
-  const auto policy = Policy::of_user(
+  const auto policy = Policy::parse_user_policy(
       statement(fmt::format(R"("Action": "*", "Resource": "*", "Condition": {{{}}})", condition)));
   REQUIRE_MESSAGE(policy, condition);
   return allows(*policy, ask("s3:GetObject", "b/k", "alice", std::move(facts)));
@@ -53,7 +53,7 @@ bool holds(std::string_view condition, Facts facts) {
 }  // namespace
 
 TEST_CASE("a policy allows what it names, and nothing else") {
-  const auto policy = Policy::of_user(statement(
+  const auto policy = Policy::parse_user_policy(statement(
       R"("Action": ["s3:Get*", "s3:putobject"], "Resource": ["arn:aws:s3:::photos/20?6/*"])"));
   REQUIRE(policy);
   CHECK(allows(*policy, ask("s3:GetObject", "photos/2026/a")));
@@ -66,50 +66,50 @@ TEST_CASE("a policy allows what it names, and nothing else") {
 }
 
 TEST_CASE("a Deny wins, wherever it stands") {
-  const auto policy = Policy::of_user(R"({"Statement": [
+  const auto policy = Policy::parse_user_policy(R"({"Statement": [
       {"Effect": "Deny", "Action": "s3:DeleteObject", "NotResource": "arn:aws:s3:::b/tmp/*"},
       {"Effect": "Allow", "NotAction": "s3:PutObject", "Resource": "*"},
       {"Effect": "Deny", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/secret"}]})");
   REQUIRE(policy);
   CHECK(allows(*policy, ask("s3:GetObject", "b/k")));
   CHECK(allows(*policy, ask("s3:DeleteObject", "b/tmp/k")));
-  CHECK_EQ(policy->judge(ask("s3:DeleteObject", "b/k")), Judgement::kDenied);
-  CHECK_EQ(policy->judge(ask("s3:GetObject", "b/secret")), Judgement::kDenied);
-  CHECK_EQ(policy->judge(ask("s3:PutObject", "b/k")), Judgement::kSilent);
+  CHECK_EQ(policy->decision_for(ask("s3:DeleteObject", "b/k")), PolicyDecision::kDenied);
+  CHECK_EQ(policy->decision_for(ask("s3:GetObject", "b/secret")), PolicyDecision::kDenied);
+  CHECK_EQ(policy->decision_for(ask("s3:PutObject", "b/k")), PolicyDecision::kSilent);
 }
 
 TEST_CASE("the policy of a bucket is for whom it names") {
   const auto judge = [](std::string_view principal, std::string user,
                         const char* effect = "Allow") {
-    const auto policy = Policy::of_bucket(
+    const auto policy = Policy::parse_bucket_policy(
         statement(fmt::format(R"({}, "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/*")",
                               principal),
                   effect),
         "b");
     REQUIRE_MESSAGE(policy, principal);
-    return policy->judge(ask("s3:GetObject", "b/k", std::move(user)));
+    return policy->decision_for(ask("s3:GetObject", "b/k", std::move(user)));
   };
   for (const char* all : {R"("Principal": "*")", R"("Principal": {"AWS": "*"})"}) {
-    CHECK_EQ(judge(all, ""), Judgement::kAllowed);
-    CHECK_EQ(judge(all, "alice"), Judgement::kAllowed);
+    CHECK_EQ(judge(all, ""), PolicyDecision::kAllowed);
+    CHECK_EQ(judge(all, "alice"), PolicyDecision::kAllowed);
   }
   for (const char* one :
        {R"("Principal": {"AWS": ["root", "arn:aws:iam::123456789012:user/staff/alice"]})",
         R"("Principal": {"AWS": "arn:aws:iam::alice.0123456789abcdef:root"})",
         R"("Principal": {"CanonicalUser": "alice.0123456789abcdef"})"}) {
-    CHECK_EQ(judge(one, "alice"), Judgement::kAllowed);
-    CHECK_EQ(judge(one, "bob"), Judgement::kSilent);
-    CHECK_EQ(judge(one, ""), Judgement::kSilent);
+    CHECK_EQ(judge(one, "alice"), PolicyDecision::kAllowed);
+    CHECK_EQ(judge(one, "bob"), PolicyDecision::kSilent);
+    CHECK_EQ(judge(one, ""), PolicyDecision::kSilent);
   }
   const char* others = R"("NotPrincipal": {"AWS": "arn:aws:iam:::user/alice"})";
-  CHECK_EQ(judge(others, "alice", "Deny"), Judgement::kSilent);
-  CHECK_EQ(judge(others, "bob", "Deny"), Judgement::kDenied);
-  CHECK_EQ(judge(others, "", "Deny"), Judgement::kDenied);
+  CHECK_EQ(judge(others, "alice", "Deny"), PolicyDecision::kSilent);
+  CHECK_EQ(judge(others, "bob", "Deny"), PolicyDecision::kDenied);
+  CHECK_EQ(judge(others, "", "Deny"), PolicyDecision::kDenied);
 }
 
 TEST_CASE("a policy that is not understood is refused") {
   const std::string rest = R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/*")";
-  CHECK(Policy::of_user(statement(rest)));
+  CHECK(Policy::parse_user_policy(statement(rest)));
   for (const std::string& text :
        {std::string(), std::string("[]"), std::string("{}"), std::string(R"({"Statement": []})"),
         statement(rest, "Maybe"), statement(rest + R"(, "Effect": "Deny")"),
@@ -123,14 +123,14 @@ TEST_CASE("a policy that is not understood is refused") {
         std::string(R"({"Version": "2026-01-01", "Statement": []})"), std::string(30'000, '['),
         std::string(15'000, '[')}) {
     CAPTURE(text.substr(0, 200));
-    CHECK(is_malformed(Policy::of_user(text)));
+    CHECK(is_malformed(Policy::parse_user_policy(text)));
   }
   const std::string everybody = R"("Principal": "*", "Action": "s3:*", )";
-  CHECK(Policy::of_bucket(statement(everybody + R"("Resource": "arn:aws:s3:::*")"), "b"));
-  CHECK(is_malformed(Policy::of_bucket(statement(rest), "b")));
-  CHECK(is_malformed(
-      Policy::of_bucket(statement(everybody + R"("Resource": "arn:aws:s3:::other/*")"), "b")));
-  CHECK(is_malformed(Policy::of_bucket(
+  CHECK(Policy::parse_bucket_policy(statement(everybody + R"("Resource": "arn:aws:s3:::*")"), "b"));
+  CHECK(is_malformed(Policy::parse_bucket_policy(statement(rest), "b")));
+  CHECK(is_malformed(Policy::parse_bucket_policy(
+      statement(everybody + R"("Resource": "arn:aws:s3:::other/*")"), "b")));
+  CHECK(is_malformed(Policy::parse_bucket_policy(
       statement(R"("NotPrincipal": {"AWS": "x"}, "Action": "*", "Resource": "*")"), "b")));
 }
 
@@ -191,7 +191,7 @@ TEST_CASE("a condition on what the request does not say") {
 
 TEST_CASE("variables are taken as they are") {
   const std::string home = R"("Action": "s3:*", "Resource": "arn:aws:s3:::home/${aws:username}/*")";
-  const auto policy = Policy::of_user(statement(home));
+  const auto policy = Policy::parse_user_policy(statement(home));
   REQUIRE(policy);
   const auto may = [&](const char* name, const char* key) {
     return allows(*policy, ask("s3:GetObject", key, name, {{"aws:username", {name}}}));
@@ -205,7 +205,7 @@ TEST_CASE("variables are taken as they are") {
 
 TEST_CASE("a policy is public when it allows all the world something") {
   const auto is_public = [](std::string_view principal, std::string_view more) {
-    const auto policy = Policy::of_bucket(
+    const auto policy = Policy::parse_bucket_policy(
         statement(fmt::format(R"("Principal": {}, "Action": "s3:*", "Resource": "*"{})", principal,
                               more)),
         "b");
@@ -280,30 +280,31 @@ TEST_CASE("an evaluation that runs out of steps denies") {
                   R"({{"aws:Referer": "*{}b"}}}})",
                   std::string(2'000, 'a'));
   const auto judge = [&](std::string_view effect, const std::string& referer) {
-    return Policy::of_user(statement(costly, effect))
+    return Policy::parse_user_policy(statement(costly, effect))
         .value()
-        .judge(ask("s3:GetObject", "b/k", "alice", {{"aws:referer", {referer}}}));
+        .decision_for(ask("s3:GetObject", "b/k", "alice", {{"aws:referer", {referer}}}));
   };
   const std::string long_text(16'000, 'a');
-  CHECK_EQ(judge("Deny", "aaa"), Judgement::kSilent);
-  CHECK_EQ(judge("Deny", long_text), Judgement::kDenied);
-  CHECK_EQ(judge("Allow", std::string(2'000, 'a') + 'b'), Judgement::kAllowed);
-  CHECK_EQ(judge("Allow", long_text + 'b'), Judgement::kSilent);
+  CHECK_EQ(judge("Deny", "aaa"), PolicyDecision::kSilent);
+  CHECK_EQ(judge("Deny", long_text), PolicyDecision::kDenied);
+  CHECK_EQ(judge("Allow", std::string(2'000, 'a') + 'b'), PolicyDecision::kAllowed);
+  CHECK_EQ(judge("Allow", long_text + 'b'), PolicyDecision::kSilent);
 }
 
 TEST_CASE("a value of the request that cannot be compared does not pass a Deny") {
-  const auto policy = Policy::of_user(statement(
+  const auto policy = Policy::parse_user_policy(statement(
       R"("Action": "*", "Resource": "*", "Condition": {"NumericGreaterThan": {"s3:max-keys": 9}})",
       "Deny"));
   const auto judge = [&](const char* value) {
-    return policy.value().judge(ask("s3:ListBucket", "b", "alice", {{"s3:max-keys", {value}}}));
+    return policy.value().decision_for(
+        ask("s3:ListBucket", "b", "alice", {{"s3:max-keys", {value}}}));
   };
-  CHECK_EQ(judge("9"), Judgement::kSilent);
-  CHECK_EQ(judge("99999999999999999999"), Judgement::kDenied);
+  CHECK_EQ(judge("9"), PolicyDecision::kSilent);
+  CHECK_EQ(judge("99999999999999999999"), PolicyDecision::kDenied);
 }
 
 TEST_CASE("a variable without a value stands for its default") {
-  const auto policy = Policy::of_user(
+  const auto policy = Policy::parse_user_policy(
       statement(R"("Action": "s3:*", "Resource": "arn:aws:s3:::b/${aws:username, 'guest'}/*")"));
   REQUIRE(policy);
   CHECK(allows(*policy, ask("s3:GetObject", "b/guest/k")));
@@ -314,7 +315,8 @@ TEST_CASE("the tags of an object are needed only by statements that can apply") 
   for (const char* use :
        {R"("Resource": "*", "Condition": {"Null": {"s3:ExistingObjectTag/a": true}})",
         R"("Resource": "arn:aws:s3:::b/${s3:ExistingObjectTag/a}/*")"}) {
-    const auto policy = Policy::of_user(statement(R"("Action": "s3:Get*", )" + std::string(use)));
+    const auto policy =
+        Policy::parse_user_policy(statement(R"("Action": "s3:Get*", )" + std::string(use)));
     CHECK(policy.value().needs_object_tags(ask("s3:GetObject", "b/k")));
     CHECK_FALSE(policy.value().needs_object_tags(ask("s3:PutObject", "b/k")));
   }
@@ -337,9 +339,10 @@ TEST_CASE("damaged policies are refused, or judged like others") {
       if (random.chance(1, 3)) text.insert(at, text.substr(random.below(text.size()), 9));
       text[random.below(text.size())] = whole[random.below(whole.size())];
     }
-    const Policy policy = Policy::stored_of_bucket(text, "b");
+    const Policy policy = Policy::load_bucket_policy(text, "b");
     read += policy.flaw().empty() ? 1 : 0;
-    (void)policy.judge(ask("s3:GetObject", "b/alice/k", "alice", {{"aws:sourceip", {"::1"}}}));
+    (void)policy.decision_for(
+        ask("s3:GetObject", "b/alice/k", "alice", {{"aws:sourceip", {"::1"}}}));
     (void)policy.is_public();
   }
   CHECK(read > 50);

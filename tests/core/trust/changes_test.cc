@@ -16,7 +16,7 @@ SecureCluster with_token() {
 
 TEST_CASE("trust: a token lets one key in, as often as that key asks") {
   State state = with_token().state;
-  Enrolment asked{.key = key_of(2), .token = kDigest};
+  EnrolmentRequest asked{.key = key_of(2), .token = kDigest};
   REQUIRE(enrol(state, asked));
   const State after = state;
   asked.token_is_late = true;
@@ -26,12 +26,13 @@ TEST_CASE("trust: a token lets one key in, as often as that key asks") {
 }
 
 TEST_CASE("trust: a token that is late, unknown or for another role is refused") {
-  for (const Enrolment& asked :
-       {Enrolment{.key = key_of(2), .token = kDigest, .token_is_late = true},
-        Enrolment{.key = key_of(2), .token = crypto::Key{8}},
-        Enrolment{.key = key_of(2), .role = Role::kMetadata, .node = NodeId(2), .token = kDigest},
-        Enrolment{.key = key_of(2), .role = Role::kAdmin, .token = kDigest},
-        Enrolment{.key = key_of(2), .node = NodeId(2), .is_in_map = true}}) {
+  for (const EnrolmentRequest& asked :
+       {EnrolmentRequest{.key = key_of(2), .token = kDigest, .token_is_late = true},
+        EnrolmentRequest{.key = key_of(2), .token = crypto::Key{8}},
+        EnrolmentRequest{
+            .key = key_of(2), .role = Role::kMetadata, .node = NodeId(2), .token = kDigest},
+        EnrolmentRequest{.key = key_of(2), .role = Role::kAdmin, .token = kDigest},
+        EnrolmentRequest{.key = key_of(2), .node = NodeId(2), .is_in_map = true}}) {
     State state = with_token().state;
     CHECK_FALSE(enrol(state, asked).has_value());
   }
@@ -83,8 +84,8 @@ TEST_CASE("trust: states and foundations are read back, and tokens do not change
   REQUIRE(cluster.replace_authority(50));
   CHECK(State::decode(cluster.state.encode()) == cluster.state);
   const std::string bytes = cluster.foundation.encode();
-  CHECK(Foundation::decode(bytes) == cluster.foundation);
-  CHECK_FALSE(Foundation::decode(bytes.substr(0, bytes.size() - 1)).has_value());
+  CHECK(BootstrapSecrets::decode(bytes) == cluster.foundation);
+  CHECK_FALSE(BootstrapSecrets::decode(bytes.substr(0, bytes.size() - 1)).has_value());
 }
 
 TEST_CASE("trust: a token is read as people paste it, and not with a wrong letter") {

@@ -77,7 +77,7 @@ TEST_CASE("trust: who knows only the first authority follows to the next, which 
   retire_authorities(cluster.state);
   CHECK(cluster.role_of(old) == Role::kNobody);
   CHECK(cluster.role_of(fresh) == Role::kChunk);
-  CHECK_EQ(founded(cluster.foundation, Mode::kRequire, {}).fingerprints(),
+  CHECK_EQ(bootstrap_state(cluster.foundation, Mode::kRequire, {}).fingerprints(),
            cluster.state.fingerprints());
 }
 

@@ -2,7 +2,7 @@
 // places of a block. The first byte of an input chooses among them.
 #include "core/base/check.h"
 #include "core/base/coding.h"
-#include "nodes/capability/guard.h"
+#include "nodes/capability/capability_guard.h"
 #include "nodes/capability/places.h"
 #include "nodes/capability/receipt.h"
 
@@ -16,7 +16,7 @@ const capability::Capability kGiven{.kind = capability::Kind::kPart,
                                     .shard = {BlockId(9), 1, Generation(1)},
                                     .range = {100, 50},
                                     .epoch = 7,
-                                    .terms = capability::part_terms({300, 150}, "places")};
+                                    .terms = capability::encode_range_terms({300, 150}, "places")};
 
 std::span<const crypto::Mac> server_keys() {
   static const crypto::Mac kKey(crypto::Key{1});
@@ -61,14 +61,16 @@ bool read_receipt(std::string_view bytes) {
   const capability::Receipt receipt{BlockId(9), {100, 50}, kHolder};
   static const std::string kGenuine = sign(receipt, NodeId(3), server_keys());
   const std::string shown = altered(kGenuine, bytes);
-  const bool proved = capability::signer_of(shown) && proves(shown, receipt, server_keys().front());
+  const bool proved =
+      capability::signer_of(shown) && verify_receipt(shown, receipt, server_keys().front());
   CHECK(!proved || shown.contains(kGenuine.substr(sizeof(NodeId))));
   return proved;
 }
 
 bool read_places(std::string_view bytes) {
-  const auto block = capability::decode_places(bytes);
-  if (block) CHECK(capability::decode_places(capability::encode_places(*block)) == *block);
+  const auto block = capability::decode_shard_locations(bytes);
+  if (block)
+    CHECK(capability::decode_shard_locations(capability::encode_shard_locations(*block)) == *block);
   return block.has_value();
 }
 

@@ -21,7 +21,7 @@ Task<> read_request(nodes::HttpExchange& exchange, bool& understood) {
   constexpr uint64_t kSize = 1000;
   const nodes::HttpRequest& request = exchange.request();
   std::ignore = http::parse_query(request.query);
-  std::ignore = http::judge_read(request.headers, {.tag = "tag", .modified = 0});
+  std::ignore = http::evaluate_read_preconditions(request.headers, {.tag = "tag", .modified = 0});
   if (const auto range = http::parse_range(request.headers.get("range"), kSize).range)
     CHECK(range->offset < kSize && range->length <= kSize - range->offset);
   const std::string key = http::percent_decode(request.path.substr(1)).value_or("");

@@ -56,7 +56,7 @@ bool fuzz_xml(std::string_view bytes) {
     const auto again = s3::read_lifecycle(lifecycle->document);
     CHECK(again && std::ranges::equal(again->rules, lifecycle->rules, {},
                                       &s3::LifecycleRule::prefix, &s3::LifecycleRule::prefix));
-    std::ignore = lifecycle->of_lone_marker("key", kNow);
+    std::ignore = lifecycle->expiry_of_lone_marker("key", kNow);
     return true;
   }
   return s3::read_completion(bytes) || s3::read_deletion(bytes) || s3::read_tags(bytes, 10) ||
@@ -91,15 +91,16 @@ bool fuzz_signature(std::string_view bytes) {
 // The input's first line is the value of every condition key.
 bool fuzz_policy(std::string_view bytes) {
   const std::string fact(take_line(bytes));
-  auto policy = s3::Policy::of_bucket(bytes, "b");
-  if (!policy) policy = s3::Policy::of_user(bytes);
+  auto policy = s3::Policy::parse_bucket_policy(bytes, "b");
+  if (!policy) policy = s3::Policy::parse_user_policy(bytes);
   if (!policy) return false;
   std::ignore = policy->is_public();
-  std::ignore = policy->judge({.action = "s3:GetObject",
-                               .resource = "arn:aws:s3:::b/" + fact,
-                               .user = "alice",
-                               .user_id = "alice.1",
-                               .facts = [&](std::string_view) { return std::vector{fact}; }});
+  std::ignore =
+      policy->decision_for({.action = "s3:GetObject",
+                            .resource = "arn:aws:s3:::b/" + fact,
+                            .user = "alice",
+                            .user_id = "alice.1",
+                            .facts = [&](std::string_view) { return std::vector{fact}; }});
   return true;
 }
 

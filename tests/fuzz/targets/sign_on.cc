@@ -15,7 +15,7 @@ namespace {
 constexpr int64_t kSignOnTime = 1'798'761'600;  // 2027-01-01
 constexpr std::string_view kFuzzIssuer = "https://provider";
 
-bool is_accepted(std::string_view text, const oidc::KeySet& keys) {
+bool is_accepted(std::string_view text, const oidc::JsonWebKeySet& keys) {
   const auto token = oidc::read_token(text);
   return token && keys.verify(token->signature) &&
          oidc::check_claims(*token, {std::string(kFuzzIssuer), "dogfs"}, kSignOnTime) &&
@@ -28,10 +28,10 @@ bool is_accepted(std::string_view text, const oidc::KeySet& keys) {
 // lines, which get a right signature, so that the fuzzer comes past its check.
 bool fuzz_provider_token(std::string_view bytes) {
   static constexpr crypto::Key kSeed = {1};
-  static const auto kKeys = oidc::KeySet::read(
+  static const auto kKeys = oidc::JsonWebKeySet::read(
       fmt::format(R"({{"keys": [{{"kty": "OKP", "crv": "Ed25519", "x": "{}"}}]}})",
                   oidc::to_base64url(crypto::view(crypto::public_key(kSeed)))));
-  const auto published = oidc::KeySet::read(bytes);
+  const auto published = oidc::JsonWebKeySet::read(bytes);
   if (published)
     for (const char* algorithm : {"RS256", "PS256", "ES256"})
       std::ignore = published->verify({algorithm, "", "text", std::string(64, 'x')});

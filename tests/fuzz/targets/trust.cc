@@ -10,9 +10,9 @@
 namespace dogfs::fuzz {
 namespace {
 
-const trust::Foundation& fuzzed_foundation() {
-  static const trust::Foundation kFoundation =
-      trust::Foundation::make({1}, {2}, "ROOT", std::string(40, 's')).value();
+const trust::BootstrapSecrets& fuzzed_bootstrap_secrets() {
+  static const trust::BootstrapSecrets kFoundation =
+      trust::BootstrapSecrets::make({1}, {2}, "ROOT", std::string(40, 's')).value();
   return kFoundation;
 }
 
@@ -38,7 +38,7 @@ bool read_token_for(std::string_view host) {
 }
 
 bool read_certificate(std::string_view input) {
-  const trust::Foundation& foundation = fuzzed_foundation();
+  const trust::BootstrapSecrets& foundation = fuzzed_bootstrap_secrets();
   static const std::string kGenuine = trust::certify_server(
       foundation.seed, {.role = trust::Role::kChunk, .key = crypto::public_key({3}), .name = "c"});
   const std::array chain{overlaid(kGenuine, input), foundation.chain.front()};
@@ -50,20 +50,22 @@ bool read_certificate(std::string_view input) {
 }
 
 bool read_endorsement(std::string_view input) {
-  const trust::ClientKey& root = fuzzed_foundation().root_keys.front();
+  const trust::ClientKey& root = fuzzed_bootstrap_secrets().root_keys.front();
   const auto authority = trust::endorsed_by(root.key, overlaid(root.endorsement, input));
-  if (authority) CHECK(*authority == fuzzed_foundation().fingerprint());
+  if (authority) CHECK(*authority == fuzzed_bootstrap_secrets().fingerprint());
   return authority.has_value();
 }
 
-bool read_foundation(std::string_view input) {
-  const auto read = trust::Foundation::decode(overlaid(fuzzed_foundation().encode(), input));
-  if (read) CHECK(trust::belongs_to(*read, trust::founded(*read, trust::Mode::kAllow, {})));
+bool read_bootstrap_secrets(std::string_view input) {
+  const auto read =
+      trust::BootstrapSecrets::decode(overlaid(fuzzed_bootstrap_secrets().encode(), input));
+  if (read) CHECK(trust::belongs_to(*read, trust::bootstrap_state(*read, trust::Mode::kAllow, {})));
   return read.has_value();
 }
 
 bool read_state(std::string_view input) {
-  trust::State state = trust::founded(fuzzed_foundation(), trust::Mode::kRequire, {});
+  trust::State state =
+      trust::bootstrap_state(fuzzed_bootstrap_secrets(), trust::Mode::kRequire, {});
   state.servers[{4}] = {.name = "c"};
   state.tokens[{5}] = {};
   const auto read = trust::State::decode(overlaid(state.encode(), input));
@@ -79,7 +81,7 @@ bool fuzz_trust(std::string_view bytes) {
     case 'a': return read_token_for(bytes.substr(1));
     case 'c': return read_certificate(bytes.substr(1));
     case 'e': return read_endorsement(bytes.substr(1));
-    case 'f': return read_foundation(bytes.substr(1));
+    case 'f': return read_bootstrap_secrets(bytes.substr(1));
     case 's': return read_state(bytes.substr(1));
     default: return read_token(bytes);
   }

@@ -19,7 +19,7 @@ Task<Duration> pause_at_latency(Env& env, ClientActivity& clients, RepairPace& p
     clients.called({.identity = {.node = NodeId(5)}});
     clients.called({});
     clients.served({}, begun - latency);
-    co_await pace.give_way(1ms);
+    co_await pace.yield_to_clients(1ms);
     pause = env.now() - begun;
   }
   co_return pause;

@@ -16,8 +16,8 @@ namespace {
 
 constexpr uint64_t kOpenedBytes = 3 * limits::kMiB;
 
-struct OpenScene {
-  using Body = Task<> (*)(Env&, Client&, OpenFile&, OpenScene&);
+struct OpenFileFixture {
+  using Body = Task<> (*)(Env&, Client&, OpenFile&, OpenFileFixture&);
 
   void run(Body body) {
     REQUIRE(cluster.run([&](Env& env, Client& client) { return open_and(env, client, body); }));
@@ -43,7 +43,7 @@ struct OpenScene {
   LocalCluster cluster{{}};
 };
 
-Task<> read_without_metadata(Env&, Client&, OpenFile& file, OpenScene& scene) {
+Task<> read_without_metadata(Env&, Client&, OpenFile& file, OpenFileFixture& scene) {
   scene.cluster.world.after(0s, [&scene] { scene.cluster.metadata_host.crash(); });
   for (const uint64_t offset :
        {uint64_t{0}, limits::kMiB - 1, kOpenedBytes - 1, kOpenedBytes, UINT64_MAX})
@@ -52,7 +52,7 @@ Task<> read_without_metadata(Env&, Client&, OpenFile& file, OpenScene& scene) {
 }
 
 TEST_CASE("an open file is read at any offset while no metadata server runs") {
-  OpenScene().run(read_without_metadata);
+  OpenFileFixture().run(read_without_metadata);
 }
 
 // The model of the metadata reads no blocks, so the test brings the bytes as a leader would.
@@ -78,25 +78,25 @@ TEST_CASE("an open file is read on after a concatenation has made it inline") {
       [&](Env& env, Client& client) { return read_after_recall(env, client, cluster); }, 120s));
 }
 
-Task<> read_in_order(Env&, Client&, OpenFile& file, OpenScene& scene) {
+Task<> read_in_order(Env&, Client&, OpenFile& file, OpenFileFixture& scene) {
   for (uint64_t offset = 0; offset < kOpenedBytes; offset += 10'000)
     co_await scene.read(file, offset, 10'000);
 }
 
-Task<> read_anywhere_twice(Env&, Client&, OpenFile& file, OpenScene& scene) {
+Task<> read_anywhere_twice(Env&, Client&, OpenFile& file, OpenFileFixture& scene) {
   for (int round = 0; round < 3; ++round)
     for (uint64_t i = 0; i < 20; ++i) co_await scene.read(file, i * 7 % 20 * 100'000, 10'000);
 }
 
 TEST_CASE("a stream is fetched ahead, and leaves nothing behind") {
-  OpenScene scene;
+  OpenFileFixture scene;
   scene.run(read_in_order);
   CHECK_EQ(scene.counts.ahead_bytes, kOpenedBytes - 30'000);
   CHECK_EQ(scene.counts.cached_bytes, 0);
 }
 
 TEST_CASE("jumps are not fetched ahead, and are kept from their second read on, within the bound") {
-  OpenScene scene;
+  OpenFileFixture scene;
   uint64_t repeated = 0;
   SUBCASE("by a program's client") {}
   SUBCASE("by a gateway") {
@@ -113,7 +113,7 @@ TEST_CASE("jumps are not fetched ahead, and are kept from their second read on, 
   CHECK_LE(scene.counts.cached_bytes, scene.cluster.client_options.cache_bytes);
 }
 
-Task<> read_one_cell_at_once(Env& env, Client&, OpenFile& file, OpenScene& scene) {
+Task<> read_one_cell_at_once(Env& env, Client&, OpenFile& file, OpenFileFixture& scene) {
   co_await nursery(env, [&](Nursery& children) {
     for (uint64_t i = 0; i < 100; ++i) children.spawn(scene.read(file, i * 150, 100));
     return children.join();
@@ -121,7 +121,7 @@ Task<> read_one_cell_at_once(Env& env, Client&, OpenFile& file, OpenScene& scene
 }
 
 TEST_CASE("short reads of one server share frames") {
-  OpenScene scene;
+  OpenFileFixture scene;
   scene.run(read_one_cell_at_once);
   CHECK_GT(scene.counts.shared_reads, 50);
 }

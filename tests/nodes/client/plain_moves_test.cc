@@ -81,7 +81,8 @@ Task<> put_below_plain_file(Client& client) {
   for (const char* path : {"/a/file/x", "/a/file/x/y"}) {
     MemorySource source(pattern(100, 2));
     const auto put = co_await client.put(path, source, {.overwrite = true});
-    CHECK((!put && put.error().is(Code::kPrecondition) && put.error().is(Reason::kNotDirectory)));
+    CHECK((!put && put.error().is(Code::kPrecondition) &&
+           put.error().is(ErrorReason::kNotDirectory)));
   }
 }
 

@@ -115,8 +115,8 @@ TEST_CASE("one file of a removed directory is restored alone") {
   ProcedureRig rig;
   for (const char* path : {"/d/deep/a", "/d/b"}) rig.store(path, path);
   const metadata::ListEntry entry = rig.remove_to_trash("/d");
-  CHECK_FALSE(procedures::way_back(entry, "/dog"));
-  const auto way = procedures::way_back(entry, "/d/deep/a").value();
+  CHECK_FALSE(procedures::plan_trash_restore(entry, "/dog"));
+  const auto way = procedures::plan_trash_restore(entry, "/d/deep/a").value();
   CHECK(rig.result_of([&](Env&, Client& client) { return procedures::restore(client, way, {}); }));
   CHECK_EQ(rig.bytes_at("/d/deep/a"), "/d/deep/a");
   CHECK_EQ(rig.bytes_at("/d/b"), "absent");
@@ -127,7 +127,7 @@ TEST_CASE("a merge from the trash that is cut off at any call loses and replaces
   for (bool cut = true; cut;) {
     ProcedureRig rig;
     for (const char* path : {"/d/a", "/d/b", "/d/deep/c"}) rig.store(path, "old");
-    const auto way = procedures::way_back(rig.remove_to_trash("/d"), "/d").value();
+    const auto way = procedures::plan_trash_restore(rig.remove_to_trash("/d"), "/d").value();
     for (const char* path : {"/d/b", "/d/deep/e"}) rig.store(path, "new");
     const auto merge = [&](Env&, Client& client) {
       return procedures::restore(client, way, {.merge = true});
@@ -202,7 +202,7 @@ TEST_CASE("a rescue decodes around damaged cells, and reports a stripe that is l
     const auto read = [&, name](uint64_t at, size_t count) {
       return shards[name].substr(at, count);
     };
-    return procedures::StoredFile{name, shards[name].size(), read};
+    return procedures::RawStoredFile{name, shards[name].size(), read};
   }};
   for (int server = 1; server <= 3; ++server) {
     const std::string path = rig.shard_on(server);
@@ -240,7 +240,7 @@ TEST_CASE("a refusal keeps its reason when a retry gets the stored reply") {
     const auto done =
         rig.result_of([](Env&, Client& client) { return client.remove("/d", false); });
     REQUIRE_FALSE(done);
-    CHECK(done.error().is(Reason::kNotEmpty));
+    CHECK(done.error().is(ErrorReason::kNotEmpty));
     CHECK_EQ(removals, 2);
   }
 }

@@ -1,4 +1,4 @@
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "nodes/transport/links/hedge_budget.h"
 
 #include "tests/nodes/local_cluster.h"
@@ -53,8 +53,8 @@ TEST_CASE("files cross a narrow link at its rate, each byte once") {
     const auto move_all = [&](auto move_one, uint64_t payload) {
       return cluster.run(
           [&](Env& env, Client& client) {
-            return perform_all(env, transfer.files, transfer.files,
-                               [&](size_t i) { return move_one(client, i, &bytes); });
+            return run_concurrently(env, transfer.files, transfer.files,
+                                    [&](size_t i) { return move_one(client, i, &bytes); });
           },
           1ms * static_cast<int64_t>(1250 * payload / transfer.rate) + 20 * transfer.round_trip);
     };

@@ -22,8 +22,8 @@ struct ViewerPace {
 };
 
 // An HTTP server that sends one file of a cluster.
-struct DownloadStage {
-  explicit DownloadStage(HttpBounds bounds) {
+struct DownloadFixture {
+  explicit DownloadFixture(HttpBounds bounds) {
     cluster.start([this, bounds](Env& env, Client& client) { return serve(env, client, bounds); });
     cluster.world.run_for(10s);
     REQUIRE(server != nullptr);
@@ -80,7 +80,7 @@ struct DownloadStage {
 };
 
 TEST_CASE("a download survives a crawl and a long pause, and holds no memory meanwhile") {
-  DownloadStage stage({});
+  DownloadFixture stage({});
   stage.clients(1, {.step = 2 * limits::kMiB, .rest = 20min}, 2s);
   CHECK_EQ(stage.server->figures().connections, 1);
   CHECK_EQ(stage.server->figures().reserved_bytes, 0);
@@ -93,7 +93,7 @@ TEST_CASE("a download survives a crawl and a long pause, and holds no memory mea
 }
 
 TEST_CASE("slow viewers leave room for a fast client, and wait while others need the memory") {
-  DownloadStage stage({.memory = kUploadMemory});
+  DownloadFixture stage({.memory = kUploadMemory});
   stage.clients(30, {.step = 32 * limits::kKiB, .rest = 1s}, 10s);
   stage.clients(1, {}, 1s);
   CHECK_EQ(stage.whole, 1);
@@ -107,7 +107,7 @@ TEST_CASE("slow viewers leave room for a fast client, and wait while others need
 }
 
 TEST_CASE("a download that has begun outlasts a restart of the chunk servers") {
-  DownloadStage stage({});
+  DownloadFixture stage({});
   stage.clients(1, {.step = 256 * limits::kKiB, .rest = 1s}, 2s);
   for (int i = 1; i <= 3; ++i) stage.cluster.chunk(i).crash();
   stage.cluster.world.run_for(18s);

@@ -19,8 +19,8 @@ std::string http_head(std::string_view path, std::string_view user, uint64_t len
 }
 
 // A server, and clients that send a text and then neither send nor read.
-struct HttpStage {
-  explicit HttpStage(HttpBounds bounds) {
+struct HttpFixture {
+  explicit HttpFixture(HttpBounds bounds) {
     sim::Host& host = world.add_host("server", {});
     host.set_main([this, bounds](Env& env) { return serve(env, bounds); });
     host.boot();
@@ -104,7 +104,7 @@ TEST_CASE("990 stalled requests of one user do not delay another, even at the co
                                            ""};
   for (const std::string& stall : stalls) {
     CAPTURE(stall);
-    HttpStage stage({.connections = 990});
+    HttpFixture stage({.connections = 990});
     stage.clients(stall, 990, 3s);
     for (int round = 1; round <= 12; ++round) {
       stage.clients(http_head("/large", "other"), 4, 50ms);
@@ -116,7 +116,7 @@ TEST_CASE("990 stalled requests of one user do not delay another, even at the co
 }
 
 TEST_CASE("a claim for most of the budget does not block the transfers of another user") {
-  HttpStage stage({});
+  HttpFixture stage({});
   stage.clients(http_head("/large", "other"), 3, 50ms);
   stage.clients(http_head("/huge", "greedy"), 10, 50ms);
   stage.clients(http_head("/large", "other"), 3, 50ms);
@@ -124,7 +124,7 @@ TEST_CASE("a claim for most of the budget does not block the transfers of anothe
 }
 
 TEST_CASE("a lone user fills the budget, and loses no request that keeps up") {
-  HttpStage stage({});
+  HttpFixture stage({});
   stage.clients(http_head("/large", "lone"), 100, 15s);
   CHECK_EQ(stage.most_running, 12);
   CHECK_EQ(stage.served["lone"], 100);
@@ -132,20 +132,20 @@ TEST_CASE("a lone user fills the budget, and loses no request that keeps up") {
 }
 
 TEST_CASE("shares that grow stay within the budget, and do not wait for each other") {
-  HttpStage stage({.memory = 3 * kUploadMemory});
+  HttpFixture stage({.memory = 3 * kUploadMemory});
   stage.clients(http_head("/grow", "lone"), 15, 18s);
   CHECK_LE(stage.most_running, 3);
   CHECK_EQ(stage.served["lone"], 15);
 }
 
 TEST_CASE("answers that nobody reads count against the budget") {
-  HttpStage stage({.memory = 16 * limits::kMiB});
+  HttpFixture stage({.memory = 16 * limits::kMiB});
   stage.clients(http_head("/string", "greedy"), 100, 1s);
   CHECK_EQ(stage.strings_held, 16);
 }
 
 TEST_CASE("the queue of a heavy user does not evict the paused upload of a light user") {
-  HttpStage stage({});
+  HttpFixture stage({});
   stage.clients(http_head("/", "light", limits::kGiB) + 'x', 1, 1s);
   stage.clients(http_head("/large", "heavy"), 150, 18s);
   CHECK_EQ(stage.served["heavy"], 150);
@@ -153,7 +153,7 @@ TEST_CASE("the queue of a heavy user does not evict the paused upload of a light
 }
 
 TEST_CASE("a stalled upload gives its memory to its user's next, and small requests pass both") {
-  HttpStage stage({.memory = kUploadMemory * 3 / 2});
+  HttpFixture stage({.memory = kUploadMemory * 3 / 2});
   stage.clients(http_head("/", "lone", limits::kGiB) + 'x', 1, 300ms);
   stage.clients(http_head("/large", "lone"), 1, 300ms);
   CHECK_EQ(stage.served["lone"], 0);
@@ -164,7 +164,7 @@ TEST_CASE("a stalled upload gives its memory to its user's next, and small reque
 }
 
 TEST_CASE("clients that never end their headers give their connections to others") {
-  HttpStage stage({.connections = 2});
+  HttpFixture stage({.connections = 2});
   stage.clients("GET / HT", 6, 100ms);
   stage.clients(http_head("/", "other"), 1, 3s);
   CHECK_EQ(stage.served["other"], 1);

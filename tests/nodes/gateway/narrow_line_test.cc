@@ -13,10 +13,10 @@ namespace dogfs::nodes {
 namespace {
 
 // A server with memory for one upload, and a client with 16 kB/s and a name server that takes 25 s.
-struct NarrowLine {
+struct LowBandwidthLink {
   static constexpr size_t kAnswerBytes = 250'000;
 
-  NarrowLine() {
+  LowBandwidthLink() {
     server.set_main([this](Env& env) { return serve(env); });
     server.boot();
     world.fabric().set_link(
@@ -73,7 +73,7 @@ struct NarrowLine {
 };
 
 TEST_CASE("a slow upload outlasts its client's limit, and its user's next request waits for it") {
-  NarrowLine line;
+  LowBandwidthLink line;
   line.run([&](Env& env) {
     return nursery(env, [&](Nursery& children) {
       children.spawn(line.put(env, "/next", 0, 35s));
@@ -85,7 +85,7 @@ TEST_CASE("a slow upload outlasts its client's limit, and its user's next reques
 }
 
 TEST_CASE("a request is given up when its line falls silent") {
-  NarrowLine line;
+  LowBandwidthLink line;
   line.run([&](Env& env) { return line.put(env, "/cut", limits::kMiB); }, 40s);
   line.world.fabric().block(line.client, line.server);
   line.world.run_for(25s);
@@ -93,15 +93,15 @@ TEST_CASE("a request is given up when its line falls silent") {
 }
 
 TEST_CASE("a client that sends its whole body slowly still learns why it is refused") {
-  NarrowLine line;
+  LowBandwidthLink line;
   line.run([&](Env& env) { return line.put(env, "/refused", 250'000); });
   CHECK_EQ(line.outcomes["/refused"], "503");
 }
 
 TEST_CASE("a slow name server and a narrow line only delay the identity provider's answer") {
-  NarrowLine line;
+  LowBandwidthLink line;
   line.run([&](Env& env) { return line.fetch_keys(env); });
-  CHECK_EQ(line.outcomes["/keys"], std::to_string(NarrowLine::kAnswerBytes));
+  CHECK_EQ(line.outcomes["/keys"], std::to_string(LowBandwidthLink::kAnswerBytes));
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 
 #include "core/env/nursery.h"
 
-#include "tests/nodes/gateway/model_stage.h"
+#include "tests/nodes/gateway/model_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -19,7 +19,7 @@ using sim::model::Exchange;
 using sim::model::Verb;
 
 // Each number is the seed of one request, so a shorter list keeps most of the other requests.
-Task<> send_each(Env& env, sim::ObjectClient& objects, ModelStage& stage,
+Task<> send_each(Env& env, sim::ObjectClient& objects, ModelFixture& stage,
                  std::vector<uint64_t> seeds) {
   sim::BucketRun& bucket = stage.bucket;
   for (const uint64_t seed : seeds) {
@@ -32,7 +32,7 @@ Task<> send_each(Env& env, sim::ObjectClient& objects, ModelStage& stage,
 
 // Empty if the gateway did what the model says.
 std::string fault_in_sequence(uint64_t seed, const std::vector<uint64_t>& seeds) {
-  ModelStage stage(seed, true);
+  ModelFixture stage(seed, true);
   if (!stage.run([&](Env& env, sim::ObjectClient& objects) {
         return send_each(env, objects, stage, seeds);
       }))
@@ -44,8 +44,8 @@ std::string fault_in_sequence(uint64_t seed, const std::vector<uint64_t>& seeds)
 
 // Repeats a request, and kills the gateway at its first metadata call, its second, and so on, until
 // the request is answered. After each kill the bucket is read.
-Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelStage& stage, sim::Step step,
-                      std::set<Verb>& cut) {
+Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelFixture& stage,
+                      sim::RequestStep step, std::set<Verb>& cut) {
   for (int call = 1;; ++call) {
     int left = call;
     stage.cluster.metadata.on_call = [&] {
@@ -66,12 +66,13 @@ Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelStage& stage, s
 
 // Interrupts the kinds of requests that were never interrupted, and if `thorough` many others; the
 // rest only fill the bucket.
-Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
+Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelFixture& stage, Random random,
                      bool thorough, std::set<Verb>& cut) {
   std::multiset<Verb> seen;
   for (int i = 0; i < 100; ++i) {
-    if (i == 80) stage.bucket.source.wind_up();
-    sim::Step step = stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
+    if (i == 80) stage.bucket.source.begin_teardown();
+    sim::RequestStep step =
+        stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
     step.pause = {};
     const sim::model::Request request = step.requests.front();
     const bool cuts = !is_read(request.verb) && request.via != sim::model::Interface::kNative &&
@@ -85,10 +86,11 @@ Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Ra
   }
 }
 
-Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
+Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelFixture& stage, Random random,
                        std::set<Verb>& cut) {
   for (int i = 0; i < 100; ++i) {
-    sim::Step step = stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
+    sim::RequestStep step =
+        stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
     step.pause = {};
     // Interrupted writes may leave two null versions (core/namespace/rules/objects/README.md).
     if (step.requests.front().versioning == sim::model::Versioning::kSuspended) continue;
@@ -99,16 +101,16 @@ Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelStage& stage, 
   }
 }
 
-sim::Step step_of(sim::model::Request request, Duration delay = {}) {
+sim::RequestStep step_of(sim::model::Request request, Duration delay = {}) {
   return {.requests = {std::move(request)}, .delay = delay};
 }
 
-Task<> perform(sim::ObjectClient& objects, ModelStage& stage, sim::Step step) {
+Task<> perform(sim::ObjectClient& objects, ModelFixture& stage, sim::RequestStep step) {
   CHECK(co_await objects.perform(stage.bucket, std::move(step)));
 }
 
 // A deletion turns the null version into a marker at each moment of its restore.
-Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelStage& stage) {
+Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelFixture& stage) {
   using sim::model::Interface;
   co_await perform(objects, stage, step_of({.verb = Verb::kCreateBucket}));
   for (const auto versioning :
@@ -136,7 +138,7 @@ Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelStage& 
   }
 }
 
-Task<> delete_deep_key(sim::ObjectClient& objects, ModelStage& stage) {
+Task<> delete_deep_key(sim::ObjectClient& objects, ModelFixture& stage) {
   constexpr int kDepth = 300;
   std::string deep;
   for (int i = 0; i < kDepth; ++i) deep += "a/";
@@ -152,7 +154,7 @@ Task<> delete_deep_key(sim::ObjectClient& objects, ModelStage& stage) {
   const auto took = [&history = stage.bucket.history] {
     return history.back().ended - history.back().began;
   };
-  const sim::Step look = step_of({.via = sim::model::Interface::kNative, .key = kept + 'a'});
+  const sim::RequestStep look = step_of({.via = sim::model::Interface::kNative, .key = kept + 'a'});
   co_await perform(objects, stage, look);
   const Duration round_trip = took();
   co_await perform(objects, stage, step_of({.verb = Verb::kDelete, .key = deep, .id = "null"}));
@@ -165,7 +167,7 @@ Task<> delete_deep_key(sim::ObjectClient& objects, ModelStage& stage) {
 }  // namespace
 
 TEST_CASE("before the upgrade, the directories of a deleted key share their round trips") {
-  ModelStage stage(1, false, metadata::kObjectRowsVersion - 1);
+  ModelFixture stage(1, false, metadata::kObjectRowsVersion - 1);
   stage.cluster.world.fabric().set_options({.latency_min = 10ms, .latency_max = 11ms});
   REQUIRE(
       stage.run([&](Env&, sim::ObjectClient& objects) { return delete_deep_key(objects, stage); }));
@@ -173,7 +175,7 @@ TEST_CASE("before the upgrade, the directories of a deleted key share their roun
 }
 
 TEST_CASE("a version that is deleted during its restore is missing, not invalid") {
-  ModelStage stage(1, false);
+  ModelFixture stage(1, false);
   REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
     return delete_during_restores(env, objects, stage);
   }));
@@ -207,7 +209,7 @@ TEST_CASE("a gateway that dies at any metadata call leaves the state before or a
   for (uint64_t seed = 1; seed <= kThoroughSeeds || cut.size() < kKinds; ++seed) {
     REQUIRE(seed <= 200);
     CAPTURE(seed);
-    ModelStage stage(seed, seed % 4 == 0);
+    ModelFixture stage(seed, seed % 4 == 0);
     REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
       return cut_each_kind(env, objects, stage, Random(seed), seed <= kThoroughSeeds, cut);
     }));
@@ -219,7 +221,7 @@ TEST_CASE("before the upgrade, too, a completion that is cut leaves the upload o
   std::set<Verb> cut;
   for (uint64_t seed = 1; seed <= 16; ++seed) {
     CAPTURE(seed);
-    ModelStage stage(seed, false, metadata::kObjectRowsVersion - 1);
+    ModelFixture stage(seed, false, metadata::kObjectRowsVersion - 1);
     REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
       return cut_completions(env, objects, stage, Random(seed), cut);
     }));

@@ -26,11 +26,11 @@ std::set<std::string> keys_of_all_rows() {
 TEST_CASE("every operation needs a right, and a policy can name each of its actions") {
   for (const Operation& operation : operations()) {
     CAPTURE(operation.name);
-    const Right& first = operation.rights[0];
+    const RequiredRight& first = operation.rights[0];
     CHECK_EQ(first.action.empty(), operation.method == "OPTIONS");
     CHECK((first.needed == nullptr));
-    CHECK((first.subject == Subject::kNamed || first.subject == Subject::kAccount));
-    for (const Right& right : operation.rights) {
+    CHECK((first.subject == ActionSubject::kNamed || first.subject == ActionSubject::kAccount));
+    for (const RequiredRight& right : operation.rights) {
       if (right.action.empty()) continue;
       const s3::PolicyAction* action = s3::find_action(right.action);
       REQUIRE(action != nullptr);

@@ -6,7 +6,7 @@
 #include "nodes/gateway/import/s3_client.h"
 #include "nodes/health/examination.h"
 #include "sim/run/cluster/cluster.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/world/fabric.h"
 #include "sim/world/world.h"
 
@@ -19,19 +19,20 @@ constexpr sim::HostLink kWorstLine{
     .up_bytes_per_second = 250'000, .down_bytes_per_second = 250'000, .latency = 250ms};
 
 // Three metadata servers, six chunk servers, and an operator's machine.
-struct PathStage {
-  PathStage() {
+struct PathFixture {
+  PathFixture() {
     cluster.start();
     world.run_for(8s);
   }
-  ~PathStage() {
+  ~PathFixture() {
     for (const auto& host : world.hosts()) host->destroy();
   }
 
-  void at_desk(sim::DeskWork work) {
+  void at_desk(sim::OperatorWork work) {
     if (desk.up()) desk.crash();
-    desk.set_main(
-        [this, work](Env& env) { return sim::work_at_desk(env, cluster.client_options(), work); });
+    desk.set_main([this, work](Env& env) {
+      return sim::run_as_operator(env, cluster.client_options(), work);
+    });
     desk.boot();
     const Instant end = world.now() + 3min;
     const auto runs = [this] { return desk.process() != nullptr && !desk.process()->ended(); };
@@ -39,8 +40,8 @@ struct PathStage {
     REQUIRE_FALSE(runs());
   }
 
-  static Task<> ask_status(sim::Desk at, std::string& text) {
-    const auto health = co_await examine(at.env, at.client, at.admin);
+  static Task<> ask_status(sim::OperatorClients at, std::string& text) {
+    const auto health = co_await examine_health(at.env, at.client, at.admin);
     if (!health) text = health.error().message;
     if (!health) co_return;
     for (const Finding& finding : health->findings)
@@ -50,7 +51,7 @@ struct PathStage {
   // Returns the findings of the cluster's status, or the error.
   doctest::String status() {
     std::string text;
-    at_desk([&text](sim::Desk at) { return ask_status(at, text); });
+    at_desk([&text](sim::OperatorClients at) { return ask_status(at, text); });
     return text.c_str();
   }
 
@@ -85,7 +86,7 @@ struct PathStage {
   }
   int ready(const sim::Host& gateway) {
     int code = 0;
-    at_desk([&](sim::Desk at) { return ask_ready(at.env, gateway.name(), code); });
+    at_desk([&](sim::OperatorClients at) { return ask_ready(at.env, gateway.name(), code); });
     return code;
   }
 
@@ -98,7 +99,7 @@ struct PathStage {
 
 TEST_CASE("status names the servers whose ports drop large packets, in either direction") {
   for (const bool inward : {true, false}) {
-    PathStage stage;
+    PathFixture stage;
     const auto& members = stage.cluster.metadata();
     const sim::Host& follower = *members[members[2] == stage.cluster.leader() ? 1 : 2];
     stage.drop_large(follower, inward);
@@ -115,7 +116,7 @@ TEST_CASE("status names the servers whose ports drop large packets, in either di
 }
 
 TEST_CASE("status names the caller's own link when all servers look alike") {
-  PathStage stage;
+  PathFixture stage;
   for (const bool inward : {true, false}) {
     stage.drop_large(stage.desk, inward);
     CHECK(stage.status() == doctest::Contains("the link of this machine drops large packets"));
@@ -126,7 +127,7 @@ TEST_CASE("status names the caller's own link when all servers look alike") {
 }
 
 TEST_CASE("far and narrow links and a slow name server raise no alarm") {
-  PathStage stage;
+  PathFixture stage;
   sim::Fabric& fabric = stage.world.fabric();
   const sim::Host& gateway = stage.add_gateway("gateway");
   fabric.set_link(gateway, kWorstLine);
@@ -141,7 +142,7 @@ TEST_CASE("far and narrow links and a slow name server raise no alarm") {
 }
 
 TEST_CASE("the distance of a server does not keep it marked as slow") {
-  PathStage stage;
+  PathFixture stage;
   const sim::Host& far = *stage.cluster.chunk()[0];
   stage.world.fabric().set_link(far, {.latency = 40ms});
   stage.drop_large(far, true);
@@ -153,7 +154,7 @@ TEST_CASE("the distance of a server does not keep it marked as slow") {
 }
 
 TEST_CASE("test transfers take less than a tenth of a narrow link") {
-  PathStage stage;
+  PathFixture stage;
   sim::Fabric& fabric = stage.world.fabric();
   const sim::Host& narrow = *stage.cluster.chunk()[0];
   fabric.set_link(narrow, {.up_bytes_per_second = 250'000, .down_bytes_per_second = 250'000});
@@ -174,7 +175,7 @@ TEST_CASE("test transfers take less than a tenth of a narrow link") {
 
 TEST_CASE(
     "a gateway that reaches no chunk server is not ready, unless the others share its fault") {
-  PathStage stage;
+  PathFixture stage;
   const sim::Host& first = stage.add_gateway("first");
   const sim::Host& second = stage.add_gateway("second");
   const auto readiness = [&] {
@@ -195,7 +196,7 @@ TEST_CASE(
 
 TEST_CASE(
     "a lone gateway is not ready for its own fault, and stays ready when all chunk servers die") {
-  PathStage stage;
+  PathFixture stage;
   const sim::Host& gateway = stage.add_gateway("gateway");
   stage.cut_off(gateway);
   stage.world.run_for(25s);

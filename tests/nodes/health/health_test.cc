@@ -14,8 +14,8 @@ namespace dogfs::nodes {
 namespace {
 
 // Six healthy chunk servers with rs-4-2, spread over `zones` zones.
-struct Examined {
-  explicit Examined(uint32_t zones = 6) {
+struct HealthFixture {
+  explicit HealthFixture(uint32_t zones = 6) {
     status.settings.cluster_version = metadata::kPlacementsVersion;
     status.settings.policy = placement::Policy::parse("rs-4-2").value();
     group.repair.surveyed = true;
@@ -43,12 +43,12 @@ struct Examined {
 };
 
 TEST_CASE("status warns when the loss of one zone would be too much") {
-  CHECK_EQ(Examined(3).codes(), "");
-  CHECK_EQ(Examined(2).codes(), "TOO_FEW_ZONES");
+  CHECK_EQ(HealthFixture(3).codes(), "");
+  CHECK_EQ(HealthFixture(2).codes(), "TOO_FEW_ZONES");
 }
 
 TEST_CASE("status tells a failing disk from a failed one and from one that is not mounted") {
-  Examined cluster;
+  HealthFixture cluster;
   proto::DiskReport& disk = cluster.group.disks[0].disks[0];
   disk.doubted = 1;
   CHECK_EQ(cluster.codes(), "");
@@ -61,7 +61,7 @@ TEST_CASE("status tells a failing disk from a failed one and from one that is no
 }
 
 TEST_CASE("status names a slow disk, or its server when that has no quick disk left") {
-  Examined cluster;
+  HealthFixture cluster;
   cluster.group.disks[0].disks.push_back(
       {.name = "/more", .latency_us = 412'000, .slow = true, .usual_latency_us = 600});
   REQUIRE_EQ(cluster.codes(), "DISK_SLOW");
@@ -77,7 +77,7 @@ TEST_CASE("status names a slow disk, or its server when that has no quick disk l
 
 TEST_CASE("status names a loopback address only in a cluster on several machines") {
   const auto codes = [](const std::string& first, const std::string& others, DataPath::State path) {
-    Examined cluster;
+    HealthFixture cluster;
     for (uint32_t i = 1; i <= 6; ++i) {
       placement::Node node = *cluster.status.map.find(NodeId(i));
       if (i == 1 || !others.empty())
@@ -98,7 +98,7 @@ TEST_CASE("status names a loopback address only in a cluster on several machines
 }
 
 TEST_CASE("status does not advise to start a metadata server that answers the caller") {
-  Examined cluster;
+  HealthFixture cluster;
   cluster.group.members.push_back({.name = "meta-2"});
   const auto advice = [&](DataPath::State state) {
     const DataPaths paths{.all = {{.name = "meta-2", .heard = false, .state = state}}};
@@ -109,7 +109,7 @@ TEST_CASE("status does not advise to start a metadata server that answers the ca
 }
 
 TEST_CASE("status warns of a clock that is off in either direction") {
-  Examined cluster;
+  HealthFixture cluster;
   for (const int64_t ahead : {-61, 3, 61}) {
     cluster.group.disks[0].clock_ahead_seconds = ahead;
     CHECK_EQ(cluster.codes(), ahead == 3 ? "" : "CLOCK_SKEW");
@@ -117,7 +117,7 @@ TEST_CASE("status warns of a clock that is off in either direction") {
 }
 
 TEST_CASE("status warns long before the snapshots reach their limit") {
-  Examined cluster;
+  HealthFixture cluster;
   cluster.status.tree_snapshots = 2999;
   CHECK_EQ(cluster.codes(), "");
   cluster.status.tree_snapshots = 3000;
@@ -125,7 +125,7 @@ TEST_CASE("status warns long before the snapshots reach their limit") {
 }
 
 TEST_CASE("a snapshot or backup is overdue when it is late by half its interval") {
-  Examined cluster;
+  HealthFixture cluster;
   const auto minute = [](int64_t count) { return WallTime{count * 60'000'000'000}; };
   auto& schedules = cluster.status.schedules;
   schedules = {{.name = "/photos", .every_seconds = 3600, .since = minute(10)},
@@ -140,7 +140,7 @@ TEST_CASE("a snapshot or backup is overdue when it is late by half its interval"
 }
 
 TEST_CASE("status warns from 80 % of a metadata server's memory on, if the server reports it") {
-  Examined cluster;
+  HealthFixture cluster;
   cluster.group.members = {{.name = "meta-1", .part = "voter", .heard = true}};
   GroupMember& member = cluster.group.members[0];
   member.memory_bytes = 800 * limits::kMiB;
@@ -159,7 +159,7 @@ TEST_CASE("status warns from 80 % of a metadata server's memory on, if the serve
 }
 
 TEST_CASE("status names a server that refuses requests for overload") {
-  Examined cluster;
+  HealthFixture cluster;
   cluster.group.members = {{.name = "meta-1", .part = "voter", .heard = true}};
   cluster.group.members.back().overloaded = true;
   REQUIRE_EQ(cluster.codes(), "SERVERS_OVERLOADED");
@@ -168,7 +168,7 @@ TEST_CASE("status names a server that refuses requests for overload") {
 }
 
 TEST_CASE("status warns of a group that one machine would stop, and of groups that disagree") {
-  Examined cluster;
+  HealthFixture cluster;
   std::vector<proto::GroupVoter> servers;
   for (const char* host : {"a", "a", "b", "b", "c"}) {
     const NodeId id(static_cast<uint32_t>(101 + servers.size()));
@@ -202,7 +202,7 @@ TEST_CASE("status warns of a group that one machine would stop, and of groups th
 }
 
 TEST_CASE("status names a group without a quorum, its directories, and the servers to start") {
-  Examined cluster;
+  HealthFixture cluster;
   GroupSummary second{.id = GroupId(32768), .available = true, .directories = {"/photos"}};
   for (uint32_t i = 1; i <= 5; ++i) {
     const std::string name = fmt::format("meta-{}", i);
@@ -235,7 +235,7 @@ TEST_CASE("status names a group without a quorum, its directories, and the serve
 }
 
 TEST_CASE("status names a server that died while it was emptied") {
-  Examined cluster;
+  HealthFixture cluster;
   REQUIRE(cluster.status.map.set_state(NodeId(1), placement::NodeState::kDraining));
   cluster.status.settings.policy = placement::Policy::parse("rs-3-2").value();
   CHECK_EQ(cluster.codes(), "");
@@ -248,7 +248,7 @@ TEST_CASE("status names a server that died while it was emptied") {
 }
 
 TEST_CASE("status is not healthy while a put would fail, or lack shards") {
-  Examined cluster;
+  HealthFixture cluster;
   placement::ClusterMap& map = cluster.status.map;
   SUBCASE("too few servers") {
     cluster.status.settings.policy = placement::Policy::parse("rs-5-2").value();
@@ -276,14 +276,14 @@ TEST_CASE("status is not healthy while a put would fail, or lack shards") {
 }
 
 TEST_CASE("status waits for servers whose shards are not checked") {
-  Examined cluster;
+  HealthFixture cluster;
   SUBCASE("one says so") { cluster.group.disks[2].unchecked = true; }
   SUBCASE("the leader has not heard one") { cluster.group.disks.pop_back(); }
   CHECK_EQ(cluster.codes(), "BLOCKS_UNCHECKED");
 }
 
 TEST_CASE("status judges machines where no zones are named, and exempts a single one") {
-  Examined cluster;
+  HealthFixture cluster;
   const auto move_to = [&](uint32_t machines) {
     for (auto [id, node] : std::map(cluster.status.map.nodes())) {
       node.zone.clear();
@@ -304,7 +304,7 @@ TEST_CASE("status judges machines where no zones are named, and exempts a single
 }
 
 TEST_CASE("status names the cause, then the margin, then what happens when") {
-  Examined cluster;
+  HealthFixture cluster;
   CHECK_EQ(summary(cluster.group, cluster.status), "");
   REQUIRE(cluster.status.map.set_state(NodeId(3), placement::NodeState::kDead));
   proto::RepairReport& repair = cluster.group.repair;

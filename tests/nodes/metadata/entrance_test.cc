@@ -1,6 +1,6 @@
 // A metadata server whose directory belongs to no cluster: which cluster it joins, and when it
 // bootstraps a new one.
-#include "nodes/metadata/membership/entrance.h"
+#include "nodes/metadata/membership/cluster_discovery.h"
 
 #include "tests/nodes/metadata/group_stage.h"
 
@@ -10,7 +10,7 @@ namespace dogfs::nodes {
 namespace {
 
 // The options of a server that starts with its bootstrap command and an empty directory.
-EntranceOptions founder(uint32_t number) {
+DiscoveryOptions bootstrap_server_options(uint32_t number) {
   return {.node = NodeId(number),
           .listen = address_of(number),
           .advertise = address_of(number),
@@ -19,29 +19,29 @@ EntranceOptions founder(uint32_t number) {
           .cluster = {}};
 }
 
-Task<> enter(Env& env, EntranceOptions options, std::optional<Result<Entry>>& outcome) {
+Task<> enter(Env& env, DiscoveryOptions options, std::optional<Result<DiscoveryResult>>& outcome) {
   outcome = co_await find_entry(env, std::move(options));
 }
 
 // A machine that only runs the step of finding or bootstrapping a cluster.
-struct Founder {
-  Founder(sim::Host& machine, EntranceOptions options) : host(machine) {
+struct BootstrapServer {
+  BootstrapServer(sim::Host& machine, DiscoveryOptions options) : host(machine) {
     host.set_main(
         [this, options = std::move(options)](Env& env) { return enter(env, options, outcome); });
     host.boot();
   }
   sim::Host& host;
-  std::optional<Result<Entry>> outcome;
+  std::optional<Result<DiscoveryResult>> outcome;
 };
 
 Task<> a_founder_lost_its_directory(Stage& stage) {
   co_await stage.settled({1, 2, 3});
   co_await stage.must_work("/before");
   stage.server(1).lose_disk();
-  const Founder first(stage.server(1), founder(1));
+  const BootstrapServer first(stage.server(1), bootstrap_server_options(1));
   while (!first.outcome) co_await stage.env->sleep(100ms);
   REQUIRE(first.outcome->has_value());
-  const Entry& entry = **first.outcome;
+  const DiscoveryResult& entry = **first.outcome;
   CHECK_EQ(entry.cluster, kCluster);
   CHECK(!entry.founds);
   CHECK((std::set(entry.others.begin(), entry.others.end()) ==
@@ -49,7 +49,7 @@ Task<> a_founder_lost_its_directory(Stage& stage) {
   // Repeats the test with no leader left to contact the server.
   stage.server(1).power_off();
   stage.server(3).power_off();
-  const Founder again(stage.server(1), founder(1));
+  const BootstrapServer again(stage.server(1), bootstrap_server_options(1));
   while (!again.outcome) co_await stage.env->sleep(100ms);
   CHECK((again.outcome->has_value() && !(*again.outcome)->founds));
   stage.server(1).power_off();
@@ -67,9 +67,9 @@ TEST_CASE("a founder with an empty directory whose group looks for it founds not
 TEST_CASE("a founder that nobody knows founds a cluster, under the id that was named") {
   for (const ClusterId named : {ClusterId(), ClusterId(7)}) {
     sim::World world(1);
-    EntranceOptions options = founder(1);
+    DiscoveryOptions options = bootstrap_server_options(1);
     options.cluster = named;
-    const Founder first(world.add_host(name_of(1), {}), options);
+    const BootstrapServer first(world.add_host(name_of(1), {}), options);
     world.run_for(2s);
     CHECK(!first.outcome);
     world.run_for(4s);
@@ -107,9 +107,9 @@ TEST_CASE("a founder that servers of a cluster look for refuses, unless it is fo
       sim::Host& seeker = world.add_host("seeker", {});
       seeker.set_main([method](Env& env) { return look_for_metadata(env, method); });
       seeker.boot();
-      EntranceOptions options = founder(1);
+      DiscoveryOptions options = bootstrap_server_options(1);
       options.cluster = named;
-      const Founder first(world.add_host(name_of(1), {}), options);
+      const BootstrapServer first(world.add_host(name_of(1), {}), options);
       world.run_for(10s);
       REQUIRE(first.outcome);
       const bool for_them = method == rpc::Method::kHeartbeat && named == kCluster;
@@ -119,8 +119,8 @@ TEST_CASE("a founder that servers of a cluster look for refuses, unless it is fo
   }
 }
 
-EntranceOptions joiner(uint32_t number) {
-  EntranceOptions options = founder(number);
+DiscoveryOptions joiner(uint32_t number) {
+  DiscoveryOptions options = bootstrap_server_options(number);
   options.founds = false;
   for (uint32_t other = 1; other <= kFirstServers; ++other)
     options.others.push_back(address_of(other));
@@ -155,7 +155,7 @@ TEST_CASE("servers that are to join wait until an operator founds a cluster on o
   sim::Host& first = world.add_host(name_of(1), {});
   first.set_main([](Env& env) { return enter_and_serve(env); });
   first.boot();
-  const Founder second(world.add_host(name_of(2), {}), joiner(2));
+  const BootstrapServer second(world.add_host(name_of(2), {}), joiner(2));
   world.run_for(60s);
   CHECK(!second.outcome);
   bool done = false;

@@ -624,7 +624,7 @@ Task<> held_up_recoding(Leader& leader) {
     steps.emplace_back(SetNodeState{shard.node, NodeState::kDraining, {}});
   for (const Operation& step : steps) co_await leader.must(step);
   co_await leader.env.sleep(15s);
-  CHECK(leader.group->state().tables().local().garbage().held_up().empty());
+  CHECK(leader.group->state().tables().local().garbage().blocked_conversions().empty());
   for (const auto& shard : block.block.shards)
     CHECK_EQ(leader.deletion->orders_for(shard.node, 1).at(0).generation, kLogGeneration);
 }

@@ -35,7 +35,7 @@ struct PlannedCluster {
 
   // Assigns zones and machines. Each string has one letter per server.
   void place(const std::string& zones, const std::string& machines) {
-    std::map<NodeId, placement::Site> sites;
+    std::map<NodeId, placement::ServerLocation> sites;
     for (uint32_t i = 0; i < zones.size(); ++i)
       sites[NodeId(i + 1)] = {zones.substr(i, 1), machines.substr(i, 1)};
     layout.sites = placement::Sites(sites);

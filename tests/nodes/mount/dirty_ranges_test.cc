@@ -50,7 +50,7 @@ TEST_CASE("dirty ranges hold, copy and paint the last write of each byte") {
       const metadata::FileRange part = any_range(kLength);
       const std::string expected = model.substr(part.offset, part.length);
       std::vector<uint8_t> memory(part.length, kCleanByte);
-      dirty.paint(memory, part.offset);
+      dirty.overlay_onto(memory, part.offset);
       REQUIRE_EQ(std::string(memory.begin(), memory.end()), expected);
       DirtyRanges copy;
       dirty.copy_to(copy, part);

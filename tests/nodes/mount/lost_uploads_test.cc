@@ -33,7 +33,7 @@ int errno_of_mounted_upload(LocalCluster& cluster, const mount::MountOptions& op
   };
   mount::tune_client(options, cluster.client_options);
   const std::string bytes = pattern(limits::kPackedBytesMax + 1, 1);
-  mount::Outcome<> synced;
+  mount::ErrnoResult<> synced;
   REQUIRE(cluster.run([&](Env& env, Client& client) -> Task<> {
     sim::posix::Kernel kernel(env, client, options);
     const auto work = [&]() -> Task<> { synced = co_await append_and_fsync(kernel, bytes); };

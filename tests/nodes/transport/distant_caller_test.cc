@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/server.h"
@@ -100,7 +100,7 @@ class DistantCaller {
     for (;; co_await env.sleep(100ms)) {
       if (wanted == 0) continue;
       const Instant begun = env.now();
-      co_await perform_all(env, wanted, wanted, [&](size_t) { return change_once(session); });
+      co_await run_concurrently(env, wanted, wanted, [&](size_t) { return change_once(session); });
       took = env.now() - begun;
       wanted = 0;
     }

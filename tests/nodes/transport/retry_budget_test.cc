@@ -32,7 +32,7 @@ struct BulkCommand {
   Task<> work(Env& env, RetryBudget& budget) {
     for (;;) {
       RetryBudget::Request request(budget, env.now() + 10s);
-      held_back += request.has_place() ? 0 : 1;
+      held_back += request.may_send_now() ? 0 : 1;
       bool goes_on = co_await request.wait();
       while (goes_on && !co_await send(env)) goes_on = co_await request.back_off();
       if (goes_on) request.answered();

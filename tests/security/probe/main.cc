@@ -11,8 +11,8 @@
 
 #include "core/env/nursery.h"
 #include "core/trust/trust.h"
-#include "sim/run/workloads/trust/capabilities/stage.h"
-#include "sim/run/workloads/trust/persona.h"
+#include "sim/run/workloads/trust/capabilities/misuse_fixture.h"
+#include "sim/run/workloads/trust/extra_identity.h"
 #include "tools/client/client_program.h"
 
 namespace dogfs::sim {
@@ -33,12 +33,12 @@ Task<> print_outcome(Misuse misuse, Task<Result<void>> request) {
   fmt::print("{}: {}\n", misuse.kind, outcome ? "served" : fmt::format("{}", outcome.error()));
 }
 
-Task<> play_all(Nursery& children, Stage& stage) {
-  for (Actor* actor : {&stage.eve, &stage.bob, &stage.root}) {
+Task<> play_all(Nursery& children, MisuseFixture& stage) {
+  for (MisusingUser* actor : {&stage.eve, &stage.bob, &stage.root}) {
     children.spawn(actor->client.run());
     children.spawn(actor->rpc.run());
   }
-  for (const Trick trick : all_tricks())
+  for (const MisuseCase trick : all_misuse_cases())
     if (const auto played = co_await trick(stage); !played)
       fmt::print("not played: {}\n", played.error());
 }
@@ -46,12 +46,12 @@ Task<> play_all(Nursery& children, Stage& stage) {
 Task<Result<void>> probe(Env& env, nodes::ClientOptions options, std::string prefix) {
   CO_TRY(eve_trust, trust_from("EVE"));
   CO_TRY(bob_trust, trust_from("BOB"));
-  Persona as_eve(env, eve_trust);
-  Persona as_bob(env, bob_trust);
-  Actor eve(as_eve.env(), options);
-  Actor bob(as_bob.env(), options);
-  Actor root(env, options);
-  Stage stage{eve, bob, root, std::move(prefix), print_outcome};
+  ExtraIdentity as_eve(env, eve_trust);
+  ExtraIdentity as_bob(env, bob_trust);
+  MisusingUser eve(as_eve.env(), options);
+  MisusingUser bob(as_bob.env(), options);
+  MisusingUser root(env, options);
+  MisuseFixture stage{eve, bob, root, std::move(prefix), print_outcome};
   co_await nursery(env, [&](Nursery& children) { return play_all(children, stage); });
   co_return Result<void>();
 }

@@ -11,9 +11,9 @@ namespace {
 class ForgedBucket {
  public:
   explicit ForgedBucket(Versioning versioning = Versioning::kNever, bool object_lock = false) {
-    site.user_policies[std::to_underlying(Who::kAlice)] = {{.actions = {"s3:CreateBucket"}}};
+    site.user_policies[std::to_underlying(Requester::kAlice)] = {{.actions = {"s3:CreateBucket"}}};
     site.day = 10s;
-    done({.verb = Verb::kCreateBucket, .who = Who::kAlice, .object_lock = object_lock});
+    done({.verb = Verb::kCreateBucket, .who = Requester::kAlice, .object_lock = object_lock});
     if (versioning != Versioning::kNever)
       done({.verb = Verb::kSetVersioning, .versioning = versioning});
   }
@@ -37,12 +37,12 @@ class ForgedBucket {
   static Answer bytes(const std::string& etag) {
     return {.status = Status::kDone, .content = content_of(etag)};
   }
-  static Answer page(std::vector<Item> items) {
+  static Answer page(std::vector<ListingItem> items) {
     return {.status = Status::kDone, .items = std::move(items)};
   }
 
   bool fits() const {
-    const Verdict verdict = judge_bucket(site, history, kBucketStepsMax, upgraded).verdict;
+    const Verdict verdict = check_bucket_history(site, history, kBucketStepsMax, upgraded).verdict;
     REQUIRE(verdict != Verdict::kUndecided);
     return verdict == Verdict::kLinearizable;
   }
@@ -56,7 +56,7 @@ class ForgedBucket {
     return allows(std::move(request), Answer{.status = status});
   }
 
-  Site site;
+  AccountFacts site;
   BucketHistory history;
   Instant now;
   Instant upgraded;
@@ -104,7 +104,8 @@ TEST_CASE("versions keep their ids and their order, and a page may begin behind 
   CHECK(!bucket.allows(ForgedBucket::put_of("a", "y"), {.status = Status::kDone, .id = "1"}));
   bucket.put("a", "y", "2");
   bucket.done({.verb = Verb::kDelete, .key = "a"}, {.id = "3", .marker = true});
-  const Item marker{"a", "3", "", 0, true, true}, second{"a", "2", "y", 1}, first{"a", "1", "x", 1};
+  const ListingItem marker{"a", "3", "", 0, true, true}, second{"a", "2", "y", 1},
+      first{"a", "1", "x", 1};
   const Request list{.verb = Verb::kListVersions};
   CHECK(bucket.allows(list, ForgedBucket::page({marker, second, first})));
   CHECK(!bucket.allows(list, ForgedBucket::page({marker, first, second})));
@@ -185,7 +186,7 @@ TEST_CASE("a lifecycle counts from when a version became noncurrent, and acts in
   CHECK(bucket.allows(old, Status::kNoSuchVersion));
   CHECK(bucket.allows(old, ForgedBucket::bytes("x")));
   CHECK(!bucket.allows({.key = "a"}, Status::kNoSuchKey));
-  const Item latest{"a", "2", "y", 1, false, true};
+  const ListingItem latest{"a", "2", "y", 1, false, true};
   const Request overdue{.verb = Verb::kListVersions, .overdue = true};
   CHECK(bucket.allows(overdue, ForgedBucket::page({latest})));
   CHECK(!bucket.allows(overdue, ForgedBucket::page({latest, {"a", "1", "x", 1}})));
@@ -194,17 +195,18 @@ TEST_CASE("a lifecycle counts from when a version became noncurrent, and acts in
 TEST_CASE("a Deny wins at once, and versions have actions of their own") {
   ForgedBucket bucket(Versioning::kEnabled);
   bucket.put("a", "x", "1");
-  const Request get{.who = Who::kBob, .key = "a"};
+  const Request get{.who = Requester::kBob, .key = "a"};
   CHECK(!bucket.allows(get, ForgedBucket::bytes("x")));
   Policy policy = {{.actions = {"s3:GetObject"}}};
   bucket.done({.verb = Verb::kSetPolicy, .policy = policy});
   CHECK(!bucket.allows(get, Status::kDenied));
-  CHECK(!bucket.allows({.who = Who::kBob, .key = "a", .id = "1"}, ForgedBucket::bytes("x")));
-  CHECK(!bucket.allows({.who = Who::kBob, .key = "missing"}, Status::kNoSuchKey));
-  policy.push_back({.deny = true, .principal = Who::kBob, .actions = {"s3:Get*"}, .prefix = "a"});
+  CHECK(!bucket.allows({.who = Requester::kBob, .key = "a", .id = "1"}, ForgedBucket::bytes("x")));
+  CHECK(!bucket.allows({.who = Requester::kBob, .key = "missing"}, Status::kNoSuchKey));
+  policy.push_back(
+      {.deny = true, .principal = Requester::kBob, .actions = {"s3:Get*"}, .prefix = "a"});
   bucket.done({.verb = Verb::kSetPolicy, .policy = policy});
   CHECK(!bucket.allows(get, ForgedBucket::bytes("x")));
-  CHECK(bucket.allows({.who = Who::kAnonymous, .key = "a"}, ForgedBucket::bytes("x")));
+  CHECK(bucket.allows({.who = Requester::kAnonymous, .key = "a"}, ForgedBucket::bytes("x")));
 }
 
 TEST_CASE("a quota counts noncurrent versions") {

@@ -17,7 +17,7 @@ struct TimedBucket : BucketTimeline {
   }
   bool explains(Moment asked, std::vector<std::string> entries, Page page = {}) const {
     page.entries = std::move(entries);
-    return !contradiction(asked, page);
+    return !page_contradiction(asked, page);
   }
 };
 

@@ -23,29 +23,33 @@ class ForgedJournal {
     change.confirmed = tick();
     return change;
   }
-  Step& add(Step planned, Ending ending = Ending::kDone) {
+  JournalStep& add(JournalStep planned, StepOutcome ending = StepOutcome::kDone) {
     if (planned.path.empty()) planned.path = kForgedFile;
     planned.client = name_of(planned.via);
     planned.ending = ending;
-    Step& step = journal.begin(std::move(planned), tick(), *journal.sightings.back().inventory);
+    JournalStep& step =
+        journal.begin(std::move(planned), tick(), *journal.sightings.back().inventory);
     journal.end(step, tick(), files);
     return step;
   }
   // A time within the next step.
   WallTime soon() const { return {(now_ + 15ms).time_since_epoch().count()}; }
-  Item& new_file(const std::string& path, const std::string& version = "null") {
-    return files.items.emplace_back(Item{.path = path,
-                                         .version = version,
-                                         .file = InodeId(++ids_),
-                                         .length = 1,
-                                         .modified = soon()});
+  InventoryItem& new_file(const std::string& path, const std::string& version = "null") {
+    return files.items.emplace_back(InventoryItem{.path = path,
+                                                  .version = version,
+                                                  .file = InodeId(++ids_),
+                                                  .length = 1,
+                                                  .modified = soon()});
   }
-  Step& put(uint32_t record, Ending ending = Ending::kDone) {
+  JournalStep& put(uint32_t record, StepOutcome ending = StepOutcome::kDone) {
     return add({.action = Action::kPut, .records = {record}}, ending);
   }
-  size_t open() { return add({.action = Action::kCreate, .via = Via::kMount}).number; }
+  size_t open() { return add({.action = Action::kCreate, .via = ClientKind::kMount}).number; }
   void write(size_t handle, uint32_t record) {
-    add({.action = Action::kWrite, .via = Via::kMount, .handle = handle, .records = {record}});
+    add({.action = Action::kWrite,
+         .via = ClientKind::kMount,
+         .handle = handle,
+         .records = {record}});
   }
 
   // The first rule that is broken; empty if there is none.
@@ -60,7 +64,7 @@ class ForgedJournal {
 
   Journal journal;
   Inventory files;
-  Surroundings surroundings;
+  SharedRunFacts surroundings;
 
  private:
   Instant tick() { return now_ += 10ms; }
@@ -80,7 +84,7 @@ void check_forgery(const std::string& rule, void (*forge)(ForgedJournal&, bool f
 
 TEST_CASE("a put of unknown outcome may take effect late, but a refused put never") {
   check_forgery("contents", [](ForgedJournal& run, bool faulty) {
-    run.put(1, faulty ? Ending::kFailed : Ending::kUnknown);
+    run.put(1, faulty ? StepOutcome::kFailed : StepOutcome::kUnknown);
     run.put(2);
     run.add({.records = {2}});
     run.add({.records = {1}});
@@ -130,15 +134,15 @@ TEST_CASE("a put must not leave plain bytes in an encrypted directory") {
 
 TEST_CASE("a plain inline file in an encrypted directory may grow by a hole, but not by data") {
   check_forgery("encryption", [](ForgedJournal& run, bool faulty) {
-    Item& file = run.new_file(kForgedFile);
+    InventoryItem& file = run.new_file(kForgedFile);
     file.plain_bytes = 1;
     run.put(1);
     run.set(Setting::kEncryption, "/b/p", 1);
     const size_t handle = run.open();
     file.plain_bytes = file.length = 2;
     file.modified = run.soon();
-    run.add(faulty ? Step{.action = Action::kAppend, .handle = handle, .records = {2}}
-                   : Step{.action = Action::kTruncate, .handle = handle, .count = 2});
+    run.add(faulty ? JournalStep{.action = Action::kAppend, .handle = handle, .records = {2}}
+                   : JournalStep{.action = Action::kTruncate, .handle = handle, .count = 2});
   });
 }
 
@@ -170,11 +174,11 @@ TEST_CASE("a quota must refuse exactly the requests that could exceed it") {
   check_forgery("quota", [](ForgedJournal& run, bool faulty) {
     run.set(Setting::kQuota, "/b", 5);
     run.new_file(kForgedFile).length = faulty ? 6 : 5;
-    run.put(1, Ending::kUnknown);
+    run.put(1, StepOutcome::kUnknown);
   });
   check_forgery("quota_refusal", [](ForgedJournal& run, bool faulty) {
     run.set(Setting::kQuota, "/b", faulty ? 5 : 0);
-    run.put(1, Ending::kOverQuota);
+    run.put(1, StepOutcome::kOverQuota);
   });
   check_forgery("link", [](ForgedJournal& run, bool faulty) {
     run.set(Setting::kQuota, faulty ? "/b/q" : "/b", 5);
@@ -213,9 +217,9 @@ TEST_CASE("a file that enters a bucket with an open append block is an unfinishe
   check_forgery("retention", [](ForgedJournal& run, bool faulty) {
     run.set(Setting::kRetention, "/b", 1);
     run.new_file(kForgedFile, "1").appending = !faulty;
-    run.add({.action = Action::kRename, .source = "/c/p/x"}, Ending::kUnknown);
+    run.add({.action = Action::kRename, .source = "/c/p/x"}, StepOutcome::kUnknown);
     run.files.items[0].appending = false;
-    run.put(1, Ending::kFailed);
+    run.put(1, StepOutcome::kFailed);
     run.journal.settled = true;
   });
 }
@@ -242,12 +246,12 @@ TEST_CASE("a noncurrent version must keep its bytes, and a retained version must
   check_forgery("fixed_version", [](ForgedJournal& run, bool faulty) {
     forge_two_versions(run, false);
     run.files.items[faulty ? 0 : 1].length = 2;
-    run.put(3, Ending::kUnknown);
+    run.put(3, StepOutcome::kUnknown);
   });
   check_forgery("fixed_version", [](ForgedJournal& run, bool faulty) {
     forge_two_versions(run, false);
     run.files.items[faulty ? 0 : 1].linked = true;
-    run.put(3, Ending::kUnknown);
+    run.put(3, StepOutcome::kUnknown);
   });
   check_forgery("fixed_version", [](ForgedJournal& run, bool faulty) {
     forge_two_versions(run, faulty);
@@ -292,24 +296,24 @@ TEST_CASE("a removed file must reach the trash") {
 TEST_CASE("a step may fail only in an outage, and be refused only for a reason") {
   check_forgery("service", [](ForgedJournal& run, bool faulty) {
     run.surroundings.calm_from = Instant(faulty ? 0s : 1s);
-    run.put(1, Ending::kFailed);
+    run.put(1, StepOutcome::kFailed);
   });
   check_forgery("refusal", [](ForgedJournal& run, bool faulty) {
     run.set(Setting::kEncryption, "/b/p", faulty ? 0 : 1);
-    run.add({.action = Action::kRename, .source = kForgedOther}, Ending::kRefused);
+    run.add({.action = Action::kRename, .source = kForgedOther}, StepOutcome::kRefused);
   });
 }
 
 TEST_CASE("encryption excuses a failed upload only if it can have begun during the upload") {
   check_forgery("refusal", [](ForgedJournal& run, bool faulty) {
     Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
-    const Step& upload = run.add({.action = Action::kMultipart}, Ending::kRefused);
+    const JournalStep& upload = run.add({.action = Action::kMultipart}, StepOutcome::kRefused);
     if (!faulty) change.confirmed = upload.ended;
   });
   check_forgery("service", [](ForgedJournal& run, bool faulty) {
     run.surroundings.calm_from = Instant();
     Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
-    const Step& put = run.put(1, Ending::kFailed);
+    const JournalStep& put = run.put(1, StepOutcome::kFailed);
     if (!faulty) change.confirmed = put.ended;
   });
 }

@@ -11,7 +11,7 @@
 #include "core/namespace/store/schema.h"
 #include "core/namespace/store/tables.h"
 #include "sim/check/groups/exported_names.h"
-#include "sim/check/groups/leaderless.h"
+#include "sim/check/groups/leaderless_period.h"
 #include "sim/check/groups/merged_history.h"
 #include "sim/check/groups/outcome_watch.h"
 
@@ -67,7 +67,7 @@ struct SplitLogs {
     stat.act = Act::kStat;
     stat.outcome = Outcome::kDone;
     stat.began = Instant(began);
-    stat.position = metadata::position_in(kUpperGroup, LogIndex(index));
+    stat.position = metadata::make_group_position(kUpperGroup, LogIndex(index));
     History history;
     history.begin(stat);
     return merge_history(history, log, violations).operations().front().position;
@@ -82,8 +82,8 @@ TEST_CASE("the entries of two groups are numbered in the order of their commits"
   CHECK(logs.log.check_groups().has_value());
   CHECK_EQ(logs.log.commands().size(), 1);
   CHECK(logs.log.merged(LogIndex(3)) == LogIndex(4));
-  CHECK(logs.log.merged(metadata::position_in(kUpperGroup, LogIndex(2))) == LogIndex(2));
-  CHECK(logs.log.merged(metadata::position_in(kUpperGroup, LogIndex(4))) == LogIndex(5));
+  CHECK(logs.log.merged(metadata::make_group_position(kUpperGroup, LogIndex(2))) == LogIndex(2));
+  CHECK(logs.log.merged(metadata::make_group_position(kUpperGroup, LogIndex(4))) == LogIndex(5));
   CHECK(logs.log.state().stat("/").has_value());
 }
 
@@ -133,7 +133,8 @@ struct WatchedOutcome {
   static constexpr LogIndex kSince{7};
   const metadata::TransactionId id{kRootGroup, Term(1), 1};
   const std::string row = metadata::key::directory(InodeId(9));
-  const metadata::Outcome outcome{.group = kUpperGroup, .since = kSince, .writes = {{row, {}}}};
+  const metadata::CommittedWrites outcome{
+      .group = kUpperGroup, .since = kSince, .writes = {{row, {}}}};
   Violations violations;
   std::map<GroupId, metadata::Tables> groups;
   OutcomeWatch watch{[this](GroupId group) -> const metadata::Tables& { return groups[group]; },
@@ -150,7 +151,7 @@ struct WatchedOutcome {
                                        metadata::pack(metadata::DecisionRow{{outcome}}));
     watch.follow(kRootGroup, {});
   }
-  void unlock(std::optional<metadata::Outcome> brought) {
+  void unlock(std::optional<metadata::CommittedWrites> brought) {
     groups[kUpperGroup].store().put_row(metadata::key::lock(kUpperGroup, id), std::nullopt);
     const metadata::UnlockRows step{id, std::move(brought)};
     watch.follow(kUpperGroup, {.operation = metadata::as_operation(step)});

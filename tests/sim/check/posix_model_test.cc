@@ -28,7 +28,7 @@ ReadTimes read_after_open(MountId mount, int opened, int second) {
 template <class Model>
 bool model_accepts(const Model& model) {
   Violations violations;
-  model.judge("/file", violations);
+  model.find_violations("/file", violations);
   return violations.empty();
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("a log has each confirmed record once, whole and in order") {
 }
 
 TEST_CASE("locks that overlap, lost updates and stale reads are found") {
-  const auto accepts = [](Section next) {
+  const auto accepts = [](CriticalSection next) {
     LockModel lock;
     lock.enter({1, true, at_second(1), at_second(3), 0, 7, true});
     lock.enter(next);

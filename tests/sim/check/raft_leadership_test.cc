@@ -25,7 +25,8 @@ class ForgedGroup {
 
   void step(const Step& step) { oracle.stepped(seen(step), log_with(step.log)); }
   void believe(const Step& leader, uint32_t follower, uint64_t match) {
-    oracle.believes(seen(leader), log_with(leader.log), member_at(follower), LogIndex(match));
+    oracle.check_follower_progress(seen(leader), log_with(leader.log), member_at(follower),
+                                   LogIndex(match));
   }
   // Elects `node` with the vote of node 3.
   void elect(uint32_t node, uint64_t term, Duration at) {

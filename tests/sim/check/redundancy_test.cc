@@ -26,7 +26,7 @@ struct PlacedBlock {
            .shards = {}};
     for (uint32_t i = 1; i <= 4; ++i) row.shards.push_back({.node = NodeId(i), .durable = true});
   }
-  std::string lack() const { return lack_of(row, map); }
+  std::string lack() const { return missing_redundancy_of(row, map); }
 
   placement::ClusterMap map;
   BlockRow row;

@@ -33,10 +33,10 @@ placement::ClusterMap two_zones_of_servers() {
   return map;
 }
 
-bool is_spread(std::initializer_list<uint32_t> servers, Placing placing = {}) {
+bool is_spread(std::initializer_list<uint32_t> servers, PlacementEvent placing = {}) {
   for (const uint32_t server : servers) placing.servers.emplace_back(server);
   Violations violations;
-  SpreadWatch(violations).judge(placing, two_zones_of_servers());
+  SpreadWatch(violations).check_placement(placing, two_zones_of_servers());
   return violations.empty();
 }
 
@@ -75,7 +75,7 @@ TEST_CASE("the product spreads new blocks over servers that share machines") {
     const auto servers = placement::place_block(placement::WeightedSpread(), map, *policy, seed);
     REQUIRE(servers);
     Violations violations;
-    SpreadWatch(violations).judge({.servers = *servers}, map);
+    SpreadWatch(violations).check_placement({.servers = *servers}, map);
     CHECK_MESSAGE(violations.empty(), "seed ", seed);
   }
 }

@@ -5,7 +5,7 @@
 #include "nodes/client/admin/group_steps.h"
 #include "sim/run/runner/costs/cost_meter.h"
 #include "sim/run/runner/costs/everyday_work.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/objects/object_calls.h"
 
 #include "tests/doctest.h"
@@ -21,47 +21,47 @@ constexpr Duration kServedWithin = 2s;
 constexpr uint64_t kEntriesMax = 7000;  // in the logs of all groups
 
 struct Burst {
-  Finished (*prepare)(Workbench);
+  Finished (*prepare)(CostContext);
   EverydayOperation::Run request;
   uint32_t requests = kRequests;
 };
 
 metadata::ObjectName name_of(uint32_t number) { return {{"flat"}, fmt::format("key-{}", number)}; }
 
-Finished put_key(Workbench bench, uint32_t number) {
+Finished put_key(CostContext bench, uint32_t number) {
   CO_TRY_VOID(co_await put_object(bench.client, {.name = name_of(number)}));
   co_return Result<void>();
 }
 
-Finished delete_key(Workbench bench, uint32_t number) {
+Finished delete_key(CostContext bench, uint32_t number) {
   CO_TRY_VOID(
       co_await change_object(bench.client, metadata::DeleteObject{.name = name_of(number)}));
   co_return Result<void>();
 }
 
-Finished create_bucket(Workbench bench, uint32_t number) {
+Finished create_bucket(CostContext bench, uint32_t number) {
   const metadata::CreateBucket bucket{fmt::format("new-{}", number), {}};
   CO_TRY_VOID(co_await change_object(bench.client, bucket));
   co_return Result<void>();
 }
 
-Finished make_below_new_top(Workbench bench, uint32_t number) {
+Finished make_below_new_top(CostContext bench, uint32_t number) {
   CO_TRY_VOID(co_await bench.client.make_directory(fmt::format("/top/{}", number), true, {}));
   co_return Result<void>();
 }
 
-Finished fill_and_turn_trash_on(Workbench bench) {
+Finished fill_and_turn_trash_on(CostContext bench) {
   CO_TRY_VOID(co_await repeat(bench, put_key, {.times = kRequests, .at_once = 50}));
   CO_TRY_VOID(co_await bench.client.set_trash(86'400));
   co_return Result<void>();
 }
 
-Finished set_tight_quota(Workbench bench) {
+Finished set_tight_quota(CostContext bench) {
   CO_TRY_VOID(co_await bench.client.set_quota("/flat", {1 << 20, kRequests}));
   co_return Result<void>();
 }
 
-Finished split_and_send(Desk desk, Burst burst, const CostMeter& meter) {
+Finished split_and_send(OperatorClients desk, Burst burst, const CostMeter& meter) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;
   change.into = kGroups;
@@ -70,7 +70,7 @@ Finished split_and_send(Desk desk, Burst burst, const CostMeter& meter) {
       co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
   co_await desk.env.sleep(15s);  // until the leaders are spread
   CO_TRY_VOID(co_await change_object(desk.client, metadata::CreateBucket{"flat", {}}));
-  const Workbench bench{desk.env, desk.client, 1};
+  const CostContext bench{desk.env, desk.client, 1};
   if (burst.prepare != nullptr) CO_TRY_VOID(co_await burst.prepare(bench));
 
   const Instant begun = desk.env.now();
@@ -85,12 +85,12 @@ Finished split_and_send(Desk desk, Burst burst, const CostMeter& meter) {
 void expect_served(const Burst& burst) {
   const RunOptions options;
   CostMeter meter;
-  DrillStage stage(1, {.chunk = 3, .policy = "rep-3"}, true, options);
+  DrillFixture stage(1, {.chunk = 3, .policy = "rep-3"}, true, options);
   meter.attach(stage.cluster(), stage.watch());
   stage.cluster().start();
   stage.world().run_for(5s);
-  stage.demand(Oracle::kLiveness, "sends a burst",
-               [&](Desk desk) { return split_and_send(desk, burst, meter); });
+  stage.require_success(Oracle::kLiveness, "sends a burst",
+                        [&](OperatorClients desk) { return split_and_send(desk, burst, meter); });
   for (const Violation& violation : stage.violations().kept()) FAIL_CHECK(describe(violation));
 }
 

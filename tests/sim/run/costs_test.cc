@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/namespace/api/cluster_version.h"
-#include "sim/check/service/turn_watch.h"
+#include "sim/check/service/row_budget_watch.h"
 #include "sim/run/runner/costs/cost_run.h"
 #include "sim/run/runner/costs/everyday_work.h"
 #include "sim/run/runner/costs/mount_work.h"
@@ -37,7 +37,7 @@ std::map<std::string, std::string> cost_breaches(const CountedCosts& counted, ui
       breaches[row.operation] = costs.error().message;
       continue;
     }
-    for (const std::string& excess : excesses(*costs, row.costs[column]))
+    for (const std::string& excess : counts_above_ceilings(*costs, row.costs[column]))
       breaches[row.operation] += excess + "; ";
   }
   return breaches;
@@ -80,7 +80,7 @@ TEST_CASE("no request does more work than its ceiling" * doctest::skip(kSanitize
   for (size_t i = 0; i < ceilings.size(); ++i) {
     const RequestRow& row = (*counted)[i];
     REQUIRE_EQ(row.request + ' ' + row.part, ceilings[i].request + ' ' + ceilings[i].part);
-    for (const std::string& excess : excesses(row.work, ceilings[i].work, kWorkNames))
+    for (const std::string& excess : counts_above_ceilings(row.work, ceilings[i].work, kWorkNames))
       FAIL_CHECK(fmt::format("{} in the part {}: {}", row.request, row.part, excess));
     // A meter that is blind to one kind of work would pass every ceiling.
     if (row.request == "get-4k" && row.part == "client")
@@ -105,16 +105,16 @@ TEST_CASE("a restarted leader makes no needless pass over its blocks" * doctest:
 }
 
 TEST_CASE("a long turn is a violation, and a long log entry is not") {
-  TurnWatch turns;
+  RowBudgetWatch turns;
   metadata::RowCounts& counts = *turns.counter(10);
   Violations violations;
   counts = {.all = 1040, .applying = 1000};
   turns.event_ended({});
-  turns.judge(violations);
+  turns.find_violations(violations);
   CHECK(violations.empty());
   counts.all += 41;
   turns.event_ended({});
-  turns.judge(violations);
+  turns.find_violations(violations);
   CHECK_EQ(violations.count(Oracle::kBackground), 1);
 }
 

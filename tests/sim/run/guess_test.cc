@@ -11,7 +11,7 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/read/read_path.h"
 #include "sim/check/content.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 
@@ -25,28 +25,29 @@ constexpr uint64_t kGuessedRangeBytes = 1000;
 
 // Every link takes a millisecond, and all shards are in memory.
 void on_even_links(std::optional<uint64_t> lease_drift_percent,
-                   const std::function<Task<>(Desk, Cluster&)>& work) {
+                   const std::function<Task<>(OperatorClients, Cluster&)>& work) {
   ClusterShape shape;
   shape.lease_drift_percent = lease_drift_percent;
   const RunOptions options;
-  DrillStage stage(1, shape, true, options);
+  DrillFixture stage(1, shape, true, options);
   NetworkOptions network;
   network.latency_min = network.latency_max = 1ms;
   stage.world().fabric().set_options(network);
   for (Host* host : stage.cluster().chunk()) host->disk_model().set_cache_misses(0);
   stage.cluster().start();
   stage.world().run_for(5s);
-  REQUIRE(stage.perform("reads", [&](Desk desk) { return work(desk, stage.cluster()); }));
+  REQUIRE(
+      stage.perform("reads", [&](OperatorClients desk) { return work(desk, stage.cluster()); }));
 }
 
-Task<std::string> put_guessed(Desk desk, std::string path, uint64_t seed) {
+Task<std::string> put_guessed(OperatorClients desk, std::string path, uint64_t seed) {
   std::string bytes(make_bytes(kGuessedFileBytes, seed).text());
   nodes::MemorySource source(bytes);
   CHECK(co_await desk.client.put(std::move(path), source, {}));
   co_return bytes;
 }
 
-Task<std::string> range_or_code(Desk desk, std::string path, uint64_t offset) {
+Task<std::string> range_or_code(OperatorClients desk, std::string path, uint64_t offset) {
   nodes::MemorySink sink;
   const auto got = co_await desk.client.get(std::move(path), sink,
                                             {.offset = offset, .length = kGuessedRangeBytes});
@@ -54,7 +55,7 @@ Task<std::string> range_or_code(Desk desk, std::string path, uint64_t offset) {
 }
 
 // Measures the latency of the first read of a name, and of the next read.
-Task<> time_two_ranges(Desk desk, std::vector<int64_t>& milliseconds) {
+Task<> time_two_ranges(OperatorClients desk, std::vector<int64_t>& milliseconds) {
   const std::string bytes = co_await put_guessed(desk, "/f", 1);
   co_await range_or_code(desk, "/f", 0);  // opens the shard's file
   CHECK(co_await desk.client.rename("/f", "/g"));
@@ -68,14 +69,16 @@ Task<> time_two_ranges(Desk desk, std::vector<int64_t>& milliseconds) {
 
 TEST_CASE("a guess saves a range one round trip of three, and with a lease one of two") {
   std::vector<int64_t> milliseconds;
-  const auto work = [&](Desk desk, Cluster&) { return time_two_ranges(desk, milliseconds); };
+  const auto work = [&](OperatorClients desk, Cluster&) {
+    return time_two_ranges(desk, milliseconds);
+  };
   on_even_links(std::nullopt, work);
   on_even_links(10, work);
   CHECK_EQ(fmt::format("{}", fmt::join(milliseconds, " ")), "6 4 4 2");
 }
 
-Task<> read_behind_changes(Desk desk, Cluster& /*cluster*/) {
-  const auto& guesses = desk.client.read_path().cache.guesses();
+Task<> read_behind_changes(OperatorClients desk, Cluster& /*cluster*/) {
+  const auto& guesses = desk.client.read_path().cache.prefetch_counts();
   co_await put_guessed(desk, "/f", 1);
   co_await range_or_code(desk, "/f", 0);
   const std::string second = co_await put_guessed(desk, "/f", 2);
@@ -95,13 +98,13 @@ TEST_CASE("the bytes of a wrong guess are fetched, and never delivered") {
   on_even_links(std::nullopt, read_behind_changes);
 }
 
-Task<> read_in_outage(Desk desk, Cluster& cluster) {
+Task<> read_in_outage(OperatorClients desk, Cluster& cluster) {
   co_await put_guessed(desk, "/f", 1);
   co_await range_or_code(desk, "/f", 0);
   for (Host* host : cluster.chunk()) host->disk_model().stall_until(kNever);
   const Instant begun = desk.env.now();
   CHECK_EQ(co_await range_or_code(desk, "/f", 2000), code_name(Code::kUnavailable));
-  CHECK_EQ(desk.client.read_path().cache.guesses().fetched_bytes, kGuessedRangeBytes);
+  CHECK_EQ(desk.client.read_path().cache.prefetch_counts().fetched_bytes, kGuessedRangeBytes);
   CHECK_LE(to_ms(desk.env.now() - begun), to_ms(nodes::ClientOptions().read_limit + 1500ms));
 }
 

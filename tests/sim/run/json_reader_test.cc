@@ -25,9 +25,9 @@ std::string refusal_of_json(std::string_view text) {
 TEST_CASE("comments, trailing commas, a byte order mark and CRLF change nothing") {
   CHECK_EQ(read_json(kTypedJson).value().dump(),
            "{\"a\":[1,-2.5,true,null],\"b\":{\"c\":\"// \\\"kept\\\" \u00e9 /* */\"}}");
-  CHECK_EQ(place_in_json(kTypedJson, "$.a[2]"), "line 2, column 17");
-  CHECK_EQ(place_in_json(kTypedJson, "$.b.c"), "line 4, column 11");
-  CHECK_EQ(place_in_json(kTypedJson, "$.b.absent"), "line 4, column 5");
+  CHECK_EQ(position_in_json(kTypedJson, "$.a[2]"), "line 2, column 17");
+  CHECK_EQ(position_in_json(kTypedJson, "$.b.c"), "line 4, column 11");
+  CHECK_EQ(position_in_json(kTypedJson, "$.b.absent"), "line 4, column 5");
 }
 
 TEST_CASE("a mistake of syntax is named with its line and column") {

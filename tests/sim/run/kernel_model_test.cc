@@ -11,7 +11,7 @@
 
 #include <fmt/ranges.h>
 
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/run/workloads/objects/object_calls.h"
 
@@ -24,7 +24,7 @@ class ScriptedMount {
  public:
   using Words = std::vector<std::string>;
 
-  ScriptedMount(Desk desk, KernelTraits traits)
+  ScriptedMount(OperatorClients desk, KernelTraits traits)
       : kernel(desk.env, desk.client, {.path = "/calls", .trash = false}, traits), env_(desk.env) {}
 
   static Words split(const std::string& text, char between) {
@@ -148,7 +148,7 @@ Task<> serve_second_scripted(ScriptedMount& a, ScriptedMount& b) {
   CHECK(co_await b.kernel.serve([&] { return play_kernel_calls(a, b); }));
 }
 
-Task<> serve_scripted(Desk desk, KernelTraits traits) {
+Task<> serve_scripted(OperatorClients desk, KernelTraits traits) {
   CHECK(co_await change_object(desk.client, metadata::CreateBucket{"calls", {}}));
   ScriptedMount a(desk, traits);
   ScriptedMount b(desk, traits);
@@ -161,10 +161,11 @@ TEST_CASE("the model of the kernel gives the results that Linux gives") {
   SUBCASE("before Linux 6.6") { traits.maps_direct_files = false; }
   SUBCASE("mounted from a container") { traits.hides_threads = true; }
   const RunOptions options;
-  DrillStage stage(1, {}, true, options);
+  DrillFixture stage(1, {}, true, options);
   stage.cluster().start();
   stage.world().run_for(5s);
-  REQUIRE(stage.perform("mounts", [&](Desk desk) { return serve_scripted(desk, traits); }));
+  REQUIRE(
+      stage.perform("mounts", [&](OperatorClients desk) { return serve_scripted(desk, traits); }));
 }
 
 }  // namespace

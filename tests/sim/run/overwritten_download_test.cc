@@ -14,10 +14,10 @@
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/gateway/gateway.h"
-#include "nodes/gateway/objects/file_source.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "nodes/gateway/objects/object_file_source.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/mounts/kernel.h"
-#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/run/workloads/mounts/unmounted_client.h"
 #include "sim/run/workloads/objects/gateway_connection.h"
 
 #include "tests/doctest.h"
@@ -37,7 +37,7 @@ Task<> serve_overwritten(Env& env, Cluster& cluster) {
   std::ignore = co_await gateway.run();
 }
 
-void start_for_overwrites(DrillStage& stage) {
+void start_for_overwrites(DrillFixture& stage) {
   stage.cluster().start();
   stage.world().run_for(5s);
   Host& gateway = stage.world().add_host("gateway", {});
@@ -57,11 +57,11 @@ struct OverwrittenDownloads {
     if (answer) bodies[std::string(answer->headers.get("etag"))].insert(answer->body);
   }
 
-  static Task<> remove(Desk desk, std::string path) {
+  static Task<> remove(OperatorClients desk, std::string path) {
     CHECK(co_await desk.client.remove(path, false));
   }
 
-  Task<> race(Desk desk, Kernel& kernel, Nursery& downloads, std::string name) {
+  Task<> race(OperatorClients desk, Kernel& kernel, Nursery& downloads, std::string name) {
     const std::string path = directory + "/" + name;
     const auto appender = (co_await desk.client.open_append(path, {.create = true})).value();
     CHECK(co_await appender->append(Buffer::take(std::string("old"))));
@@ -78,14 +78,14 @@ struct OverwrittenDownloads {
     co_await downloads.join();
   }
 
-  Task<> race_often(Desk desk, Kernel& kernel) {
+  Task<> race_often(OperatorClients desk, Kernel& kernel) {
     for (int i = 0; i < kOverwrittenFiles; ++i)
       co_await nursery(desk.env, [&](Nursery& downloads) {
         return race(desk, kernel, downloads, std::to_string(i));
       });
   }
 
-  Task<> mount_and_race(Desk desk) {
+  Task<> mount_and_race(OperatorClients desk) {
     CHECK(co_await desk.client.make_directory(directory, true, {}));
     if (removes) CHECK(co_await desk.client.set_trash(60));
     Kernel kernel(desk.env, desk.client, {.path = directory});
@@ -102,10 +102,11 @@ TEST_CASE("a download has the bytes of its ETag while a mount writes") {
   for (const std::string directory : {"/bucket", "/.plain", "/.removed"}) {
     CAPTURE(directory);
     const RunOptions options;
-    DrillStage stage(1, {}, true, options);
+    DrillFixture stage(1, {}, true, options);
     OverwrittenDownloads trial{stage.cluster(), directory, directory == "/.removed", {}};
     start_for_overwrites(stage);
-    REQUIRE(stage.perform("downloads", [&](Desk desk) { return trial.mount_and_race(desk); }));
+    REQUIRE(stage.perform("downloads",
+                          [&](OperatorClients desk) { return trial.mount_and_race(desk); }));
     for (const auto& [etag, bodies] : trial.bodies) CHECK_EQ(bodies.size(), 1);
   }
 }
@@ -137,7 +138,7 @@ struct OverwrittenSources {
   }
 
   Task<std::string> read(metadata::ObjectVersion object) const {
-    nodes::FileSource source(desk.client, object.file, 0, object.length);
+    nodes::ObjectFileSource source(desk.client, object.file, 0, object.length);
     source.expect("bucket", object);
     const auto bytes = co_await source.read(object.length);
     CHECK((bytes || bytes.error().is(Code::kUnavailable)));
@@ -249,7 +250,7 @@ struct OverwrittenSources {
 
   using Check = Task<> (OverwrittenSources::*)();
 
-  static Task<> mount_and_check(Desk desk, Address gateway, Check check) {
+  static Task<> mount_and_check(OperatorClients desk, Address gateway, Check check) {
     CHECK(co_await desk.client.make_directory("/bucket", true, {}));
     Kernel kernel(desk.env, desk.client, {.path = "/bucket"});
     OverwrittenSources trial{desk, kernel, std::move(gateway)};
@@ -258,14 +259,14 @@ struct OverwrittenSources {
 
   static void run(Check check) {
     const RunOptions options;
-    DrillStage stage(1, {}, true, options);
+    DrillFixture stage(1, {}, true, options);
     start_for_overwrites(stage);
-    REQUIRE(stage.perform("reads", [&](Desk desk) {
+    REQUIRE(stage.perform("reads", [&](OperatorClients desk) {
       return mount_and_check(desk, stage.cluster().gateway_address("gateway"), check);
     }));
   }
 
-  Desk desk;
+  OperatorClients desk;
   Kernel& kernel;
   Address gateway;
   int files = 0;

@@ -4,7 +4,7 @@
 #include "core/env/nursery.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/security_admin.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/appends/append_load.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/world/fabric.h"
@@ -30,7 +30,7 @@ SystemCall<> write_around_a_hole(Kernel& kernel) {
 
 Task<> expect_written(Kernel& kernel) { CHECK(co_await write_around_a_hole(kernel)); }
 
-Task<> store_file_in_pieces(Desk desk) {
+Task<> store_file_in_pieces(OperatorClients desk) {
   const std::string directory(AppendLoad::kDirectory);
   CHECK(co_await desk.client.make_directory(directory, false, {}));
   Kernel kernel(desk.env, desk.client, {.path = directory, .trash = false});
@@ -41,7 +41,7 @@ Task<> expect_revoked(nodes::SecurityAdmin& admin) {
   CHECK(co_await admin.revoke("chunk-1", {.force = true}));
 }
 
-Task<> revoke_first_server(Desk desk, const Cluster& cluster) {
+Task<> revoke_first_server(OperatorClients desk, const Cluster& cluster) {
   nodes::SecurityAdmin admin(desk.env, {.servers = cluster.metadata_addresses()},
                              cluster.client_options().cluster, 5s);
   co_await nursery(desk.env, [&](Nursery& children) {
@@ -50,7 +50,7 @@ Task<> revoke_first_server(Desk desk, const Cluster& cluster) {
   });
 }
 
-Task<> get_file_in_pieces(Desk desk, std::string& outcome) {
+Task<> get_file_in_pieces(OperatorClients desk, std::string& outcome) {
   nodes::MemorySink sink;
   const auto got =
       co_await desk.client.get(std::string(AppendLoad::kDirectory) + "/file", sink, {});
@@ -59,26 +59,27 @@ Task<> get_file_in_pieces(Desk desk, std::string& outcome) {
 
 TEST_CASE("a revoked chunk server does not deny a user a file that was written in place") {
   const RunOptions options;
-  DrillStage stage(1,
-                   {.chunk = 3,
-                    .policy = "rep-3",
-                    .inline_bytes = 0,
-                    .security = Security::kRequired,
-                    .users = true},
-                   true, options);
+  DrillFixture stage(1,
+                     {.chunk = 3,
+                      .policy = "rep-3",
+                      .inline_bytes = 0,
+                      .security = Security::kRequired,
+                      .users = true},
+                     true, options);
   Cluster& cluster = stage.cluster();
   cluster.start();
   stage.world().run_for(5s);
   REQUIRE(stage.perform("writes", store_file_in_pieces));
   for (const Host* server : cluster.metadata())
     stage.world().fabric().block(*server, *cluster.chunk().front());
-  REQUIRE(stage.perform("revokes", [&](Desk desk) { return revoke_first_server(desk, cluster); }));
+  REQUIRE(stage.perform("revokes",
+                        [&](OperatorClients desk) { return revoke_first_server(desk, cluster); }));
 
   std::string outcome;
   Host& user = cluster.add_user();
   user.set_main([&](Env& env) {
-    return work_at_desk(env, cluster.client_options(),
-                        [&](Desk desk) { return get_file_in_pieces(desk, outcome); });
+    return run_as_operator(env, cluster.client_options(),
+                           [&](OperatorClients desk) { return get_file_in_pieces(desk, outcome); });
   });
   for (const size_t late : {1, 2}) cluster.chunk()[late]->process()->pause();
   user.boot();

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/placement/policy.h"
-#include "sim/run/runner/service/drawn_network.h"
-#include "sim/run/runner/service/drawn_service.h"
+#include "sim/run/runner/service/random_network.h"
+#include "sim/run/runner/service/random_service.h"
 #include "sim/run/workloads/files/operation_source.h"
 
 #include "tests/doctest.h"

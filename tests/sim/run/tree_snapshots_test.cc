@@ -21,7 +21,7 @@
 #include "nodes/transport/session.h"
 #include "sim/run/runner/costs/cost_meter.h"
 #include "sim/run/runner/costs/everyday_work.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -39,12 +39,12 @@ class SnapshotStage {
     run(split_into_four);
   }
 
-  void run(std::function<SnapshotStep(Desk)> work) {
-    const bool done = stage_.demand(Oracle::kTreeSnapshot, "works", std::move(work));
+  void run(std::function<SnapshotStep(OperatorClients)> work) {
+    const bool done = stage_.require_success(Oracle::kTreeSnapshot, "works", std::move(work));
     REQUIRE_MESSAGE(done, describe(stage_.violations().kept().front()));
   }
 
-  static SnapshotStep put_empty(Workbench bench, uint32_t number) {
+  static SnapshotStep put_empty(CostContext bench, uint32_t number) {
     const metadata::PutInline put{.path = fmt::format("/tree/{}", number)};
     CO_TRY_VOID(co_await bench.client.put_parts().session.execute(put));
     co_return Result<void>();
@@ -54,7 +54,7 @@ class SnapshotStage {
     uint64_t entries = 0;
     Duration longest_write{};
   };
-  SnapshotStep measure(Desk desk, Cost& cost) {
+  SnapshotStep measure(OperatorClients desk, Cost& cost) {
     CO_TRY_VOID(co_await desk.client.make_directory("/tree", true, {}));  // opens the session
     co_await desk.env.sleep(2s);
     const uint64_t before = meter_.counts().entries;
@@ -71,7 +71,7 @@ class SnapshotStage {
     co_return co_await delete_all(desk);
   }
 
-  static SnapshotStep delete_all(Desk desk) {
+  static SnapshotStep delete_all(OperatorClients desk) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
     for (const auto& snapshot : all)
       CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
@@ -82,7 +82,7 @@ class SnapshotStage {
   }
 
   // The root group's leader dies so long after the request.
-  SnapshotStep take_and_lose_leader(Desk desk, Duration after) {
+  SnapshotStep take_and_lose_leader(OperatorClients desk, Duration after) {
     CO_TRY_VOID(co_await desk.client.make_directory("/tree", true, {}));
     stage_.world().after(after, [this] { stage_.cluster().restart(*stage_.cluster().leader()); });
     CO_TRY(made, co_await take(desk));
@@ -102,7 +102,7 @@ class SnapshotStage {
     return shape;
   }
 
-  static SnapshotStep split_into_four(Desk desk) {
+  static SnapshotStep split_into_four(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
     change.into = 4;
@@ -112,11 +112,11 @@ class SnapshotStage {
     co_return co_await repeat({desk.env, desk.client, 1}, put_empty, {0, 10, 10});
   }
 
-  Task<Result<metadata::TreeSnapshotCreated>> take(Desk desk) {
+  Task<Result<metadata::TreeSnapshotCreated>> take(OperatorClients desk) {
     return nodes::create_tree_snapshot(desk.client, {"/tree", std::to_string(++names_)});
   }
 
-  Task<> take_five(Desk desk, bool& taking, Result<void>& outcome) {
+  Task<> take_five(OperatorClients desk, bool& taking, Result<void>& outcome) {
     for (int i = 0; i < 5; ++i) {
       co_await desk.env.sleep(50ms);
       if (const auto made = co_await take(desk); !made) outcome = fail(made.error());
@@ -125,7 +125,7 @@ class SnapshotStage {
   }
 
   // Most of the renames are transactions.
-  static Task<> keep_writing(Desk desk, int writer, const bool* taking, Cost& cost) {
+  static Task<> keep_writing(OperatorClients desk, int writer, const bool* taking, Cost& cost) {
     for (int i = 0; *taking; ++i) {
       const std::string path = fmt::format("/tree/writer-{}-{}", writer, i / 2);
       metadata::Operation write = metadata::PutInline{.path = path};
@@ -139,11 +139,11 @@ class SnapshotStage {
 
   CostMeter meter_;
   const RunOptions options_{};
-  DrillStage stage_;
+  DrillFixture stage_;
   int names_ = 0;
 };
 
-SnapshotStep snapshot_open_files(Desk desk) {
+SnapshotStep snapshot_open_files(OperatorClients desk) {
   std::vector<std::unique_ptr<nodes::Appender>> files;
   for (const char* path : {"/tree/a", "/tree/b", "/tree/removed"}) {
     CO_TRY(file, co_await desk.client.open_append(path, {}));
@@ -167,7 +167,7 @@ SnapshotStep snapshot_open_files(Desk desk) {
   co_return co_await SnapshotStage::delete_all(desk);
 }
 
-SnapshotStep convert_file_that_left_its_snapshot(Desk desk) {
+SnapshotStep convert_file_that_left_its_snapshot(OperatorClients desk) {
   const placement::Policy strong = *placement::Policy::parse("rep-3");
   CO_TRY_VOID(co_await desk.client.make_directory("/tree/strong", false, strong));
   nodes::MemorySource source(std::string(200'000, 'x'));
@@ -191,9 +191,11 @@ TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot costs the same at any size") {
   const char* wanted = std::getenv("DOGFS_TEST_FILES");  // NOLINT(concurrency-mt-unsafe)
   const auto files = static_cast<uint32_t>(wanted != nullptr ? std::stoul(wanted) : 2000);
   Cost small, large;
-  run([&](Desk desk) { return measure(desk, small); });
-  run([&](Desk desk) { return repeat({desk.env, desk.client, 1}, put_empty, {0, files, 500}); });
-  run([&](Desk desk) { return measure(desk, large); });
+  run([&](OperatorClients desk) { return measure(desk, small); });
+  run([&](OperatorClients desk) {
+    return repeat({desk.env, desk.client, 1}, put_empty, {0, files, 500});
+  });
+  run([&](OperatorClients desk) { return measure(desk, large); });
   if (wanted != nullptr)
     MESSAGE(fmt::format("10 files: {} entries, longest write {} ms; {} files: {} entries, {} ms",
                         small.entries, to_ms(small.longest_write), files, large.entries,
@@ -205,7 +207,7 @@ TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot costs the same at any size") {
 
 TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot whose leader dies is made once, and whole") {
   for (const Duration after : {2ms, 5ms, 8ms, 12ms, 16ms})
-    run([&](Desk desk) { return take_and_lose_leader(desk, after); });
+    run([&](OperatorClients desk) { return take_and_lose_leader(desk, after); });
 }
 
 TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot has the open files, with fixed lengths") {

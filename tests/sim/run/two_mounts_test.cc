@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "nodes/client/client.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/run/workloads/objects/object_calls.h"
 #include "sim/world/fabric.h"
@@ -116,23 +116,23 @@ Task<> keep_call_result(SystemCall<std::string> calls, std::string& result) {
   result = (co_await std::move(calls)).value_or("an error");
 }
 
-Task<> mount_beside_client(Desk desk, CallsBesideClient calls, std::string& result) {
+Task<> mount_beside_client(OperatorClients desk, CallsBesideClient calls, std::string& result) {
   Kernel one(desk.env, desk.client, {});
   CHECK(co_await one.serve([&] { return keep_call_result(calls(one, desk.client), result); }));
 }
 
-struct TwoMountTrial {
+struct TwoMountTestCase {
   SystemCall<std::string> (*calls)(Kernel& one, Kernel& other);
   std::string path = "/";
   std::string result;
 };
 
-Task<> mount_other(Kernel& one, Kernel& other, TwoMountTrial& trial) {
+Task<> mount_other(Kernel& one, Kernel& other, TwoMountTestCase& trial) {
   CHECK(co_await other.serve(
       [&] { return keep_call_result(trial.calls(one, other), trial.result); }));
 }
 
-Task<> mount_twice(Desk desk, TwoMountTrial& trial) {
+Task<> mount_twice(OperatorClients desk, TwoMountTestCase& trial) {
   CHECK(co_await change_object(desk.client, versioned_bucket("versions")));
   Kernel one(desk.env, desk.client, {.path = trial.path, .trash = false});
   Kernel other(desk.env, desk.client, {.path = trial.path, .trash = false});
@@ -141,20 +141,20 @@ Task<> mount_twice(Desk desk, TwoMountTrial& trial) {
 
 void stage_mounts(const auto& work) {
   const RunOptions options;
-  DrillStage stage(1, {}, true, options);
+  DrillFixture stage(1, {}, true, options);
   stage.cluster().start();
   stage.world().run_for(5s);
   REQUIRE(stage.perform("mounts", work));
 }
 
-std::string run_on_two_mounts(TwoMountTrial trial) {
-  stage_mounts([&](Desk desk) { return mount_twice(desk, trial); });
+std::string run_on_two_mounts(TwoMountTestCase trial) {
+  stage_mounts([&](OperatorClients desk) { return mount_twice(desk, trial); });
   return trial.result;
 }
 
 std::string run_beside_client(CallsBesideClient calls) {
   std::string result;
-  stage_mounts([&](Desk desk) { return mount_beside_client(desk, calls, result); });
+  stage_mounts([&](OperatorClients desk) { return mount_beside_client(desk, calls, result); });
   return result;
 }
 
@@ -184,7 +184,7 @@ SystemCall<std::string> change_with_late_replies(mount::FileSystem& files) {
 
 TEST_CASE("the time that a reply was under way counts against the kernel's caches") {
   const RunOptions options;
-  DrillStage stage(1, {}, true, options);
+  DrillFixture stage(1, {}, true, options);
   stage.cluster().start();
   stage.world().run_for(5s);
   for (const Host* server : stage.cluster().metadata())
@@ -193,8 +193,8 @@ TEST_CASE("the time that a reply was under way counts against the kernel's cache
     return change_with_late_replies(one.file_system());
   };
   std::string result;
-  CHECK(
-      stage.perform("mounts", [&](Desk desk) { return mount_beside_client(desk, calls, result); }));
+  CHECK(stage.perform(
+      "mounts", [&](OperatorClients desk) { return mount_beside_client(desk, calls, result); }));
   CHECK_EQ(result, "changed");
 }
 

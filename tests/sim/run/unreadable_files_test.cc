@@ -5,7 +5,7 @@
 
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -15,7 +15,7 @@ namespace {
 constexpr int kRenamedFiles = 8;
 
 // The directory is striped, so most new names are in another group than the file's blocks.
-Task<Result<void>> store_and_rename(Desk desk) {
+Task<Result<void>> store_and_rename(OperatorClients desk) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;
   change.into = 4;
@@ -36,7 +36,9 @@ Task<> keep_outcome(Task<Result<void>> work, Result<void>& outcome) {
   outcome = co_await std::move(work);
 }
 
-Task<> ask_for_status(DrillStage& stage, Desk desk) { co_await stage.status().says_whole(desk); }
+Task<> ask_for_status(DrillFixture& stage, OperatorClients desk) {
+  co_await stage.status().reports_full_redundancy(desk);
+}
 
 }  // namespace
 
@@ -47,16 +49,17 @@ TEST_CASE("the status names an unreadable file whose blocks are in another group
   shape.policy = "rep-1";
   shape.inline_bytes = 0;
   const RunOptions options;
-  DrillStage stage(1, shape, false, options);
+  DrillFixture stage(1, shape, false, options);
   stage.cluster().start();
   stage.world().run_for(5s);
   Result<void> stored;
-  REQUIRE(stage.perform("stores files",
-                        [&](Desk desk) { return keep_outcome(store_and_rename(desk), stored); }));
+  REQUIRE(stage.perform("stores files", [&](OperatorClients desk) {
+    return keep_outcome(store_and_rename(desk), stored);
+  }));
   REQUIRE(stored.has_value());
   stage.cluster().chunk().front()->power_off();
   stage.world().run_for(25s);
-  REQUIRE(stage.perform("asks", [&](Desk desk) { return ask_for_status(stage, desk); }));
+  REQUIRE(stage.perform("asks", [&](OperatorClients desk) { return ask_for_status(stage, desk); }));
   const std::string& said = stage.status().last_said();
   INFO(said);
   for (int i = 0; i < kRenamedFiles; ++i) CHECK(said.contains(fmt::format("/top/renamed-{}", i)));

@@ -41,7 +41,7 @@ struct IdleHosts {
     injector.start();
   }
   // How often a directed link has been cut.
-  uint64_t cuts_until(Duration time) {
+  uint64_t partitions_until(Duration time) {
     world.run_until(Instant(time));
     return world.fabric().counts().partitions;
   }
@@ -68,7 +68,7 @@ TEST_CASE("lists, zones and sites stand for their hosts") {
 TEST_CASE("a partition of a set cuts only the links between its sides") {
   const auto cuts = [](const std::string& partition) {
     return IdleHosts(in_two_sites(R"({"at": "1s", "partition": )" + partition + "}"))
-        .cuts_until(3s);
+        .partitions_until(3s);
   };
   CHECK_EQ(cuts(R"({"isolate": "site:hall", "from": "site:west"})"), 2 * 5 * 6);
   CHECK_EQ(cuts(R"({"isolate": "site:hall", "direction": "in"})"), 5 * 8);
@@ -80,7 +80,7 @@ TEST_CASE("a fault repeats so many times, or until its end") {
   const auto times = [](const std::string& members) {
     return IdleHosts(in_two_sites(R"({"at": "1s", "for": "0.5s", "every": "1s", )" + members +
                                   R"("partition": {"isolate": "meta-1", "from": "meta-2"}})"))
-               .cuts_until(10s) /
+               .partitions_until(10s) /
            2;
   };
   CHECK_EQ(times(""), 5);

@@ -5,7 +5,7 @@
 #include "sim/run/runner/swarm/swarm.h"
 #include "sim/run/scenario/format/scenario_json.h"
 #include "sim/shrink/cause.h"
-#include "sim/shrink/inevitability.h"
+#include "sim/shrink/point_of_no_return.h"
 
 #include "tests/doctest.h"
 
@@ -13,12 +13,13 @@ namespace dogfs::sim {
 namespace {
 
 // A fake that runs nothing: a scenario fails if `fails` says so.
-class RuleJudge final : public Judge {
+class RuleCandidateRunner final : public CandidateRunner {
  public:
-  explicit RuleJudge(std::function<bool(const Capsule&)> fails) : fails_(std::move(fails)) {}
+  explicit RuleCandidateRunner(std::function<bool(const Reproducer&)> fails)
+      : fails_(std::move(fails)) {}
 
-  std::optional<Verdict> first_failing(const std::vector<Capsule>& capsules,
-                                       const Finding& best) override {
+  std::optional<Verdict> first_failing(const std::vector<Reproducer>& capsules,
+                                       const FailingRun& best) override {
     for (size_t i = 0; i < capsules.size(); ++i)
       if (fails_(capsules[i])) return Verdict{i, {capsules[i], best.result, best.violation}};
     return std::nullopt;
@@ -26,18 +27,19 @@ class RuleJudge final : public Judge {
   bool is_tired() const override { return false; }
 
  private:
-  const std::function<bool(const Capsule&)> fails_;
+  const std::function<bool(const Reproducer&)> fails_;
 };
 
-Capsule shrunk_by(const Scenario& scenario, const std::function<bool(const Capsule&)>& fails) {
-  RuleJudge judge(fails);
-  Finding failing{{scenario, 1}, {}, {.oracle = Oracle::kDurability}};
+Reproducer shrunk_by(const Scenario& scenario,
+                     const std::function<bool(const Reproducer&)>& fails) {
+  RuleCandidateRunner judge(fails);
+  FailingRun failing{{scenario, 1}, {}, {.oracle = Oracle::kDurability}};
   failing.result.events = 200'000;
-  return shrink(failing, judge, [](const Finding&) {}).capsule;
+  return shrink(failing, judge, [](const FailingRun&) {}).capsule;
 }
 
 // Whether the scenario has a pause, a later partition, and a client that puts.
-bool has_the_sequence(const Capsule& capsule) {
+bool has_the_sequence(const Reproducer& capsule) {
   const auto& faults = capsule.scenario.faults;
   const auto pause = std::ranges::find(faults, FaultKind::kPause, &Fault::kind);
   return std::ranges::find(pause, faults.end(), FaultKind::kPartition, &Fault::kind) !=
@@ -71,7 +73,7 @@ Scenario two_losses() {
 }
 
 TEST_CASE("outside the budget the shrinker takes neither servers nor the time between losses") {
-  const Scenario small = shrunk_by(two_losses(), [](const Capsule& capsule) {
+  const Scenario small = shrunk_by(two_losses(), [](const Reproducer& capsule) {
                            return capsule.scenario.faults.size() == 2;
                          }).scenario;
   CHECK_EQ(small.cluster.chunk, 8);
@@ -80,7 +82,7 @@ TEST_CASE("outside the budget the shrinker takes neither servers nor the time be
 }
 
 TEST_CASE("a smaller scenario that needs other luck gets another seed") {
-  const Capsule small = shrunk_by(two_losses(), [](const Capsule& capsule) {
+  const Reproducer small = shrunk_by(two_losses(), [](const Reproducer& capsule) {
     return capsule.scenario.faults.size() == 2 ||
            (capsule.scenario.faults.size() == 1 && capsule.seed == 2);
   });
@@ -115,7 +117,7 @@ TEST_CASE("failures have one cause when they differ only in names and numbers") 
   CHECK(!find_same_promise(hung, {of_drill(hung)}));
 }
 
-Inevitability moment_when(const std::function<bool(const Divergence&)>& fails) {
+PointOfNoReturn moment_when(const std::function<bool(const Divergence&)>& fails) {
   return find_inevitability({.noticed = Instant(50s), .ended = Instant(70s)},
                             [&](const std::vector<Divergence>& divergences) {
                               std::vector<bool> failed;
@@ -129,7 +131,7 @@ Inevitability moment_when(const std::function<bool(const Divergence&)>& fails) {
 TEST_CASE("the moment of inevitability is found before and behind the one that an oracle names") {
   for (const Instant decisive : {Instant(0s), Instant(12'345ms), Instant(50s), Instant(53s)}) {
     // The planned faults would provoke the bug again and again.
-    const Inevitability found = moment_when([&](const Divergence& divergence) {
+    const PointOfNoReturn found = moment_when([&](const Divergence& divergence) {
       return !divergence.calm || divergence.at >= decisive;
     });
     CHECK(found.found);

@@ -137,7 +137,7 @@ TEST_CASE("a queue ends slow start only with enough samples, and the window stil
   Instant now{};
   const auto round = [&](uint64_t bytes, Duration trip) {
     const uint64_t before = window.bytes();
-    window.note_flight(bytes);
+    window.note_bytes_in_flight(bytes);
     window.acknowledge(bytes, now, now + trip);
     now += trip;
     return 100 * window.bytes() / before;

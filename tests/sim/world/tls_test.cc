@@ -22,8 +22,8 @@ TlsProof true_proof(uint8_t seed) {
   return {.key = crypto::public_key({seed}), .chain = boasting_identity(seed)->proof.chain};
 }
 
-struct HandshakeScene {
-  explicit HandshakeScene(bool tls) {
+struct HandshakeFixture {
+  explicit HandshakeFixture(bool tls) {
     Host& server = world.add_host("server", {});
     server.set_main([this](Env& env) { return serve(env); });
     server.boot();
@@ -63,7 +63,7 @@ struct HandshakeScene {
 };
 
 TEST_CASE("TLS gives each side the other's chain, and the key that the other really has") {
-  HandshakeScene scene(true);
+  HandshakeFixture scene(true);
   scene.world.run();
   CHECK(scene.of_server == true_proof(1));
   CHECK(scene.of_client == true_proof(2));
@@ -71,7 +71,7 @@ TEST_CASE("TLS gives each side the other's chain, and the key that the other rea
 }
 
 TEST_CASE("a stream without TLS is accepted with all its bytes") {
-  HandshakeScene scene(false);
+  HandshakeFixture scene(false);
   scene.world.run();
   CHECK_FALSE(scene.of_client);
   CHECK_EQ(scene.received, "text");
@@ -81,7 +81,7 @@ TEST_CASE("a handshake that is cut at any event ends on both sides") {
   int failed = 0;
   int half_done = 0;
   for (int events = 0; events < 60; ++events) {
-    HandshakeScene scene(true);
+    HandshakeFixture scene(true);
     for (int i = 0; i < events; ++i) scene.world.step();
     Random random(1);
     scene.world.fabric().reset_one(random);

@@ -54,7 +54,7 @@ TEST_CASE("only what differs by size or time is copied, and the rest stays") {
   CHECK_EQ(paths(plan.directories), Paths{"nova"});
   CHECK_EQ(plan.same, 1);
   CHECK(plan.extra.empty());
-  CHECK(plan.in_the_way.empty());
+  CHECK(plan.conflicting.empty());
   const SyncPlan by_bytes = plan_sync(from, to, {.compare_bytes = true});
   CHECK_EQ(paths(by_bytes.compared), Paths{"a/same", "a/time"});
   CHECK_EQ(paths(by_bytes.files), Paths{"a/size", "new", "nova/x"});
@@ -74,12 +74,12 @@ TEST_CASE("a file and a directory of one name are in each other's way") {
   CHECK_EQ(paths(plan_sync(directories, files, {}).blocked), Paths{"x"});
   CHECK(plan_sync(directories, files, {}).files.empty());
   const SyncPlan to_file = plan_sync(files, directories, {.remove = true});
-  CHECK_EQ(paths(to_file.in_the_way), Paths{"x"});
+  CHECK_EQ(paths(to_file.conflicting), Paths{"x"});
   CHECK_EQ(paths(to_file.instead), Paths{"x"});
   CHECK(to_file.files.empty());
   CHECK(to_file.extra.empty());
   const SyncPlan to_directory = plan_sync(directories, files, {.remove = true});
-  CHECK_EQ(paths(to_directory.in_the_way), Paths{"x"});
+  CHECK_EQ(paths(to_directory.conflicting), Paths{"x"});
   CHECK_EQ(paths(to_directory.instead), Paths{"x", "x/1"});
   CHECK(to_directory.directories.empty());
 }
@@ -154,7 +154,7 @@ TEST_CASE("any plan that may remove, done in order, makes the trees equal") {
     for (const auto& entry : to) tree.emplace(entry.path, entry);
     for (const auto& entry : plan.directories) put(tree, entry);
     for (const auto& entry : plan.files) put(tree, entry);
-    remove_all(tree, plan.in_the_way);
+    remove_all(tree, plan.conflicting);
     for (const auto& entry : plan.instead) put(tree, entry);
     remove_all(tree, plan.extra);
     Tree after;

@@ -60,7 +60,7 @@ TEST_CASE("controls and broken UTF-8 are escaped for a terminal, and other text 
 }
 
 TEST_CASE("the part of a file is told from those of files with similar names") {
-  const std::string begin = procedures::part_begin("backup.tar");
+  const std::string begin = procedures::partial_file_prefix("backup.tar");
   CHECK_EQ(procedures::part_version(begin, ".backup.tar.1a-3.dogfs-part"), "1a-3");
   CHECK_EQ(procedures::part_version(begin, ".backup.tar.gz.1a-3.dogfs-part"), "");
   CHECK_EQ(procedures::part_version(begin, ".backup.tar.dogfs-part"), "");
@@ -70,9 +70,9 @@ TEST_CASE("the part of a file is told from those of files with similar names") {
 
 TEST_CASE("the names of parts are names, however long the file's is") {
   for (const size_t size : {1, 191, 192, 255}) {
-    const std::string begin = procedures::part_begin(std::string(size, 'n'));
+    const std::string begin = procedures::partial_file_prefix(std::string(size, 'n'));
     CHECK_LE(begin.size() - 2 + procedures::kPartRestBytesMax, limits::kNameBytesMax);
-    CHECK_NE(begin, procedures::part_begin(std::string(size - 1, 'n') + "o"));
+    CHECK_NE(begin, procedures::partial_file_prefix(std::string(size - 1, 'n') + "o"));
   }
 }
 

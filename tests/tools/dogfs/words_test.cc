@@ -14,7 +14,7 @@ TEST_CASE("the word that was meant is the nearest one, or none") {
   CHECK_EQ(nearest_word("--recur", words), "--recursive");
   CHECK_EQ(nearest_word("elephant", words), "");
   CHECK_EQ(nearest_word("x", words), "");
-  CHECK_EQ(word_distance("", "abc"), 3u);
+  CHECK_EQ(edit_distance("", "abc"), 3u);
 }
 
 TEST_CASE("sizes are read and shown as people write them") {
@@ -36,13 +36,13 @@ TEST_CASE("times are read with their unit, or the one that is usual there") {
   CHECK_EQ(parse_age("7", 'd'), 7 * 86400u);
   CHECK_EQ(parse_age("2w", 's'), 14 * 86400u);
   for (const char* text : {"", "soon", "-1s", "1y", "1hh"}) CHECK_FALSE(parse_age(text, 's'));
-  CHECK_EQ(long_age(0), "0 seconds");
-  CHECK_EQ(long_age(90), "90 seconds");
-  CHECK_EQ(long_age(36UL * 3600), "36 hours");
-  CHECK_EQ(long_age(3600), "1 hour");
-  CHECK_EQ(long_age(20 * 86400UL), "20 days");
+  CHECK_EQ(format_age_in_words(0), "0 seconds");
+  CHECK_EQ(format_age_in_words(90), "90 seconds");
+  CHECK_EQ(format_age_in_words(36UL * 3600), "36 hours");
+  CHECK_EQ(format_age_in_words(3600), "1 hour");
+  CHECK_EQ(format_age_in_words(20 * 86400UL), "20 days");
   std::string_view text = "+5";
-  const Bound bound{take_side(text), 5};
+  const FilterBound bound{take_comparison_sign(text), 5};
   CHECK_EQ(text, "5");
   CHECK(bound.holds(6));
   CHECK_FALSE(bound.holds(5));

@@ -87,17 +87,17 @@ class GatewayBench {
     return fmt::format("{}/{}-{}-{}-{}", kBenchBucket, shape.name, set, thread, turn);
   }
 
-  Result<double> over_s3(const nodes::S3Endpoint& store, const ObjectShape& shape, bool put,
-                         uint32_t round) {
+  Result<double> run_over_s3(const nodes::S3Endpoint& store, const ObjectShape& shape, bool put,
+                             uint32_t round) {
     const Buffer content = content_.slice(0, shape.bytes);
     return stores_.in_threads(
         store, shape.threads, [&](S3Connection& connection, uint32_t thread) -> Result<void> {
           for (uint64_t turn = 0; turn < shape.each; ++turn) {
             const std::string key = path(shape, std::to_string(round), thread, turn);
-            TRY_VOID(
-                well_answered(put ? connection.ask({.method = "PUT", .path = key, .body = content})
-                                  : connection.ask({.path = key}, content.text()),
-                              key));
+            TRY_VOID(require_success_status(
+                put ? connection.ask({.method = "PUT", .path = key, .body = content})
+                    : connection.ask({.path = key}, content.text()),
+                key));
           }
           return {};
         });
@@ -114,7 +114,7 @@ class GatewayBench {
     co_return bytes;
   }
 
-  Result<double> natively(const ObjectShape& shape, bool put, uint32_t round) {
+  Result<double> run_native(const ObjectShape& shape, bool put, uint32_t round) {
     const HeldSignals::Released released;
     const Operation operation = [&](nodes::Client& client, uint32_t thread, uint64_t turn) {
       return transfer(client, path(shape, fmt::format("native{}", round), thread, turn),
@@ -133,12 +133,12 @@ class GatewayBench {
   }
 
   Result<void> store_large_objects() {
-    for (const auto& store : stores_.all()) TRY_VOID(over_s3(store, kLargeObjects, true, 0));
+    for (const auto& store : stores_.all()) TRY_VOID(run_over_s3(store, kLargeObjects, true, 0));
     return {};
   }
 
   Result<void> large_gets(bool put_in_each_round) {
-    if (!put_in_each_round) TRY_VOID(natively(kLargeObjects, true, 0));
+    if (!put_in_each_round) TRY_VOID(run_native(kLargeObjects, true, 0));
     TRY(relay, PlainRelay::start(cluster_.directory() / "baseline", content_,
                                  kLargeObjects.threads * kLargeObjects.each));
     return compare(kLargeObjects, false, put_in_each_round ? stores_.rounds() : 1, relay.get());
@@ -150,10 +150,10 @@ class GatewayBench {
     std::vector<double> native;
     std::vector<double> plain;
     const auto in_store = [&](const nodes::S3Endpoint& store, uint32_t round) {
-      return over_s3(store, shape, put, round % sets);
+      return run_over_s3(store, shape, put, round % sets);
     };
     const auto beside = [&](uint32_t round) -> Result<void> {
-      TRY(taken, natively(shape, put, round % sets));
+      TRY(taken, run_native(shape, put, round % sets));
       native.push_back(taken);
       if (relay == nullptr) return {};
       TRY(relayed, in_store({relay->address(), stores_.gateway().key}, round));
@@ -193,8 +193,8 @@ class GatewayBench {
           nodes::S3Request get{.path =
                                    path(shape, "0", i % shape.threads, random.below(shape.each))};
           get.headers.add("range", fmt::format("bytes={}-{}", offset, offset + kBytes - 1));
-          TRY_VOID(
-              well_answered(connection.ask(get, content_.text().substr(offset, kBytes)), get.path));
+          TRY_VOID(require_success_status(
+              connection.ask(get, content_.text().substr(offset, kBytes)), get.path));
         }
         return {};
       });
@@ -281,9 +281,9 @@ class GatewayBench {
   // These bodies are not signed: SHA-256 is what clients that sign theirs would add.
   Result<void> crowd() {
     const uint64_t cpu_before = process_usage(process_).cpu_us;
-    TRY_VOID(over_s3(stores_.gateway(), kCrowdOfObjects, true, 0));
+    TRY_VOID(run_over_s3(stores_.gateway(), kCrowdOfObjects, true, 0));
     const double cpu = static_cast<double>(process_usage(process_).cpu_us - cpu_before) / 1e6;
-    TRY_VOID(over_s3(stores_.gateway(), kCrowdOfObjects, false, 0));
+    TRY_VOID(run_over_s3(stores_.gateway(), kCrowdOfObjects, false, 0));
     const auto share_of = [&](s3::Algorithm algorithm) {
       const std::string_view bytes = content_.text().substr(0, kCrowdOfObjects.bytes);
       return seconds_taken([&] { s3::Digest::of(algorithm, bytes); }) * kCrowdOfObjects.objects() /

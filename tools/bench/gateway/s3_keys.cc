@@ -24,8 +24,8 @@ Result<void> store_keys(S3Stores& stores, const nodes::S3Endpoint& store, uint32
       store, kThreads, [&](S3Connection& connection, uint32_t thread) -> Result<void> {
         for (uint32_t number = thread; number < kKeysOfRound; number += kThreads) {
           const std::string path = fmt::format("{}/{}", kBenchBucket, key_of_round(round, number));
-          TRY_VOID(well_answered(connection.ask({.method = "PUT", .path = path, .body = content}),
-                                 path));
+          TRY_VOID(require_success_status(
+              connection.ask({.method = "PUT", .path = path, .body = content}), path));
         }
         return {};
       }));
@@ -77,7 +77,7 @@ Result<void> delete_objects(S3Connection& connection, const std::string& bucket,
   nodes::S3Request request{.method = "POST", .path = bucket, .query = {{"delete", ""}}};
   request.headers.add("content-md5", s3::to_base64(s3::Digest::of(s3::Algorithm::kMd5, xml)));
   request.body = Buffer::take(std::move(xml));
-  TRY(answer, well_answered(connection.ask(request), bucket));
+  TRY(answer, require_success_status(connection.ask(request), bucket));
   if (const uint64_t deleted = count_elements(answer.body, "<Deleted>"); deleted != keys.size())
     return fail(Code::kCorrupt, "{} of {} keys were deleted; the first error is {}: {}", deleted,
                 keys.size(), text_after_tag(answer.body, "<Code>"),
@@ -93,7 +93,7 @@ Result<double> list_all_keys(S3Stores& stores, const nodes::S3Endpoint& store,
       nodes::S3Request request{.path = std::string(kBenchBucket),
                                .query = {{"list-type", "2"}, {"prefix", prefix}}};
       if (!token.empty()) request.query.emplace_back("continuation-token", token);
-      TRY(answer, well_answered(connection.ask(request), kBenchBucket));
+      TRY(answer, require_success_status(connection.ask(request), kBenchBucket));
       listed += count_elements(answer.body, "<Contents>");
       token = text_after_tag(answer.body, "<NextContinuationToken>");
       if (token.empty() || listed > keys) break;

@@ -17,7 +17,8 @@ double seconds_taken(const std::function<void()>& work) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
 }
 
-Result<nodes::S3Answer> well_answered(Result<nodes::S3Answer> answer, std::string_view path) {
+Result<nodes::S3Answer> require_success_status(Result<nodes::S3Answer> answer,
+                                               std::string_view path) {
   if (!answer || answer->good()) return answer;
   return fail(Code::kUnavailable, "a store answered {} for {}: {}", answer->status, path,
               text_after_tag(answer->body, "<Message>"));

@@ -20,7 +20,8 @@ inline constexpr std::string_view kBenchBucket = "/dogfs-bench";
 
 double seconds_taken(const std::function<void()>& work);
 // kUnavailable for an answer with a status of failure.
-Result<nodes::S3Answer> well_answered(Result<nodes::S3Answer> answer, std::string_view path);
+Result<nodes::S3Answer> require_success_status(Result<nodes::S3Answer> answer,
+                                               std::string_view path);
 
 class S3Stores {
  public:

@@ -19,7 +19,7 @@ class GroupedCluster;
 class HeldSignals;
 class S3Stores;
 
-struct CostScene {
+struct CostFixture {
   GroupedCluster& cluster;
   S3Stores& stores;
   HeldSignals& signals;
@@ -31,19 +31,19 @@ struct CostScene {
   uint64_t files_to_remain = 0;        // the cluster's file count once the removed tree is gone
 };
 
-struct CostRow {
+struct CostCase {
   std::string_view name;
-  std::string_view unit;                 // describes one operation
-  Result<void> (*prepare)(CostScene&);   // before each round; not measured
-  Result<uint64_t> (*work)(CostScene&);  // returns the number of operations
-  bool once = false;                     // a single round, and none to warm up
+  std::string_view unit;                   // describes one operation
+  Result<void> (*prepare)(CostFixture&);   // before each round; not measured
+  Result<uint64_t> (*work)(CostFixture&);  // returns the number of operations
+  bool once = false;                       // a single round, and none to warm up
 };
 
 inline constexpr std::string_view kIdleRow = "idle";
 
 // All cost rows, in the order in which they must run: the first needs a new cluster, and the last
 // turns on the trash.
-std::span<const CostRow> cost_rows();
+std::span<const CostCase> cost_rows();
 // The names of all cost rows, including kIdleRow.
 std::vector<std::string> cost_row_names();
 

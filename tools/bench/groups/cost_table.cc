@@ -20,9 +20,9 @@ namespace {
 
 constexpr double kCostRoundSeconds = 0.3;
 constexpr double kIdleRounds = 7;  // the idle measurement lasts as long as this many rounds
-constexpr double kCalmSeconds = 0.08;
-constexpr double kCalmSlackUs = 2000;  // heartbeats do not fall evenly into so short a time
-constexpr int kCalmLooksMax = 60;
+constexpr double kIdleWindowSeconds = 0.08;
+constexpr double kIdleSlackUs = 2000;  // heartbeats do not fall evenly into so short a time
+constexpr int kIdlePollsMax = 60;
 
 // The CPU time of the metadata servers, and the time that has passed, since it was made.
 class CpuMeter {
@@ -49,7 +49,7 @@ struct RowCost {
 // Measures on one cluster.
 class CostGauge {
  public:
-  CostGauge(const Comparison& comparison, CostScene& scene)
+  CostGauge(const Comparison& comparison, CostFixture& scene)
       : comparison_(comparison), scene_(scene) {
     for (const LocalNode& server : scene.cluster.servers())
       servers_.push_back(scene.cluster.cluster().process(server).running().value_or(0));
@@ -67,7 +67,7 @@ class CostGauge {
   double idle_us_per_second() const { return idle_us_per_second_; }
 
   // The median round, since a snapshot falls into some rounds and not into others.
-  Result<RowCost> measure(const CostRow& row) {
+  Result<RowCost> measure(const CostCase& row) {
     if (row.once) return measure_round(row);
     TRY_VOID(begin_round(row));
     TRY_VOID(row.work(scene_));
@@ -86,27 +86,27 @@ class CostGauge {
   }
 
   // Followers, participants and snapshots work on after the last answer.
-  void wait_for_calm() const {
-    for (int look = 0; look < kCalmLooksMax; ++look) {
+  void wait_until_idle() const {
+    for (int look = 0; look < kIdlePollsMax; ++look) {
       const CpuMeter meter(servers_);
-      pass(kCalmSeconds);
-      if (meter.cpu_us() <= 2 * idle_us_per_second_ * meter.seconds() + kCalmSlackUs) return;
+      pass(kIdleWindowSeconds);
+      if (meter.cpu_us() <= 2 * idle_us_per_second_ * meter.seconds() + kIdleSlackUs) return;
     }
   }
 
-  Result<void> begin_round(const CostRow& row) {
+  Result<void> begin_round(const CostCase& row) {
     TRY_VOID(comparison_.check_signals());
     ++scene_.round;
     return row.prepare(scene_);
   }
 
-  Result<RowCost> measure_round(const CostRow& row) {
+  Result<RowCost> measure_round(const CostCase& row) {
     TRY_VOID(begin_round(row));
-    wait_for_calm();
+    wait_until_idle();
     TRY(begun_before, scene_.cluster.transactions());
     const CpuMeter meter(servers_);
     TRY(operations, row.work(scene_));
-    wait_for_calm();
+    wait_until_idle();
     const double cpu_us = meter.cpu_us() - idle_us_per_second_ * meter.seconds();
     TRY(begun, scene_.cluster.transactions());
     const auto count = static_cast<double>(operations);
@@ -115,7 +115,7 @@ class CostGauge {
   }
 
   const Comparison& comparison_;
-  CostScene& scene_;
+  CostFixture& scene_;
   std::vector<pid_t> servers_;
   double idle_us_per_second_ = 0;
 };
@@ -176,12 +176,12 @@ Result<void> CostTable::measure_on(uint32_t groups) {
   TRY(placed, comparison_.start({.groups = groups, .stores_blocks = true}));
   TRY(gateway, placed.cluster->gateway());
   S3Stores stores(comparison_.output, {gateway}, 1);
-  CostScene scene{.cluster = *placed.cluster,
-                  .stores = stores,
-                  .signals = comparison_.signals,
-                  .directory = placed.place.path(),
-                  .files = comparison_.options.files,
-                  .seconds = comparison_.options.seconds.value_or(kCostRoundSeconds)};
+  CostFixture scene{.cluster = *placed.cluster,
+                    .stores = stores,
+                    .signals = comparison_.signals,
+                    .directory = placed.place.path(),
+                    .files = comparison_.options.files,
+                    .seconds = comparison_.options.seconds.value_or(kCostRoundSeconds)};
   CostGauge gauge(comparison_, scene);
   const double idle_bytes = gauge.measure_idle();
   if (wants(kIdleRow)) {
@@ -189,7 +189,7 @@ Result<void> CostTable::measure_on(uint32_t groups) {
     record({.row = "idle-traffic", .unit = "second", .in_bytes = true}, groups,
            RowCost{idle_bytes, 0, 1});
   }
-  for (const CostRow& row : cost_rows()) {
+  for (const CostCase& row : cost_rows()) {
     if (!wants(row.name)) continue;
     const Result<RowCost> cost = gauge.measure(row);
     TRY_VOID(comparison_.check_signals());

@@ -20,7 +20,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr Duration kCalmBefore = 1s;  // time for the clients to find their groups
+constexpr Duration kBaselineTime = 1s;  // time for the clients to find their groups
 constexpr Duration kReturnLimit = 1800s;
 constexpr Duration kAskReturnedEvery = 20ms;
 
@@ -67,7 +67,7 @@ class Disturbance {
 
  private:
   Task<bool> disturb(Env& env) {
-    co_await env.sleep(kCalmBefore);
+    co_await env.sleep(kBaselineTime);
     begun_ = true;
     const Instant begin = env.now();
     acted_ = co_await act_(env);

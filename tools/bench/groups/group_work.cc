@@ -61,12 +61,12 @@ Task<Result<void>> find_groups(nodes::Client& client, Directories& out) {
   out.clear();
   for (uint32_t i = 0; i < kSpreadDirectories; ++i) {
     CO_TRY(found, co_await client.stat(file_path(i)));
-    out[metadata::group_at(found.position)].push_back(i);
+    out[metadata::group_of_position(found.position)].push_back(i);
   }
   co_return Result<void>();
 }
 
-Effort crowd_of(uint32_t in_flight) {
+Effort effort_for_concurrency(uint32_t in_flight) {
   return {.clients = in_flight,
           .together = true,
           .programs = static_cast<uint32_t>((in_flight - 1) / limits::kClientRequestsMax + 1)};
@@ -74,8 +74,8 @@ Effort crowd_of(uint32_t in_flight) {
 
 Result<void> for_each_number(GroupedCluster& cluster, uint64_t count, const NumberedWork& work) {
   constexpr uint64_t kTurnsMin = 16;  // a session must be worth opening
-  Effort effort =
-      crowd_of(static_cast<uint32_t>(std::clamp<uint64_t>(count / kTurnsMin, 1, kFillersMax)));
+  Effort effort = effort_for_concurrency(
+      static_cast<uint32_t>(std::clamp<uint64_t>(count / kTurnsMin, 1, kFillersMax)));
   effort.turns = 1;
   uint64_t next = 0;
   TRY_VOID(cluster.run(effort, [&](nodes::Client& client, uint32_t, uint64_t) {
@@ -138,8 +138,8 @@ Task<Result<uint64_t>> put_object(nodes::Client& client, uint64_t number) {
   co_return stored.bytes;
 }
 
-Task<Result<uint64_t>> swing(nodes::Client& client, std::string one, std::string other,
-                             uint64_t turn) {
+Task<Result<uint64_t>> rename_back_and_forth(nodes::Client& client, std::string one,
+                                             std::string other, uint64_t turn) {
   if (turn % 2 == 1) std::swap(one, other);
   CO_TRY_VOID(co_await client.rename(metadata::Rename{std::move(one), std::move(other)}));
   co_return uint64_t{0};

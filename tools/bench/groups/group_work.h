@@ -37,7 +37,7 @@ Task<Result<void>> prepare(nodes::Client& client);
 Task<Result<void>> find_groups(nodes::Client& client, Directories& out);
 
 // A load of `in_flight` concurrent operations, in as few sessions as possible.
-Effort crowd_of(uint32_t in_flight);
+Effort effort_for_concurrency(uint32_t in_flight);
 
 using NumberedWork = std::function<Task<Result<uint64_t>>(nodes::Client&, uint64_t number)>;
 // Does the work for each number below `count`, with many in flight.
@@ -60,8 +60,8 @@ Task<Result<uint64_t>> create(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> stat(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> put_object(nodes::Client& client, uint64_t number);
 // Renames a file from `one` to `other` in even turns, and back in odd turns.
-Task<Result<uint64_t>> swing(nodes::Client& client, std::string one, std::string other,
-                             uint64_t turn);
+Task<Result<uint64_t>> rename_back_and_forth(nodes::Client& client, std::string one,
+                                             std::string other, uint64_t turn);
 // The first page of the bucket, as a directory and as S3 lists it.
 Task<Result<uint64_t>> list_names(nodes::Client& client);
 Task<Result<uint64_t>> list_objects(nodes::Client& client);

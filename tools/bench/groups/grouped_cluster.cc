@@ -5,7 +5,7 @@
 #include <functional>
 #include <tuple>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/env/env.h"
 #include "core/proto/group_status.h"
 #include "core/rpc/telemetry_calls.h"

@@ -24,7 +24,7 @@ namespace {
 constexpr uint32_t kRenamers = 16;
 constexpr uint64_t kTopRenames = 20;  // even, so that the directory gets its name back
 constexpr uint64_t kStatsMax = 1'000'000;
-constexpr double kIdleStretches = 5;  // an idle server uses little CPU time
+constexpr double kIdlePeriods = 5;  // an idle server uses little CPU time
 
 // The resources that the metadata servers used between two samples.
 struct ServerCosts {
@@ -127,7 +127,7 @@ class GroupsBench {
   const GroupsBenchOptions& options_;
   int& signal_;
   std::unique_ptr<GroupedCluster> cluster_;
-  std::map<std::string, PerOperation> yardstick_;
+  std::map<std::string, PerOperation> baseline_;
 };
 
 nlohmann::json GroupsBench::line_of(std::string_view part) const {
@@ -168,8 +168,8 @@ Result<void> GroupsBench::measure(const std::string& part, const Effort& effort,
                {"resident_bytes", costs.resident_bytes}});
   std::string ratios;
   if (!partitioned()) {
-    yardstick_[part] = cost;
-  } else if (const PerOperation yard = yardstick_[part]; yard.cpu_us > 0) {
+    baseline_[part] = cost;
+  } else if (const PerOperation yard = baseline_[part]; yard.cpu_us > 0) {
     line["cpu_ratio"] = cost.cpu_us / yard.cpu_us;
     ratios = fmt::format("  of the baseline: cpu {:.2f}", cost.cpu_us / yard.cpu_us);
     if ((part == "create" || part == "put_object") && yard.bytes > 0) {
@@ -190,7 +190,7 @@ Result<void> GroupsBench::measure(const std::string& part, const Effort& effort,
 Result<void> GroupsBench::measure_each(const std::string& part, uint64_t count,
                                        const Numbered& operation) {
   uint64_t next = 0;
-  Effort effort = group_work::crowd_of(options_.in_flight);
+  Effort effort = group_work::effort_for_concurrency(options_.in_flight);
   effort.turns = (count + effort.clients - 1) / effort.clients;
   return measure(part, effort, [&](nodes::Client& client, uint32_t, uint64_t) {
     return operation(client, next++);
@@ -212,7 +212,7 @@ Result<void> GroupsBench::measure_idle() {
     return cluster_->with_client([=](Env& env, nodes::Client&) { return stay_idle(env, seconds); });
   };
   TRY_VOID(idle_for(options_.seconds));  // snapshots of the load before may still be written
-  const double seconds = kIdleStretches * options_.seconds;
+  const double seconds = kIdlePeriods * options_.seconds;
   const std::vector<ProcessUsage> before = usage_of_servers(*cluster_);
   const LoopbackTraffic sent = loopback_traffic();
   TRY_VOID(idle_for(seconds));
@@ -258,8 +258,8 @@ Result<void> GroupsBench::measure_file_renames(const std::string& part, std::vec
                          }));
   return measure(part, {.clients = kRenamers, .together = true, .seconds = options_.seconds},
                  [&](nodes::Client& client, uint32_t worker, uint64_t turn) {
-                   return group_work::swing(client, path(from, worker, 'a'), path(to, worker, 'b'),
-                                            turn);
+                   return group_work::rename_back_and_forth(client, path(from, worker, 'a'),
+                                                            path(to, worker, 'b'), turn);
                  });
 }
 
@@ -278,7 +278,8 @@ Result<void> GroupsBench::measure_renames() {
   if (directories.size() > 1) TRY_VOID(measure_file_renames("rename_across", firsts, lasts));
   return measure("rename_top", {.turns = kTopRenames},
                  [](nodes::Client& client, uint32_t, uint64_t turn) {
-                   return group_work::swing(client, std::string(group_work::kTop), "/moved", turn);
+                   return group_work::rename_back_and_forth(client, std::string(group_work::kTop),
+                                                            "/moved", turn);
                  });
 }
 

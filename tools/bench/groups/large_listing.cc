@@ -19,8 +19,8 @@ Result<double> fill_and_list(const Comparison& comparison, const group_work::Fol
                              uint32_t groups) {
   TRY(placed, comparison.start({.groups = groups}));
   TRY(gateway, placed.cluster->gateway());
-  TRY_VOID(well_answered(S3Connection(gateway).ask({.method = "PUT", .path = tree.bucket}),
-                         tree.bucket));
+  TRY_VOID(require_success_status(S3Connection(gateway).ask({.method = "PUT", .path = tree.bucket}),
+                                  tree.bucket));
   TRY_VOID(group_work::fill(*placed.cluster, tree));
   S3Stores stores(comparison.output, {gateway}, comparison.options.rounds);
   TRY(seconds, stores.take_turns([&](const nodes::S3Endpoint& store, uint32_t) -> Result<double> {

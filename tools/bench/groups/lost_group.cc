@@ -32,7 +32,7 @@ namespace {
 
 constexpr GroupedShape kLossShape{.servers = 5, .groups = 4};
 constexpr double kLossSeconds = 12;  // longer than a request waits for a group
-constexpr uint32_t kSoundCallers = 12;
+constexpr uint32_t kUnaffectedCallers = 12;
 constexpr uint32_t kWaitingCallers = 8;
 constexpr uint64_t kKeysOfCaller = 16;
 constexpr Duration kCallersWarmUp = 1s;
@@ -49,7 +49,7 @@ Task<Result<void>> move_group(Env& env, nodes::GroupAdmin& admin, GroupId group,
   CO_TRY_VOID(co_await nodes::change_groups_patiently(env, admin, change));
   const nodes::GroupsCondition arrived = [&](const nodes::GroupsView& view) {
     const auto found = std::ranges::find(view.groups, group, &nodes::GroupSummary::id);
-    return found != view.groups.end() && found->rests_on(servers);
+    return found != view.groups.end() && found->has_settled_voters(servers);
   };
   co_return co_await nodes::wait_for_groups(env, admin, kArrangeLimit, arrived);
 }
@@ -76,10 +76,10 @@ struct CallerCounts {
   double seconds = 0;                 // in which `done` was counted
 };
 
-class LossTrial {
+class GroupLossRun {
  public:
-  LossTrial(const Comparison& comparison, GroupedCluster& cluster, nodes::S3Endpoint gateway,
-            const group_work::Directories& directories)
+  GroupLossRun(const Comparison& comparison, GroupedCluster& cluster, nodes::S3Endpoint gateway,
+               const group_work::Directories& directories)
       : comparison_(comparison),
         cluster_(cluster),
         stores_(comparison.output, {std::move(gateway)}, 1),
@@ -125,7 +125,8 @@ class LossTrial {
   }
 
   // Each caller takes the healthy groups in turn: a put, and a get of the same key.
-  Result<void> call_sound_groups(S3Connection& connection, uint32_t caller, CallerCounts& counts) {
+  Result<void> call_healthy_groups(S3Connection& connection, uint32_t caller,
+                                   CallerCounts& counts) {
     for (uint64_t turn = 0; std::chrono::steady_clock::now() < end_; ++turn) {
       const uint32_t directory = directories_[(caller + turn) % (directories_.size() - 1)];
       const nodes::S3Request put = put_in(directory, caller, turn);
@@ -152,11 +153,11 @@ class LossTrial {
   }
 
   // A server that has come back must catch up before its groups can commit without the killed one.
-  Result<void> write_to_sound_groups() {
+  Result<void> write_to_healthy_groups() {
     S3Connection connection(stores_.gateway());
     for (size_t i = 0; i + 1 < directories_.size(); ++i) {
       const nodes::S3Request put = put_in(directories_[i], 0, 0);
-      TRY_VOID(well_answered(connection.ask(put), put.path));
+      TRY_VOID(require_success_status(connection.ask(put), put.path));
     }
     return {};
   }
@@ -164,7 +165,7 @@ class LossTrial {
   Result<void> measure(std::optional<GroupId> lost, CallerCounts& counts) {
     TRY_VOID(cluster_.with_admin(
         [&](Env& env, nodes::GroupAdmin& admin) { return wait_for_leaders(env, admin, lost); }));
-    TRY_VOID(write_to_sound_groups());
+    TRY_VOID(write_to_healthy_groups());
     // On a busy machine a short window may pass without any answer.
     while (counts.done == 0 && counts.failed == 0)
       TRY_VOID(measure_window(lost.has_value(), counts));
@@ -176,12 +177,12 @@ class LossTrial {
     counts.seconds += window.count();
     begin_ = std::chrono::steady_clock::now() + kCallersWarmUp;
     end_ = begin_ + std::chrono::duration_cast<Duration>(window);
-    TRY_VOID(stores_.in_threads(stores_.gateway(), kSoundCallers + (lost ? kWaitingCallers : 0),
-                                [&](S3Connection& connection, uint32_t caller) {
-                                  return caller < kSoundCallers
-                                             ? call_sound_groups(connection, caller, counts)
+    TRY_VOID(stores_.in_threads(
+        stores_.gateway(), kUnaffectedCallers + (lost ? kWaitingCallers : 0),
+        [&](S3Connection& connection, uint32_t caller) {
+          return caller < kUnaffectedCallers ? call_healthy_groups(connection, caller, counts)
                                              : call_lost_group(connection, caller, counts);
-                                }));
+        }));
     return comparison_.check_signals();
   }
 
@@ -223,7 +224,7 @@ Result<void> compare_loss(const Comparison& comparison) {
     return fail(Code::kCorrupt, "the directories are in {} of {} groups", directories.size(),
                 kLossShape.groups);
   TRY(gateway, placed.cluster->gateway());
-  return LossTrial(comparison, *placed.cluster, std::move(gateway), directories).run();
+  return GroupLossRun(comparison, *placed.cluster, std::move(gateway), directories).run();
 }
 
 }  // namespace dogfs::tool

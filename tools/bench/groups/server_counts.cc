@@ -27,7 +27,7 @@ constexpr double kEntriesOfCreate = 3;  // one in the log of each member of its 
 constexpr double kBatchTolerance = 0.1;
 constexpr int kLoadsTriedMax = 6;
 
-struct CreateFigures {
+struct CreateMeasurements {
   uint32_t in_flight = 0;
   double per_cpu_second = 0;    // creates of the cluster, by the CPU time of its busiest server
   double entries_per_sync = 0;  // over all servers
@@ -45,9 +45,9 @@ class CreateLoad {
     return load;
   }
 
-  Result<CreateFigures> measure(uint32_t in_flight) {
+  Result<CreateMeasurements> measure(uint32_t in_flight) {
     GroupedCluster& cluster = *placed_.cluster;
-    Effort effort = group_work::crowd_of(in_flight);
+    Effort effort = group_work::effort_for_concurrency(in_flight);
     effort.programs =
         std::clamp(kProgramsOfServer * cluster.shape().servers, effort.programs, in_flight);
     effort.seconds = comparison_.options.seconds.value_or(kCreatingSeconds);
@@ -69,10 +69,10 @@ class CreateLoad {
       syncs += static_cast<double>(after[i].syncs - before[i].syncs);
     }
     const auto creates = static_cast<double>(timed.operations());
-    return CreateFigures{.in_flight = in_flight,
-                         .per_cpu_second = creates / busiest_us * 1e6,
-                         .entries_per_sync = creates * kEntriesOfCreate / syncs,
-                         .busiest_to_mean = busiest_us * cluster.shape().servers / all_us};
+    return CreateMeasurements{.in_flight = in_flight,
+                              .per_cpu_second = creates / busiest_us * 1e6,
+                              .entries_per_sync = creates * kEntriesOfCreate / syncs,
+                              .busiest_to_mean = busiest_us * cluster.shape().servers / all_us};
   }
 
  private:
@@ -85,7 +85,7 @@ class CreateLoad {
   uint64_t next_ = 0;
 };
 
-void report_creates(Output& output, GroupedShape shape, const CreateFigures& figures) {
+void report_creates(Output& output, GroupedShape shape, const CreateMeasurements& figures) {
   output.object({{"bench", "groups"},
                  {"part", "scale"},
                  {"servers", shape.servers},
@@ -101,7 +101,7 @@ void report_creates(Output& output, GroupedShape shape, const CreateFigures& fig
                   figures.busiest_to_mean, figures.entries_per_sync));
 }
 
-Result<CreateFigures> measure_many_servers(const Comparison& comparison) {
+Result<CreateMeasurements> measure_many_servers(const Comparison& comparison) {
   const uint32_t servers = comparison.options.servers;
   const GroupedShape shape{servers, servers + 1};  // the root group keeps only its first slot
   TRY(load, CreateLoad::start(comparison, shape));
@@ -111,13 +111,13 @@ Result<CreateFigures> measure_many_servers(const Comparison& comparison) {
 }
 
 Result<void> compare_with_three(const Comparison& comparison, uint32_t groups,
-                                const CreateFigures& many) {
-  const auto gap = [&](const CreateFigures& few) {
+                                const CreateMeasurements& many) {
+  const auto gap = [&](const CreateMeasurements& few) {
     return std::abs(few.entries_per_sync / many.entries_per_sync - 1);
   };
   const GroupedShape shape{kFewServers, groups};
   TRY(load, CreateLoad::start(comparison, shape));
-  std::optional<CreateFigures> closest;
+  std::optional<CreateMeasurements> closest;
   uint32_t in_flight = kInFlightOfServer * kFewServers;
   for (int tried = 0; tried < kLoadsTriedMax; ++tried) {
     TRY(few, load.measure(in_flight));

@@ -33,9 +33,9 @@ class RemovalBench {
   Result<void> run() {
     TRY_VOID(fill());
     double calm = 0;
-    for (uint32_t i = 0; i < kCalmSamples; ++i) {
+    for (uint32_t i = 0; i < kBaselineSamples; ++i) {
       TRY(rate, sample("before"));
-      calm += rate / kCalmSamples;
+      calm += rate / kBaselineSamples;
     }
     const Term term = term_;
     TRY_VOID(work({.turns = 1},
@@ -65,7 +65,7 @@ class RemovalBench {
  private:
   static constexpr uint32_t kWriters = 4;
   static constexpr uint32_t kFillers = 16;
-  static constexpr uint32_t kCalmSamples = 4;
+  static constexpr uint32_t kBaselineSamples = 4;
   static constexpr uint64_t kBlocksPerFile = 128;
   static constexpr uint64_t kPutBytes = 8 * limits::kKiB;
 
@@ -129,7 +129,7 @@ class RemovalBench {
                     }));
     const HeldSignals::Released released;
     TRY_VOID(run_as_owner(
-        cluster_, [this](Env& env, nodes::Client& client) { return look_and_pause(env, client); },
+        cluster_, [this](Env& env, nodes::Client& client) { return poll_and_pause(env, client); },
         &signal_));
     const double rate = static_cast<double>(timed.operations()) / timed.seconds;
     output_.object({{"bench", "removal"},
@@ -144,7 +144,7 @@ class RemovalBench {
     return rate;
   }
 
-  Task<Result<void>> look_and_pause(Env& env, nodes::Client& client) {
+  Task<Result<void>> poll_and_pause(Env& env, nodes::Client& client) {
     CO_TRY(status, co_await client.cluster_status());
     counters_ = status.counters;
     co_await env.sleep(std::chrono::duration_cast<Duration>(4s * options_.seconds));

@@ -67,7 +67,7 @@ class NullFiles {
     switch (opcode) {
       case FUSE_INIT: return greet();
       case FUSE_LOOKUP: return look_up(file);
-      case FUSE_GETATTR: return give_status(file);
+      case FUSE_GETATTR: return stat_of_file(file);
       case FUSE_SETATTR: return set_status(file, take<fuse_setattr_in>());
       case FUSE_MKDIR: return add_name(file, add_node(S_IFDIR | take<fuse_mkdir_in>().mode));
       case FUSE_SYMLINK: return add_name(file, add_node(S_IFLNK | 0777));
@@ -112,14 +112,14 @@ class NullFiles {
 
   int look_up(const File& directory) {
     const auto found = directory.names.find(take_name());
-    return found == directory.names.end() ? ENOENT : give_entry(node(found->second));
+    return found == directory.names.end() ? ENOENT : entry_of_file(node(found->second));
   }
 
   int add_name(File& directory, File& file) {
     directory.names[take_name()] = file.status.ino;
     if (S_ISLNK(file.status.mode) && file.bytes.empty()) file.bytes = take_name();
     commit();
-    return give_entry(file);
+    return entry_of_file(file);
   }
 
   int remove(File& directory) {
@@ -141,7 +141,7 @@ class NullFiles {
     if ((in.valid & FATTR_MTIME) != 0) file.status.mtime = in.mtime;
     if ((in.valid & FATTR_SIZE) != 0) file.bytes.resize(in.size);
     if (!file.is_dirty) commit();
-    return give_status(file);
+    return stat_of_file(file);
   }
 
   int open(File& file, bool lists) {
@@ -169,7 +169,7 @@ class NullFiles {
       const size_t end =
           reply_.size() + FUSE_DIRENT_ALIGN(FUSE_NAME_OFFSET_DIRENTPLUS + name.size());
       if (end > in.size) break;
-      give_entry(node(number));
+      entry_of_file(node(number));
       give(std::array{number, at + 1});  // these two arrays are a fuse_dirent
       give(std::array{static_cast<uint32_t>(name.size()), node(number).status.mode >> 12});
       reply_.append(name).resize(end);
@@ -186,11 +186,11 @@ class NullFiles {
     file.status.mtime = static_cast<uint64_t>(std::time(nullptr));
     return file;
   }
-  int give_status(File& file) {
+  int stat_of_file(File& file) {
     file.status.size = file.bytes.size();
     return give(fuse_attr_out{kCachedSeconds, 0, 0, file.status});
   }
-  int give_entry(File& file) {
+  int entry_of_file(File& file) {
     file.status.size = file.bytes.size();
     return give(
         fuse_entry_out{file.status.ino, 0, kCachedSeconds, kCachedSeconds, 0, 0, file.status});

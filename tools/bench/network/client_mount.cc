@@ -15,7 +15,7 @@
 
 namespace dogfs::tool {
 
-Result<void> ClientMount::possible() {
+Result<void> ClientMount::check_fuse_available() {
   if (::access("/dev/fuse", R_OK | W_OK) == 0) return {};
   return fail(Code::kDenied,
               "the rows of the mount need /dev/fuse; load the module fuse, or run as root");
@@ -47,7 +47,7 @@ Result<void> ClientMount::start() {
   }));
   // A mount that cannot reach its cluster ends by itself.
   while (!mounted()) {
-    TRY_VOID(scene_.uninterrupted());
+    TRY_VOID(scene_.check_not_interrupted());
     if (!pid())
       return fail(Code::kIo, "the mount ended; the end of its log:\n{}", process_.log_tail());
     std::this_thread::sleep_for(20ms);

@@ -1,12 +1,12 @@
 #pragma once
-// ClientMount: `dogfs mount` on the client's host of a NetworkScene, which outlives it. Only this
+// ClientMount: `dogfs mount` on the client's host of a NetworkFixture, which outlives it. Only this
 // program and its children see the mount. The destructor ends the process and unmounts, also after
 // an interruption.
 
 #include <filesystem>
 #include <optional>
 
-#include "tools/bench/network/network_scene.h"
+#include "tools/bench/network/network_fixture.h"
 #include "tools/dogfs/local_cluster/server_process.h"
 
 namespace dogfs::tool {
@@ -14,10 +14,10 @@ namespace dogfs::tool {
 class ClientMount {
  public:
   // kDenied: this user cannot open /dev/fuse.
-  static Result<void> possible();
+  static Result<void> check_fuse_available();
 
   // `home` exists, and gets the log and the mount point.
-  ClientMount(NetworkScene& scene, const std::filesystem::path& home)
+  ClientMount(NetworkFixture& scene, const std::filesystem::path& home)
       : scene_(scene), path_(home / "mount"), process_(home) {}
   ~ClientMount();
   ClientMount(const ClientMount&) = delete;
@@ -31,7 +31,7 @@ class ClientMount {
  private:
   bool mounted() const;
 
-  NetworkScene& scene_;
+  NetworkFixture& scene_;
   const std::filesystem::path path_;
   ServerProcess process_;
 };

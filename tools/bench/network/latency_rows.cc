@@ -32,14 +32,14 @@ Task<Result<void>> move_small_file(nodes::Client& client, std::string path, Buff
 }
 
 struct SmallFileSeries {
-  NetworkScene& scene;
+  NetworkFixture& scene;
   std::string prefix;
   bool put = false;
   std::vector<double> seconds;
 
   Task<Result<void>> run(Env& env, nodes::Client& client) {
     for (uint32_t turn = 0; turn < kConnectingTurns + kLatencyTurns; ++turn) {
-      CO_TRY_VOID(scene.uninterrupted());
+      CO_TRY_VOID(scene.check_not_interrupted());
       const Instant began = env.now();
       CO_TRY_VOID(co_await move_small_file(client, prefix + std::to_string(turn),
                                            scene.pattern().at(turn, kLatencyFileBytes), put));
@@ -58,17 +58,17 @@ struct SmallFileSeries {
 
 }  // namespace
 
-Result<double> time_stat_command(NetworkScene& scene) {
+Result<double> time_stat_command(NetworkFixture& scene) {
   std::vector<double> seconds;
   for (uint32_t turn = 0; turn < kLatencyTurns; ++turn) {
-    const Crossing crossing = scene.measure([&] { return scene.dogfs({"stat", "/"}); });
+    const TransferCost crossing = scene.measure([&] { return scene.dogfs({"stat", "/"}); });
     if (crossing.error) return fail(*crossing.error);
     seconds.push_back(crossing.seconds);
   }
   return median(seconds);
 }
 
-Result<double> time_small_transfer(NetworkScene& scene, bool upload) {
+Result<double> time_small_transfer(NetworkFixture& scene, bool upload) {
   const std::string prefix = upload ? "/small-put-" : "/small-get-";
   SmallFileSeries behind_link{.scene = scene, .prefix = prefix, .put = upload};
   SmallFileSeries beside_servers{.scene = scene, .prefix = prefix, .put = !upload};

@@ -39,13 +39,13 @@ struct NetworkRow {
   sim::NetworkWork work;
   Kind kind;
   bool upload = false;
-  LinkTransfer::Through through = LinkTransfer::Through::kCommand;
+  LinkTransfer::ClientInterface through = LinkTransfer::ClientInterface::kCommand;
 };
 
 constexpr auto kNetworkRows = [] {
   using enum sim::NetworkWork;
   using enum NetworkRow::Kind;
-  using enum LinkTransfer::Through;
+  using enum LinkTransfer::ClientInterface;
   return std::to_array<NetworkRow>({
       {"get", kGet, kFile},
       {"get-r", kGetPhotos, kPhotos},
@@ -65,7 +65,7 @@ constexpr auto kNetworkRows = [] {
 class NetworkTable {
  public:
   NetworkTable(Output& output, const NetworkBenchOptions& options, const sim::NamedNetwork& network,
-               NetworkScene& scene)
+               NetworkFixture& scene)
       : output_(output),
         options_(options),
         name_(network.name),
@@ -79,7 +79,7 @@ class NetworkTable {
     for (const NetworkRow& row : kNetworkRows) {
       if (!wanted(row)) continue;
       const auto done = row.kind == NetworkRow::Kind::kLatency ? latency(row) : transfer(row);
-      TRY_VOID(scene_.uninterrupted());
+      TRY_VOID(scene_.check_not_interrupted());
       if (!done) output_.error(done.error().in(fmt::format("{} on {}", row.name, name_)));
     }
     return {};
@@ -87,7 +87,7 @@ class NetworkTable {
 
  private:
   static double in_seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
-  static double wire_bytes(const Crossing& crossing, bool upload) {
+  static double wire_bytes(const TransferCost& crossing, bool upload) {
     return static_cast<double>(upload ? crossing.traffic.sent : crossing.traffic.received);
   }
 
@@ -103,7 +103,8 @@ class NetworkTable {
   bool wanted(const NetworkRow& row) const {
     if (!options_.rows.empty()) return std::ranges::count(options_.rows, row.name) > 0;
     if (row.kind == NetworkRow::Kind::kLatency) return round_trip() >= kCountedRoundTripMin;
-    return row.through != LinkTransfer::Through::kMount || ClientMount::possible();
+    return row.through != LinkTransfer::ClientInterface::kMount ||
+           ClientMount::check_fuse_available();
   }
 
   nlohmann::json heading(std::string_view row, double seconds) const {
@@ -188,7 +189,7 @@ class NetworkTable {
   }
 
   // The client does most of its work on one thread, so one core can be its limit.
-  static std::string_view limit_of(const Crossing& crossing, double link_share) {
+  static std::string_view limit_of(const TransferCost& crossing, double link_share) {
     if (link_share >= kSaturatedShare) return "link";
     if (crossing.client_cpu_seconds >= kSaturatedShare * crossing.seconds) return "processor";
     if (crossing.machine_busy < kSaturatedShare) return "waiting";
@@ -198,8 +199,8 @@ class NetworkTable {
                                                                              : "others";
   }
 
-  void report(sim::NetworkWork work, const LinkTransfer& transfer, const Crossing& crossing) {
-    const Crossing& plain = plain_.at(transfer.upload);
+  void report(sim::NetworkWork work, const LinkTransfer& transfer, const TransferCost& crossing) {
+    const TransferCost& plain = plain_.at(transfer.upload);
     const double carried = wire_bytes(crossing, transfer.upload);
     const double of_tcp = crossing.error ? 0 : plain.seconds / crossing.seconds;
     const double of_link = carried / crossing.seconds / static_cast<double>(bytes_per_second());
@@ -235,16 +236,16 @@ class NetworkTable {
   const NetworkBenchOptions& options_;
   const std::string_view name_;
   const sim::NetworkShape shape_;
-  NetworkScene& scene_;
-  std::map<bool, Crossing> plain_;  // keyed by direction; true is the upload
+  NetworkFixture& scene_;
+  std::map<bool, TransferCost> plain_;  // keyed by direction; true is the upload
 };
 
 // Rows that the user has named are never left out.
 Result<void> check_mount_rows(Output& output, const NetworkBenchOptions& options) {
-  auto possible = ClientMount::possible();
+  auto possible = ClientMount::check_fuse_available();
   if (!possible && options.rows.empty()) output.note("left out: " + possible.error().message);
   for (const NetworkRow& row : kNetworkRows)
-    if (row.through == LinkTransfer::Through::kMount &&
+    if (row.through == LinkTransfer::ClientInterface::kMount &&
         std::ranges::count(options.rows, row.name) > 0)
       return possible;
   return {};
@@ -261,8 +262,8 @@ Result<void> measure_networks(Output& output, const NetworkBenchOptions& options
   TRY_VOID(check_mount_rows(output, options));
   TRY(place, Workplace::make(options.directory));
   for (const sim::NamedNetwork& network : networks) {
-    TRY(scene, NetworkScene::make(std::filesystem::absolute(place.path()) / "network",
-                                  network.shape, signals));
+    TRY(scene, NetworkFixture::make(std::filesystem::absolute(place.path()) / "network",
+                                    network.shape, signals));
     TRY_VOID(NetworkTable(output, options, network, *scene).run());
   }
   output.line(

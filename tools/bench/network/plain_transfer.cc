@@ -14,7 +14,7 @@ namespace {
 // Both ends of the connection. Its calls throw the errors of the sockets.
 class PlainTransfer {
  public:
-  PlainTransfer(NetworkScene& scene, uint64_t bytes) : scene_(scene), bytes_(bytes) {}
+  PlainTransfer(NetworkFixture& scene, uint64_t bytes) : scene_(scene), bytes_(bytes) {}
 
   void listen(const std::string& address) {
     acceptor_ = Tcp::acceptor(io_, {asio::ip::make_address(address), 0});
@@ -25,7 +25,7 @@ class PlainTransfer {
                            [=, this](error_code error) { begin(error, server_, !upload); });
     client_.async_connect(acceptor_.local_endpoint(),
                           [=, this](error_code error) { begin(error, client_, upload); });
-    while (!io_.stopped() && scene_.uninterrupted()) io_.run_for(100ms);
+    while (!io_.stopped() && scene_.check_not_interrupted()) io_.run_for(100ms);
   }
 
  private:
@@ -61,7 +61,7 @@ class PlainTransfer {
                            });
   }
 
-  NetworkScene& scene_;
+  NetworkFixture& scene_;
   const uint64_t bytes_;
   std::string piece_ = std::string(limits::kMiB, '\0');
   asio::io_context io_;
@@ -70,7 +70,7 @@ class PlainTransfer {
   Tcp::socket client_{io_};
 };
 
-NetworkScene::Work catching_socket_errors(std::function<void()> work) {
+NetworkFixture::Work catching_socket_errors(std::function<void()> work) {
   return [work = std::move(work)]() -> Result<void> {
     try {
       work();
@@ -83,14 +83,14 @@ NetworkScene::Work catching_socket_errors(std::function<void()> work) {
 
 }  // namespace
 
-Result<Crossing> measure_plain_transfer(NetworkScene& scene, uint64_t bytes, bool upload) {
+Result<TransferCost> measure_plain_transfer(NetworkFixture& scene, uint64_t bytes, bool upload) {
   const std::string server = scene.cluster().nodes().back().name;
   const std::string address = scene.network().address_of(server);
   PlainTransfer transfer(scene, bytes);
   TRY_VOID(
       scene.network().within(server, catching_socket_errors([&] { transfer.listen(address); })));
-  Crossing crossing = scene.measure(catching_socket_errors([&] { transfer.run(upload); }));
-  TRY_VOID(scene.uninterrupted());
+  TransferCost crossing = scene.measure(catching_socket_errors([&] { transfer.run(upload); }));
+  TRY_VOID(scene.check_not_interrupted());
   if (crossing.error) return fail(*crossing.error);
   return crossing;
 }

@@ -5,11 +5,11 @@
 
 #include <cstdint>
 
-#include "tools/bench/network/network_scene.h"
+#include "tools/bench/network/network_fixture.h"
 
 namespace dogfs::tool {
 
 // The time lasts from the first packet until the client knows that all bytes have arrived.
-Result<Crossing> measure_plain_transfer(NetworkScene& scene, uint64_t bytes, bool upload);
+Result<TransferCost> measure_plain_transfer(NetworkFixture& scene, uint64_t bytes, bool upload);
 
 }  // namespace dogfs::tool

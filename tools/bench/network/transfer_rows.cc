@@ -22,7 +22,8 @@ constexpr size_t kWarmingBytes = 64 * limits::kKiB;
 // steps crosses the link.
 class TransferRow {
  public:
-  TransferRow(NetworkScene& scene, const LinkTransfer& transfer, const std::filesystem::path& home)
+  TransferRow(NetworkFixture& scene, const LinkTransfer& transfer,
+              const std::filesystem::path& home)
       : scene_(scene),
         transfer_(transfer),
         home_(home),
@@ -30,14 +31,15 @@ class TransferRow {
         copy_(home / "copy"),
         remote_("/" + transfer.name + "/files") {}
 
-  Result<Crossing> run() {
+  Result<TransferCost> run() {
     TRY_VOID(write_sources());
     TRY_VOID(scene_.dogfs({"mkdir", "/" + transfer_.name}));
     if (!transfer_.upload) TRY_VOID(by_command(true));
-    TRY(crossing, cross());
+    TRY(crossing, measure_transfer());
     // The client of S3 has compared the bytes as they came.
-    if (transfer_.upload || transfer_.through != LinkTransfer::Through::kGateway) verify(crossing);
-    TRY_VOID(scene_.uninterrupted());
+    if (transfer_.upload || transfer_.through != LinkTransfer::ClientInterface::kGateway)
+      verify(crossing);
+    TRY_VOID(scene_.check_not_interrupted());
     return crossing;
   }
 
@@ -81,7 +83,7 @@ class TransferRow {
     return each_piece(file, follows) && in.peek() == EOF;
   }
 
-  void verify(Crossing& crossing) {
+  void verify(TransferCost& crossing) {
     const Result<void> fetched = transfer_.upload ? by_command(false) : Result<void>();
     if (!fetched && !crossing.error) crossing.error = fetched.error();
     uint64_t bad = 0;
@@ -91,10 +93,10 @@ class TransferRow {
       crossing.error = Error{Code::kCorrupt, counted(bad, "file") + " did not arrive intact"};
   }
 
-  Result<Crossing> cross() {
-    if (transfer_.through == LinkTransfer::Through::kCommand)
+  Result<TransferCost> measure_transfer() {
+    if (transfer_.through == LinkTransfer::ClientInterface::kCommand)
       return scene_.measure([this] { return by_command(transfer_.upload); });
-    if (transfer_.through == LinkTransfer::Through::kMount) return through_mount();
+    if (transfer_.through == LinkTransfer::ClientInterface::kMount) return through_mount();
     auto crossing = through_gateway();
     TRY_VOID(stop_gateway(scene_.cluster()));
     return crossing;
@@ -107,7 +109,7 @@ class TransferRow {
     return scene_.dogfs(std::move(words));
   }
 
-  Result<Crossing> through_mount() {
+  Result<TransferCost> through_mount() {
     ClientMount mount(scene_, home_);
     TRY_VOID(mount.start());
     const std::string mounted = mount.path().string() + remote_;
@@ -124,13 +126,14 @@ class TransferRow {
     S3Connection connection(gateway, S3Connection::Compare::kAllBytes);
     auto answer = std::async(std::launch::async, [&] { return connection.ask(request, expected); });
     while (answer.wait_for(100ms) != std::future_status::ready)
-      if (!scene_.uninterrupted()) std::ignore = gateway_process(scene_.cluster()).signal(SIGKILL);
-    TRY_VOID(well_answered(answer.get(), request.path));
+      if (!scene_.check_not_interrupted())
+        std::ignore = gateway_process(scene_.cluster()).signal(SIGKILL);
+    TRY_VOID(require_success_status(answer.get(), request.path));
     if (connection.resets() == 0) return {};
     return fail(Code::kUnavailable, "the gateway broke off the request for {}", request.path);
   }
 
-  Result<Crossing> through_gateway() {
+  Result<TransferCost> through_gateway() {
     std::string bytes;
     bytes.reserve(transfer_.file_bytes);
     each_piece(0, [&](std::string_view piece) {
@@ -153,7 +156,7 @@ class TransferRow {
     return scene_.measure(request, gateway_process(scene_.cluster()).running());
   }
 
-  NetworkScene& scene_;
+  NetworkFixture& scene_;
   const LinkTransfer& transfer_;
   const std::filesystem::path home_;
   const std::string source_;
@@ -163,7 +166,7 @@ class TransferRow {
 
 }  // namespace
 
-Result<Crossing> measure_link_transfer(NetworkScene& scene, const LinkTransfer& transfer) {
+Result<TransferCost> measure_link_transfer(NetworkFixture& scene, const LinkTransfer& transfer) {
   TRY(home, Workplace::make(scene.directory() / transfer.name));
   return TransferRow(scene, transfer, home.path()).run();
 }

@@ -6,21 +6,21 @@
 #include <cstdint>
 #include <string>
 
-#include "tools/bench/network/network_scene.h"
+#include "tools/bench/network/network_fixture.h"
 
 namespace dogfs::tool {
 
 struct LinkTransfer {
-  enum class Through : uint8_t { kCommand, kGateway, kMount };
+  enum class ClientInterface : uint8_t { kCommand, kGateway, kMount };
 
   std::string name;  // of a new top-level directory
-  Through through = Through::kCommand;
+  ClientInterface through = ClientInterface::kCommand;
   bool upload = false;
-  uint32_t files = 1;  // more than one only with Through::kCommand
+  uint32_t files = 1;  // more than one only with ClientInterface::kCommand
   uint64_t file_bytes = 0;
 };
 
 // A failure of the transfer is part of the result. An error means that it could not be prepared.
-Result<Crossing> measure_link_transfer(NetworkScene& scene, const LinkTransfer& transfer);
+Result<TransferCost> measure_link_transfer(NetworkFixture& scene, const LinkTransfer& transfer);
 
 }  // namespace dogfs::tool

@@ -10,9 +10,9 @@ namespace {
 
 int finer_status(const Error& error, int otherwise) {
   switch (error.reason) {
-    case Reason::kNotDirectory: return DOGFS_NOT_DIRECTORY;
-    case Reason::kIsDirectory: return DOGFS_IS_DIRECTORY;
-    case Reason::kNotEmpty: return DOGFS_NOT_EMPTY;
+    case ErrorReason::kNotDirectory: return DOGFS_NOT_DIRECTORY;
+    case ErrorReason::kIsDirectory: return DOGFS_IS_DIRECTORY;
+    case ErrorReason::kNotEmpty: return DOGFS_NOT_EMPTY;
     default: return otherwise;
   }
 }
@@ -41,7 +41,7 @@ int status_of(const Error& error) {
 void settle(dogfs_call& call, Result<Reply> outcome) {
   call.status = outcome ? DOGFS_OK : status_of(outcome.error());
   call.reply = outcome ? *std::move(outcome) : Reply{.text = outcome.error().message};
-  for (const FileFacts& facts : call.reply.entries)
+  for (const FileDetails& facts : call.reply.entries)
     call.entries.push_back({.name = facts.name.c_str(),
                             .version = facts.version.c_str(),
                             .size = facts.bytes,
@@ -69,13 +69,13 @@ void settle_if_thrown(dogfs_call& call, const std::function<void()>& work) {
 
 }  // namespace
 
-dogfs_call* ended_call(const std::function<Reply()>& work) {
+dogfs_call* make_finished_call(const std::function<Reply()>& work) {
   auto* const call = new dogfs_call;
   settle_if_thrown(*call, [&] { settle(*call, work()); });
   return call;
 }
 
-dogfs_call* begun_call(dogfs_client* client, const std::function<Request()>& make) {
+dogfs_call* make_started_call(dogfs_client* client, const std::function<Request()>& make) {
   auto* const call = new dogfs_call;
   settle_if_thrown(*call, [&] {
     call->under_way = required(client, "client")->worker->begin(make());

@@ -76,7 +76,8 @@ Result<std::optional<Profile>> given_profile(const Options& options) {
 }
 
 // Empty if only the profile names the cluster.
-Result<std::string> cluster_meant(const Options& options, const std::optional<Profile>& profile) {
+Result<std::string> selected_cluster(const Options& options,
+                                     const std::optional<Profile>& profile) {
   if (std::string given = options.text("cluster"); !given.empty()) return given;
   const char* const variable = std::getenv("DOGFS_CLUSTER");
   if (variable != nullptr && *variable != '\0') return variable;
@@ -89,7 +90,7 @@ Result<std::string> cluster_meant(const Options& options, const std::optional<Pr
 
 Result<ClientSetup> setup_for(const Options& options) {
   TRY(profile, given_profile(options));
-  TRY(cluster, cluster_meant(options, profile));
+  TRY(cluster, selected_cluster(options, profile));
   std::error_code error;
   const bool local = fs::is_directory(cluster, error);
   ClientSetup setup;
@@ -120,7 +121,7 @@ Result<ClientSetup> setup_for(const Options& options) {
 
 dogfs_call* dogfs_connect(dogfs_options options, dogfs_client** client) {
   using namespace dogfs;
-  return c::ended_call([&] {
+  return c::make_finished_call([&] {
     *c::required(client, "client") = nullptr;
     const c::Options given(options,
                            {"cluster", "access_key", "secret_key", "profile", "timeout_ms"});

@@ -38,42 +38,42 @@ requests::WriteOptions put_options_in(dogfs_options options) {
 }  // namespace
 }  // namespace dogfs::c
 
-using dogfs::c::begun_call;
+using dogfs::c::make_started_call;
 using dogfs::c::required;
 namespace requests = dogfs::requests;
 
 dogfs_call* dogfs_put(dogfs_client* client, const char* path, const void* bytes, size_t size,
                       dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::put(required(path, "path"), dogfs::c::lent_bytes(bytes, size),
                          dogfs::c::put_options_in(options));
   });
 }
 
 dogfs_call* dogfs_create(dogfs_client* client, const char* path, dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::create(required(path, "path"), dogfs::c::put_options_in(options));
   });
 }
 
 dogfs_call* dogfs_write(dogfs_client* client, uint64_t handle, const void* bytes, size_t size) {
-  return begun_call(client,
-                    [&] { return requests::write(handle, dogfs::c::lent_bytes(bytes, size)); });
+  return make_started_call(
+      client, [&] { return requests::write(handle, dogfs::c::lent_bytes(bytes, size)); });
 }
 
 dogfs_call* dogfs_commit(dogfs_client* client, uint64_t handle) {
-  return begun_call(client, [&] { return requests::commit(handle); });
+  return make_started_call(client, [&] { return requests::commit(handle); });
 }
 
 dogfs_call* dogfs_append(dogfs_client* client, const char* path, const void* bytes, size_t size) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::append(required(path, "path"), dogfs::c::lent_bytes(bytes, size));
   });
 }
 
 dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, uint64_t length,
                       dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     const auto bits = static_cast<uint64_t>(offset);
     const requests::Range range{
         .offset = offset < 0 ? 0 - bits : bits, .length = length, .from_end = offset < 0};
@@ -84,7 +84,7 @@ dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, ui
 }
 
 dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     const dogfs::c::Options given(options, {"hold", "customer_key", "snapshot"});
     return requests::open(required(path, "path"), given.flag("hold"),
                           dogfs::c::customer_key_in(given), given.text("snapshot"));
@@ -93,7 +93,7 @@ dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options opt
 
 dogfs_call* dogfs_read(dogfs_client* client, uint64_t handle, uint64_t offset, void* into,
                        size_t size) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     if (size > 0) required(into, "into");
     return requests::read(handle, offset, static_cast<char*>(into), size);
   });
@@ -108,7 +108,7 @@ dogfs_call* dogfs_stat(dogfs_client* client, const char* path) {
 }
 
 dogfs_call* dogfs_stat_at(dogfs_client* client, const char* path, const char* snapshot) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::stat(required(path, "path"), required(snapshot, "snapshot"));
   });
 }
@@ -119,7 +119,7 @@ dogfs_call* dogfs_list(dogfs_client* client, const char* path, const char* after
 
 dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* snapshot,
                           const char* after, size_t count) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     if (count == 0) throw dogfs::Failure(dogfs::Code::kInvalid, "a page has at least one entry");
     return requests::list(required(path, "path"), after == nullptr ? "" : after, count,
                           required(snapshot, "snapshot"));
@@ -127,7 +127,7 @@ dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* sn
 }
 
 dogfs_call* dogfs_make_directory(dogfs_client* client, const char* path, dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::make_directory(required(path, "path"),
                                     dogfs::c::Options(options, {"parents"}).flag("parents"));
   });
@@ -135,7 +135,7 @@ dogfs_call* dogfs_make_directory(dogfs_client* client, const char* path, dogfs_o
 
 dogfs_call* dogfs_rename(dogfs_client* client, const char* from, const char* to,
                          dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::rename(required(from, "from"), required(to, "to"),
                             dogfs::c::write_options_in({options, {"if_absent", "parents"}}));
   });
@@ -143,7 +143,7 @@ dogfs_call* dogfs_rename(dogfs_client* client, const char* from, const char* to,
 
 dogfs_call* dogfs_copy(dogfs_client* client, const char* from, const char* to,
                        dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::copy(
         required(from, "from"), required(to, "to"),
         dogfs::c::write_options_in({options, {"if_absent", "if_version", "parents"}}));
@@ -151,7 +151,7 @@ dogfs_call* dogfs_copy(dogfs_client* client, const char* from, const char* to,
 }
 
 dogfs_call* dogfs_remove(dogfs_client* client, const char* path, dogfs_options options) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     const dogfs::c::Options given(options, {"recursive", "if_version"});
     return requests::remove(required(path, "path"), given.flag("recursive"),
                             given.text("if_version"));
@@ -159,17 +159,18 @@ dogfs_call* dogfs_remove(dogfs_client* client, const char* path, dogfs_options o
 }
 
 dogfs_call* dogfs_list_snapshots(dogfs_client* client, const char* path) {
-  return begun_call(client, [&] { return requests::list_snapshots(required(path, "path")); });
+  return make_started_call(client,
+                           [&] { return requests::list_snapshots(required(path, "path")); });
 }
 
 dogfs_call* dogfs_create_snapshot(dogfs_client* client, const char* path, const char* name) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::create_snapshot(required(path, "path"), required(name, "name"));
   });
 }
 
 dogfs_call* dogfs_delete_snapshot(dogfs_client* client, const char* path, const char* name) {
-  return begun_call(client, [&] {
+  return make_started_call(client, [&] {
     return requests::delete_snapshot(required(path, "path"), required(name, "name"));
   });
 }

@@ -26,9 +26,9 @@ struct dogfs_call {
 namespace dogfs::c {
 
 // A call that has ended, with the reply of `work` or with the error that `work` throws.
-dogfs_call* ended_call(const std::function<Reply()>& work);
+dogfs_call* make_finished_call(const std::function<Reply()>& work);
 // Begins the request that `make` gives; ends at once if `make` throws.
-dogfs_call* begun_call(dogfs_client* client, const std::function<Request()>& make);
+dogfs_call* make_started_call(dogfs_client* client, const std::function<Request()>& make);
 
 // Throws Code::kInvalid for a null pointer.
 template <class T>

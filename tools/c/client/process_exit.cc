@@ -13,22 +13,22 @@ namespace dogfs::c {
 namespace {
 
 // Never destroyed. A fork makes its own, since a thread of the parent may have held the mutex.
-struct LivingClients {
+struct LiveClientRegistry {
   const uint64_t generation = fork_generation();
   std::mutex mutex;
   std::vector<std::weak_ptr<BlockingClient::Worker>> workers;
 };
 
-LivingClients& living_clients() {
-  static std::atomic<LivingClients*> known;
-  LivingClients* present = known;
+LiveClientRegistry& live_client_registry() {
+  static std::atomic<LiveClientRegistry*> known;
+  LiveClientRegistry* present = known;
   if (present != nullptr && present->generation == fork_generation()) return *present;
-  auto made = std::make_unique<LivingClients>();
+  auto made = std::make_unique<LiveClientRegistry>();
   return known.compare_exchange_strong(present, made.get()) ? *made.release() : *present;
 }
 
 void shut_down_living_clients() {
-  LivingClients& clients = living_clients();
+  LiveClientRegistry& clients = live_client_registry();
   const std::scoped_lock lock(clients.mutex);
   for (const auto& known : clients.workers)
     if (const auto worker = known.lock()) worker->shut_down();
@@ -43,7 +43,7 @@ void shut_down_at_exit(const std::shared_ptr<BlockingClient::Worker>& worker) {
     OPENSSL_init_crypto(OPENSSL_INIT_ADD_ALL_DIGESTS, nullptr);
     std::atexit(shut_down_living_clients);
   }
-  LivingClients& clients = living_clients();
+  LiveClientRegistry& clients = live_client_registry();
   const std::scoped_lock lock(clients.mutex);
   std::erase_if(clients.workers, [](const auto& known) { return known.expired(); });
   clients.workers.push_back(worker);

@@ -47,7 +47,7 @@ SimulatedCluster::Options cluster_options_in(dogfs_options given) {
 
 // For the functions that have no result.
 dogfs_call* on_stage(dogfs_sim* sim, const std::function<void(sim::Stage&)>& work) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     work(*required(sim, "sim")->stage);
     return Reply();
   });
@@ -62,13 +62,13 @@ Kind kind_numbered(int number) {
 }  // namespace dogfs::c
 
 using dogfs::Reply;
-using dogfs::c::ended_call;
+using dogfs::c::make_finished_call;
 using dogfs::c::on_stage;
 using dogfs::c::required;
 using dogfs::sim::Stage;
 
 dogfs_call* dogfs_sim_start(uint64_t seed, dogfs_options options, dogfs_sim** sim) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     *required(sim, "sim") = nullptr;
     *sim = new dogfs_sim{.stage = Stage::start(seed, dogfs::c::cluster_options_in(options))};
     return Reply();
@@ -88,7 +88,7 @@ void dogfs_sim_free(dogfs_sim* sim) {
 }
 
 dogfs_call* dogfs_sim_add_client(dogfs_sim* sim, dogfs_client** client) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     *required(client, "client") = nullptr;
     const auto worker = std::make_shared<dogfs::sim::HostWorker>(required(sim, "sim")->stage);
     *client = new dogfs_client{worker};
@@ -97,7 +97,7 @@ dogfs_call* dogfs_sim_add_client(dogfs_sim* sim, dogfs_client** client) {
 }
 
 dogfs_call* dogfs_sim_add_endpoint(dogfs_sim* sim) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     const auto endpoint = std::make_shared<dogfs::sim::Endpoint>(required(sim, "sim")->stage,
                                                                  dogfs::sim::EndpointOptions());
     const dogfs::SimulatedCluster::Endpoint& access = endpoint->access();
@@ -135,7 +135,7 @@ dogfs_call* dogfs_sim_inject_into_program(dogfs_sim* sim, int kind, const char* 
 }
 
 dogfs_call* dogfs_sim_now(dogfs_sim* sim) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     return Reply{.number = static_cast<uint64_t>(required(sim, "sim")->stage->now().count())};
   });
 }
@@ -147,8 +147,8 @@ dogfs_call* dogfs_sim_sleep(dogfs_sim* sim, int64_t nanoseconds) {
 dogfs_call* dogfs_sim_heal(dogfs_sim* sim) { return on_stage(sim, &Stage::heal); }
 
 dogfs_call* dogfs_sim_take_death(dogfs_sim* sim) {
-  return ended_call(
-      [&] { return Reply{.number = required(sim, "sim")->stage->take_death() ? 1U : 0U}; });
+  return make_finished_call(
+      [&] { return Reply{.number = required(sim, "sim")->stage->take_killed_flag() ? 1U : 0U}; });
 }
 
 dogfs_call* dogfs_sim_restart(dogfs_sim* sim) { return on_stage(sim, &Stage::restart_programs); }
@@ -165,7 +165,7 @@ dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index)
 }
 
 dogfs_call* dogfs_sim_broken_promises(dogfs_sim* sim) {
-  return ended_call([&] {
+  return make_finished_call([&] {
     return Reply{
         .text = fmt::format("{}", fmt::join(required(sim, "sim")->stage->broken_promises(), "\n"))};
   });

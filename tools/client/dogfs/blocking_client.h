@@ -26,14 +26,14 @@ namespace dogfs {
 
 class Failure : public std::runtime_error {
  public:
-  Failure(Code code, const std::string& message, Reason reason = Reason::kNone)
+  Failure(Code code, const std::string& message, ErrorReason reason = ErrorReason::kNone)
       : std::runtime_error(message), code_(code), reason_(reason) {}
   Code code() const { return code_; }
-  Reason reason() const { return reason_; }
+  ErrorReason reason() const { return reason_; }
 
  private:
   Code code_;
-  Reason reason_;
+  ErrorReason reason_;
 };
 
 // Only in a simulated cluster (dogfs/sim.h): a fault has killed the program before this call. Its

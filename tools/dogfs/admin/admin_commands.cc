@@ -317,8 +317,8 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
                    request.member);
   if (!chunk) co_return co_await change(session, std::move(request));
   if (request.dry_run)
-    co_return co_await tell_whether_to_remove(session.env, session.client, session.admin,
-                                              session.output, request.member, request.lost);
+    co_return co_await report_removal_safety(session.env, session.client, session.admin,
+                                             session.output, request.member, request.lost);
   co_return co_await remove_chunk_server(
       session.admin, session.output,
       {.server = request.member, .lost = request.lost, .force = request.force});

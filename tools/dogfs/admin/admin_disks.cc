@@ -15,12 +15,12 @@ namespace {
 
 using placement::NodeState;
 
-bool is_silent(NodeState state) {
+bool is_unresponsive(NodeState state) {
   return state == NodeState::kSuspect || state == NodeState::kDead;
 }
 
 // The leader reports only the states suspect and dead, not how long a server has been absent.
-const char* silence(NodeState state) {
+const char* unresponsive_state_text(NodeState state) {
   return state == NodeState::kDead ? "does not answer, and counts as dead"
                                    : "does not answer, for some seconds now";
 }
@@ -36,7 +36,7 @@ std::string scrub_text(const proto::DiskReport& disk) {
 void show_disk(Output& output, Table& table, const proto::DiskReports& server,
                const proto::DiskReport& disk, NodeState state) {
   const bool failed = !disk.failure.empty();
-  const bool silent = is_silent(state);
+  const bool silent = is_unresponsive(state);
   const bool draining = disk.draining || state == NodeState::kDraining;
   output.object({{"server", server.name},
                  {"directory", disk.name},
@@ -63,7 +63,8 @@ void show_disk(Output& output, Table& table, const proto::DiskReports& server,
   if (disk.foreign_files > 0) remark += ", " + counted(disk.foreign_files, "foreign file");
   if (disk.slow && !failed) remark += "; far slower than its peers";
   if (!disk.no_room.empty()) remark += "; " + disk.no_room;
-  if (silent) remark = silence(state) + (failed ? "; " + disk.failure : std::string());
+  if (silent)
+    remark = unresponsive_state_text(state) + (failed ? "; " + disk.failure : std::string());
   const char* const word = failed ? "FAILED" : silent ? "silent" : draining ? "drains" : "works";
   table.add({server.name, disk.name.empty() ? "-" : disk.name, word,
              size_in_words(disk.capacity_bytes), size_in_words(disk.used_bytes),
@@ -81,7 +82,7 @@ void show_freeing(Output& output, const proto::DiskReports& server) {
 
 void add_unheard(std::vector<proto::DiskReports>& servers, const placement::ClusterMap& map) {
   for (const auto& [id, node] : map.nodes()) {
-    if (node.kind != placement::NodeKind::kChunk || !is_silent(node.state)) continue;
+    if (node.kind != placement::NodeKind::kChunk || !is_unresponsive(node.state)) continue;
     if (std::ranges::count(servers, id, &proto::DiskReports::node) > 0) continue;
     servers.push_back({.node = id,
                        .name = node.name,

@@ -74,9 +74,9 @@ Error drain_cancelled(const std::string& what) {
 }
 
 // Says why a drain stands still, each reason once.
-class DrainNews {
+class DrainStallReporter {
  public:
-  explicit DrainNews(Output& output) : output_(output) {}
+  explicit DrainStallReporter(Output& output) : output_(output) {}
   void waits(const std::string& why) {
     if (why.empty() || std::exchange(last_, why) == why) return;
     output_.object({{"waiting", why}});
@@ -89,7 +89,7 @@ class DrainNews {
 };
 
 // Prints a note on a server's key, but only in a secure cluster.
-Task<> tell_of_key(GroupAdmin& admin, Output& output, std::string text) {
+Task<> report_server_key(GroupAdmin& admin, Output& output, std::string text) {
   const auto view = co_await admin.view();
   if (view && view->security != trust::Mode::kOff) output.line("key      " + printable(text));
 }
@@ -118,13 +118,13 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
                           counted(disk.shards, "shard"), counted(disk.logs, "append log")));
   if (!request.cancel) {
     show_plan(output, disk.bytes, disk.targets, disk.bytes_per_second);
-    co_await tell_of_key(admin, output,
-                         "the disk holds the server's key; keep it until the start with "
-                         "--replace-lost, which renews that key");
+    co_await report_server_key(admin, output,
+                               "the disk holds the server's key; keep it until the start with "
+                               "--replace-lost, which renews that key");
   }
   if (request.plan) output.line("this is possible; nothing was done");
   if (action != DiskAction::kEmpty || request.no_wait) co_return Result<void>();
-  for (DrainNews news(output); disk.shards + disk.logs > 0;) {
+  for (DrainStallReporter news(output); disk.shards + disk.logs > 0;) {
     co_await env.sleep(kLookAtMovesEvery);
     auto now = co_await admin.change_disk(server, disk.directory, DiskAction::kTell);
     if (!now && !may_pass(now.error())) co_return fail(std::move(now).error());
@@ -187,7 +187,7 @@ Task<Result<ServersView>> effect_of_stop(Env& env, nodes::Client& client, GroupA
   }
 }
 
-Result<void> judge_stop(Output& output, const ServersView& view) {
+Result<void> print_stop_verdict(Output& output, const ServersView& view) {
   if (view.unreadable > 0)
     return fail(Code::kPrecondition,
                 "not now: without {}, {} could not be read; stop fewer servers at a time, once "
@@ -212,10 +212,10 @@ Result<void> judge_stop(Output& output, const ServersView& view) {
 
 }  // namespace
 
-Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
-                                        Output& output, std::vector<std::string> servers) {
+Task<Result<void>> report_stop_safety(Env& env, nodes::Client& client, GroupAdmin& admin,
+                                      Output& output, std::vector<std::string> servers) {
   CO_TRY(view, co_await effect_of_stop(env, client, admin, output, std::move(servers)));
-  co_return judge_stop(output, view);
+  co_return print_stop_verdict(output, view);
 }
 
 Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainRequest request) {
@@ -232,7 +232,7 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   uint64_t bytes = 0;
   for (const auto& server : before.servers) bytes += server.bytes;
   show_plan(output, bytes, before.targets, before.bytes_per_second);
-  co_await tell_of_key(
+  co_await report_server_key(
       admin, output,
       "the disks hold their server's key; keep them until dogfs admin remove has revoked it");
   if (before.exposed > 0)
@@ -241,7 +241,7 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
                     counted(before.exposed, "block")));
   if (request.plan) output.line("this is possible; nothing was done");
   if (request.plan || request.no_wait) co_return Result<void>();
-  DrainNews news(output);
+  DrainStallReporter news(output);
   // Count once more: blocks may have been placed on the server between the count and the change.
   for (bool empty = false; !empty;) {
     co_await env.sleep(kLookAtMovesEvery);
@@ -259,8 +259,8 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   co_return Result<void>();
 }
 
-Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, GroupAdmin& admin,
-                                          Output& output, std::string server, bool lost) {
+Task<Result<void>> report_removal_safety(Env& env, nodes::Client& client, GroupAdmin& admin,
+                                         Output& output, std::string server, bool lost) {
   CO_TRY(view, co_await effect_of_stop(env, client, admin, output, {server}));
   if (view.shards() > 0 && !lost)
     co_return fail(Code::kPrecondition,
@@ -269,8 +269,8 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
   if (!view.servers.at(0).silent)
     co_return fail(Code::kPrecondition, "{} would not be removed, as it still runs: stop it first",
                    server);
-  co_await tell_of_key(admin, output,
-                       "would be revoked; the server could return only with a new token");
+  co_await report_server_key(admin, output,
+                             "would be revoked; the server could return only with a new token");
   if (view.lost > 0)
     co_return fail(
         Code::kPrecondition,
@@ -282,7 +282,7 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
   const bool too_small =
       status.map.registered(placement::NodeKind::kChunk) <= status.settings.policy.width();
   if (view.unreadable > 0 || !view.unchecked.empty() || (view.writable && !too_small))
-    co_return judge_stop(output, view);
+    co_return print_stop_verdict(output, view);
   output.line("yes: nothing is lost, but puts fail until another chunk server is started");
   co_return Result<void>();
 }
@@ -305,7 +305,8 @@ Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, Remova
   output.object(
       {{"done", true}, {"removed", view.servers.front().name}, {"blocks_lost", view.lost}});
   output.line(fmt::format("{} is removed", view.servers.front().name));
-  co_await tell_of_key(admin, output, "is revoked; the server can return only with a new token");
+  co_await report_server_key(admin, output,
+                             "is revoked; the server can return only with a new token");
   if (view.lost > 0)
     output.line(
         fmt::format("warning: {} cannot be read without it. Keep its disks: started with them, "

@@ -22,8 +22,8 @@ namespace dogfs::tool {
 class Output;
 
 // Fails with kPrecondition if stopping all `servers` would make data unreadable or block writes.
-Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
-                                        Output& output, std::vector<std::string> servers);
+Task<Result<void>> report_stop_safety(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
+                                      Output& output, std::vector<std::string> servers);
 
 struct DrainRequest {
   std::vector<std::string> servers;
@@ -35,8 +35,8 @@ Task<Result<void>> drain(Env& env, nodes::GroupAdmin& admin, Output& output, Dra
 
 // For a dry run. kPrecondition: the leader would refuse to remove the server, or data would be
 // lost.
-Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
-                                          Output& output, std::string server, bool lost);
+Task<Result<void>> report_removal_safety(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
+                                         Output& output, std::string server, bool lost);
 
 struct RemovalRequest {
   std::string server;

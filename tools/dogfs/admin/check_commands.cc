@@ -78,12 +78,12 @@ std::string describe(const ShardPlace& place) {
 }
 
 // What has to happen to a block next: a word for scripts, and the same for people.
-struct Waiting {
+struct NextRepairStep {
   std::string_view word;
   std::string text;
 };
 
-Waiting waiting_of(const Names& names, const BlockShards& found) {
+NextRepairStep next_repair_step_of(const Names& names, const BlockShards& found) {
   const auto& block = found.block;
   const size_t there = found.count(ShardState::kThere);
   const size_t silent = found.count(ShardState::kSilent);
@@ -108,7 +108,7 @@ Waiting waiting_of(const Names& names, const BlockShards& found) {
 void show_block(Output& output, const Names& names, const std::string& path,
                 const BlockShards& found, const nodes::StoredPolicy& policy) {
   const auto& block = found.block;
-  const Waiting waiting = waiting_of(names, found);
+  const NextRepairStep waiting = next_repair_step_of(names, found);
   json shards = json::array();
   for (const ShardPlace& place : found.shards)
     shards.push_back({{"shard", place.index},
@@ -141,9 +141,10 @@ void show_block(Output& output, const Names& names, const std::string& path,
   if (!waiting.text.empty()) output.line("  " + waiting.text);
 }
 
-class Why {
+class BlockExplainer {
  public:
-  Why(const Context& context, const placement::ClusterMap& map) : context_(context), names_(map) {}
+  BlockExplainer(const Context& context, const placement::ClusterMap& map)
+      : context_(context), names_(map) {}
 
   Task<Result<void>> tell(std::string path) {
     CO_TRY(found, co_await context_.client.shards(path, known_));
@@ -171,9 +172,9 @@ class Why {
   nodes::KnownShards known_;
 };
 
-Task<Result<void>> why(Context context, CheckRequest request) {
+Task<Result<void>> run_why(Context context, CheckRequest request) {
   CO_TRY(status, co_await context.client.cluster_status());
-  Why question(context, status.map);
+  BlockExplainer question(context, status.map);
   co_return co_await for_each_path(
       context.client, context.output, request.paths,
       [&](std::string path) { return question.tell(std::move(path)); });
@@ -227,8 +228,8 @@ std::string fsck_summary(const procedures::FsckReport& report) {
   std::string text = fmt::format(
       "{} lost, {} not readable until servers are back, {} readable with shards missing",
       report.lost.size(), report.unreadable.size(), report.degraded.size());
-  if (!report.silent_servers.empty())
-    text += fmt::format("; unresponsive: {}", fmt::join(report.silent_servers, ", "));
+  if (!report.unresponsive_servers.empty())
+    text += fmt::format("; unresponsive: {}", fmt::join(report.unresponsive_servers, ", "));
   if (!report.lost.empty())
     return text +
            ". Damaged shards may still be repaired from their intact parts: see dogfs status. "
@@ -284,7 +285,7 @@ void add_check_commands(CLI::App& app, Output& output) {
   add_session_options(one.app(), output, asked->cluster);
   one.arguments("PATH", asked->paths).on_run([&output, asked] {
     run_command(output, asked->cluster, [&](Env& env, nodes::Client& client) {
-      return why({env, client, output}, *asked);
+      return run_why({env, client, output}, *asked);
     });
   });
 

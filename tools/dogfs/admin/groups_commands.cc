@@ -137,7 +137,7 @@ Task<Result<void>> change_after_plan(Context context, nodes::GroupAdmin& admin,
 
 bool has_moved(const GroupsView& view, const GroupsChange& move) {
   return std::ranges::any_of(view.groups, [&](const GroupSummary& group) {
-    return group.id == move.group && group.rests_on(move.servers);
+    return group.id == move.group && group.has_settled_voters(move.servers);
   });
 }
 

@@ -23,7 +23,7 @@ struct HolderList {
   std::string name;
   std::string help;
   std::vector<std::string> columns;  // keys of the rows
-  nlohmann::json (*rows)(const procedures::LeaseSurvey& survey, WallTime now);
+  nlohmann::json (*rows)(const procedures::LeaseScan& survey, WallTime now);
 };
 
 std::string heading_of_key(std::string key) {
@@ -37,7 +37,7 @@ std::string holder_cell(const nlohmann::json& value) {
 }
 
 Task<Result<void>> show_holders(Env& env, nodes::Client& client, Output& output, HolderList list) {
-  CO_TRY(survey, co_await procedures::survey_leases(client));
+  CO_TRY(survey, co_await procedures::scan_leases(client));
   std::vector<Table::Column> columns;
   columns.reserve(list.columns.size());
   for (const std::string& key : list.columns) columns.push_back({heading_of_key(key)});
@@ -79,23 +79,24 @@ Task<Result<void>> evict_named_mount(nodes::Client& client, Output& output, std:
 }  // namespace
 
 void add_mounts_commands(CLI::App& admin, Output& output) {
-  using Survey = procedures::LeaseSurvey;
+  using MountScan = procedures::LeaseScan;
   add_holder_list(
       admin, output,
       {"mounts",
        "List the mounts of all machines",
        {"mount", "host", "mount_point", "path", "user", "state", "open_files", "locks"},
-       [](const Survey& survey, WallTime now) { return nodes::mounts_json(survey, now, utc); }});
+       [](const MountScan& survey, WallTime now) { return nodes::mounts_json(survey, now, utc); }});
   add_holder_list(admin, output,
                   {"locks",
                    "List the file locks and their holders",
                    {"mount", "host", "process", "call", "type", "range", "path"},
-                   [](const Survey& survey, WallTime) { return nodes::locks_json(survey); }});
-  add_holder_list(admin, output,
-                  {"leases",
-                   "List the leases of uploads, reads, copies and open files",
-                   {"kind", "session", "host", "since", "file", "locks", "path"},
-                   [](const Survey& survey, WallTime) { return nodes::leases_json(survey, utc); }});
+                   [](const MountScan& survey, WallTime) { return nodes::locks_json(survey); }});
+  add_holder_list(
+      admin, output,
+      {"leases",
+       "List the leases of uploads, reads, copies and open files",
+       {"kind", "session", "host", "since", "file", "locks", "path"},
+       [](const MountScan& survey, WallTime) { return nodes::leases_json(survey, utc); }});
 
   Command evict(admin, "evict", "End the locks of a mount, and refuse its changes");
   const auto cluster = std::make_shared<std::string>();

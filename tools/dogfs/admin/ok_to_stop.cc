@@ -63,8 +63,8 @@ Task<Result<void>> answer_ok_to_stop(Context context, nodes::GroupAdmin& admin,
     if (!allowed) co_return fail(allowed.error().in("not now"));
   }
   if (!servers.empty())
-    co_return co_await tell_whether_to_stop(context.env, context.client, admin, context.output,
-                                            std::move(servers));
+    co_return co_await report_stop_safety(context.env, context.client, admin, context.output,
+                                          std::move(servers));
   context.output.line("yes: the other metadata servers serve all that is served now");
   co_return Result<void>();
 }

@@ -37,7 +37,7 @@ struct StatusRequest {
 };
 
 // "5 of 6": how many servers of this kind answer.
-std::string present(const Health& health, placement::NodeKind kind) {
+std::string answering_count_text(const Health& health, placement::NodeKind kind) {
   const auto& map = health.status.map;
   uint32_t live = map.count(kind, placement::NodeState::kLive) +
                   map.count(kind, placement::NodeState::kDraining);
@@ -63,8 +63,8 @@ void show_health(Output& output, const Health& health, const std::vector<std::st
   }
   const metadata::Counters& counters = health.status.counters;
   output.line(fmt::format("servers  {} metadata, {} chunk",
-                          present(health, placement::NodeKind::kMetadata),
-                          present(health, placement::NodeKind::kChunk)));
+                          answering_count_text(health, placement::NodeKind::kMetadata),
+                          answering_count_text(health, placement::NodeKind::kChunk)));
   if (const auto& groups = health.group.groups; !groups.empty()) {
     const auto moving = std::ranges::count(groups, true, &nodes::GroupSummary::moving);
     output.line(fmt::format("groups   {} of {} available{}",
@@ -115,7 +115,7 @@ Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, MoreNote
                              CheckCode& verdict) {
   const Instant end = context.env.now() + kCheckAwaited;
   for (;;) {
-    CO_TRY(health, co_await examine(context.env, context.client, admin));
+    CO_TRY(health, co_await examine_health(context.env, context.client, admin));
     const auto& found = health.findings;
     if (std::ranges::count(found, "BLOCKS_UNCHECKED", &Finding::code) > 0 &&
         context.env.now() < end) {
@@ -134,8 +134,8 @@ Task<Result<void>> wait_until_healthy(Context context, nodes::GroupAdmin& admin,
   for (;;) {
     const bool last = end && env.now() >= *end;
     const auto health =
-        co_await examine(env, context.client, admin,
-                         last ? nodes::ProbePaths::kAlways : nodes::ProbePaths::kIfHealthy);
+        co_await examine_health(env, context.client, admin,
+                                last ? nodes::ProbePaths::kAlways : nodes::ProbePaths::kIfHealthy);
     const bool healthy = health && health->findings.empty();
     // The final report includes the paths, if there is a leader to name the servers.
     const bool over = end && env.now() >= *end && (last || !health || !health->paths.all.empty());

@@ -24,11 +24,11 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 21> kOtherNa
 // A suffix that marks a word as literal. No program argument can contain this byte.
 constexpr char kWhole = '\0';
 
-void mark_whole(std::string& word) {
+void add_whole_word_marker(std::string& word) {
   if (word.ends_with(']') || word == "++") word += kWhole;
 }
 
-void take_mark(std::string& word) {
+void strip_whole_word_marker(std::string& word) {
   if (word.ends_with(kWhole)) word.pop_back();
 }
 
@@ -61,7 +61,7 @@ std::string other_name(const std::string& word) {
 
 // Suggests a command for an unknown word: a command of that name at another level, a command that
 // other tools call so, or a command with a similar name.
-std::string meant_command(CLI::App& root, CLI::App& level, const std::string& word) {
+std::string suggest_command(CLI::App& root, CLI::App& level, const std::string& word) {
   std::vector<std::string> found;
   const std::string ours = other_name(word);
   if (find_command(level, ours) != nullptr) return full_name(level) + " " + ours;
@@ -74,7 +74,8 @@ std::string meant_command(CLI::App& root, CLI::App& level, const std::string& wo
 }
 
 // What is wrong, what was probably meant, and where help is.
-std::string advise(const std::string& wrong, const std::string& meant, const CLI::App& command) {
+std::string usage_advice(const std::string& wrong, const std::string& meant,
+                         const CLI::App& command) {
   const std::string help = full_name(command) + " --help";
   if (meant.empty()) return fmt::format("{}; see: {}", wrong, help);
   return fmt::format("{}; did you mean `{}`? See: {}", wrong, meant, help);
@@ -113,15 +114,15 @@ bool takes_next(const CLI::App& command, const std::string& word) {
 bool needs_command(const CLI::App& level) { return level.get_require_subcommand_min() > 0; }
 
 // An option that stands before a command, which it may belong to; with its value.
-struct Early {
+struct LeadingOption {
   std::string name;
   std::vector<std::string> words;
 };
 
 // The word after an unknown option is taken as its value if it can be nothing else.
-Early take_option(CLI::App& level, const std::vector<std::string>& words, size_t& at) {
+LeadingOption take_option(CLI::App& level, const std::vector<std::string>& words, size_t& at) {
   const std::string& word = words[at++];
-  Early option{.name = option_name(word), .words = {word}};
+  LeadingOption option{.name = option_name(word), .words = {word}};
   const CLI::Option* known = find_option(level, option.name);
   const bool has_next = at < words.size();
   const bool stray = has_next && known == nullptr && needs_command(level) &&
@@ -131,10 +132,10 @@ Early take_option(CLI::App& level, const std::vector<std::string>& words, size_t
 }
 
 // On descending to a subcommand, emits the pending options that only the parent command has.
-void settle(CLI::App& level, CLI::App& command, std::vector<Early>& early,
+void settle(CLI::App& level, CLI::App& command, std::vector<LeadingOption>& early,
             std::vector<std::string>& arranged) {
-  std::vector<Early> still;
-  for (Early& option : early) {
+  std::vector<LeadingOption> still;
+  for (LeadingOption& option : early) {
     const bool upper = level.get_option_no_throw(option.name) != nullptr &&
                        find_option(command, option.name) == nullptr;
     if (upper)
@@ -167,11 +168,11 @@ std::vector<std::string> option_names(const CLI::App& command) {
   return names;
 }
 
-std::string no_option(const CLI::App& command, const std::string& word) {
+std::string unknown_option_error(const CLI::App& command, const std::string& word) {
   const std::string name = word.substr(0, word.find('='));
   const bool one_dash = !name.starts_with("--") && name.size() > 2;
-  return advise(fmt::format("{} has no option {}", full_name(command), name),
-                nearest_word((one_dash ? "-" : "") + name, option_names(command)), command);
+  return usage_advice(fmt::format("{} has no option {}", full_name(command), name),
+                      nearest_word((one_dash ? "-" : "") + name, option_names(command)), command);
 }
 
 // The rest of a command line, where no more commands follow. An option's value stays as it is: "-n
@@ -194,9 +195,9 @@ std::string full_name(const CLI::App& app) {
   return above + app.get_name();
 }
 
-Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::string> words) {
+Result<std::vector<std::string>> reorder_arguments(CLI::App& app, std::vector<std::string> words) {
   std::vector<std::string> arranged;
-  std::vector<Early> early;
+  std::vector<LeadingOption> early;
   CLI::App* level = &app;
   bool wants_help = false;
   size_t at = 0;
@@ -214,35 +215,35 @@ Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::s
       ++at;
     } else if (needs_command(*level)) {
       return fail({Code::kInvalid,
-                   advise(fmt::format("there is no command `{} {}`", full_name(*level), word),
-                          meant_command(app, *level, word), *level)});
+                   usage_advice(fmt::format("there is no command `{} {}`", full_name(*level), word),
+                                suggest_command(app, *level, word), *level)});
     } else {
       break;
     }
   }
   const bool verbatim = level->get_prefix_command();
-  for (Early& option : early) {
+  for (LeadingOption& option : early) {
     if (!verbatim && find_option(*level, option.name) == nullptr)
-      return fail({Code::kInvalid, no_option(*level, option.words[0])});
+      return fail({Code::kInvalid, unknown_option_error(*level, option.words[0])});
     std::ranges::move(option.words, std::back_inserter(arranged));
   }
   const std::span<const std::string> rest = std::span(words).subspan(at);
   if (wants_help) arranged.emplace_back("--help");
   std::ranges::move(verbatim ? std::vector(rest.begin(), rest.end()) : arrange_rest(*level, rest),
                     std::back_inserter(arranged));
-  if (!verbatim) std::ranges::for_each(arranged, mark_whole);
+  if (!verbatim) std::ranges::for_each(arranged, add_whole_word_marker);
   return arranged;
 }
 
-void take_words_whole(CLI::App& app) {
+void disable_argument_splitting(CLI::App& app) {
   const CLI::Validator whole(
       [](std::string& text) {
-        take_mark(text);
+        strip_whole_word_marker(text);
         return std::string();
       },
       "");
   for (CLI::Option* option : app.get_options()) option->transform(whole);
-  for (CLI::App* command : commands_of(app)) take_words_whole(*command);
+  for (CLI::App* command : commands_of(app)) disable_argument_splitting(*command);
 }
 
 const CLI::App& last_command(const CLI::App& app) {
@@ -255,15 +256,15 @@ std::string explain_usage(const CLI::App& app, const CLI::ParseError& wrong) {
   const CLI::App& command = last_command(app);
   auto extra = dynamic_cast<const CLI::ExtrasError*>(&wrong) == nullptr ? std::vector<std::string>()
                                                                         : app.remaining(true);
-  std::ranges::for_each(extra, take_mark);
+  std::ranges::for_each(extra, strip_whole_word_marker);
   const auto option = std::ranges::find_if(extra, is_option);
-  if (option != extra.end()) return no_option(command, *option);
+  if (option != extra.end()) return unknown_option_error(command, *option);
   const std::string what = wrong.what();
   if (what.ends_with(" missing"))  // "--lines: 1 required UINT missing"
-    return advise(what.substr(0, what.find(':')) + " needs a value", "", command);
-  if (extra.empty()) return advise(what, "", command);
-  return advise(fmt::format("'{}' is more than {} takes", extra.front(), full_name(command)), "",
-                command);
+    return usage_advice(what.substr(0, what.find(':')) + " needs a value", "", command);
+  if (extra.empty()) return usage_advice(what, "", command);
+  return usage_advice(fmt::format("'{}' is more than {} takes", extra.front(), full_name(command)),
+                      "", command);
 }
 
 }  // namespace dogfs::tool

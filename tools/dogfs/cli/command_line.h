@@ -18,12 +18,12 @@ namespace dogfs::tool {
 // behind the command, `find -name` and `head -5` are `find --name` and `head -n 5`. What follows a
 // command that is a program of its own (CLI::App::prefix_command) stays as it is. `help ls` is `ls
 // --help`. kInvalid: there is no such command, or no such option of it.
-Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::string> words);
+Result<std::vector<std::string>> reorder_arguments(CLI::App& app, std::vector<std::string> words);
 
 // CLI11 reads a word "[a,b]" as two where several may stand, and "++" as the end of a command. Such
-// words come marked from arrange_words(); once all options are added, this lets them take the mark
-// off again.
-void take_words_whole(CLI::App& app);
+// words come marked from reorder_arguments(); once all options are added, this lets them take the
+// mark off again.
+void disable_argument_splitting(CLI::App& app);
 
 // The innermost command of those that the words named.
 const CLI::App& last_command(const CLI::App& app);

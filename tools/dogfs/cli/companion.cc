@@ -34,7 +34,7 @@ Result<std::string> first_program(const fs::path& self, const std::string& name,
               name, self.string(), name);
 }
 
-bool is_asked(const Companion& companion, const std::vector<std::string>& words) {
+bool is_companion_command(const Companion& companion, const std::vector<std::string>& words) {
   const size_t at = *companion.group == '\0' ? 0 : 1;
   return words.size() > at && words[at] == companion.command &&
          (at == 0 || words[0] == companion.group);
@@ -42,9 +42,9 @@ bool is_asked(const Companion& companion, const std::vector<std::string>& words)
 
 }  // namespace
 
-Result<void> become_companion(const std::vector<std::string>& words) {
+Result<void> exec_companion(const std::vector<std::string>& words) {
   for (const Companion& companion : kCompanions) {
-    if (!is_asked(companion, words)) continue;
+    if (!is_companion_command(companion, words)) continue;
     TRY(self, this_program());
     const fs::path folder = self.parent_path();
     TRY(program, first_program(self, companion.program,

@@ -26,7 +26,7 @@ inline constexpr Companion kCompanions[] = {
 
 // Replaces this process with a companion program if the first words name its command. Returns
 // normally if they do not, and an error if the program cannot be started.
-Result<void> become_companion(const std::vector<std::string>& words);
+Result<void> exec_companion(const std::vector<std::string>& words);
 
 // The path of the program that runs servers: this program, or, in a companion program, the `dogfs`
 // in the same directory.

@@ -60,7 +60,7 @@ int wrong_usage(const CLI::App& app, const CLI::ParseError& wrong, Output& outpu
 // Puts the words in the order that `app` expects, unless they are for a companion program.
 Result<std::vector<std::string>> read_words(const Program& program, CLI::App& app,
                                             std::vector<std::string> words) {
-  TRY(arranged, arrange_words(app, std::move(words)));
+  TRY(arranged, reorder_arguments(app, std::move(words)));
   if (program.hand_over != nullptr) TRY_VOID(program.hand_over(arranged));
   return arranged;
 }
@@ -89,7 +89,7 @@ int run_program(const Program& program, int argc, char** argv) {
   add_setting_checks(app);
   add_argument_checks(app);
   refuse_negative_numbers(app);
-  take_words_whole(app);
+  disable_argument_splitting(app);
   auto words = read_words(program, app, {argv + std::min(argc, 1), argv + argc});
   if (!words) {
     if (wants_json(argc, argv)) output.use_json();

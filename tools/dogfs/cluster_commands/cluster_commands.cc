@@ -43,7 +43,7 @@ struct ClusterRequest {
   std::optional<uint32_t> gateway_port;
   std::optional<std::string> policy;
   std::string rebuild_after;
-  MasterKeyPlace master_key;
+  MasterKeyLocation master_key;
   bool force = false;
   bool replace_lost = false;
   bool gateway = false;
@@ -314,7 +314,7 @@ void add_container_options(const Command& command) {
 }
 
 void add_given_master_key(const Command& command) {
-  MasterKeyPlace& place = command.request->master_key;
+  MasterKeyLocation& place = command.request->master_key;
   command.app->add_option("--master-key-file", place.file,
                           "Your own master key; master.key in the directory becomes a link to it");
   // This option is hidden, and exists so that its variable is refused and not ignored.

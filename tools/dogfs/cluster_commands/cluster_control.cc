@@ -8,7 +8,7 @@
 
 #include <fmt/ranges.h>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/env/env.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
@@ -39,7 +39,7 @@ std::string log_of(const LocalCluster& cluster, const LocalNode& node) {
 // The error for a server that has exited: its own error message, if it logged one.
 std::unexpected<Error> ended(const LocalCluster& cluster, const LocalNode& node) {
   const ServerProcess process = cluster.process(node);
-  if (const auto reason = reason_of_end(process))
+  if (const auto reason = exit_reason(process))
     return fail(reason->code, "{} ended: {}; its log: {}", node.name, reason->message,
                 log_of(cluster, node));
   return fail(Code::kIo, "{} ended; the end of {}:\n{}", node.name, log_of(cluster, node),

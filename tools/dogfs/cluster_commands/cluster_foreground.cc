@@ -93,7 +93,7 @@ Result<void> take_over_volume(const std::filesystem::path& directory) {
   // Kubernetes opens all files of a volume to the pod's fsGroup.
   for (const auto& secret :
        {admin_profile_file(cluster), root_key_file(cluster), recovery_file(cluster)})
-    keep_from_others(secret);
+    restrict_to_owner(secret);
   if (!is_init) return {};
   // Each container numbers its processes anew.
   for (const LocalNode& node : cluster.nodes()) TRY_VOID(cluster.process(node).forget());
@@ -108,9 +108,9 @@ bool all_servers_run(const LocalCluster& cluster) {
          (!has_gateway(cluster) || gateway_process(cluster).running());
 }
 
-class ClusterKeeper {
+class ClusterSupervisor {
  public:
-  ClusterKeeper(const std::filesystem::path& directory, std::function<int()> start)
+  ClusterSupervisor(const std::filesystem::path& directory, std::function<int()> start)
       : directory_(directory), start_(std::move(start)), logs_(directory) {
     sigemptyset(&signals_);
     for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) sigaddset(&signals_, number);
@@ -203,7 +203,7 @@ class ClusterKeeper {
 Result<int> keep_cluster_running(const std::filesystem::path& directory,
                                  const std::function<int()>& start) {
   TRY_VOID(take_over_volume(directory));
-  return ClusterKeeper(directory, start).run();
+  return ClusterSupervisor(directory, start).run();
 }
 
 }  // namespace dogfs::tool

@@ -24,7 +24,7 @@ std::string last_complaint(const ServerProcess& process) {
 }
 
 // An error is written with its code behind it: "the disk is full (no_space)".
-std::optional<Error> reason_of_end(const ServerProcess& process) {
+std::optional<Error> exit_reason(const ServerProcess& process) {
   constexpr std::string_view kEnds = "this server ends: ";
   const std::string last = last_complaint(process);
   const size_t code = last.rfind(" (");

@@ -13,6 +13,6 @@ namespace dogfs::tool {
 // The text of the server's last warning or error; empty: there is none.
 std::string last_complaint(const ServerProcess& process);
 // The error with which the server exited, or nothing if its log has none.
-std::optional<Error> reason_of_end(const ServerProcess& process);
+std::optional<Error> exit_reason(const ServerProcess& process);
 
 }  // namespace dogfs::tool

@@ -8,7 +8,8 @@
 namespace dogfs::tool {
 namespace {
 
-Task<Result<void>> fill_key_census(Env& env, nodes::GroupAdmin& admin, nodes::KeyCensus& census) {
+Task<Result<void>> fill_key_inventory(Env& env, nodes::GroupAdmin& admin,
+                                      nodes::KeyInventory& census) {
   census.holders = co_await nodes::ask_key_holders(env, admin.ways(), census.holders);
   co_return Result<void>();
 }
@@ -16,16 +17,17 @@ Task<Result<void>> fill_key_census(Env& env, nodes::GroupAdmin& admin, nodes::Ke
 }  // namespace
 
 Result<void> check_master_key_is_saved(const LocalCluster& cluster) {
-  nodes::KeyCensus census;
+  nodes::KeyInventory census;
   for (const LocalNode& node : cluster.nodes())
     if (node.metadata() && cluster.process(node).running())
       census.holders.push_back(
           {.node = node.id, .name = node.name, .address = node.address.to_string()});
   if (census.holders.empty()) return {};
   const auto ask = [&](Env& env, nodes::Client&) {
-    return with_group_admin(
-        env, ClusterTarget::of(cluster).client_options(),
-        [&env, &census](nodes::GroupAdmin& admin) { return fill_key_census(env, admin, census); });
+    return with_group_admin(env, ClusterTarget::of(cluster).client_options(),
+                            [&env, &census](nodes::GroupAdmin& admin) {
+                              return fill_key_inventory(env, admin, census);
+                            });
   };
   int signal = 0;
   std::ignore = run_as_owner(cluster, ask, &signal);

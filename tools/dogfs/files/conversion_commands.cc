@@ -88,7 +88,7 @@ Task<Result<void>> show_conversion_plan(Context context, std::string path, place
   uint64_t free = 0;
   for (const auto& [id, node] : status.map.nodes())
     if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive)
-      free += placement::free_for(node, placement::RoomUse::kNewData);
+      free += placement::free_bytes_for(node, placement::SpaceUse::kNewData);
   Output& output = context.output;
   output.object({{"path", path},
                  {"policy", policy.text()},

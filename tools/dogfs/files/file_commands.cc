@@ -264,7 +264,7 @@ Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, 
 }
 
 // `places` holds the destinations of the whole command, here and in the functions below.
-Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& places,
+Task<Result<void>> copy_file(Context context, FileRequest request, UsedDestinations& places,
                              std::string from, std::string to) {
   CO_TRY_VOID(places.check(to, from));
   auto copied = co_await context.client.copy(from, to, false);
@@ -288,7 +288,7 @@ void show_moved(Output& output, const std::string& from, const std::string& to,
   output.object(row);
 }
 
-Task<Result<void>> move_path(Context context, Target target, TakenPlaces& places,
+Task<Result<void>> move_path(Context context, Target target, UsedDestinations& places,
                              std::string from) {
   CO_TRY(to, target.of(from));
   CO_TRY_VOID(check_not_below(from, to));
@@ -341,7 +341,7 @@ Task<Result<void>> move(Context context, FileRequest request) {
     CO_TRY(found, co_await context.client.stat(paths[0]));
     if (is_directory(found)) co_return co_await move_directory(context, paths[0], target.path);
   }
-  TakenPlaces places;
+  UsedDestinations places;
   co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
     return move_path(context, target, places, std::move(path));
   });
@@ -377,7 +377,7 @@ Task<Result<void>> count_file(Progress& progress, Task<Result<void>> work) {
 }
 
 // Copies a whole tree: directories first, so that the files have their parents.
-Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& places,
+Task<Result<void>> copy_tree(Context context, FileRequest request, UsedDestinations& places,
                              std::string from, std::string to, PathFilter filter,
                              metadata::InodeAttributes top) {
   CO_TRY_VOID(check_not_below(from, to));
@@ -401,7 +401,7 @@ Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& 
 
 // `to` is not looked at if the filter leaves `from` out.
 Task<Result<void>> copy_path(Context context, FileRequest request, SourceFilter filter,
-                             TakenPlaces& places, std::string from, Result<std::string> to) {
+                             UsedDestinations& places, std::string from, Result<std::string> to) {
   CO_TRY(found, co_await context.client.attributes(from));
   const bool directory = found.kind == metadata::EntryKind::kDirectory;
   if (directory ? !filter.below(from).enters("") : !filter.takes_file(from))
@@ -421,7 +421,7 @@ Task<Result<void>> copy(Context context, FileRequest request) {
   CO_TRY(paths, co_await expand_paths(context.client, request.paths));
   CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
   CO_TRY(dotted, co_await dotted_paths(context.client, request.paths));
-  TakenPlaces places;
+  UsedDestinations places;
   co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
     auto to = dotted.contains(path) ? Result<std::string>(target.path) : target.of(path);
     return copy_path(context, request, filter, places, std::move(path), std::move(to));
@@ -454,7 +454,7 @@ Task<Result<void>> remove_selected(Context context, FileRequest request, SourceF
   std::vector<std::string> paths;
   if (directory && request.recursive && below.enters("")) {
     const Selection selection(below, path);
-    CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path, Hidden::kListed,
+    CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path, HiddenParts::kListed,
                                            selection));
     selection.mark_kept(tree);
     whole = whole && path != "/" && std::ranges::none_of(tree, &TreeEntry::kept);

@@ -134,13 +134,13 @@ struct TreeRequest {
   std::optional<uint64_t> depth;
 };
 
-struct Drawing {
+struct TreeDrawing {
   std::vector<bool> over;  // for each level above, whether its last entry was shown
   uint64_t directories = 0;
   uint64_t files = 0;
 };
 
-void draw(Output& output, Drawing& drawing, const Visited& visited) {
+void draw(Output& output, TreeDrawing& drawing, const Visited& visited) {
   ++(visited.directory() ? drawing.directories : drawing.files);
   drawing.over.resize(visited.depth);
   drawing.over.back() = visited.last;
@@ -157,7 +157,7 @@ void draw(Output& output, Drawing& drawing, const Visited& visited) {
 
 Task<Result<void>> draw_tree(Context context, TreeRequest request, std::string path) {
   context.output.line(printable(path));
-  Drawing drawing;
+  TreeDrawing drawing;
   CO_TRY_VOID(co_await walk(context.client, path, [&](const Visited& visited) -> Result<bool> {
     draw(context.output, drawing, visited);
     return !request.depth || visited.depth < *request.depth;
@@ -192,8 +192,8 @@ using TypeLetter = char;
 struct Filter {
   std::optional<std::string> name;
   std::optional<TypeLetter> type;
-  std::optional<Bound> bytes;
-  std::optional<Bound> age;  // in seconds
+  std::optional<FilterBound> bytes;
+  std::optional<FilterBound> age;  // in seconds
   uint64_t depth = UINT64_MAX;
   int64_t now = 0;
 
@@ -218,12 +218,13 @@ Result<std::optional<TypeLetter>> parse_type(const std::optional<std::string>& t
 }
 
 template <class Parse>
-Result<std::optional<Bound>> parse_bound(const std::optional<std::string>& text, Parse parse) {
+Result<std::optional<FilterBound>> parse_bound(const std::optional<std::string>& text,
+                                               Parse parse) {
   if (!text) return std::nullopt;
   std::string_view rest = *text;
-  const auto side = take_side(rest);
+  const auto side = take_comparison_sign(rest);
   TRY(value, parse(rest));
-  return Bound{side, value};
+  return FilterBound{side, value};
 }
 
 Result<Filter> parse_find_filter(const FindRequest& request, WallTime now) {

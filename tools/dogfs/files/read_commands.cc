@@ -40,14 +40,14 @@ struct EndRequest {
 // A count such as "5". "-5" means all but the last 5, and "+5" means from the fifth on.
 struct Part {
   bool lines = true;
-  Bound count;
+  FilterBound count;
 };
 
 Result<Part> parse_part(const EndRequest& request) {
   const std::string given = request.bytes ? *request.bytes : request.lines.value_or("10");
   std::string_view text = given;
   Part part{.lines = !request.bytes, .count = {}};
-  part.count.side = take_side(text);
+  part.count.side = take_comparison_sign(text);
   const auto value = parse_bytes(text);  // "1K" may be lines, too
   if (!value)
     return fail(Code::kInvalid, "--{}: '{}' is not a number; write for example 10",
@@ -121,9 +121,9 @@ class FirstLines final : public nodes::ByteSink {
 };
 
 // Writes the headings between several files to the same sink as their bytes.
-class Titles {
+class FileHeadings {
  public:
-  explicit Titles(const EndRequest& request)
+  explicit FileHeadings(const EndRequest& request)
       : wanted_(request.paths.size() > 1 || is_pattern(request.paths[0])) {}
 
   Task<Result<void>> print(LocalSink& out, std::string path) {
@@ -169,12 +169,12 @@ Task<Result<uint64_t>> all_but_last(nodes::Client& client, Part part, std::strin
   co_return length - std::min(length, count);
 }
 
-Task<Result<void>> print_head(Context context, Part part, Titles& titles, std::string path) {
+Task<Result<void>> print_head(Context context, Part part, FileHeadings& titles, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   CO_TRY_VOID(refuse_directory(found, path));
   CO_TRY(out, open_output(context.env));
   CO_TRY_VOID(co_await titles.print(*out, path));
-  const bool but_last = part.count.side == Bound::Side::kLess;
+  const bool but_last = part.count.side == FilterBound::Side::kLess;
   nodes::GetOptions options;
   if (!part.lines) options.length = part.count.value;
   if (but_last) {
@@ -191,7 +191,7 @@ Task<Result<void>> print_head(Context context, Part part, Titles& titles, std::s
 
 Task<Result<void>> head(Context context, EndRequest request) {
   CO_TRY(part, parse_part(request));
-  Titles titles(request);
+  FileHeadings titles(request);
   co_return co_await for_each_path(
       context.client, context.output, request.paths,
       [&](std::string path) { return print_head(context, part, titles, std::move(path)); });
@@ -199,7 +199,7 @@ Task<Result<void>> head(Context context, EndRequest request) {
 
 // --- tail ---
 
-struct Followed {
+struct FollowedFile {
   std::string path;
   metadata::FileVersion version;
   uint64_t position = 0;  // the file has been printed up to this offset
@@ -222,7 +222,8 @@ class Follower final : public nodes::ByteSink {
   uint64_t& position_;
 };
 
-Task<Result<void>> print_from(Context context, Titles& titles, Followed& file, uint64_t length) {
+Task<Result<void>> print_from(Context context, FileHeadings& titles, FollowedFile& file,
+                              uint64_t length) {
   if (file.position >= length) co_return Result<void>();
   CO_TRY(out, open_output(context.env));
   if (titles.last() != file.path) CO_TRY_VOID(co_await titles.print(*out, file.path));
@@ -236,7 +237,7 @@ Task<Result<void>> print_from(Context context, Titles& titles, Followed& file, u
 }
 
 // Throws bytes away and knows how many there were.
-class Count final : public nodes::ByteSink {
+class CountingDiscardSink final : public nodes::ByteSink {
  public:
   Task<Result<void>> write(Buffer bytes) override {
     size += bytes.size();
@@ -248,7 +249,7 @@ class Count final : public nodes::ByteSink {
 // Where a line begins, the first being 1; the end of the file when it has fewer.
 Task<Result<uint64_t>> find_line(nodes::Client& client, std::string path, uint64_t line) {
   if (line <= 1) co_return 0;
-  Count passed;
+  CountingDiscardSink passed;
   FirstLines sink(passed, line - 1);
   auto read = co_await client.get(path, sink, {});
   if (!read && !sink.done()) co_return fail(read.error().in(path));
@@ -258,22 +259,22 @@ Task<Result<uint64_t>> find_line(nodes::Client& client, std::string path, uint64
 Task<Result<uint64_t>> begin_of(nodes::Client& client, Part part, std::string path,
                                 uint64_t length) {
   const uint64_t count = part.count.value;
-  const bool from = part.count.side == Bound::Side::kMore;
+  const bool from = part.count.side == FilterBound::Side::kMore;
   if (part.lines)
     co_return co_await (from ? find_line(client, path, count)
                              : last_lines(client, path, length, count));
   co_return from ? std::max<uint64_t>(count, 1) - 1 : length - std::min(length, count);
 }
 
-Task<Result<void>> print_tail(Context context, Part part, Titles& titles,
-                              std::vector<Followed>& followed, std::string path) {
+Task<Result<void>> print_tail(Context context, Part part, FileHeadings& titles,
+                              std::vector<FollowedFile>& followed, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   CO_TRY_VOID(refuse_directory(found, path));
   CO_TRY(out, open_output(context.env));
   CO_TRY_VOID(co_await titles.print(*out, path));
   const uint64_t length = found.attributes.length;
   CO_TRY(begin, co_await begin_of(context.client, part, path, length));
-  Followed file{
+  FollowedFile file{
       .path = path, .version = found.attributes.version(), .position = std::min(begin, length)};
   CO_TRY_VOID(co_await print_from(context, titles, file, length));
   followed.push_back(std::move(file));
@@ -282,7 +283,7 @@ Task<Result<void>> print_tail(Context context, Part part, Titles& titles,
 
 // Prints the bytes appended since the last poll. To follow log rotation, a replaced or truncated
 // file is read from its start, and a missing file is waited for.
-Task<Result<void>> look_again(Context context, Titles& titles, Followed& file) {
+Task<Result<void>> look_again(Context context, FileHeadings& titles, FollowedFile& file) {
   const auto found = co_await context.client.stat(file.path);
   if (!found) {
     if (!std::exchange(file.gone, true))
@@ -304,8 +305,8 @@ Task<Result<void>> look_again(Context context, Titles& titles, Followed& file) {
 
 Task<Result<void>> tail(Context context, EndRequest request) {
   CO_TRY(part, parse_part(request));
-  Titles titles(request);
-  std::vector<Followed> followed;
+  FileHeadings titles(request);
+  std::vector<FollowedFile> followed;
   CO_TRY_VOID(
       co_await for_each_path(context.client, context.output, request.paths, [&](std::string path) {
         return print_tail(context, part, titles, followed, std::move(path));

@@ -7,7 +7,7 @@
 #include "core/base/words.h"
 #include "core/namespace/api/stand_ins.h"
 #include "core/placement/failure_domains.h"
-#include "core/placement/file_room.h"
+#include "core/placement/file_capacity.h"
 #include "nodes/health/space_ledger.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
@@ -125,12 +125,12 @@ Task<Result<void>> show_space(Context context, SpaceRequest request) {
       silent.push_back(node.name);
   const uint64_t servers = status.map.registered(placement::NodeKind::kChunk) - silent.size();
   const auto& policy = found.attributes.policy;
-  placement::FileRoom room = placement::file_room(status.map, policy);
+  placement::FileCapacity room = placement::file_capacity(status.map, policy);
   std::string stored_as = policy.text();
   if (metadata::allows_stand_ins(status.settings) &&
       placement::map_for_stand_ins(status.map, policy, {})) {
     const placement::Policy stand_in = placement::stand_in_policy(policy);
-    room = placement::file_room(status.map, stand_in);
+    room = placement::file_capacity(status.map, stand_in);
     stored_as = fmt::format("{} until enough servers answer for {}", stand_in.text(), stored_as);
   }
   const nodes::SpaceLedger ledger = nodes::space_ledger(status);
@@ -153,7 +153,7 @@ Task<Result<void>> show_space(Context context, SpaceRequest request) {
   if (nodes::has_ledger(status)) print_ledger(output, request, ledger);
   if (!silent.empty())
     output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
-  if (servers > 1 && placement::FailureDomains(status.map).one_machine())
+  if (servers > 1 && placement::FailureDomains(status.map).is_single_machine())
     output.line("all servers are on one machine; a disk that they share counts once for each");
   const std::string files = fmt::format("files have {} bytes; ", request.size(status.file_bytes));
   if (room.live < room.needed)

@@ -50,7 +50,7 @@ struct SyncRequest {
   bool dry_run = false;
 };
 
-struct Sides {
+struct SyncEndpoints {
   std::string local;
   std::string path;  // the path in the cluster
   bool upload = false;
@@ -58,7 +58,7 @@ struct Sides {
   const std::string& to() const { return upload ? path : local; }
 };
 
-Result<Sides> sides_of(const SyncRequest& request) {
+Result<SyncEndpoints> sync_endpoints_of(const SyncRequest& request) {
   const bool from_cluster = request.from.starts_with(kClusterPrefix);
   const bool to_cluster = request.to.starts_with(kClusterPrefix);
   if (from_cluster && to_cluster)
@@ -75,13 +75,13 @@ Result<Sides> sides_of(const SyncRequest& request) {
     return fail(Code::kInvalid, "sync cannot use standard input or output; name a directory");
   if (to_cluster && (path == kTrashPath || is_below(path, kTrashPath)))
     return fail(Code::kInvalid, "{} holds only removed files; name another directory", kTrashPath);
-  return Sides{.local = local, .path = path, .upload = to_cluster};
+  return SyncEndpoints{.local = local, .path = path, .upload = to_cluster};
 }
 
 // Compares incoming bytes with a local file. The first difference fails the write, ending the get.
-class Comparison final : public nodes::ByteSink {
+class ComparingSink final : public nodes::ByteSink {
  public:
-  explicit Comparison(LocalSource& local) : local_(local) {}
+  explicit ComparingSink(LocalSource& local) : local_(local) {}
 
   Task<Result<void>> write(Buffer bytes) override {
     while (!bytes.empty()) {
@@ -101,7 +101,7 @@ class Comparison final : public nodes::ByteSink {
 
 class Sync {
  public:
-  Sync(Context context, SyncRequest request, Sides sides, PathFilter filter,
+  Sync(Context context, SyncRequest request, SyncEndpoints sides, PathFilter filter,
        const TransferOptions& options)
       : context_(context),
         request_(std::move(request)),
@@ -110,12 +110,12 @@ class Sync {
         transfers_(context, options) {}
 
   Task<Result<void>> run() {
-    CO_TRY(from, co_await look_at_source());
-    CO_TRY(to, co_await look_at_target());
+    CO_TRY(from, co_await scan_source());
+    CO_TRY(to, co_await scan_target());
     CO_TRY_VOID(make_plan(from, to));
     co_await compare();
     if (request_.dry_run) {
-      foresee_errors();
+      predict_errors();
       announce();
       co_return Result<void>();
     }
@@ -128,8 +128,8 @@ class Sync {
     else if (removes())
       refuse_removals();
     transfers_.writable().restore();
-    co_await perform_all(context_.env, kComparedAtOnce, plan_.modes.size(),
-                         [&](size_t i) { return set_mode(plan_.modes[i]); });
+    co_await run_concurrently(context_.env, kComparedAtOnce, plan_.modes.size(),
+                              [&](size_t i) { return set_mode(plan_.modes[i]); });
     tell();
     co_return Result<void>();
   }
@@ -137,12 +137,12 @@ class Sync {
  private:
   // An entry that is left out by its kind hides nothing but its own path, which is spared.
   bool all_is_well() const { return transfers_.totals().failed == transfers_.totals().left_out; }
-  bool removes() const { return !plan_.extra.empty() || !plan_.in_the_way.empty(); }
-  std::string_view was() const { return request_.dry_run ? "would be" : "was"; }
+  bool removes() const { return !plan_.extra.empty() || !plan_.conflicting.empty(); }
+  std::string_view was_or_would_be() const { return request_.dry_run ? "would be" : "was"; }
   void refuse_removals() {
     const std::string_view what = removed_ == 0 ? "nothing" : "nothing else";
-    transfers_.failed({Code::kPrecondition,
-                       fmt::format("{} {} removed, because there were errors", what, was())});
+    transfers_.failed({Code::kPrecondition, fmt::format("{} {} removed, because there were errors",
+                                                        what, was_or_would_be())});
   }
 
   Result<void> make_plan(const Tree& from, const Tree& to) {
@@ -162,17 +162,17 @@ class Sync {
                                       entry.directory ? "file or link" : "directory", advice)});
     const size_t removals = count_removals(plan_, to);
     if (removals <= request_.removals_max.value_or(UINT64_MAX)) return {};
-    transfers_.failed(
-        {Code::kPrecondition, fmt::format("nothing {} removed: {} only in {}, and --max-delete "
-                                          "allows {}. --dry-run without --max-delete lists them",
-                                          was(), counted(removals, "file is", "files are"),
-                                          sides_.to(), request_.removals_max.value_or(0))});
-    plan_.extra = plan_.in_the_way = plan_.instead = {};
+    transfers_.failed({Code::kPrecondition,
+                       fmt::format("nothing {} removed: {} only in {}, and --max-delete "
+                                   "allows {}. --dry-run without --max-delete lists them",
+                                   was_or_would_be(), counted(removals, "file is", "files are"),
+                                   sides_.to(), request_.removals_max.value_or(0))});
+    plan_.extra = plan_.conflicting = plan_.instead = {};
     return {};
   }
 
   // The entries to be copied.
-  Task<Result<Tree>> look_at_source() {
+  Task<Result<Tree>> scan_source() {
     CO_TRY_VOID(co_await check_directory(sides_.upload, true));
     if (sides_.upload) {
       CO_TRY(walked,
@@ -196,7 +196,7 @@ class Sync {
   }
 
   // A target that does not exist yet is empty.
-  Task<Result<Tree>> look_at_target() {
+  Task<Result<Tree>> scan_target() {
     CO_TRY_VOID(co_await check_directory(!sides_.upload, false));
     auto tree = co_await (sides_.upload ? walk_cluster() : walk_local_target());
     if (!tree && tree.error().is(Code::kNotFound)) co_return Tree();
@@ -205,7 +205,7 @@ class Sync {
   }
 
   Task<Result<Tree>> walk_cluster() {
-    return walk_remote_tree(context_.env, context_.client, sides_.path, Hidden::kSkipped,
+    return walk_remote_tree(context_.env, context_.client, sides_.path, HiddenParts::kSkipped,
                             selection_);
   }
 
@@ -241,11 +241,11 @@ class Sync {
 
   // Compares the contents of equally long files, and adds differing files to the copy list.
   Task<> compare() {
-    co_await perform_all(context_.env, kComparedAtOnce, plan_.compared.size(),
-                         [&](size_t i) { return compare_one(plan_.compared[i]); });
+    co_await run_concurrently(context_.env, kComparedAtOnce, plan_.compared.size(),
+                              [&](size_t i) { return compare_entry(plan_.compared[i]); });
   }
 
-  Task<> compare_one(TreeEntry entry) {
+  Task<> compare_entry(TreeEntry entry) {
     const auto same = co_await is_same(entry);
     if (!same) co_return transfers_.failed(same.error());
     if (*same)
@@ -255,9 +255,9 @@ class Sync {
   }
 
   Task<Result<bool>> is_same(TreeEntry entry) {
-    CO_TRY(source, LocalSource::open(context_.env, below_local(sides_.local, entry.path)));
+    CO_TRY(source, LocalSource::open(context_.env, local_path_below(sides_.local, entry.path)));
     source->limit(transfers_.throttle());
-    Comparison comparison(*source);
+    ComparingSink comparison(*source);
     const std::string path = path_below(sides_.path, entry.path);
     const auto got = co_await context_.client.get(path, comparison, {});
     if (!got && !comparison.differs()) co_return fail(got.error().in(path));
@@ -265,12 +265,14 @@ class Sync {
   }
 
   // Copies a directory and its tree from one side to the other.
-  Task<Result<void>> copy(Sides sides, CarriedAttributes top, Tree directories, Tree files) {
+  Task<Result<void>> copy(SyncEndpoints sides, PreservedAttributes top, Tree directories,
+                          Tree files) {
     auto copies = copies_of(files, sides.local, sides.path);
     if (sides.upload) {
       CO_TRY(is_new,
              co_await make_remote_directories(transfers_, sides.path, top, std::move(directories)));
-      co_await transfers_.put(std::move(copies), is_new ? Before::kNothing : Before::kKept, {});
+      co_await transfers_.put(std::move(copies),
+                              is_new ? PreviousFile::kNothing : PreviousFile::kKept, {});
       co_return Result<void>();
     }
     CO_TRY(made,
@@ -281,7 +283,7 @@ class Sync {
 
   Task<> replace_all() {
     auto next = plan_.instead.begin();
-    for (const TreeEntry& old : plan_.in_the_way) {
+    for (const TreeEntry& old : plan_.conflicting) {
       if (!all_is_well()) co_return;
       Tree tree;
       for (; next != plan_.instead.end(); ++next) {
@@ -298,25 +300,25 @@ class Sync {
   // entry of `tree` is the replacement itself, with the path "".
   Task<Result<void>> replace(TreeEntry old, Tree tree) {
     const fs::path name = old.path;
-    Result<std::string> begin = procedures::part_begin(name.filename().string());
+    Result<std::string> begin = procedures::partial_file_prefix(name.filename().string());
     if (sides_.upload)
       begin = co_await procedures::remote_part_begin(context_.client,
                                                      path_below(sides_.path, old.path));
     CO_TRY_VOID(begin);
     const std::string beside =
         name.parent_path() / (*begin + "sync").append(procedures::kPartSuffix);
-    Sides sides = sides_;
-    sides.local = below_local(sides_.local, sides_.upload ? old.path : beside);
+    SyncEndpoints sides = sides_;
+    sides.local = local_path_below(sides_.local, sides_.upload ? old.path : beside);
     sides.path = path_below(sides_.path, sides_.upload ? beside : old.path);
     const TreeEntry left{.path = beside, .directory = true, .attributes = {}};
     CO_TRY_VOID(co_await remove_one(left, true));  // left by an interrupted sync
     Result<void> copied;
     if (tree[0].directory) {
-      const CarriedAttributes top = tree[0].attributes;
+      const PreservedAttributes top = tree[0].attributes;
       tree.erase(tree.begin());
       copied = co_await copy(sides, top, directories_of(tree), tree);
     } else if (sides.upload) {
-      co_await transfers_.put(copies_of(tree, sides.local, sides.path), Before::kNothing, {});
+      co_await transfers_.put(copies_of(tree, sides.local, sides.path), PreviousFile::kNothing, {});
     } else {
       co_await transfers_.get(copies_of(tree, sides.local, sides.path));
     }
@@ -331,8 +333,8 @@ class Sync {
       CO_TRY_VOID(co_await remove_one(old, false));
       CO_TRY_VOID(co_await context_.client.rename(path_below(sides_.path, beside), path));
     } else {
-      CO_TRY_VOID(co_await replace_local(context_.env, below_local(sides_.local, beside),
-                                         below_local(sides_.local, old.path)));
+      CO_TRY_VOID(co_await replace_local(context_.env, local_path_below(sides_.local, beside),
+                                         local_path_below(sides_.local, old.path)));
     }
     count_removed(old);
     context_.output.object({{"moved", beside}, {"to", old.path}});
@@ -353,7 +355,7 @@ class Sync {
   }
 
   std::string in_target(const std::string& path) const {
-    return sides_.upload ? path_below(sides_.path, path) : below_local(sides_.local, path);
+    return sides_.upload ? path_below(sides_.path, path) : local_path_below(sides_.local, path);
   }
 
   void count_removed(const TreeEntry& entry) {
@@ -367,7 +369,7 @@ class Sync {
   // Removes the entry with its subtree. `forever` bypasses the trash.
   Task<Result<void>> remove_one(TreeEntry entry, bool forever) {
     if (!sides_.upload)
-      co_return co_await remove_local(context_.env, below_local(sides_.local, entry.path));
+      co_return co_await remove_local(context_.env, local_path_below(sides_.local, entry.path));
     auto removed = co_await context_.client.remove(path_below(sides_.path, entry.path),
                                                    entry.directory, forever);
     if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
@@ -384,7 +386,7 @@ class Sync {
       if (!set && set.error().is(Code::kUnsupported)) co_return;
       if (!set) done = fail(set.error().in(entry.path));
     } else {
-      const std::string local = below_local(sides_.local, entry.path);
+      const std::string local = local_path_below(sides_.local, entry.path);
       if (std::error_code error; fs::is_symlink(local, error)) co_return;  // chmod would follow it
       done = set_local_mode(local, mode);
     }
@@ -396,7 +398,7 @@ class Sync {
   }
 
   // Reports the local errors that the real run would meet, and takes those entries off the plan.
-  void foresee_errors() {
+  void predict_errors() {
     for (Tree* entries : {&plan_.directories, &plan_.files, &plan_.instead})
       std::erase_if(*entries, [&](const TreeEntry& entry) {
         return fails(check_copy(entry, entries == &plan_.instead));
@@ -409,7 +411,7 @@ class Sync {
   }
 
   Result<void> check_copy(const TreeEntry& entry, bool replaces) const {
-    const std::string local = below_local(sides_.local, entry.path);
+    const std::string local = local_path_below(sides_.local, entry.path);
     if (sides_.upload) {
       if (!entry.directory && entry.target.empty())
         TRY_VOID(LocalSource::open(context_.env, local));
@@ -434,7 +436,7 @@ class Sync {
     say("copy", plan_.files);
     say("change the mode of", plan_.modes);
     if (!all_is_well() && removes()) return refuse_removals();
-    say("remove", plan_.in_the_way);
+    say("remove", plan_.conflicting);
     for (const TreeEntry& entry : plan_.instead) say(entry.directory ? "make" : "copy", {entry});
     if (!sides_.upload)
       std::erase_if(plan_.extra, [&](const TreeEntry& entry) {
@@ -453,12 +455,12 @@ class Sync {
 
   const Context context_;
   const SyncRequest request_;
-  const Sides sides_;
+  const SyncEndpoints sides_;
   const Selection selection_;
   Transfers transfers_;
   bool source_has_files_ = false;  // excluded files count: they show that a disk is mounted
   std::set<std::string> spared_;   // left out of the source, and so not removed from the target
-  CarriedAttributes top_;          // of the directory that is copied
+  PreservedAttributes top_;        // of the directory that is copied
   std::set<std::string> links_;    // symbolic links to directories in the target tree
   SyncPlan plan_;
   uint64_t removed_ = 0;
@@ -466,7 +468,7 @@ class Sync {
 };
 
 Task<Result<void>> sync(Context context, SyncRequest request) {
-  CO_TRY(sides, sides_of(request));
+  CO_TRY(sides, sync_endpoints_of(request));
   const std::vector<std::string> typed{request.from, request.to};
   CO_TRY(filter, parse_filter(request.tree, typed));
   CO_TRY(rate, parse_rate(request.tree.rate));

@@ -6,7 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "nodes/client/procedures/continued_put.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
@@ -75,7 +75,7 @@ struct Put {
 
   static bool prints_bytes() { return false; }
   const std::string& path() const { return others.back(); }
-  Before before() const { return as_new ? Before::kReplaced : Before::kKept; }
+  PreviousFile before() const { return as_new ? PreviousFile::kReplaced : PreviousFile::kKept; }
   bool keeps_link(const std::string& source) const {
     return tree.links == Symlinks::kKept && is_local_link(source);
   }
@@ -191,8 +191,8 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
   source->watch(progress.callback());
   if (request.continues) {
     options.progress = [&](uint64_t bytes) { kept.set_any(bytes > request.piece_bytes); };
-    CO_TRY(dressed,
-           co_await dress(context.client, *source, path, request.before(), std::move(options)));
+    CO_TRY(dressed, co_await put_options_for(context.client, *source, path, request.before(),
+                                             std::move(options)));
     CO_TRY(done, co_await procedures::put_further(context.client, *source, path,
                                                   request.piece_bytes, std::move(dressed)));
     kept.set_any(false);
@@ -202,8 +202,9 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
                            {"blocks_below_full_width", done.blocks_below_full_width},
                            {"deduplicated_bytes", done.deduplicated_bytes}});
   } else {
-    const Before before = place.is_free && !request.as_new ? Before::kNothing : request.before();
-    auto [outcome, parts] = co_await both(
+    const PreviousFile before =
+        place.is_free && !request.as_new ? PreviousFile::kNothing : request.before();
+    auto [outcome, parts] = co_await await_both(
         context.env, put_file(context.client, *source, path, before, std::move(options)),
         procedures::find_left_parts(context.client, path));
     CO_TRY(stored, std::move(outcome));
@@ -346,7 +347,8 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   nodes::GetOptions options;
   options.offset = request.offset.value_or(0);
   options.length = request.length.value_or(UINT64_MAX);
-  if (!request.offset && !request.length) CO_TRY_VOID(sink->carry(carried_attributes(attributes)));
+  if (!request.offset && !request.length)
+    CO_TRY_VOID(sink->carry(preserved_attributes(attributes)));
   const uint64_t behind = attributes.length - std::min(options.offset, attributes.length);
   Progress progress(context.env, context.output, std::min(options.length, behind));
   sink->watch(progress.callback());
@@ -386,7 +388,7 @@ Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
     Result<nodes::StatResult> found = single.value_or(nodes::StatResult());
     if (!single) found = co_await context.client.stat(path);
     const bool by_name = into && path != "/" && !dotted.contains(path);
-    const std::string to = by_name ? below_local(local, last_name(path)) : local;
+    const std::string to = by_name ? local_path_below(local, last_name(path)) : local;
     if (!found) {
       transfers.failed(found.error());
     } else if (found->attributes.kind == metadata::EntryKind::kFile) {
@@ -395,7 +397,7 @@ Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
       files.push_back({.local = to,
                        .path = path,
                        .bytes = found->attributes.length,
-                       .attributes = carried_attributes(found->attributes),
+                       .attributes = preserved_attributes(found->attributes),
                        .target = found->attributes.link_target});
     } else if (!rules.filter.below(path).enters("")) {
       continue;

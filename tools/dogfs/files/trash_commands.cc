@@ -69,10 +69,11 @@ Task<Result<void>> show_trash(Context context, TrashRequest) {
   list_removed(context.output, entries);
   const uint64_t kept = status.settings.trash_seconds;
   context.output.line(
-      kept == 0 ? "removed files are not kept; to keep them: dogfs trash 30d"
-                : fmt::format("{}removed files are kept for {}; to restore a file: dogfs trash "
-                              "restore PATH",
-                              entries.empty() ? "the trash is empty; " : "", long_age(kept)));
+      kept == 0
+          ? "removed files are not kept; to keep them: dogfs trash 30d"
+          : fmt::format("{}removed files are kept for {}; to restore a file: dogfs trash "
+                        "restore PATH",
+                        entries.empty() ? "the trash is empty; " : "", format_age_in_words(kept)));
   co_return Result<void>();
 }
 
@@ -123,7 +124,7 @@ Task<Result<void>> set(Context context, TrashRequest request) {
   show_row(context.output, {{"trash_seconds", seconds}, {"dropped", dropped}});
   context.output.line(
       fmt::format("from now on, removed files are {}{}",
-                  seconds == 0 ? "not kept" : "kept for " + long_age(seconds),
+                  seconds == 0 ? "not kept" : "kept for " + format_age_in_words(seconds),
                   dropped == 0 ? ""
                                : fmt::format("; {} in the trash {} now removed for good",
                                              entries_text(dropped), dropped == 1 ? "is" : "are")));
@@ -137,9 +138,9 @@ Task<Result<void>> set_or_show(Context context, TrashRequest request) {
 
 // --- Restoring ---
 
-using procedures::Return;
+using procedures::TrashRestore;
 
-Task<Result<void>> put_back(Context context, Return what) {
+Task<Result<void>> put_back(Context context, TrashRestore what) {
   auto moved = co_await procedures::move_back(context.client, what);
   if (!moved && moved.error().is(Code::kExists)) {
     const bool directories = co_await procedures::are_directories(context.client, what);
@@ -161,9 +162,9 @@ Task<Result<void>> put_back(Context context, Return what) {
 }
 
 // The entries of the trash when the command began.
-class Contents {
+class TrashContents {
  public:
-  Contents(Context context, std::vector<ListEntry> entries, bool merge)
+  TrashContents(Context context, std::vector<ListEntry> entries, bool merge)
       : context_(context), entries_(std::move(entries)), merge_(merge) {}
 
   Task<Result<void>> restore(std::string typed) {
@@ -183,7 +184,7 @@ class Contents {
   Task<Result<void>> restore_to(std::string typed, std::string place) {
     CO_TRY(path, remote_path(typed));
     CO_TRY(to, remote_destination(place, path));
-    Return what{.from = path, .to = to};
+    TrashRestore what{.from = path, .to = to};
     if (!procedures::is_below(path, kTrashPath)) {
       CO_TRY(found, co_await find(path));
       if (found.size() != 1)
@@ -198,19 +199,19 @@ class Contents {
   procedures::RestoreOptions options(bool to_old_place) const {
     return {.to_old_place = to_old_place,
             .merge = merge_,
-            .move = [this](Return what) { return put_back(context_, std::move(what)); },
+            .move = [this](TrashRestore what) { return put_back(context_, std::move(what)); },
             .on_failure = [this](const Error& error) { context_.output.error(error); }};
   }
 
   // By the original path, the path in the trash, or a pattern. The latest removal wins.
-  Task<Result<std::vector<Return>>> find(std::string path) {
+  Task<Result<std::vector<TrashRestore>>> find(std::string path) {
     for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
       if (path == path_below(kTrashPath, entry->name) && !entry->attributes.removed)
         co_return fail(Code::kNotFound,
                        "the original path of {} is unknown; name a place with --to PATH", path);
-      const auto way = procedures::way_back(*entry, path);
+      const auto way = procedures::plan_trash_restore(*entry, path);
       if (!way) continue;
-      CO_TRY(found, co_await procedures::look_in_trash(context_.client, way->from));
+      CO_TRY(found, co_await procedures::find_in_trash(context_.client, way->from));
       // A whole entry that has just been restored must not give way to an older removal.
       if (found || parent_path(way->from) == kTrashPath) co_return std::vector{*way};
     }
@@ -222,7 +223,7 @@ class Contents {
   }
 
   // The latest removal of each path that matches the pattern, also inside removed directories.
-  Task<Result<std::vector<Return>>> matching(std::string pattern) {
+  Task<Result<std::vector<TrashRestore>>> matching(std::string pattern) {
     std::map<std::string, std::string> places;  // keyed by the original path
     for (const auto& entry : entries_) {
       if (!entry.attributes.removed) continue;
@@ -238,7 +239,7 @@ class Contents {
       });
       if (!walked && !walked.error().is(Code::kNotFound)) co_return fail(walked.error());
     }
-    std::vector<Return> found;
+    std::vector<TrashRestore> found;
     found.reserve(places.size());
     for (const auto& [before, place] : places) found.push_back({place, before});
     co_return found;
@@ -251,7 +252,7 @@ class Contents {
 
 Task<Result<void>> restore(Context context, TrashRequest request) {
   CO_TRY(entries, co_await procedures::removed_entries(context.client));
-  Contents contents(context, std::move(entries), request.merge);
+  TrashContents contents(context, std::move(entries), request.merge);
   if (!request.to.empty() && request.paths.size() != 1)
     co_return fail(Code::kInvalid, "--to names the place of one path, and {} are given",
                    request.paths.size());

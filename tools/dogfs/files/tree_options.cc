@@ -79,8 +79,8 @@ Result<SourceFilter> SourceFilter::parse(const TreeOptions& options,
   TRY(rules, parse_filter(options, typed));
   SourceFilter filter;
   filter.filter_ = std::move(rules);
-  filter.judges_names_ = typed.size() > 1 || std::ranges::any_of(typed, is_pattern);
-  if (!filter.judges_names_) TRY_VOID(check_name_not_repeated(options, typed));
+  filter.filters_names_ = typed.size() > 1 || std::ranges::any_of(typed, is_pattern);
+  if (!filter.filters_names_) TRY_VOID(check_name_not_repeated(options, typed));
   return filter;
 }
 
@@ -90,7 +90,7 @@ bool SourceFilter::takes_file(const std::string& source) const {
 
 PathFilter SourceFilter::below(const std::string& source) const {
   const std::string name = last_name(source);
-  return judges_names_ && name != "." && name != ".." ? filter_.for_source(name) : filter_;
+  return filters_names_ && name != "." && name != ".." ? filter_.for_source(name) : filter_;
 }
 
 }  // namespace dogfs::tool

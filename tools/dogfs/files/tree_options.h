@@ -48,7 +48,7 @@ class SourceFilter {
 
  private:
   PathFilter filter_;
-  bool judges_names_ = false;
+  bool filters_names_ = false;
 };
 
 }  // namespace dogfs::tool

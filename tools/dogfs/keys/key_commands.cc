@@ -16,7 +16,7 @@
 #include "tools/dogfs/cli/text/terminal_text.h"
 #include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/master_key/key_files.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 #include "tools/dogfs/session/client_command.h"
 
 namespace dogfs::tool {
@@ -44,7 +44,7 @@ void print_ring(Output& output, const std::vector<metadata::RingKey>& ring) {
   Table table({{"KEY"}, {"ID", Table::Align::kRight}, {"CREATED"}, {"MASTER KEY"}, {"USE"}});
   for (const metadata::RingKey& key : ring) {
     const bool is_current = current[key.name] == key.id;
-    const uint64_t master = encryption::before_giving_up(key).master;
+    const uint64_t master = encryption::row_before_abandonment(key).master;
     const bool given_up = encryption::is_given_up(key);
     const char* const use = is_current ? "new files" : "older files";
     output.object({{"key", key.name},
@@ -60,7 +60,7 @@ void print_ring(Output& output, const std::vector<metadata::RingKey>& ring) {
   output.line("the key ring is empty; begin with: dogfs admin policy PATH --encrypt");
 }
 
-void print_holders(Output& output, const nodes::KeyCensus& census) {
+void print_holders(Output& output, const nodes::KeyInventory& census) {
   Table table({{"SERVER"}, {"HOLDS MASTER KEYS"}, {""}});
   for (const nodes::KeyHolder& holder : census.holders) {
     const nodes::KeyHolding holding = holder.holding(census.needed);
@@ -83,7 +83,7 @@ void print_holders(Output& output, const nodes::KeyCensus& census) {
 
 // A server that would start without the ring's master key is an error.
 Task<Result<void>> list_keys(Context context, nodes::GroupAdmin& admin, KeyRequest) {
-  CO_TRY(census, co_await nodes::take_key_census(context.env, context.client, admin));
+  CO_TRY(census, co_await nodes::collect_key_inventory(context.env, context.client, admin));
   CO_TRY(ring, co_await context.client.key_ring());
   print_ring(context.output, ring.keys);
   context.output.line("");
@@ -138,7 +138,8 @@ Task<Result<void>> rotate_master(Context context, nodes::GroupAdmin& admin, KeyR
   co_return Result<void>();
 }
 
-Task<Result<void>> give_up_master(Context context, nodes::GroupAdmin& admin, KeyRequest request) {
+Task<Result<void>> abandon_master_key(Context context, nodes::GroupAdmin& admin,
+                                      KeyRequest request) {
   CO_TRY(rotation,
          co_await nodes::give_up_master_key(context.env, context.client, admin, !request.force));
   const std::vector<std::string> plan{
@@ -168,10 +169,10 @@ Task<Result<void>> export_ring(Context context, KeyRequest request) {
                                               request.file, ring.keys[0].master)));
     co_return Result<void>();
   }
-  keep_from_others(kStandardOutputPath);
+  restrict_to_owner(kStandardOutputPath);
   const std::string text = encryption::ring_text(ring.keys);
   context.output.object({{"key_ring", text}});
-  CO_TRY(lines, saved_lines(text));
+  CO_TRY(lines, parse_text_lines(text));
   for (const auto& [number, line] : lines) context.output.line(line);
   co_return Result<void>();
 }
@@ -213,7 +214,7 @@ void add_key_commands(CLI::App& admin, Output& output) {
   master.command.flag("--force", master.request->force, "Also while a metadata server is down");
   auto lost = add_client_command(key, output, "give-up-master",
                                  "Go on with a new master key when every copy of the old is lost",
-                                 asking_servers<give_up_master>);
+                                 asking_servers<abandon_master_key>);
   lost.command.flag("--force", lost.request->force,
                     "Carry out the plan; the encrypted files stay unreadable");
   auto save = add_client_command(key, output, "export",

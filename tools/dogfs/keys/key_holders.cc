@@ -10,7 +10,7 @@ namespace {
 
 // The leader checks this, too, but it runs no key command, and cannot ask earlier releases.
 Task<Result<void>> check_first_master_key(Context context, nodes::GroupAdmin& admin) {
-  CO_TRY(census, co_await nodes::take_key_census(context.env, context.client, admin));
+  CO_TRY(census, co_await nodes::collect_key_inventory(context.env, context.client, admin));
   CO_TRY_VOID(census.common_first_key());
   co_return Result<void>();
 }

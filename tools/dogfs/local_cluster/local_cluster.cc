@@ -176,7 +176,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   for (uint32_t i = 0; i < shape.chunk; ++i)
     cluster.nodes_.push_back(
         {.name = fmt::format("chunk-{}", i + 1), .address = addresses[shape.metadata + i]});
-  TRY(home, Home::of(cluster.directory_));
+  TRY(home, OriginDirectory::of(cluster.directory_));
   cluster.home_ = home;
   TRY_VOID(cluster.save());
   return cluster;
@@ -263,7 +263,7 @@ void LocalCluster::read_keys(const Settings& settings) {
   rebuild_after_seconds_ = settings.optional_number("rebuild_after_seconds");
   lease_drift_percent_ = settings.optional_number("lease_drift_percent", {0, 1000});
   secure_ = settings.has("secure") && settings.flag("secure");
-  if (settings.has("home")) home_ = home_from(settings.object("home"));
+  if (settings.has("home")) home_ = origin_directory_from(settings.object("home"));
   if (settings.has("moved")) moved_ = settings.address_map("moved");
   for (const Settings& row : settings.objects("nodes"))
     nodes_.push_back({.name = row.parsed("name", check_node_name(row.text("name"), nodes_)),
@@ -274,12 +274,12 @@ void LocalCluster::read_keys(const Settings& settings) {
 
 // Whether this directory's files were written for another directory, which may be in use.
 bool LocalCluster::is_copy() const {
-  const auto here = Home::of(directory_);
+  const auto here = OriginDirectory::of(directory_);
   if (!here) return false;
   if (home_ && !home_->same_directory(*here)) return true;
   if (home_ && home_->device == here->device) return false;
-  // The device may be renumbered, the directory may be a disk snapshot, or its Home may not be
-  // recorded yet. Decide by looking at the directory's previous path.
+  // The device may be renumbered, the directory may be a disk snapshot, or its OriginDirectory may
+  // not be recorded yet. Decide by looking at the directory's previous path.
   const fs::path before = home_ ? fs::path(home_->path) : started_last_at();
   std::error_code error;
   if (before.empty() || fs::equivalent(before, directory_, error) || error) return false;
@@ -319,7 +319,7 @@ Result<void> LocalCluster::part_from_original() {
     TRY_VOID(write_server_config(node));
   }
   TRY_VOID(forget_gateway(directory_));
-  TRY(home, Home::of(directory_));
+  TRY(home, OriginDirectory::of(directory_));
   home_ = home;
   return save();
 }
@@ -368,7 +368,7 @@ std::vector<std::string> LocalCluster::more_directories(const LocalNode& node) c
 }
 
 Result<void> LocalCluster::write_server_config(const LocalNode& node, bool replace_lost) const {
-  TRY(home, Home::of(directory_ / node.name));
+  TRY(home, OriginDirectory::of(directory_ / node.name));
   json peers = json::array();
   json voters = json::array();
   for (const auto& peer : nodes_) {
@@ -419,8 +419,8 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
 
 Result<void> LocalCluster::start(const LocalNode& node, bool replace_lost,
                                  const std::string& other_program) {
-  TRY(home, Home::of(directory_));
-  if (home_ != home) {  // the directory was moved, or has no recorded Home
+  TRY(home, OriginDirectory::of(directory_));
+  if (home_ != home) {  // the directory was moved, or has no recorded OriginDirectory
     home_ = home;
     TRY_VOID(save());
   }

@@ -24,7 +24,7 @@
 #include "core/base/ids.h"
 #include "core/env/network.h"
 #include "tools/client/user_directories.h"
-#include "tools/dogfs/cli/settings/home.h"
+#include "tools/dogfs/cli/settings/origin_directory.h"
 #include "tools/dogfs/local_cluster/server_process.h"
 
 namespace dogfs::tool {
@@ -128,7 +128,7 @@ class LocalCluster {
   std::optional<uint64_t> delete_after_seconds_;
   std::optional<uint64_t> lease_drift_percent_;
   std::vector<LocalNode> nodes_;
-  std::optional<Home> home_;  // where cluster.json was written; absent in older files
+  std::optional<OriginDirectory> home_;  // where cluster.json was written; absent in older files
   std::map<Address, Address> moved_;
   std::vector<std::string> warnings_;
 };

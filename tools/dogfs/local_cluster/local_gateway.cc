@@ -31,7 +31,7 @@ constexpr auto kLookAgain = std::chrono::milliseconds(20);
 fs::path home_of(const LocalCluster& cluster) { return cluster.directory() / kGatewayName; }
 
 // kNotFound: the gateway has no address yet.
-Result<Address> kept_address(const fs::path& home) {
+Result<Address> saved_gateway_address(const fs::path& home) {
   const fs::path path = home / "address";
   std::ifstream file(path);
   std::string text;
@@ -42,14 +42,14 @@ Result<Address> kept_address(const fs::path& home) {
 }
 
 // The address is kept so that clients find the gateway again.
-Result<Address> keep_address(const fs::path& home, const Address& address) {
+Result<Address> save_gateway_address(const fs::path& home, const Address& address) {
   TRY_VOID(replace_file(home / "address", address.to_string() + '\n'));
   return address;
 }
 
 // A port that the user names is never replaced by another, and is kept only if it is free.
 Result<Address> address_with_port(const fs::path& home, uint16_t port) {
-  const auto kept = kept_address(home);
+  const auto kept = saved_gateway_address(home);
   if (kept && kept->port == port) return *kept;
   if (kept && ServerProcess(home).running())
     return fail(Code::kPrecondition,
@@ -61,16 +61,17 @@ Result<Address> address_with_port(const fs::path& home, uint16_t port) {
                 "the gateway cannot start: port {} is taken, or reserved for root; give another "
                 "--gateway-port, or 0 for a free one",
                 port);
-  return keep_address(home, Address{kept ? kept->host : "127.0.0.1", port});
+  return save_gateway_address(home, Address{kept ? kept->host : "127.0.0.1", port});
 }
 
 Result<Address> address_in(const fs::path& home, std::optional<uint16_t> port,
                            PortAllocator& ports) {
   if (port && *port != 0) return address_with_port(home, *port);
-  if (auto kept = kept_address(home); kept || !kept.error().is(Code::kNotFound)) return kept;
-  if (!port && port_is_free(kPort)) return keep_address(home, Address{"127.0.0.1", kPort});
+  if (auto kept = saved_gateway_address(home); kept || !kept.error().is(Code::kNotFound))
+    return kept;
+  if (!port && port_is_free(kPort)) return save_gateway_address(home, Address{"127.0.0.1", kPort});
   TRY(free, ports.take(1));
-  return keep_address(home, Address{"127.0.0.1", free.front()});
+  return save_gateway_address(home, Address{"127.0.0.1", free.front()});
 }
 
 Result<void> open_to_network(const fs::path& home, Address& address) {
@@ -81,7 +82,7 @@ Result<void> open_to_network(const fs::path& home, Address& address) {
                 "kill gateway",
                 address.to_string());
   address.host = kEverywhere;
-  TRY_VOID(keep_address(home, address));
+  TRY_VOID(save_gateway_address(home, address));
   return {};
 }
 
@@ -109,7 +110,7 @@ ServerProcess gateway_process(const LocalCluster& cluster) {
 std::optional<GatewayState> gateway_state(const LocalCluster& cluster) {
   if (!has_gateway(cluster)) return std::nullopt;
   GatewayState state{.pid = gateway_process(cluster).running(), .address = {}, .listens = false};
-  if (const auto address = kept_address(home_of(cluster))) state.address = *address;
+  if (const auto address = saved_gateway_address(home_of(cluster))) state.address = *address;
   state.listens = state.pid && state.address && port_answers(state.address->port);
   return state;
 }

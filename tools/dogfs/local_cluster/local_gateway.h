@@ -19,7 +19,7 @@ inline constexpr std::string_view kGatewayName = "gateway";
 
 struct LocalGateway {
   Address address;
-  RootKey::Pair key;
+  RootKey::KeyPair key;
 };
 
 struct GatewayState {

@@ -24,7 +24,7 @@ Result<std::filesystem::path> local_master_key(const std::filesystem::path& clus
 }
 
 Result<void> check_given_master_key(const std::filesystem::path& cluster_directory,
-                                    const MasterKeyPlace& given) {
+                                    const MasterKeyLocation& given) {
   if (given.empty()) return {};
   if (!given.command.empty())
     return fail(Code::kInvalid,
@@ -44,7 +44,7 @@ Result<void> check_given_master_key(const std::filesystem::path& cluster_directo
 }
 
 Result<void> link_given_master_key(const std::filesystem::path& cluster_directory,
-                                   const MasterKeyPlace& given) {
+                                   const MasterKeyLocation& given) {
   const auto own = cluster_directory / kLocalMasterKeyName;
   if (given.empty() || file_exists(own)) return {};
   std::error_code error;

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "core/base/error.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 
 namespace dogfs::tool {
 
@@ -15,9 +15,9 @@ Result<std::filesystem::path> local_master_key(const std::filesystem::path& clus
 // Validates a master key that the operator gives, before anything is changed. kInvalid: it is a
 // command, or no key; kPrecondition: the cluster has another file.
 Result<void> check_given_master_key(const std::filesystem::path& cluster_directory,
-                                    const MasterKeyPlace& given);
+                                    const MasterKeyLocation& given);
 // After check_given_master_key(): links the cluster's key file to the given file, unless it exists.
 Result<void> link_given_master_key(const std::filesystem::path& cluster_directory,
-                                   const MasterKeyPlace& given);
+                                   const MasterKeyLocation& given);
 
 }  // namespace dogfs::tool

@@ -8,7 +8,7 @@ namespace dogfs::tool {
 namespace {
 
 // Gives `file` the new key in one step, after a copy of the file was kept.
-Result<void> supersede_key_file(const std::filesystem::path& file, const RootKey::Pair& key,
+Result<void> supersede_key_file(const std::filesystem::path& file, const RootKey::KeyPair& key,
                                 const std::string& text) {
   if (file_exists(file)) {
     if (const auto before = read_root_key(file); before && before->key == key) return {};

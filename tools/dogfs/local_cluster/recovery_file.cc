@@ -29,7 +29,7 @@ Result<RecoveryFile> recovery_of(SettingsFile& file) {
   const auto bytes = crypto::from_hex(settings.text("foundation"));
   TRY_VOID(file.finish());
   if (!bytes || !recovery.cluster) return fail(Code::kInvalid, "its id or its keys are damaged");
-  TRY(foundation, trust::Foundation::decode(*bytes));
+  TRY(foundation, trust::BootstrapSecrets::decode(*bytes));
   const crypto::Key root = trust::root_identity(recovery.root.id, recovery.root.secret);
   if (std::ranges::count(foundation.root_keys, root, &trust::ClientKey::key) == 0)
     return fail(Code::kInvalid,
@@ -40,9 +40,9 @@ Result<RecoveryFile> recovery_of(SettingsFile& file) {
 
 }  // namespace
 
-Result<RecoveryFile> RecoveryFile::make(ClusterId cluster, const RootKey::Pair& root) {
+Result<RecoveryFile> RecoveryFile::make(ClusterId cluster, const RootKey::KeyPair& root) {
   TRY(foundation,
-      trust::Foundation::make(new_secret_key(), new_secret_key(), root.id, root.secret));
+      trust::BootstrapSecrets::make(new_secret_key(), new_secret_key(), root.id, root.secret));
   while (!cluster) std::memcpy(&cluster.value, new_secret_key().data(), sizeof cluster.value);
   return RecoveryFile{.cluster = cluster, .foundation = std::move(foundation), .root = root};
 }

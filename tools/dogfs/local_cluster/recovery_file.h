@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "core/base/ids.h"
-#include "core/trust/foundation.h"
+#include "core/trust/bootstrap_secrets.h"
 #include "tools/client/profile.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 
@@ -16,11 +16,11 @@ inline constexpr std::string_view kRecoveryFileName = "dogfs-recovery.json";
 
 struct RecoveryFile {
   ClusterId cluster;
-  trust::Foundation foundation;
-  RootKey::Pair root;
+  trust::BootstrapSecrets foundation;
+  RootKey::KeyPair root;
 
   // Generates an authority, and a cluster id if `cluster` is 0. kInvalid: the secret is too short.
-  static Result<RecoveryFile> make(ClusterId cluster, const RootKey::Pair& root);
+  static Result<RecoveryFile> make(ClusterId cluster, const RootKey::KeyPair& root);
   // kNotFound, kDenied; kInvalid names the file and the fault.
   static Result<RecoveryFile> read(const std::filesystem::path& path);
   std::string text() const;

@@ -26,7 +26,7 @@ constexpr std::string_view kAny =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 // No node runs yet, so this asks the generator behind Env::secret_bytes itself.
-std::string drawn(size_t length, std::string_view letters) {
+std::string random_string(size_t length, std::string_view letters) {
   std::string out(length, '\0');
   CHECK(RAND_priv_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(length)) ==
         1);
@@ -60,7 +60,7 @@ Result<RootKey> read_key_directory(const fs::path& directory) {
           text.error().code,
           "{}; a root key is a file, or a directory with the files access-key and secret-key",
           text.error().message);
-    TRY(saved, saved_secret(*text));
+    TRY(saved, parse_secret_text(*text));
     if (saved.empty())
       return fail(Code::kInvalid, "{} is empty; put that half of the root key into it",
                   (directory / name).string());
@@ -90,8 +90,8 @@ Result<void> RootKey::write(const fs::path& file) const {
   return write_secret_file(file, text(), Existing::kRefuse);
 }
 
-RootKey::Pair new_root_key() {
-  return {.id = drawn(kIdLength, kUpper), .secret = drawn(kSecretLength, kAny)};
+RootKey::KeyPair new_root_key() {
+  return {.id = random_string(kIdLength, kUpper), .secret = random_string(kSecretLength, kAny)};
 }
 
 Result<RootKey> read_root_key(const fs::path& path) {

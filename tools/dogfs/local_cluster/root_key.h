@@ -13,12 +13,12 @@ namespace dogfs::tool {
 inline constexpr std::string_view kRootKeyName = "dogfs-root-key.json";
 
 struct RootKey {
-  struct Pair {
+  struct KeyPair {
     std::string id;
     std::string secret;
-    bool operator==(const Pair&) const = default;
+    bool operator==(const KeyPair&) const = default;
   };
-  Pair key;
+  KeyPair key;
   bool made = false;  // the key was generated just now
   // The key was made for a secure cluster, so a gateway with it never connects without TLS.
   bool secure = false;
@@ -31,7 +31,7 @@ struct RootKey {
   Result<void> write(const std::filesystem::path& file) const;
 };
 
-RootKey::Pair new_root_key();
+RootKey::KeyPair new_root_key();
 // Reads the root key from its own file, from a recovery file, or from a directory with the files
 // access-key and secret-key, as Kubernetes mounts a Secret. Makes the key of an open cluster if the
 // file is missing. kDenied, kIo; kInvalid, naming the file: it holds no key, or is damaged.

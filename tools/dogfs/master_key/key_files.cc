@@ -41,7 +41,7 @@ bool shows_a_key(std::string text) {
 
 }  // namespace
 
-void keep_from_others(const fs::path& path) {
+void restrict_to_owner(const fs::path& path) {
   constexpr fs::perms kOthers = fs::perms::group_all | fs::perms::others_all;
   std::error_code error;
   const fs::file_status status = fs::status(path, error);

@@ -27,7 +27,7 @@ class PrivateFiles {
 };
 
 // Takes all rights on a regular file from group and others, or warns. Other paths stay as they are.
-void keep_from_others(const std::filesystem::path& path);
+void restrict_to_owner(const std::filesystem::path& path);
 
 // kExists: the file holds a master key, a key ring, a secret key or a private key.
 Result<void> check_holds_no_key(const std::filesystem::path& path);

@@ -16,7 +16,7 @@
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/metadata/partition/group_options.h"
 #include "nodes/server/trust_file.h"
-#include "nodes/transport/key_census.h"
+#include "nodes/transport/key_inventory.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/master_key/key_files.h"
@@ -49,7 +49,7 @@ Result<std::unique_ptr<LocalSink>> open_export(Env& env, const std::string& loca
       nodes::TrustFile::decode(read_small_file(target).value_or("")))
     return fail(Code::kExists, "{} holds a server's key, and is not overwritten; name another file",
                 target.string());
-  keep_from_others(target);
+  restrict_to_owner(target);
   const PrivateFiles private_files;
   return LocalSink::open(env, local, name);
 }

@@ -96,8 +96,8 @@ void ExportedFiles::name_files() {
   }
   // The rescue meets the errors again, and reports them.
   for (const File& file : files_)
-    std::ignore = visit(file, [this](const metadata::Stretch& stretch) {
-      for (const metadata::Extent& extent : stretch.extents) needed_.insert(extent.block);
+    std::ignore = visit(file, [this](const metadata::DataRange& data_range) {
+      for (const metadata::Extent& extent : data_range.extents) needed_.insert(extent.block);
     });
 }
 
@@ -111,13 +111,14 @@ Result<void> ExportedFiles::visit_row(metadata::FileHandle handle, int depth,
   if (found == rows_.end() || depth > kSpanLevelsMax)
     return fail(Code::kCorrupt, "the export lacks a span of the file");
   const metadata::FileRow& row = found->second;
-  if (row.pieces.empty() ? !row.readable() || !segments_fit(row) : !pieces_fit(row))
+  if (row.pieces.empty() ? !row.readable() || !segments_match_length(row)
+                         : !pieces_match_extents(row))
     return fail(Code::kCorrupt, "the export's row does not fit the file's stored bytes");
-  for (const metadata::Stretch& stretch : stretches_of(row)) {
-    if (stretch.piece.kind == metadata::PieceKind::kSpan)
-      TRY_VOID(visit_row(stretch.piece.span, depth + 1, visit));
+  for (const metadata::DataRange& data_range : data_ranges_of(row)) {
+    if (data_range.piece.kind == metadata::PieceKind::kSpan)
+      TRY_VOID(visit_row(data_range.piece.span, depth + 1, visit));
     else
-      visit(stretch);
+      visit(data_range);
   }
   return {};
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/error.h"
-#include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/posix/data_ranges.h"
 #include "core/namespace/store/schema.h"
 
 namespace dogfs::tool {
@@ -29,7 +29,7 @@ class ExportedFiles {
   const std::vector<File>& files() const { return files_; }
   const metadata::FileRow& row(const File& file) const { return rows_.at(file.handle); }
   // Visits a file's data ranges in order, through its spans. kCorrupt: a row is missing or wrong.
-  using Visit = std::function<void(const metadata::Stretch&)>;
+  using Visit = std::function<void(const metadata::DataRange&)>;
   Result<void> visit(const File& file, const Visit& visit) const;
 
   // Whether a named file has bytes of the block.

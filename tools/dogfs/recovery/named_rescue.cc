@@ -23,7 +23,7 @@ std::unexpected<Error> not_written(const fs::path& path) {
   return fail(Code::kIo, "{} cannot be written; is the disk full?", path.string());
 }
 
-void note_trouble(std::string& trouble, std::string text) {
+void note_problem(std::string& trouble, std::string text) {
   if (trouble.empty()) trouble = std::move(text);
 }
 
@@ -63,11 +63,11 @@ std::string NamedRescue::read_extent(const metadata::Extent& extent, std::string
     return gap.offset < extent.block_offset + extent.length && extent.block_offset < gap.end();
   };
   if (!in || block == blocks_.end() || std::ranges::any_of(block->second.missing, overlaps))
-    note_trouble(trouble, fmt::format("block {:016x} is damaged or gone", extent.block.value));
+    note_problem(trouble, fmt::format("block {:016x} is damaged or gone", extent.block.value));
   return bytes;
 }
 
-std::string NamedRescue::read_part(const metadata::Stretch& part, std::string& trouble) const {
+std::string NamedRescue::read_part(const metadata::DataRange& part, std::string& trouble) const {
   std::string stored = part.content;
   for (const metadata::Extent& extent : part.extents) stored += read_extent(extent, trouble);
   const auto& slice = part.piece.sealed;
@@ -83,7 +83,7 @@ std::string NamedRescue::read_part(const metadata::Stretch& part, std::string& t
   if (plain)
     return std::string(
         plain->text().substr(slice->start % metadata::kPlainFrameBytes, part.length()));
-  note_trouble(trouble, plain.error().message);
+  note_problem(trouble, plain.error().message);
   std::string zeros(part.length(), '\0');
   return zeros;
 }
@@ -93,22 +93,22 @@ Result<void> NamedRescue::assemble(const ExportedFiles::File& file, const fs::pa
                                    std::string& trouble) const {
   std::ofstream out(path, std::ios::binary);
   uint64_t end = 0;
-  const auto visited = exported_.visit(file, [&](const metadata::Stretch& stretch) {
-    const uint64_t length = stretch.length();
+  const auto visited = exported_.visit(file, [&](const metadata::DataRange& data_range) {
+    const uint64_t length = data_range.length();
     const uint64_t begin = std::exchange(end, end + length);
-    if (!stretch.piece.has_bytes()) return;
+    if (!data_range.piece.has_bytes()) return;
     out.seekp(static_cast<std::streamoff>(begin));
     for (uint64_t at = 0; at < length && out; at += kAssembledBytes)
-      out << read_part(stretch.part(at, std::min(kAssembledBytes, length - at)), trouble);
+      out << read_part(data_range.part(at, std::min(kAssembledBytes, length - at)), trouble);
   });
-  if (!visited) note_trouble(trouble, visited.error().message);
+  if (!visited) note_problem(trouble, visited.error().message);
   if (exported_.row(file).unsealed())
-    note_trouble(trouble, "it was being appended to; its last records are in blocks/");
+    note_problem(trouble, "it was being appended to; its last records are in blocks/");
   out.close();
   if (!out) return not_written(path);
   std::error_code error;
   fs::resize_file(path, end, error);
-  if (error) note_trouble(trouble, "its last hole cannot be made: " + error.message());
+  if (error) note_problem(trouble, "its last hole cannot be made: " + error.message());
   return {};
 }
 

@@ -37,7 +37,7 @@ class NamedRescue {
   std::filesystem::path path_of(BlockId block) const;
   // The functions below keep the file's first fault in `trouble`, and give zeros for lost bytes.
   std::string read_extent(const metadata::Extent& extent, std::string& trouble) const;
-  std::string read_part(const metadata::Stretch& part, std::string& trouble) const;
+  std::string read_part(const metadata::DataRange& part, std::string& trouble) const;
   Result<void> assemble(const ExportedFiles::File& file, const std::filesystem::path& path,
                         std::string& trouble) const;
   // Gives whether the file is whole.

@@ -47,7 +47,7 @@ struct RescueRequest {
   std::string into;
   std::string key_ring;
   std::string exported;
-  MasterKeyPlace master_key;
+  MasterKeyLocation master_key;
 };
 
 // The output files of a rescue. A file gets the newest blocks that were written for it. Older
@@ -123,13 +123,13 @@ class RescuedFiles {
       DecryptedFile rescued = decrypted.value_or(DecryptedFile{.path = path_of(id), .bytes = end});
       rescued.whole = rescued.whole && whole;
       if (!decrypted) packs.push_back(whole ? path_of(id) : incomplete_path(path_of(id)));
-      incomplete += tell_of(output, std::move(rescued));
+      incomplete += report_file(output, std::move(rescued));
     }
     for (const auto& block : fs::directory_iterator(directory_ / "blocks")) packs.push_back(block);
     for (const fs::path& pack : packs) {
       TRY(packed, keys.decrypt_packed(pack, directory_ / "files"));
       packed_files_ += packed.size();
-      for (DecryptedFile& file : packed) incomplete += tell_of(output, std::move(file));
+      for (DecryptedFile& file : packed) incomplete += report_file(output, std::move(file));
     }
     if (single_blocks_ > 0)
       output.line(fmt::format("{}: {} of no known file: small files, appends and older contents",
@@ -155,7 +155,7 @@ class RescuedFiles {
   };
   static fs::path incomplete_path(const fs::path& path) { return path.string() + ".incomplete"; }
   // Gives the number of files with gaps: 0 or 1.
-  static size_t tell_of(Output& output, DecryptedFile file) {
+  static size_t report_file(Output& output, DecryptedFile file) {
     if (!file.whole) {
       fs::rename(file.path, incomplete_path(file.path));
       file.path = incomplete_path(file.path);
@@ -179,15 +179,15 @@ class RescuedFiles {
   bool in_file_ = false;
 };
 
-void tell_trouble(Output& output, BlockId block, const std::string& what) {
+void report_block_problem(Output& output, BlockId block, const std::string& what) {
   output.object({{"block", fmt::format("{:016x}", block.value)}, {"trouble", what}});
   output.line(fmt::format("block {:016x}: {}", block.value, what));
 }
 
 // If the export names all bytes of a block, the block adds nothing to the nameless files.
-Result<procedures::RescuedBlock> rescue_one(BlockId id, const procedures::BlockFiles& found,
-                                            const ExportedFiles& exported, NamedRescue& named,
-                                            RescuedFiles& files) {
+Result<procedures::RescuedBlock> rescue_one_block(BlockId id, const procedures::BlockFiles& found,
+                                                  const ExportedFiles& exported, NamedRescue& named,
+                                                  RescuedFiles& files) {
   if (exported.needs(id)) {
     TRY(rescued, named.add_block(id, found));
     if (exported.was_sealed(id)) return rescued;
@@ -215,18 +215,18 @@ Result<void> rescue(Output& output, RescueRequest request) {
   TRY_VOID(files.make());
   size_t lost = 0, damaged = 0;
   for (const auto& [id, found] : blocks) {
-    const auto rescued = rescue_one(id, found, exported, named, files);
+    const auto rescued = rescue_one_block(id, found, exported, named, files);
     if (rescued) {
       damaged += !rescued->missing.empty();
       if (!rescued->missing.empty())
-        tell_trouble(output, id,
-                     fmt::format("{} lost: {}", counted(rescued->missing.size(), "stripe"),
-                                 rescued->trouble));
+        report_block_problem(output, id,
+                             fmt::format("{} lost: {}", counted(rescued->missing.size(), "stripe"),
+                                         rescued->trouble));
       continue;
     }
     if (!rescued.error().is(Code::kCorrupt)) return fail(rescued.error());
     ++lost;
-    tell_trouble(output, id, "lost: " + rescued.error().message);
+    report_block_problem(output, id, "lost: " + rescued.error().message);
   }
   TRY(of_export, named.finish(output));
   TRY(incomplete, files.finish(output, keys));

@@ -112,10 +112,10 @@ Result<std::vector<metadata::RingKey>> read_ring(std::istream& file) {
 
 }  // namespace
 
-Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKeyPlace& master) {
+Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKeyLocation& master) {
   RescueKeys keys;
   if (ring_file.empty()) return keys;
-  TRY(place, settled(master));
+  TRY(place, resolve_key_location(master));
   if (place.empty())
     return fail(Code::kInvalid, "--key-ring needs --master-key-file or --master-key-command");
   std::ifstream file(ring_file, std::ios::binary);
@@ -125,7 +125,7 @@ Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKe
   TRY(text, read_master_keys(place));
   TRY(masters, encryption::MasterKeys::parse(text));
   for (const metadata::RingKey& row : *ring) {
-    const auto key = masters.unwrap(encryption::before_giving_up(row));
+    const auto key = masters.unwrap(encryption::row_before_abandonment(row));
     if (!key && encryption::is_given_up(row)) continue;
     if (!key) return fail(key.error().in(ring_file + " cannot be opened"));
     keys.ring_[row.id] = *key;

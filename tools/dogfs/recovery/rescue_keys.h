@@ -11,7 +11,7 @@
 #include "core/base/error.h"
 #include "core/crypto/key.h"
 #include "core/namespace/api/encryption/segment.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 
 namespace dogfs::tool {
 
@@ -25,7 +25,7 @@ struct DecryptedFile {
 class RescueKeys {
  public:
   // Without a ring and a master key it decrypts nothing. kInvalid; kNotFound: another master key.
-  static Result<RescueKeys> open(const std::string& ring_file, const MasterKeyPlace& master);
+  static Result<RescueKeys> open(const std::string& ring_file, const MasterKeyLocation& master);
 
   // Decrypts a file in place. Returns nothing if it is not encrypted, or cannot be decrypted.
   Result<std::optional<DecryptedFile>> decrypt_file(const std::filesystem::path& path);

@@ -73,7 +73,7 @@ std::vector<fs::path> shard_files_in(const fs::path& data_directory, std::error_
   return files;
 }
 
-Result<procedures::StoredFile> open_stored_file(const std::string& path) {
+Result<procedures::RawStoredFile> open_stored_file(const std::string& path) {
   std::error_code error;
   if (!fs::exists(path, error)) return fail(Code::kNotFound, "there is no such file");
   const uint64_t size = fs::file_size(path, error);
@@ -88,7 +88,7 @@ Result<procedures::StoredFile> open_stored_file(const std::string& path) {
     bytes.resize(static_cast<size_t>(file->gcount()));
     return bytes;
   };
-  return procedures::StoredFile{fs::path(path).filename(), size, read};
+  return procedures::RawStoredFile{fs::path(path).filename(), size, read};
 }
 
 Result<Blocks> find_blocks(const std::vector<std::string>& directories) {

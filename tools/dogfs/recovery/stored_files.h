@@ -14,7 +14,7 @@
 namespace dogfs::tool {
 
 // kNotFound, kDenied, kInvalid: the file cannot be read.
-Result<procedures::StoredFile> open_stored_file(const std::string& path);
+Result<procedures::RawStoredFile> open_stored_file(const std::string& path);
 
 // The shard files of one data directory, with those in subdirectories. `error` is set if the
 // directory has no `shards`. A subdirectory that cannot be listed is left out.

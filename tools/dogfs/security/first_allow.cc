@@ -42,8 +42,8 @@ Result<void> check_named_root_key(const std::string& file, const trust::State& s
 }
 
 // Users' secrets are wrapped with the gateways' root key, so another key is never made unasked.
-Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const ClusterTarget& target,
-                                   ClusterId cluster) {
+Result<RootKey::KeyPair> root_key_for(const SecurityRequest& request, const ClusterTarget& target,
+                                      ClusterId cluster) {
   std::filesystem::path file = request.root_key;
   const bool local_default = file.empty() && target.local;
   if (file.empty()) file = target.local ? root_key_file(*target.local) : kRootKeyName;
@@ -116,7 +116,7 @@ Task<Result<void>> install(nodes::SecurityAdmin& admin, Installation& work) {
   co_return Result<void>();
 }
 
-Task<Result<void>> install_again(nodes::SecurityAdmin& admin, trust::Foundation foundation) {
+Task<Result<void>> install_again(nodes::SecurityAdmin& admin, trust::BootstrapSecrets foundation) {
   CO_TRY_VOID(co_await admin.install(std::move(foundation)));
   co_return Result<void>();
 }
@@ -136,7 +136,7 @@ Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& adm
 }
 
 // Try the root key first, because a caller without a key would hold up the step to `require`.
-Result<void> see_it_through(const ClusterTarget& target, const RecoveryFile& recovery) {
+Result<void> finish_enabling_security(const ClusterTarget& target, const RecoveryFile& recovery) {
   for (int attempt = 1;; ++attempt) {
     TRY(root, trust_of(recovery.profile({})));
     auto proved = ask_security(target, root, wait_for_metadata_servers);
@@ -177,9 +177,10 @@ Result<void> check_given_files(const SecurityRequest& request, const ClusterTarg
               request.recovery_file);
 }
 
-Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest& request,
-                                           const ClusterTarget& target,
-                                           const nodes::SecurityReport& report) {
+Result<std::optional<Profile>> enable_security_first_time(Output& output,
+                                                          const SecurityRequest& request,
+                                                          const ClusterTarget& target,
+                                                          const nodes::SecurityReport& report) {
   std::filesystem::path file = request.recovery_file;
   if (file.empty()) file = target.local ? recovery_file(*target.local) : kRecoveryFileName;
   TRY(recovery, recovery_for(request, target, report, file));
@@ -187,7 +188,7 @@ Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest
   TRY_VOID(ask_security(target, first_contact(),
                         [&](Env&, nodes::SecurityAdmin& admin) { return install(admin, work); }));
   if (request.step.dry_run) return std::nullopt;
-  TRY_VOID(see_it_through(target, work.recovery));
+  TRY_VOID(finish_enabling_security(target, work.recovery));
   Profile profile = work.recovery.profile(target.metadata);
   TRY(saved, save_root_profile(target, profile));
   profile.file = saved;

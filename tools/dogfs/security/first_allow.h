@@ -10,9 +10,10 @@ namespace dogfs::tool {
 
 // Blocks. The root key's profile, once the cluster has an authority; nothing after --dry-run.
 // `report`: what the cluster told a caller without a key.
-Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest& request,
-                                           const ClusterTarget& target,
-                                           const nodes::SecurityReport& report);
+Result<std::optional<Profile>> enable_security_first_time(Output& output,
+                                                          const SecurityRequest& request,
+                                                          const ClusterTarget& target,
+                                                          const nodes::SecurityReport& report);
 
 // For a later `allow`, which changes no key: fails if the request names keys that are not the
 // cluster's. Blocks.

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/saved_text.h"
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
@@ -34,14 +34,14 @@ Result<std::string> next_piped_value() {
     if (line.contains('\0'))
       return fail(Code::kInvalid,
                   "standard input contains zero bytes, as UTF-16 does; give the key in UTF-8");
-    TRY(value, saved_secret(line));
+    TRY(value, parse_secret_text(line));
     if (!value.empty()) return value;
   }
   return std::string();
 }
 
 // From the variable; else a line of standard input, which a terminal does not show if `hidden`.
-Result<std::string> ask_for(const char* variable, const char* prompt, bool hidden) {
+Result<std::string> prompt_for_value(const char* variable, const char* prompt, bool hidden) {
   std::string line;
   const char* const value = variable == nullptr ? nullptr : std::getenv(variable);
   const bool terminal = ::isatty(STDIN_FILENO) == 1;
@@ -59,7 +59,7 @@ Result<std::string> ask_for(const char* variable, const char* prompt, bool hidde
   return std::string(trimmed_setting(line));
 }
 
-Result<RootKey::Pair> key_of(const LoginRequest& request) {
+Result<RootKey::KeyPair> key_of(const LoginRequest& request) {
   if (!request.root_key.empty()) {
     if (!request.access_key.empty())
       return fail(Code::kInvalid, "give an access key or --root-key, not both");
@@ -68,15 +68,15 @@ Result<RootKey::Pair> key_of(const LoginRequest& request) {
     TRY(root, read_root_key(request.root_key));
     return root.key;
   }
-  RootKey::Pair key{std::string(trimmed_setting(request.access_key)), ""};
+  RootKey::KeyPair key{std::string(trimmed_setting(request.access_key)), ""};
   if (key.id.empty()) {
-    TRY(id, ask_for("DOGFS_ACCESS_KEY", "Access key: ", false));
+    TRY(id, prompt_for_value("DOGFS_ACCESS_KEY", "Access key: ", false));
     key.id = std::move(id);
   }
   // The variable may hold the secret of another key.
   const char* const named = std::getenv("DOGFS_ACCESS_KEY");
   const bool variable_fits = named == nullptr || *named == '\0' || key.id == named;
-  TRY(secret, ask_for(variable_fits ? "DOGFS_SECRET_KEY" : nullptr, "Secret key: ", true));
+  TRY(secret, prompt_for_value(variable_fits ? "DOGFS_SECRET_KEY" : nullptr, "Secret key: ", true));
   key.secret = std::move(secret);
   if (key.id.empty() || key.secret.empty())
     return fail(Code::kInvalid,

@@ -55,7 +55,7 @@ Result<void> allow(Output& output, const SecurityRequest& request) {
     return {};
   }
   TRY(report, security_report(target, nullptr));
-  TRY(root, allow_first(output, request, target, report));
+  TRY(root, enable_security_first_time(output, request, target, report));
   if (root) run_security(output, request, target, root, finish_first_allow);
   return {};
 }
@@ -63,7 +63,7 @@ Result<void> allow(Output& output, const SecurityRequest& request) {
 // --- The authority and its recovery file ---
 
 Result<void> write_recovery(const SecuritySession& session, const nodes::SecurityReport& report,
-                            trust::Foundation foundation, const std::filesystem::path& file) {
+                            trust::BootstrapSecrets foundation, const std::filesystem::path& file) {
   const trust::ClientCredentials& root = session.profile->credentials;
   TRY(root_keys, trust::root_keys_of(root.access_key, root.secret, foundation.fingerprint()));
   foundation.root_keys = std::move(root_keys);
@@ -91,14 +91,14 @@ Task<Result<nodes::SecurityReport>> report_to_root(SecuritySession session) {
 
 Task<Result<void>> write_recovery_again(SecuritySession session) {
   CO_TRY(report, co_await report_to_root(session));
-  CO_TRY(foundation, co_await session.admin.foundation());
+  CO_TRY(foundation, co_await session.admin.bootstrap_secrets());
   co_return write_recovery(session, report, std::move(foundation), session.request.name);
 }
 
 Task<Result<void>> replace_authority(SecuritySession session) {
   const SecurityRequest& request = session.request;
   CO_TRY(report, co_await report_to_root(session));
-  CO_TRY(next, co_await session.admin.next_foundation());
+  CO_TRY(next, co_await session.admin.next_bootstrap_secrets());
   const SecurityChange change = [&](SecurityStep step) {
     return session.admin.install(next, step);
   };
@@ -133,7 +133,7 @@ Task<Result<void>> renew_local_recovery(SecuritySession session) {
   auto recovery = RecoveryFile::read(file);
   const trust::ClientCredentials& root = session.profile->credentials;
   if (!recovery || recovery->root.secret != root.secret) co_return Result<void>();
-  CO_TRY(foundation, co_await session.admin.foundation());
+  CO_TRY(foundation, co_await session.admin.bootstrap_secrets());
   CO_TRY(keys, trust::root_keys_of(root.access_key, root.secret, foundation.fingerprint()));
   foundation.root_keys = std::move(keys);
   recovery->foundation = std::move(foundation);
@@ -141,7 +141,7 @@ Task<Result<void>> renew_local_recovery(SecuritySession session) {
 }
 
 // Access keys name the authority that their holders trust, so all of them name the new one now.
-Task<Result<void>> endorse_anew(SecuritySession session) {
+Task<Result<void>> renew_endorsements(SecuritySession session) {
   const Profile& root = *session.profile;
   CO_TRY_VOID(co_await session.admin.replace_root_key(root.credentials.access_key,
                                                       root.credentials.secret));
@@ -162,7 +162,7 @@ Result<void> retire(Output& output, const SecurityRequest& request) {
   TRY(old_trust, trust_of(profile));
   TRY(report, security_report(target, old_trust));
   profile->credentials.authorities = report.state.fingerprints();
-  run_security(output, request, target, profile, endorse_anew);
+  run_security(output, request, target, profile, renew_endorsements);
   return {};
 }
 

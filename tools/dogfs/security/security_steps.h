@@ -15,7 +15,7 @@ namespace dogfs::tool {
 
 // Lets the users' access keys serve native clients, and returns notes for a person. It belongs to
 // the part of the program that has the gateway.
-using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, RootKey::Pair root);
+using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, RootKey::KeyPair root);
 // Supplied with the gateway's code. Blocks. kDenied: the key from `file` is not the cluster's.
 using CheckRootKey = Result<void> (*)(const ClusterTarget&, const RootKey&,
                                       const std::string& file);

@@ -14,7 +14,7 @@ bool has_certificate(const std::string& data_directory) {
   return own && !own->chain.empty();
 }
 
-bool admits_to_create(const std::string& admission_file) {
+bool may_create_cluster(const std::string& admission_file) {
   return read_small_file(admission_file).value_or("").starts_with('{');
 }
 
@@ -43,7 +43,7 @@ Result<ServerFlags> await_admission(ServerFlags flags, bool metadata) {
                       flags.data.front(), file));
     std::this_thread::sleep_for(kLookEvery);
   }
-  if (!admits_to_create(file)) {
+  if (!may_create_cluster(file)) {
     trust.token_file = file;
     return flags;
   }

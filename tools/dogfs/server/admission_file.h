@@ -15,7 +15,7 @@ struct ServerFlags;
 bool has_certificate(const std::string& data_directory);
 
 // Whether the file exists and holds a recovery file.
-bool admits_to_create(const std::string& admission_file);
+bool may_create_cluster(const std::string& admission_file);
 
 // Blocks until the server has a certificate or its admission file. Returns the flags that the file
 // stands for. kInvalid: the flags name another way into the cluster.

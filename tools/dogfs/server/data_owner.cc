@@ -19,7 +19,7 @@ std::string user_name(uid_t user) {
 }
 
 // The owner, if it is another user and this process may not use the path for that reason.
-std::optional<uid_t> barring_owner(const fs::path& path) {
+std::optional<uid_t> blocking_owner(const fs::path& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0 || status.st_uid == ::geteuid()) return std::nullopt;
   const int wanted = R_OK | W_OK | (S_ISDIR(status.st_mode) ? X_OK : 0);
@@ -33,12 +33,12 @@ std::string owned_by_another(const fs::path& directory) {
                        path.string(), user_name(owner), user_name(::geteuid()), ::geteuid(),
                        directory.string());
   };
-  if (const auto owner = barring_owner(directory)) return text(directory, *owner);
+  if (const auto owner = blocking_owner(directory)) return text(directory, *owner);
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
     if (entry->path().filename() == "lost+found") continue;  // belongs to the file system
-    if (const auto owner = barring_owner(entry->path())) return text(entry->path(), *owner);
+    if (const auto owner = blocking_owner(entry->path())) return text(entry->path(), *owner);
   }
   return "";
 }

@@ -6,7 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/placement/policy.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
@@ -22,7 +22,7 @@ constexpr Duration kStartsLimit = std::chrono::seconds(5);
 constexpr Duration kLeadsLimit = std::chrono::seconds(20);
 constexpr Duration kLookEvery = std::chrono::milliseconds(100);
 
-struct Founding {
+struct BootstrapPlan {
   Address address;
   std::string policy;
   ClusterId cluster;
@@ -30,9 +30,9 @@ struct Founding {
   bool may_be_created = false;
 };
 
-Result<Founding> parse(const std::string& address, const std::string& policy,
-                       const std::string& cluster) {
-  Founding founding{.address = {}, .policy = policy, .cluster = {}};
+Result<BootstrapPlan> parse(const std::string& address, const std::string& policy,
+                            const std::string& cluster) {
+  BootstrapPlan founding{.address = {}, .policy = policy, .cluster = {}};
   TRY(server, Address::parse(address));
   founding.address = server;
   if (!policy.empty()) TRY_VOID(placement::Policy::parse(policy));
@@ -45,7 +45,7 @@ Result<Founding> parse(const std::string& address, const std::string& policy,
 
 // The server may have been started a moment ago.
 Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
-                                             Founding founding) {
+                                             BootstrapPlan founding) {
   const Instant end = env.now() + kStartsLimit;
   for (;;) {
     auto plan = co_await admin.found(founding.policy, founding.cluster, founding.foundation);
@@ -59,7 +59,8 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
 }
 
 // Returns when the cluster works.
-Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output, Founding& founding) {
+Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output,
+                         BootstrapPlan& founding) {
   const auto plan = co_await begin(env, admin, founding);
   founding.may_be_created = plan || plan.error().is(Code::kUnknown);
   if (!plan) co_return fail(plan.error());
@@ -76,7 +77,7 @@ Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output, Fou
                  founding.address.to_string());
 }
 
-Task<Result<void>> init(Env& env, Output& output, Founding& founding) {
+Task<Result<void>> init(Env& env, Output& output, BootstrapPlan& founding) {
   nodes::GroupAdmin admin(env, {founding.address}, {});
   co_return co_await with_background(env, admin.run(), found(env, admin, output, founding));
 }

@@ -48,7 +48,7 @@ void show_next_steps(Output& output, const FirstTokens& tokens, const std::strin
 }
 
 // A key that happens to be in the working directory is an earlier cluster's.
-Result<RootKey::Pair> key_for_new_cluster(const std::filesystem::path& file, bool named) {
+Result<RootKey::KeyPair> key_for_new_cluster(const std::filesystem::path& file, bool named) {
   if (!file_exists(file)) return new_root_key();
   if (!named)
     return fail(Code::kExists,

@@ -130,7 +130,7 @@ Result<int> serve(const ServerConfig& config, RunServer run) {
   for (const auto& text : owned_by_others(directories_of(config))) log.warning("{}", text);
   Result<void> ended;
   const int signal = runtime->run(run(runtime->process(), config, usage, ended));
-  tell_service_manager("STOPPING=1");
+  notify_service_manager("STOPPING=1");
   usage.write(runtime->process());
   if (signal != 0) log.info("ended as asked by SIG{}", ::sigabbrev_np(signal));
   if (signal != 0) return kOk;

@@ -2,7 +2,7 @@
 
 #include "core/base/limits.h"
 #include "net/disk/file_system.h"
-#include "tools/dogfs/cli/settings/home.h"
+#include "tools/dogfs/cli/settings/origin_directory.h"
 #include "tools/dogfs/cli/settings/settings_file.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/server/server_master_key.h"
@@ -51,13 +51,13 @@ void read_chunk_keys(const Settings& settings, ServerConfig& config) {
 
 // In a copied cluster the paths and ports are those of the original, which may be running. A copy
 // of this file alone, without the data beside it, still means the same server.
-Result<void> check_home(const Home& home, const ServerConfig& config,
+Result<void> check_home(const OriginDirectory& home, const ServerConfig& config,
                         const std::filesystem::path& path) {
   const auto directory = std::filesystem::absolute(path).parent_path();
   const auto data = std::filesystem::path(config.data_directory).filename();
   std::error_code error;
   if (!std::filesystem::exists(directory / data, error)) return {};
-  TRY(here, Home::of(directory));
+  TRY(here, OriginDirectory::of(directory));
   if (home.same_directory(here)) return {};
   return fail(Code::kPrecondition,
               "it was copied from {}, and names that server's data and ports; start the servers of "
@@ -73,8 +73,8 @@ Result<ServerConfig> read_config_file(SettingsFile& file, const std::filesystem:
   read_common_keys(settings, config);
   (metadata ? read_metadata_keys : read_chunk_keys)(settings, config);
   table.read_keys(settings);
-  std::optional<Home> home;  // an older version wrote none
-  if (settings.has("home")) home = home_from(settings.object("home"));
+  std::optional<OriginDirectory> home;  // an older version wrote none
+  if (settings.has("home")) home = origin_directory_from(settings.object("home"));
   TRY(warnings, file.finish());
   config.warnings = std::move(warnings);
   if (home) TRY_VOID(check_home(*home, config, path));
@@ -106,7 +106,7 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.zone = zone;
   options.advertise = advertise;
   options.listen = listen;
-  options.listening = [] { tell_service_manager("READY=1"); };
+  options.listening = [] { notify_service_manager("READY=1"); };
   options.master_key = master_key_source(master_key);
   options.trust = trust;
   return options;
@@ -126,7 +126,7 @@ nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& di
   options.zone = zone;
   options.cluster = cluster;
   options.listen = listen;
-  options.listening = [] { tell_service_manager("READY=1"); };
+  options.listening = [] { notify_service_manager("READY=1"); };
   options.advertise = advertise.host.empty() ? listen : advertise;
   options.trust = trust;
   options.metadata = seeds;

@@ -12,7 +12,7 @@
 #include "core/env/log.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 
 namespace dogfs::tool {
 
@@ -39,7 +39,7 @@ struct ServerConfig {
   std::string spent_file;    // removed once the bootstrap has been used; may be empty
   nodes::TrustOptions trust;
   std::string recovery_file;  // the file that trust.foundation was read from
-  MasterKeyPlace master_key;
+  MasterKeyLocation master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
   // The options that rows of ServerSettings set. The two functions below complete them.
   nodes::MetadataNodeOptions metadata_node;

@@ -8,7 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/chunk/store_identity.h"
-#include "nodes/metadata/membership/entrance.h"
+#include "nodes/metadata/membership/cluster_discovery.h"
 #include "nodes/metadata/membership/peer_file.h"
 #include "nodes/metadata/raft/directory_check.h"
 #include "nodes/server/data_directory.h"
@@ -171,7 +171,7 @@ Task<Result<void>> find_identity(Env& env, ServerConfig& config) {
                                           .others = config.seeds,
                                           .founds = config.bootstraps && config.seeds.empty(),
                                           .cluster = config.founds,
-                                          .listening = [] { tell_service_manager("READY=1"); },
+                                          .listening = [] { notify_service_manager("READY=1"); },
                                           .name = config.name,
                                           .trust = config.trust}));
   config.cluster = entry.cluster;

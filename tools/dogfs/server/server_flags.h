@@ -8,8 +8,8 @@
 //
 // The same command starts the server again: a directory that belongs to a cluster founds and joins
 // nothing. Before an empty one founds anything, the server listens whether a cluster knows it
-// (nodes/metadata/membership/entrance.h). When all metadata is lost, --cluster-id founds a cluster
-// under the id of old, for its names to be imported.
+// (nodes/metadata/membership/cluster_discovery.h). When all metadata is lost, --cluster-id founds a
+// cluster under the id of old, for its names to be imported.
 
 #include <string>
 #include <vector>

@@ -9,7 +9,7 @@ namespace dogfs::tool {
 
 Result<void> settle_master_key(ServerConfig& config) {
   namespace fs = std::filesystem;
-  TRY(place, settled(config.master_key));
+  TRY(place, resolve_key_location(config.master_key));
   config.master_key = place;
   if (place.file.empty()) return {};
   std::error_code error;
@@ -27,7 +27,7 @@ Result<void> settle_master_key(ServerConfig& config) {
   return {};
 }
 
-nodes::MasterKeySource master_key_source(const MasterKeyPlace& place) {
+nodes::MasterKeySource master_key_source(const MasterKeyLocation& place) {
   if (place.empty()) return {};
   const auto read = [place](Env& env) {
     return offload(env, 0, [place] { return read_master_keys(place); });

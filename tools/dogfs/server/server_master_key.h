@@ -3,7 +3,7 @@
 // source that the node reads it from.
 
 #include "nodes/metadata/security/keys/master_key_source.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 
 namespace dogfs::tool {
 
@@ -12,6 +12,6 @@ struct ServerConfig;
 // kInvalid: the key file is in the data directory. A file that all users can read gets a warning.
 Result<void> settle_master_key(ServerConfig& config);
 
-nodes::MasterKeySource master_key_source(const MasterKeyPlace& place);
+nodes::MasterKeySource master_key_source(const MasterKeyLocation& place);
 
 }  // namespace dogfs::tool

@@ -49,11 +49,11 @@ Result<void> check_data_directory(const std::string& path, ConfigSource source,
   const char* several = flags ? "give --data once for each (in chunk.conf: in ARGUMENTS)"
                               : "put the first into \"data\" and the others into \"more_data\"";
   if (path.empty()) return fail(Code::kInvalid, "{}is empty; name a directory", subject);
-  if (path.contains('\0')) return fail(Code::kInvalid, "{} {}", subject, flaw_of_setting(path));
+  if (path.contains('\0')) return fail(Code::kInvalid, "{} {}", subject, setting_error(path));
   const bool exists = file_exists(path);
-  if (const std::string flaw = flaw_of_setting(path); !exists && !flaw.empty()) {
+  if (const std::string flaw = setting_error(path); !exists && !flaw.empty()) {
     const std::string missing = missing_part(path);
-    if (missing == path || !flaw_of_setting(missing).empty())
+    if (missing == path || !setting_error(missing).empty())
       return fail(Code::kInvalid, "{} {}", subject, flaw);
   }
   if (!exists && looks_like_list(path))
@@ -70,7 +70,7 @@ Result<void> check_data_directory(const std::string& path, ConfigSource source,
 // The cluster refuses such a name too, but later.
 std::string flaw_of_name(const std::string& name) {
   constexpr size_t kNameBytesMax = 255;
-  if (const std::string flaw = flaw_of_setting(name); !flaw.empty())
+  if (const std::string flaw = setting_error(name); !flaw.empty())
     return fmt::format("{} {}", visible_setting(name), flaw);
   const auto wrong = std::ranges::find_if(name, [](char c) { return c <= ' ' || c >= 0x7f; });
   if (wrong == name.end() && !name.empty() && name.size() <= kNameBytesMax) return "";

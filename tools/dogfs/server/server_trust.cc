@@ -125,7 +125,7 @@ Result<void> apply_trust(const TrustSettings& settings, bool metadata, ServerCon
 
 Task<Result<void>> check_recovery_file(Env& env, ServerConfig& config) {
   if (!config.trust.foundation) co_return Result<void>();
-  trust::Foundation& foundation = *config.trust.foundation;
+  trust::BootstrapSecrets& foundation = *config.trust.foundation;
   nodes::TrustFile file([&env] { return std::vector<nodes::TrustFile::Directory>{{&env, ""}}; });
   if (const auto own = co_await file.read(); own && *own && !(*own)->chain.empty())
     co_return Result<void>();

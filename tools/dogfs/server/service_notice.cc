@@ -10,7 +10,7 @@
 
 namespace dogfs::tool {
 
-void tell_service_manager(std::string_view state) {
+void notify_service_manager(std::string_view state) {
   const char* variable = std::getenv("NOTIFY_SOCKET");
   if (variable == nullptr) return;
   const std::string_view name = variable;

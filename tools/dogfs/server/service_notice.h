@@ -7,6 +7,6 @@
 namespace dogfs::tool {
 
 // "READY=1", "STOPPING=1", "STATUS=..."; several are separated by line feeds.
-void tell_service_manager(std::string_view state);
+void notify_service_manager(std::string_view state);
 
 }  // namespace dogfs::tool

@@ -1,6 +1,6 @@
 #include "tools/dogfs/session/group_session.h"
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/namespace/api/slots.h"
 
 namespace dogfs::tool {

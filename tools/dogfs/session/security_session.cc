@@ -1,6 +1,6 @@
 #include "tools/dogfs/session/security_session.h"
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "net/system_secrets.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -63,7 +63,7 @@ Task<Result<trust::State>> wait_for_authority(Env& env, nodes::SecurityAdmin& ad
 std::shared_ptr<trust::Trust> first_contact() {
   crypto::Key seed{};
   net::system_secrets().fill(seed);
-  return trust::Trust::of_first_contact(seed);
+  return trust::Trust::for_first_contact(seed);
 }
 
 Result<std::filesystem::path> save_login(const Profile& profile) {

@@ -25,16 +25,16 @@ std::string read_local_acl(auto get, auto file) {
   return value;
 }
 
-void narrow_group_bits(CarriedAttributes& attributes, uint32_t rights) {
+void narrow_group_bits(PreservedAttributes& attributes, uint32_t rights) {
   if (!attributes.mode) return;
   attributes.mask_only_bits = static_cast<uint16_t>(*attributes.mode & S_IRWXG & ~(rights << 3));
   *attributes.mode ^= attributes.mask_only_bits;
 }
 
 // The ACL has the layout of <linux/posix_acl_xattr.h>.
-CarriedAttributes carried_under_acl(const struct stat& status, std::string_view acl) {
-  CarriedAttributes out{.mode = static_cast<uint16_t>(status.st_mode & 07777),
-                        .modified = to_wall_time(status.st_mtim)};
+PreservedAttributes carried_under_acl(const struct stat& status, std::string_view acl) {
+  PreservedAttributes out{.mode = static_cast<uint16_t>(status.st_mode & 07777),
+                          .modified = to_wall_time(status.st_mtim)};
   Decoder in(acl);
   std::ignore = in.u32();  // the version
   while (in.ok() && !in.at_end()) {
@@ -48,18 +48,18 @@ CarriedAttributes carried_under_acl(const struct stat& status, std::string_view 
 
 }  // namespace
 
-CarriedAttributes carried_attributes(const metadata::Attributes& remote) {
-  CarriedAttributes out{.mode = remote.inode.mode, .modified = remote.modified};
+PreservedAttributes preserved_attributes(const metadata::Attributes& remote) {
+  PreservedAttributes out{.mode = remote.inode.mode, .modified = remote.modified};
   for (const metadata::AclEntry& entry : remote.inode.protection.acl.entries)
     if (entry.tag == metadata::AclTag::kOwningGroup) narrow_group_bits(out, entry.rights);
   return out;
 }
 
-CarriedAttributes carried_attributes(const struct stat& status, const std::string& path) {
+PreservedAttributes preserved_attributes(const struct stat& status, const std::string& path) {
   return carried_under_acl(status, read_local_acl(::getxattr, path.c_str()));
 }
 
-CarriedAttributes carried_attributes(const struct stat& status, int fd) {
+PreservedAttributes preserved_attributes(const struct stat& status, int fd) {
   return carried_under_acl(status, read_local_acl(::fgetxattr, fd));
 }
 

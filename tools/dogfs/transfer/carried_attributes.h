@@ -12,9 +12,9 @@
 
 namespace dogfs::tool {
 
-CarriedAttributes carried_attributes(const metadata::Attributes& remote);
-CarriedAttributes carried_attributes(const struct stat& status, const std::string& path);
-CarriedAttributes carried_attributes(const struct stat& status, int fd);
+PreservedAttributes preserved_attributes(const metadata::Attributes& remote);
+PreservedAttributes preserved_attributes(const struct stat& status, const std::string& path);
+PreservedAttributes preserved_attributes(const struct stat& status, int fd);
 
 // Gives the open file the ACL of the local file that it will replace, or none.
 Result<void> take_local_acl(const std::string& replaced, int fd);

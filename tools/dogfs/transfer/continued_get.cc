@@ -56,7 +56,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
                                      fmt::format("{:x}-{}", version.file.value, version.changes)));
   sink->limit(throttle);
   const KeptPart kept(output, *sink);
-  CO_TRY_VOID(sink->carry(carried_attributes(attributes)));
+  CO_TRY_VOID(sink->carry(preserved_attributes(attributes)));
   const uint64_t length = attributes.length;
   nodes::GetOptions options;
   options.offset = sink->begins_at();

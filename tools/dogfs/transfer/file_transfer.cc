@@ -10,7 +10,7 @@ namespace dogfs::tool {
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
   // Digests, parts, the lock and the id of a version are those of the old bytes.
   std::erase_if(old.labels, [](const metadata::Label& label) {
-    return metadata::speaks_of_content(label) || metadata::is_lock_label(label) ||
+    return metadata::describes_content(label) || metadata::is_lock_label(label) ||
            label.name == metadata::kVersionLabel || label.name == metadata::kPartsLabel ||
            label.name == metadata::kUploadLabel;
   });
@@ -19,12 +19,14 @@ metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
   return old;
 }
 
-Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
-                                      Before before, nodes::PutOptions options) {
+Task<Result<nodes::PutOptions>> put_options_for(nodes::Client& client, LocalSource& source,
+                                                std::string path, PreviousFile before,
+                                                nodes::PutOptions options) {
   options.attributes.mode = source.attributes().mode;
   options.modified = source.attributes().modified;
-  if (before == Before::kReplaced && !options.attributes.mode) options.attributes.mode = kModeAsNew;
-  if (before != Before::kKept) co_return options;
+  if (before == PreviousFile::kReplaced && !options.attributes.mode)
+    options.attributes.mode = kModeAsNew;
+  if (before != PreviousFile::kKept) co_return options;
   auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
@@ -35,9 +37,9 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
 }
 
 Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& source,
-                                        std::string path, Before before,
+                                        std::string path, PreviousFile before,
                                         nodes::PutOptions options) {
-  CO_TRY(dressed, co_await dress(client, source, path, before, std::move(options)));
+  CO_TRY(dressed, co_await put_options_for(client, source, path, before, std::move(options)));
   auto stored = co_await client.put(path, source, dressed);
   // A cluster of version 1 supports no attributes, so retry without them.
   if (!stored && stored.error().is(Code::kUnsupported) && source.size() &&

@@ -17,7 +17,7 @@ inline constexpr uint16_t kModeAsNew = 0644;
 class LocalSource;
 
 // How a put treats the attributes of the file that it replaces.
-enum class Before {
+enum class PreviousFile {
   kKept,      // owner, group, mode and labels stay
   kReplaced,  // no attribute of the old file stays
   kNothing,   // no old file exists, so no stat is needed
@@ -28,11 +28,13 @@ metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
 // Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
 // for kNotFound.
-Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
-                                      Before before, nodes::PutOptions options);
+Task<Result<nodes::PutOptions>> put_options_for(nodes::Client& client, LocalSource& source,
+                                                std::string path, PreviousFile before,
+                                                nodes::PutOptions options);
 
 // Errors of Client::put, and of a stat.
 Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& source,
-                                        std::string path, Before before, nodes::PutOptions options);
+                                        std::string path, PreviousFile before,
+                                        nodes::PutOptions options);
 
 }  // namespace dogfs::tool

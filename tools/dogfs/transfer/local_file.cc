@@ -79,10 +79,10 @@ class LocalDescriptor {
   bool regular() const { return regular_; }
   bool never_blocks() const { return never_blocks_; }
   uint64_t size() const { return size_; }
-  CarriedAttributes attributes() const {
+  PreservedAttributes attributes() const {
     struct stat status{};
     if (!regular_ || ::fstat(fd_, &status) != 0) return {};
-    return carried_attributes(status, fd_);
+    return preserved_attributes(status, fd_);
   }
   // Whether the file's content changed since it was opened. A new name or mode does not count.
   bool was_written() const {
@@ -351,7 +351,7 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open_to_continue(Env& env, const s
 
 // Removes partial downloads of other versions of the file, unless a running download locks them.
 void LocalSink::remove_other_parts(const std::string& version) const {
-  const std::string begin = procedures::part_begin(path_.filename().string());
+  const std::string begin = procedures::partial_file_prefix(path_.filename().string());
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(parent_of(path_), error)) {
     const std::string name = entry.path().filename().string();
@@ -368,7 +368,7 @@ void LocalSink::remove_parts() const {
 }
 
 Result<void> LocalSink::open_partial(const std::string& version) {
-  const std::string begin = procedures::part_begin(path_.filename().string());
+  const std::string begin = procedures::partial_file_prefix(path_.filename().string());
   remove_other_parts(version);
   temporary_ = parent_of(path_) / (begin + version).append(procedures::kPartSuffix);
   kept_ = true;
@@ -420,7 +420,7 @@ Result<void> LocalSink::take_mode() {
   return {};
 }
 
-Result<void> LocalSink::carry(CarriedAttributes attributes) {
+Result<void> LocalSink::carry(PreservedAttributes attributes) {
   attributes_ = attributes;
   if (temporary_.empty() || replaces_ || !attributes.mode) return {};
   // The owner must be able to reopen a partial download to resume it.

@@ -33,7 +33,7 @@ class LocalSource final : public procedures::FileSource {
 
   // The size of a regular file when it was opened.
   std::optional<uint64_t> size() const override { return size_; }
-  const CarriedAttributes& attributes() const { return attributes_; }
+  const PreservedAttributes& attributes() const { return attributes_; }
   // kUnavailable at the end of a regular file that was changed since it was opened: the bytes read
   // may mix several versions.
   Task<Result<Buffer>> read(size_t max) override;
@@ -61,7 +61,7 @@ class LocalSource final : public procedures::FileSource {
   std::string path_;
   std::shared_ptr<const LocalDescriptor> file_;
   std::optional<uint64_t> size_;
-  CarriedAttributes attributes_;
+  PreservedAttributes attributes_;
   std::string state_;
   uint64_t at_ = 0;  // the position in a regular file, even if it is standard input
   bool may_grow_ = false;
@@ -98,7 +98,7 @@ class LocalSink final : public nodes::ByteSink {
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
   // Sets the file's attributes, except that a replaced file's mode stays. Call it before writing,
   // so that the temporary file is never more readable than the final file.
-  Result<void> carry(CarriedAttributes attributes);
+  Result<void> carry(PreservedAttributes attributes);
   // Syncs the written bytes, off the event loop: then commit() has little to wait for.
   Task<Result<void>> sync();
   // On success, the file and its name survive a power cut.
@@ -134,7 +134,7 @@ class LocalSink final : public nodes::ByteSink {
   std::filesystem::path temporary_;  // empty: none
   bool kept_ = false;                // keep the temporary file if the sink is not committed
   uint64_t begins_at_ = 0;
-  CarriedAttributes attributes_;
+  PreservedAttributes attributes_;
   bool replaces_ = false;  // the path names an existing file
   bool synced_ = false;
   std::shared_ptr<const LocalDescriptor> file_;

@@ -32,7 +32,7 @@ Result<TreeEntry> read_local_link(const std::string& path) {
 }
 
 Result<void> make_local_link(const std::string& path, const std::string& target,
-                             const CarriedAttributes& attributes) {
+                             const PreservedAttributes& attributes) {
   // mkostemp() generates an unused name.
   std::string temporary = std::filesystem::path(path).parent_path() / procedures::kTemporaryPrefix;
   temporary.append(procedures::kTemporaryLetters, 'X');

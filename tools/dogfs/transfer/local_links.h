@@ -18,7 +18,7 @@ bool is_local_link(const std::string& path);
 Result<TreeEntry> read_local_link(const std::string& path);
 // Replaces a file or a link in one step. The name outlasts a power cut after sync_directory().
 Result<void> make_local_link(const std::string& path, const std::string& target,
-                             const CarriedAttributes& attributes);
+                             const PreservedAttributes& attributes);
 
 // Whoever made a link in the cluster chose its target. So a command must not write through the
 // links that it has fetched, whichever way their paths are spelled.

@@ -12,7 +12,7 @@
 namespace dogfs::tool {
 namespace {
 
-bool is_there(const std::string& path) {
+bool local_path_exists(const std::string& path) {
   struct stat status{};
   return path == "-" || ::lstat(path.c_str(), &status) == 0;
 }
@@ -30,7 +30,7 @@ Result<std::vector<std::string>> expand(const std::string& pattern) {
 }  // namespace
 
 Result<void> check_local_path(const std::string& path) {
-  if (path.starts_with("dogfs:/") && !is_there("dogfs:"))
+  if (path.starts_with("dogfs:/") && !local_path_exists("dogfs:"))
     return fail(Code::kInvalid,
                 "{} is a path of the cluster, but a local path is needed here; to copy within "
                 "the cluster: dogfs cp",
@@ -45,7 +45,7 @@ Result<std::vector<std::string>> expand_local_paths(const std::vector<std::strin
   for (const std::string& path : typed) {
     const bool pattern = path.find_first_of("*?[") != std::string::npos;
     if (!pattern || path.contains(":/")) TRY_VOID(check_local_path(path));
-    if (is_there(path) || !pattern) {
+    if (local_path_exists(path) || !pattern) {
       paths.push_back(path);
       continue;
     }

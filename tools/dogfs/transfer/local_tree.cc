@@ -27,7 +27,8 @@ class Walk {
 
   Result<WalkedTree> run() {
     struct stat status{};
-    if (::stat(top_.c_str(), &status) == 0) found_.top = carried_attributes(status, top_.string());
+    if (::stat(top_.c_str(), &status) == 0)
+      found_.top = preserved_attributes(status, top_.string());
     std::vector<std::string> directories{""};
     while (!directories.empty()) {
       const std::string below = std::move(directories.back());
@@ -50,7 +51,7 @@ class Walk {
  private:
   // Adds an entry. Returns its relative path if it is a directory to descend into.
   std::optional<std::string> add(const std::string& below, const std::string& name) {
-    if (procedures::is_left_over(name)) return std::nullopt;
+    if (procedures::is_leftover_partial_file(name)) return std::nullopt;
     const std::string path = below.empty() ? name : below + "/" + name;
     const std::string full = (top_ / path).string();
     struct stat own{};
@@ -70,7 +71,7 @@ class Walk {
     found_.tree.push_back({.path = path,
                            .directory = directory,
                            .bytes = directory ? 0 : static_cast<uint64_t>(meant.st_size),
-                           .attributes = carried_attributes(meant, full)});
+                           .attributes = preserved_attributes(meant, full)});
     return directory && selection_.enters(path) ? std::optional(path) : std::nullopt;
   }
 

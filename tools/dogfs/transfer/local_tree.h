@@ -25,7 +25,7 @@ struct SpecialEntry {
 
 struct WalkedTree {
   Tree tree;
-  CarriedAttributes top;  // the attributes of the walked directory itself
+  PreservedAttributes top;  // the attributes of the walked directory itself
   std::vector<Error> unreadable;
   std::vector<SpecialEntry> special;
 };

@@ -15,7 +15,7 @@ namespace dogfs::tool {
 namespace {
 
 bool is_gone(const Error& error) {
-  if (error.is(Reason::kNoSnapshot)) return false;
+  if (error.is(ErrorReason::kNoSnapshot)) return false;
   return error.is(Code::kNotFound) || error.is(Code::kPrecondition);
 }
 

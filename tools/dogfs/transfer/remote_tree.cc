@@ -9,14 +9,15 @@
 namespace dogfs::tool {
 
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
-                                    Hidden hidden, std::optional<Selection> selection) {
+                                    HiddenParts hidden, std::optional<Selection> selection) {
   Tree tree;
   const auto add = [&](const std::string& path, const metadata::Attributes& attributes) {
-    if (hidden == Hidden::kSkipped && procedures::is_left_over(path.substr(path.rfind('/') + 1)))
+    if (hidden == HiddenParts::kSkipped &&
+        procedures::is_leftover_partial_file(path.substr(path.rfind('/') + 1)))
       return false;
     const bool is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     // A file that could not be measured counts as changed.
-    CarriedAttributes carried = carried_attributes(attributes);
+    PreservedAttributes carried = preserved_attributes(attributes);
     if (attributes.appending) carried.modified.reset();
     tree.push_back({.path = path,
                     .directory = is_directory,

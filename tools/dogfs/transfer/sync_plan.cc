@@ -8,7 +8,7 @@ namespace {
 // Timestamp resolutions in nanoseconds: NTFS, network file systems, exFAT, old file systems.
 constexpr std::array<int64_t, 4> kSteps{100, 1'000, 10'000'000, 1'000'000'000};
 
-bool is_cut_from(int64_t coarse, int64_t fine) {
+bool is_truncation_of(int64_t coarse, int64_t fine) {
   return std::ranges::any_of(kSteps, [&](int64_t step) {
     const int64_t rest = (fine % step + step) % step;
     return coarse == fine - rest;
@@ -91,7 +91,7 @@ class Planner {
       blocked_ = entry.path;
       return;
     }
-    plan_.in_the_way.push_back(there);
+    plan_.conflicting.push_back(there);
     removed_ = replaced_ = there.path;
     add(entry);
   }
@@ -101,20 +101,20 @@ class Planner {
   SyncPlan plan_;
   size_t next_ = 0;       // the next index in to_
   std::string removed_;   // the last removed path, which covers its subtree
-  std::string replaced_;  // the last path added to SyncPlan::in_the_way
+  std::string replaced_;  // the last path added to SyncPlan::conflicting
   std::string blocked_;   // the last path added to SyncPlan::blocked
 };
 
 }  // namespace
 
 bool is_same_time(WallTime a, WallTime b) {
-  return a == b || is_cut_from(a.nanoseconds, b.nanoseconds) ||
-         is_cut_from(b.nanoseconds, a.nanoseconds);
+  return a == b || is_truncation_of(a.nanoseconds, b.nanoseconds) ||
+         is_truncation_of(b.nanoseconds, a.nanoseconds);
 }
 
 size_t count_removals(const SyncPlan& plan, const Tree& to) {
   size_t count = 0;
-  for (const Tree* tops : {&plan.in_the_way, &plan.extra}) {
+  for (const Tree* tops : {&plan.conflicting, &plan.extra}) {
     for (const TreeEntry& top : *tops) {
       auto entry = std::ranges::lower_bound(to, top.path, in_tree_order, &TreeEntry::path);
       for (; entry != to.end() && (entry->path == top.path || is_below(entry->path, top.path));

@@ -21,8 +21,8 @@ struct SyncPlan {
   Tree directories;  // to be created, parents first
   Tree files;        // to be copied
   Tree compared;     // files of equal size, to be copied if their bytes differ
-  Tree in_the_way;   // to be removed: files that become directories, and vice versa
-  Tree instead;      // the replacement of each entry of `in_the_way`, in order, with its subtree
+  Tree conflicting;  // to be removed: files that become directories, and vice versa
+  Tree instead;      // the replacement of each entry of `conflicting`, in order, with its subtree
   Tree extra;        // to be removed, each with all that is in it
   Tree modes;        // entries on both sides whose mode is to be set, whether copied or not
   Tree blocked;      // type conflicts whose target may not be removed; skipped with their subtrees

@@ -54,7 +54,7 @@ class SyncedDirectories {
   std::map<std::filesystem::path, Result<void>> outcomes_;
 };
 
-std::vector<Result<void>> land_all(const Sinks& sinks) {
+std::vector<Result<void>> commit_all_downloads(const Sinks& sinks) {
   std::vector<Result<void>> results(sinks.size());
   std::atomic<size_t> next = 0;
   const auto work = [&] {
@@ -87,7 +87,7 @@ std::vector<Result<void>> make_all_links(const std::vector<FileCopy>& links) {
 
 }  // namespace
 
-Result<void> TakenPlaces::check(const std::string& to, const std::string& from) const {
+Result<void> UsedDestinations::check(const std::string& to, const std::string& from) const {
   const auto taken = taken_.find(to);
   if (taken == taken_.end() || taken->second == from) return {};
   return fail(Code::kExists, "will not overwrite {} with {}: this command has just made it from {}",
@@ -147,7 +147,7 @@ bool Transfers::may_go(const std::string& to, const std::string& from) {
   return may.has_value();
 }
 
-bool Transfers::gives_up() {
+bool Transfers::should_abort() {
   if (refused_in_a_row_ < kRefusedInARowMax) return false;
   ++totals_.not_tried;
   return true;
@@ -173,16 +173,16 @@ void Transfers::tell(std::string_view verb) {
 
 // --- To the cluster ---
 
-Task<> Transfers::put(std::vector<FileCopy> files, Before before, nodes::PutOptions options) {
+Task<> Transfers::put(std::vector<FileCopy> files, PreviousFile before, nodes::PutOptions options) {
   std::erase_if(files, [&](const FileCopy& file) { return !may_go(file.path, file.local); });
   begin(files);
   const size_t at_once = std::min(kFilesAtOnce * context_.client.groups(), kPutsAtOnceMax);
-  co_await perform_all(context_.env, at_once, files.size(),
-                       [&](size_t i) { return put_one(files[i], before, options); });
+  co_await run_concurrently(context_.env, at_once, files.size(),
+                            [&](size_t i) { return put_one(files[i], before, options); });
 }
 
-Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions options) {
-  if (gives_up()) co_return;
+Task<> Transfers::put_one(FileCopy file, PreviousFile before, nodes::PutOptions options) {
+  if (should_abort()) co_return;
   const uint64_t memory = std::min(file.bytes, kPutBytesMax);
   co_await memory_.take(memory);
   auto work =
@@ -196,7 +196,7 @@ Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions option
   if (options_.verbose) context_.output.line("stored " + printable(file.path));
 }
 
-Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
+Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, PreviousFile before,
                                             nodes::PutOptions options) {
   if (!file.in_tree) CO_TRY_VOID(check_not_special(file.local));
   CO_TRY(source, LocalSource::open(context_.env, file.local));
@@ -229,9 +229,9 @@ Task<> Transfers::get(std::vector<FileCopy> files) {
   begin(files);
   const auto is_file = [](const FileCopy& file) { return file.target.empty(); };
   const auto links = std::ranges::partition(files, is_file);
-  co_await perform_all(context_.env, kFilesAtOnce, files.size() - links.size(),
-                       [&](size_t i) { return get_one(files[i]); });
-  co_await land();
+  co_await run_concurrently(context_.env, kFilesAtOnce, files.size() - links.size(),
+                            [&](size_t i) { return get_one(files[i]); });
+  co_await commit_downloads();
   if (!links.empty()) co_await get_links(std::vector(links.begin(), links.end()));
 }
 
@@ -253,7 +253,7 @@ Task<> Transfers::get_links(std::vector<FileCopy> links) {
 }
 
 Task<> Transfers::get_one(FileCopy file) {
-  if (gives_up()) co_return;
+  if (should_abort()) co_return;
   const uint64_t memory = std::min(file.bytes, kGetBytesMax);
   co_await memory_.take(memory);
   auto sink = co_await get_bytes(file);
@@ -266,7 +266,7 @@ Task<> Transfers::get_one(FileCopy file) {
     if (landing_)
       co_await landed_.wait();
     else
-      co_await land();
+      co_await commit_downloads();
   }
 }
 
@@ -285,7 +285,7 @@ Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
   co_return std::move(sink);
 }
 
-Task<> Transfers::land() {
+Task<> Transfers::commit_downloads() {
   auto arrived = std::exchange(arrived_, {});
   if (arrived.empty()) co_return;
   landing_ = true;
@@ -296,7 +296,8 @@ Task<> Transfers::land() {
     files.push_back(std::move(file));
     sinks->push_back(std::move(sink));
   }
-  const auto results = co_await offload(context_.env, 0, [sinks] { return land_all(*sinks); });
+  const auto results =
+      co_await offload(context_.env, 0, [sinks] { return commit_all_downloads(*sinks); });
   landing_ = false;
   landed_.notify();
   for (size_t i = 0; i < results.size(); ++i) {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/error.h"
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
 #include "tools/dogfs/cli/context.h"
@@ -27,10 +27,10 @@ class LocalSink;
 
 struct FileCopy {
   std::string local;
-  std::string path;              // in the cluster
-  uint64_t bytes = 0;            // the file's size when it was last listed
-  CarriedAttributes attributes;  // for a get: the attributes of the file in the cluster
-  bool in_tree = false;          // found by a walk, so a link at `local` is not written through
+  std::string path;                // in the cluster
+  uint64_t bytes = 0;              // the file's size when it was last listed
+  PreservedAttributes attributes;  // for a get: the attributes of the file in the cluster
+  bool in_tree = false;            // found by a walk, so a link at `local` is not written through
   std::string target = {};  // not empty: a symbolic link is copied, with the time of `attributes`
 };
 
@@ -51,7 +51,7 @@ struct TransferOptions {
 
 // The destinations that one command has written, with their sources. If two sources have the same
 // destination, only the first is copied, as with cp and mv. Directories may be merged.
-class TakenPlaces {
+class UsedDestinations {
  public:
   // Fails with kExists if another source was already copied to `to`.
   Result<void> check(const std::string& to, const std::string& from) const;
@@ -66,7 +66,7 @@ class Transfers {
   Transfers(const Context& context, const TransferOptions& options);
   ~Transfers();
 
-  Task<> put(std::vector<FileCopy> files, Before before, nodes::PutOptions options);
+  Task<> put(std::vector<FileCopy> files, PreviousFile before, nodes::PutOptions options);
   // On return, each fetched file and its name are durable. Links are made after all files.
   Task<> get(std::vector<FileCopy> files);
 
@@ -86,20 +86,20 @@ class Transfers {
   void tell(std::string_view verb);
 
  private:
-  Task<> put_one(FileCopy file, Before before, nodes::PutOptions options);
-  Task<Result<uint64_t>> put_bytes(FileCopy file, Before before, nodes::PutOptions options);
+  Task<> put_one(FileCopy file, PreviousFile before, nodes::PutOptions options);
+  Task<Result<uint64_t>> put_bytes(FileCopy file, PreviousFile before, nodes::PutOptions options);
   Task<Result<uint64_t>> put_link(FileCopy link, bool overwrite);
   Task<> get_links(std::vector<FileCopy> links);
   Task<> get_one(FileCopy file);
   Task<Result<std::unique_ptr<LocalSink>>> get_bytes(FileCopy file);
-  Task<> land();
+  Task<> commit_downloads();
   void done(uint64_t bytes);
-  bool gives_up();
+  bool should_abort();
   void begin(const std::vector<FileCopy>& files);
   bool may_go(const std::string& to, const std::string& from);
 
   // A file that has been downloaded, but is not durable yet.
-  struct Arrived {
+  struct PendingDownload {
     FileCopy file;
     std::unique_ptr<LocalSink> sink;
   };
@@ -107,12 +107,12 @@ class Transfers {
   const Context context_;
   const TransferOptions options_;
   Throttle throttle_;
-  TakenPlaces places_;  // used only with several sources
+  UsedDestinations places_;  // used only with several sources
   FetchedLinks fetched_links_;
-  Budget memory_;
+  ByteBudget memory_;
   std::unique_ptr<Progress> progress_;
   WritableDirectories writable_;  // outlives arrived_, whose temporary files are removed there
-  std::vector<Arrived> arrived_;
+  std::vector<PendingDownload> arrived_;
   bool landing_ = false;  // downloaded files are being synced and committed
   Event landed_;
   TransferTotals totals_;

@@ -16,11 +16,11 @@
 namespace dogfs::tool {
 
 // The attributes that are copied with a file's bytes; absent if unknown.
-struct CarriedAttributes {
+struct PreservedAttributes {
   std::optional<uint16_t> mode;  // 12 bits
   std::optional<WallTime> modified;
   uint16_t mask_only_bits = 0;  // group bits that an ACL's mask has, but its owning group lacks
-  bool operator==(const CarriedAttributes&) const = default;
+  bool operator==(const PreservedAttributes&) const = default;
 };
 
 // Whether a copy keeps symbolic links as links. If not, it follows local links to files, and leaves
@@ -31,7 +31,7 @@ struct TreeEntry {
   std::string path;  // relative to the tree's top, as in "a/b"
   bool directory = false;
   uint64_t bytes = 0;  // the size of a file
-  CarriedAttributes attributes;
+  PreservedAttributes attributes;
   bool kept = false;  // the entry, or an entry below it, must not be removed
   metadata::FileType type = metadata::FileType::kRegular;
   std::string target = {};  // the target of a symbolic link

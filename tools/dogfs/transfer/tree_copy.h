@@ -19,7 +19,7 @@ namespace dogfs::tool {
 // made if need be. Existing files stay, or are replaced by files of the same name. kNotFound,
 // kDenied: the local directory; errors of creating `path`.
 Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
-                            PathFilter filter, Before before, nodes::PutOptions options);
+                            PathFilter filter, PreviousFile before, nodes::PutOptions options);
 // Like put_tree(), but from the cluster to this machine.
 Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local,
                             PathFilter filter);
@@ -35,18 +35,18 @@ Tree fetchable_entries(Transfers& transfers, Tree tree, const Selection& selecti
 // if it is created; `directories` lists parents first. Returns true if `path` was just created, and
 // so was empty.
 Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,
-                                           CarriedAttributes top, Tree directories);
+                                           PreservedAttributes top, Tree directories);
 // Returns the created directories. Call finish_local_directories() once their files are written.
 Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string local,
-                                          CarriedAttributes top, Tree directories);
+                                          PreservedAttributes top, Tree directories);
 Tree directories_of(const Tree& tree);
 // The files of a tree, with their places on both sides.
 std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
                                 const std::string& path);
 
 // The attributes for a copy of this cluster directory; none for the root, which no user created.
-Task<Result<CarriedAttributes>> top_attributes(nodes::Client& client, std::string path);
+Task<Result<PreservedAttributes>> top_attributes(nodes::Client& client, std::string path);
 
-std::string below_local(const std::string& directory, const std::string& path);
+std::string local_path_below(const std::string& directory, const std::string& path);
 
 }  // namespace dogfs::tool

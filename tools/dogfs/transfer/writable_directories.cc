@@ -13,7 +13,7 @@
 namespace dogfs::tool {
 namespace {
 
-bool is_read_only(const CarriedAttributes& attributes) {
+bool is_read_only(const PreservedAttributes& attributes) {
   return attributes.mode && (*attributes.mode & S_IWUSR) == 0;
 }
 
@@ -23,7 +23,7 @@ bool can_be_unlocked(const struct stat& status) {
 
 }  // namespace
 
-Result<void> check_writable_place(const std::string& top, const CarriedAttributes& original,
+Result<void> check_writable_place(const std::string& top, const PreservedAttributes& original,
                                   const std::string& path) {
   namespace fs = std::filesystem;
   // The nearest directory that exists: the others would be made in it.
@@ -41,7 +41,7 @@ Result<void> check_writable_place(const std::string& top, const CarriedAttribute
   return fail_errno(failure, (fs::path(top) / path).string());
 }
 
-void WritableDirectories::unlock(const std::string& top, const CarriedAttributes& original,
+void WritableDirectories::unlock(const std::string& top, const PreservedAttributes& original,
                                  const Tree& tree) {
   if (is_read_only(original)) add(top);
   for (const TreeEntry& entry : tree)

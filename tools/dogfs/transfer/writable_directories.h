@@ -24,7 +24,7 @@ class WritableDirectories {
   // Unlocks `top` if its original is read-only, and below it the directories that are read-only in
   // `tree`. If the original of `top` is writable, the user has protected `top`, and it stays so. A
   // path that is missing, no directory or another user's is left alone: writing there says why.
-  void unlock(const std::string& top, const CarriedAttributes& original, const Tree& tree);
+  void unlock(const std::string& top, const PreservedAttributes& original, const Tree& tree);
   void restore();
 
  private:
@@ -40,7 +40,7 @@ class WritableDirectories {
 
 // For a dry run: the error of making or removing `path` below `top`, after unlock() with the local
 // tree. Changes nothing.
-Result<void> check_writable_place(const std::string& top, const CarriedAttributes& original,
+Result<void> check_writable_place(const std::string& top, const PreservedAttributes& original,
                                   const std::string& path);
 
 }  // namespace dogfs::tool

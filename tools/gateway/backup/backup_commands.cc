@@ -52,7 +52,7 @@ Result<metadata::KeepRules> backups_to_keep(const std::string& rules) {
   return metadata::parse_keep_rules(rules == "all" ? "" : rules);
 }
 
-void print_pruned(Output& output, const backup::Pruned& pruned, bool dry_run) {
+void print_pruned(Output& output, const backup::PruneSummary& pruned, bool dry_run) {
   output.object({{"removed", pruned.removed},
                  {"kept", pruned.kept},
                  {"freed_bytes", pruned.freed_bytes},
@@ -82,7 +82,7 @@ Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRe
   co_return Result<void>();
 }
 
-void print_backed_up(Output& output, const backup::BackedUp& done) {
+void print_backed_up(Output& output, const backup::BackupSummary& done) {
   const backup::Manifest& manifest = done.manifest;
   nlohmann::json summary = backup_json(manifest);
   summary.update({{"data_bytes_sent", done.data_sent}, {"metadata_bytes_sent", done.records_sent}});
@@ -96,8 +96,10 @@ void print_backed_up(Output& output, const backup::BackedUp& done) {
 Task<Result<void>> store_backup(StoreSession& session, Context context, BackupRequest request) {
   backup::RotationOptions options{
       .backup = {request.path, request.read_all, session.observer(), session.address()},
-      .on_backup = [&](const backup::BackedUp& done) { print_backed_up(context.output, done); },
-      .on_prune = [&](const backup::Pruned& done) { print_pruned(context.output, done, false); }};
+      .on_backup =
+          [&](const backup::BackupSummary& done) { print_backed_up(context.output, done); },
+      .on_prune =
+          [&](const backup::PruneSummary& done) { print_pruned(context.output, done, false); }};
   if (request.keep) {
     CO_TRY(keep, backups_to_keep(*request.keep));
     options.keep = std::move(keep);
@@ -189,7 +191,7 @@ Task<Result<void>> verify_backups(StoreSession& session, Output& output, BackupR
     co_return fail(Code::kNotFound,
                    "the store has no backups: no run has finished, or they were removed");
   output.line(fmt::format("{} {} intact{}", counted(found.backups, "backup"),
-                          agreeing(found.backups, "is", "are"),
+                          singular_or_plural(found.backups, "is", "are"),
                           request.quick ? "; the data were not read" : ""));
   co_return Result<void>();
 }

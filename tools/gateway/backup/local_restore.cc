@@ -68,7 +68,7 @@ class LocalRestore {
         crew_(repository.env(), options.observer),
         attributes_([this](const std::string& text) { note_once(text); }) {}
 
-  Task<Result<backup::Restored>> run(backup::Selection selection) {
+  Task<Result<backup::RestoreSummary>> run(backup::RestoreSelection selection) {
     std::error_code ignored;  // opening it says why
     const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
     CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
@@ -132,7 +132,7 @@ class LocalRestore {
 
   Task<Result<void>> fill(int directory, std::string path, Record record) {
     backup::SavedEntries entries(repository_, record.blobs);
-    co_return co_await crew_.together(
+    co_return co_await crew_.run_with_jobs(
         [&](Nursery& children) { return start_entries(children, directory, path, entries); });
   }
 
@@ -278,21 +278,21 @@ class LocalRestore {
 
   backup::Repository& repository_;
   const LocalRestoreOptions& options_;
-  backup::Crew crew_;
+  backup::JobPool crew_;
   LocalAttributes attributes_;
   std::map<uint64_t, LocalFirstName> first_names_;
   std::set<std::string> notes_;
   std::vector<metadata::EntryImage> saved_parents_;
   std::vector<metadata::EntryImage> present_parents_;
   bool skips_users_ = false;
-  backup::Restored counts_;
+  backup::RestoreSummary counts_;
 };
 
 }  // namespace
 
-Task<Result<backup::Restored>> restore_locally(backup::Repository& repository,
-                                               backup::Selection selection,
-                                               LocalRestoreOptions options) {
+Task<Result<backup::RestoreSummary>> restore_locally(backup::Repository& repository,
+                                                     backup::RestoreSelection selection,
+                                                     LocalRestoreOptions options) {
   LocalRestore run(repository, options);
   co_return co_await run.run(selection);
 }

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "nodes/backup/crew.h"
-#include "nodes/backup/restore/selection.h"
+#include "nodes/backup/job_pool.h"
+#include "nodes/backup/restore/restore_selection.h"
 #include "nodes/client/procedures/restoring/restore_report.h"
 
 namespace dogfs::tool {
@@ -15,13 +15,13 @@ struct LocalRestoreOptions {
   std::string directory;  // gets the entries of a tree, or a single file; it is made if missing
   bool versions = false;  // noncurrent versions go to .dogfs-versions/ID/ of their directory
   bool settings = false;  // existing directories get their saved modes, also wider modes
-  backup::Observer observer = {};
+  backup::ProgressObserver observer = {};
   procedures::RestoreReport report = {};
 };
 
 // A file that fails is reported to the observer, and is no error.
-Task<Result<backup::Restored>> restore_locally(backup::Repository& repository,
-                                               backup::Selection selection,
-                                               LocalRestoreOptions options);
+Task<Result<backup::RestoreSummary>> restore_locally(backup::Repository& repository,
+                                                     backup::RestoreSelection selection,
+                                                     LocalRestoreOptions options);
 
 }  // namespace dogfs::tool

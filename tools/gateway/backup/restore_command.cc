@@ -65,8 +65,8 @@ Result<nodes::AccessKey> root_key_for_restore(const std::string& file, ClusterId
   return nodes::AccessKey{root.key.id, root.key.secret};
 }
 
-Task<Result<backup::Selection>> select_for_restore(StoreSession& session,
-                                                   BackupRestoreRequest request) {
+Task<Result<backup::RestoreSelection>> select_for_restore(StoreSession& session,
+                                                          BackupRestoreRequest request) {
   CO_TRY(path, request.path ? remote_path(*request.path) : "");
   co_return co_await backup::select(session.repository(), request.number, path);
 }
@@ -76,8 +76,8 @@ uint64_t age_of_backup(const backup::Manifest& manifest, WallTime now) {
 }
 
 Result<void> report_restore(Env& env, Output& output, const RestorePrinter& printer,
-                            const backup::Selection& from, const backup::Restored& done,
-                            bool dry_run) {
+                            const backup::RestoreSelection& from,
+                            const backup::RestoreSummary& done, bool dry_run) {
   const backup::Manifest& manifest = from.manifest;
   const uint64_t age = age_of_backup(manifest, env.wall_now());
   nlohmann::json summary{{"backup", manifest.number}, {"taken", utc(manifest.taken)},
@@ -112,7 +112,7 @@ Task<Result<void>> restore_into_directory(StoreSession& session, Output& output,
 
 // A backup is one interval old when the next is due, and the next may take as long again.
 Result<void> check_standby_is_current(const BackupRestoreRequest& request,
-                                      const backup::Selection& from, WallTime now) {
+                                      const backup::RestoreSelection& from, WallTime now) {
   if (!request.mirror || request.number) return {};
   const uint64_t age = age_of_backup(from.manifest, now);
   const uint64_t every = parse_age(request.every, 'h').value_or(0);

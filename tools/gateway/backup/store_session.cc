@@ -35,10 +35,10 @@ Result<crypto::Key> read_backup_key(const StoreRequest& request) {
     return fail(Code::kInvalid,
                 "give --key-file or DOGFS_BACKUP_KEY_FILE; to make a key: dogfs backup key FILE");
   TRY(bytes, read_small_file(file));
-  const auto lines = saved_lines(bytes);
+  const auto lines = parse_text_lines(bytes);
   if (!lines) return fail(lines.error().in(file));
   std::string text;  // a key from paper comes in groups and lines
-  for (const SavedLine& line : *lines) text += saved_value(without_comment(line.text));
+  for (const NumberedLine& line : *lines) text += trim_secret_value(without_comment(line.text));
   std::erase_if(text, [](char c) { return c == ' ' || c == '\t'; });
   if (const auto key = crypto::key_from(crypto::from_hex(text).value_or(""))) return *key;
   return fail(Code::kInvalid, "{} holds no backup key, which has 64 hexadecimal digits", file);
@@ -120,7 +120,7 @@ void StoreSession::advance(uint64_t bytes) {
                            total_ ? " of " + size_in_words(*total_) : ""));
 }
 
-backup::Observer StoreSession::observer() {
+backup::ProgressObserver StoreSession::observer() {
   return {.expects = [this](uint64_t bytes) { total_ = bytes; },
           .advances = [this](uint64_t bytes) { advance(bytes); },
           .fails = [this](const Error& error) { output_.error(error); }};

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/progress.h"
@@ -40,7 +40,7 @@ class StoreSession {
   ~StoreSession();
 
   backup::Repository& repository() { return *repository_; }
-  backup::Observer observer();
+  backup::ProgressObserver observer();
   // Null for a local directory.
   backup::S3Store* bucket() { return bucket_; }
   // "HOST:PORT/BUCKET/PREFIX" or an absolute path, however the user has spelled the store.

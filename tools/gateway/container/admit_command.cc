@@ -14,13 +14,13 @@
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
-#include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/master_key/master_key_location.h"
 #include "tools/dogfs/server/admission_file.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/security_session.h"
 #include "tools/gateway/container/container_commands.h"
-#include "tools/gateway/container/patience.h"
 #include "tools/gateway/container/recovery_store.h"
+#include "tools/gateway/container/retry_pause.h"
 #include "tools/gateway/container/root_profile.h"
 #include "tools/gateway/container/short_exchange.h"
 
@@ -52,7 +52,7 @@ struct ServerVolume {
   // The recovery file stays here until the store has it, too.
   std::string pending_file() const { return path + "/admission.pending"; }
   bool is_member() const { return has_certificate(path + "/server"); }
-  bool needs_token() const { return !is_member() && !admits_to_create(admission_file()); }
+  bool needs_token() const { return !is_member() && !may_create_cluster(admission_file()); }
 };
 
 Result<std::vector<ServerVolume>> volumes_to_admit(const AdmitRequest& request) {
@@ -80,10 +80,10 @@ Result<std::vector<ServerVolume>> volumes_to_admit(const AdmitRequest& request) 
   return volumes;
 }
 
-class Admitter {
+class ServerAdmitter {
  public:
-  Admitter(Context context, AdmitRequest request, ClusterTarget target,
-           std::vector<ServerVolume> volumes)
+  ServerAdmitter(Context context, AdmitRequest request, ClusterTarget target,
+                 std::vector<ServerVolume> volumes)
       : env_(context.env),
         client_(context.client),
         output_(context.output),
@@ -96,7 +96,7 @@ class Admitter {
       CO_TRY_VOID(co_await admit_first(volumes_.front()));
     // The names have to be imported before other servers join.
     if (request_.restore) co_return Result<void>();
-    for (Patience patience(env_, output_); has_work();) {
+    for (RetryPause patience(env_, output_); has_work();) {
       CO_TRY(profile, root_profile(request_.root_key, target_.metadata));
       CO_TRY(trust, trust_of(profile));
       if (env_.trust() == nullptr) env_.set_trust(std::move(trust));
@@ -166,7 +166,7 @@ class Admitter {
       if (volume.is_member() && (!request_.restore || volume.role == trust::Role::kMetadata))
         left = volume.path;
     for (const Address& address : target_.metadata)
-      if (left.empty() && co_await takes_connections(env_, address)) left = address.to_string();
+      if (left.empty() && co_await accepts_connections(env_, address)) left = address.to_string();
     if (left.empty()) co_return Result<void>();
     co_return fail(
         Code::kExists, "no cluster is created, because {} belongs to a cluster; {}", left,
@@ -209,7 +209,7 @@ class Admitter {
   // file, since Prometheus runs as a user of its own; only its container mounts that volume.
   Task<Result<void>> add_metrics_key(Profile root, trust::RootKeys trusted) {
     nodes::Users users(env_, client_, root.credentials.secret, root.credentials.access_key);
-    users.secrets().assume(trusted);
+    users.secrets().assume_root_keys(trusted);
     if (const auto added = co_await users.add_user(kMetricsUser, "");
         !added && !added.error().is(Code::kExists))
       co_return fail(added.error());
@@ -234,7 +234,7 @@ class Admitter {
 
 Task<Result<void>> admit_servers(Context context, AdmitRequest request, ClusterTarget target) {
   CO_TRY(volumes, volumes_to_admit(request));
-  Admitter admitter(context, std::move(request), std::move(target), std::move(volumes));
+  ServerAdmitter admitter(context, std::move(request), std::move(target), std::move(volumes));
   co_return co_await admitter.run();
 }
 

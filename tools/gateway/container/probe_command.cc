@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
@@ -36,7 +36,7 @@ struct ProbeRequest {
 
 Task<Result<void>> probe_gateway(Env& env, Address address, bool https, bool live) {
   if (https) {
-    if (co_await takes_connections(env, address)) co_return Result<void>();
+    if (co_await accepts_connections(env, address)) co_return Result<void>();
     co_return fail(Code::kUnavailable, "no gateway listens on {}", address.to_string());
   }
   CO_TRY(answer,

@@ -19,7 +19,7 @@
 #include "tools/dogfs/session/group_session.h"
 #include "tools/gateway/container/container_commands.h"
 #include "tools/gateway/container/kubernetes_api.h"
-#include "tools/gateway/container/patience.h"
+#include "tools/gateway/container/retry_pause.h"
 #include "tools/gateway/container/root_profile.h"
 
 namespace dogfs::tool {
@@ -100,14 +100,14 @@ Result<void> check_settled(const RolledSet& set) {
   return {};
 }
 
-class Roller {
+class RollingRestart {
  public:
-  Roller(Context context, nodes::GroupAdmin& admin, RollRequest request)
+  RollingRestart(Context context, nodes::GroupAdmin& admin, RollRequest request)
       : context_(context), admin_(admin), request_(std::move(request)) {}
 
   Task<Result<void>> run() {
     for (;;) {
-      Patience patience(context_.env, context_.output);
+      RetryPause patience(context_.env, context_.output);
       auto replaced = co_await replace_next();
       for (; !replaced && !replaced.error().is(Code::kInvalid); replaced = co_await replace_next())
         co_await patience.pause(replaced.error());
@@ -196,7 +196,7 @@ class Roller {
 };
 
 Task<Result<void>> roll_pods(Context context, nodes::GroupAdmin& admin, RollRequest request) {
-  Roller roller(context, admin, std::move(request));
+  RollingRestart roller(context, admin, std::move(request));
   co_return co_await roller.run();
 }
 

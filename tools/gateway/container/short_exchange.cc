@@ -7,7 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/rpc/waits.h"
-#include "nodes/gateway/http/patient_stream.h"
+#include "nodes/gateway/http/idle_timeout_stream.h"
 
 namespace dogfs::tool {
 namespace {
@@ -30,7 +30,7 @@ Task<Result<ShortAnswer>> send_and_read(Env& env, net::TlsClient* tls, ShortRequ
   constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
   CO_TRY(connection, co_await nodes::connect_patiently(env, request.server, kShortExchangeLimit));
   if (tls != nullptr) connection = tls->secure(std::move(connection));
-  nodes::PatientStream stream(env, connection, kShortExchangeLimit);
+  nodes::IdleTimeoutStream stream(env, connection, kShortExchangeLimit);
   const Error silent{Code::kUnavailable,
                      fmt::format("it was silent for {} s", kShortExchangeLimit / 1s)};
   const std::string text =
@@ -64,7 +64,7 @@ Task<Result<ShortAnswer>> exchange_once(Env& env, net::TlsClient* tls, ShortRequ
                  answer.error().message);
 }
 
-Task<bool> takes_connections(Env& env, Address address) {
+Task<bool> accepts_connections(Env& env, Address address) {
   const auto stream = co_await nodes::connect_patiently(env, std::move(address), kKnockLimit);
   co_return stream.has_value();
 }

@@ -27,6 +27,6 @@ struct ShortAnswer {
 Task<Result<ShortAnswer>> exchange_once(Env& env, net::TlsClient* tls, ShortRequest request);
 
 // Whether a process takes connections at this address.
-Task<bool> takes_connections(Env& env, Address address);
+Task<bool> accepts_connections(Env& env, Address address);
 
 }  // namespace dogfs::tool

@@ -36,7 +36,7 @@ std::string ini_section_name(std::string_view line) {
   const size_t blank = name.find_first_of(" \t");
   if (blank == name.npos) return std::string(name);
   return fmt::format("{} {}", name.substr(0, blank),
-                     saved_value(without_padding(name.substr(blank))));
+                     trim_secret_value(without_padding(name.substr(blank))));
 }
 
 // A key without a value opens a group of the keys that are indented further.
@@ -58,7 +58,7 @@ IniSections parse_aws_ini(std::string_view text) {
     if (indent <= group_indent) group.clear();
     const std::string key = http::lower_case(without_padding(line.substr(0, sign)));
     const std::string_view value = without_padding(line.substr(sign + 1));
-    sections[section][group + key] = key == "credential_process" ? value : saved_value(value);
+    sections[section][group + key] = key == "credential_process" ? value : trim_secret_value(value);
     if (!value.empty() || !group.empty()) continue;
     group = key + '.';
     group_indent = indent;

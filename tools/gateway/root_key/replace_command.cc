@@ -22,7 +22,7 @@ Result<std::shared_ptr<trust::Trust>> trust_of_metadata_server(const std::string
   if (!credentials.cluster_secret)
     return fail(Code::kInvalid, "{} is not the data directory of a metadata server", directory);
   auto trust = trust::Trust::of_server(std::move(credentials));
-  trust->heard_of(trust::Mode::kAllow, false);
+  trust->note_cluster_mode(trust::Mode::kAllow, false);
   return trust;
 }
 
@@ -178,7 +178,7 @@ Task<Result<void>> RootKeyReplacement::check_present_key(RootKeySession session)
     co_return Result<void>();
   }
   nodes::SecretStore secrets(session.env, session.client, access_key_of(present_->root.key));
-  CO_TRY(found, co_await secrets.survey());
+  CO_TRY(found, co_await secrets.scan_secrets());
   co_return is_repeated() && found.readable > 0 ? Result<void>() : checked;
 }
 
@@ -220,7 +220,7 @@ Task<Result<void>> RootKeyReplacement::finish(Env& env, nodes::SecurityAdmin& ad
   std::optional<RecoveryFile> recovery;
   if (report_.authority) {
     CO_TRY_VOID(co_await wait_for_authority(env, admin));
-    CO_TRY(foundation, co_await admin.foundation());
+    CO_TRY(foundation, co_await admin.bootstrap_secrets());
     CO_TRY(keys, trust::root_keys_of(next_.key.id, next_.key.secret, foundation.fingerprint()));
     foundation.root_keys = std::move(keys);
     recovery = {.cluster = report_.cluster, .foundation = std::move(foundation), .root = next_.key};

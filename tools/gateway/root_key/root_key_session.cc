@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/env/both.h"
+#include "core/env/await_both.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 
@@ -123,7 +123,7 @@ Result<nodes::RootKeyReport> first_report(const ClusterTarget& target,
 }
 
 std::optional<Profile> root_profile(const ClusterTarget& target, const nodes::RootKeyReport& report,
-                                    const RootKey::Pair& key) {
+                                    const RootKey::KeyPair& key) {
   if (!report.authority) return std::nullopt;
   return Profile{.credentials = {.access_key = key.id,
                                  .secret = key.secret,

@@ -12,11 +12,11 @@
 
 namespace dogfs::tool {
 
-inline nodes::AccessKey access_key_of(const RootKey::Pair& key) { return {key.id, key.secret}; }
-inline crypto::Key identity_of(const RootKey::Pair& key) {
+inline nodes::AccessKey access_key_of(const RootKey::KeyPair& key) { return {key.id, key.secret}; }
+inline crypto::Key identity_of(const RootKey::KeyPair& key) {
   return trust::root_identity(key.id, key.secret);
 }
-inline RootKey::Pair key_in(const Profile& profile) {
+inline RootKey::KeyPair key_in(const Profile& profile) {
   return {profile.credentials.access_key, profile.credentials.secret};
 }
 
@@ -56,6 +56,6 @@ Result<nodes::RootKeyReport> first_report(const ClusterTarget& target,
                                           const std::vector<RootKey>& keys);
 // Returns nothing for an open cluster.
 std::optional<Profile> root_profile(const ClusterTarget& target, const nodes::RootKeyReport& report,
-                                    const RootKey::Pair& key);
+                                    const RootKey::KeyPair& key);
 
 }  // namespace dogfs::tool

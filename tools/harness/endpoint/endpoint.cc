@@ -130,7 +130,7 @@ void Endpoint::heal(Exchange& exchange) {
   real_origin_ = RealClock::now() - stage_->world.now().time_since_epoch();
 }
 
-void Endpoint::admit(Passage passage) {
+void Endpoint::admit(PendingExchange passage) {
   World& world = stage_->world;
   const bool announced = stage_->take_announcement(*host_);
   if (under_way_.empty()) {
@@ -171,11 +171,11 @@ void Endpoint::set_clocks(const Exchange& exchange) {
 
 void Endpoint::advance(std::vector<std::shared_ptr<Exchange>>& ended) {
   World& world = stage_->world;
-  const auto has_ended = [](const Passage& passage) { return passage.exchange->ended; };
+  const auto has_ended = [](const PendingExchange& passage) { return passage.exchange->ended; };
   const Instant until = world.now() + kPumpSlice;
   while (!under_way_.empty() && world.now() < until && std::ranges::none_of(under_way_, has_ended))
     world.step();
-  for (Passage& passage : under_way_) {
+  for (PendingExchange& passage : under_way_) {
     if (!has_ended(passage)) continue;
     conclude(passage);
     ended.push_back(passage.exchange);
@@ -183,12 +183,12 @@ void Endpoint::advance(std::vector<std::shared_ptr<Exchange>>& ended) {
   std::erase_if(under_way_, has_ended);
 }
 
-void Endpoint::conclude(Passage& passage) {
+void Endpoint::conclude(PendingExchange& passage) {
   Exchange& exchange = *passage.exchange;
   const Instant now = stage_->world.now();
   std::string words = request_in_words(exchange);
   if (passage.loss == Loss::kReply && exchange.status == 0) passage.loss = Loss::kNone;
-  words += words_of_loss(passage.loss);
+  words += describe_loss(passage.loss);
   if (passage.loss == Loss::kReply) {
     ++totals_.lost_replies;
     exchange = {.method = exchange.method, .ended = true};

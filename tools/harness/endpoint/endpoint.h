@@ -66,7 +66,7 @@ class Endpoint {
 
  private:
   using RealClock = std::chrono::steady_clock;
-  struct Passage {
+  struct PendingExchange {
     std::shared_ptr<Exchange> exchange;
     Instant began = {};
     Loss loss = Loss::kNone;
@@ -76,11 +76,11 @@ class Endpoint {
   void stop_passing();
   void pump();
   void heal(Exchange& exchange);
-  void admit(Passage passage);
+  void admit(PendingExchange passage);
   void set_clocks(const Exchange& exchange);
   // Runs the world for a slice. Adds the exchanges that have ended.
   void advance(std::vector<std::shared_ptr<Exchange>>& ended);
-  void conclude(Passage& passage);
+  void conclude(PendingExchange& passage);
 
   const std::shared_ptr<Stage> stage_;
   const EndpointOptions options_;
@@ -90,7 +90,7 @@ class Endpoint {
   Host* host_ = nullptr;
   Address gateway_;
   Random random_;
-  std::vector<Passage> under_way_;
+  std::vector<PendingExchange> under_way_;
   uint32_t step_factor_ = 1;
   bool healed_ = false;
   RealClock::time_point real_origin_;  // when simulated time would have been 0, at its real pace

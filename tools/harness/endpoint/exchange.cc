@@ -33,7 +33,8 @@ Task<bool> receive_more(Stream& stream, Exchange& exchange) {
 
 // The endpoint has said "100 Continue" itself, so the gateway's is dropped.
 Task<> receive_reply(Stream& stream, Exchange& exchange) {
-  const auto of = exchange.method == "HEAD" ? Framing::Of::kReplyToHead : Framing::Of::kReply;
+  const auto of =
+      exchange.method == "HEAD" ? Framing::MessageKind::kReplyToHead : Framing::MessageKind::kReply;
   while (exchange.status == 0) {
     Framing framing(of);
     while (framing.scan(exchange.reply) != Framing::State::kComplete)
@@ -48,7 +49,7 @@ Task<> receive_reply(Stream& stream, Exchange& exchange) {
 }
 
 // A gateway that refuses a request replies before it has read the body.
-Task<> converse(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
+Task<> exchange_with_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
   auto stream = co_await within(env, kGatewayAcceptsWithin, env.network().connect(gateway));
   if (!stream) co_return;
   const Deadline deadline(env, *stream, kGatewayRepliesWithin);
@@ -64,7 +65,7 @@ Task<> ask_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange
   // As a parameter this is destroyed with the frame, also if the task never runs.
   std::shared_ptr<Exchange> ends(exchange.get(),
                                  [exchange](Exchange* ended) { ended->ended = true; });
-  return converse(env, std::move(gateway), std::move(ends));
+  return exchange_with_gateway(env, std::move(gateway), std::move(ends));
 }
 
 }  // namespace dogfs::sim

@@ -69,14 +69,15 @@ class BeastFraming final : public Framing::Parser, beast::http::basic_parser<kRe
   Framing::Head& head_;
 };
 
-std::unique_ptr<Framing::Parser> parser_of(Framing::Of of, Framing::Head& head) {
-  if (of == Framing::Of::kRequest) return std::make_unique<BeastFraming<true>>(head, false);
-  return std::make_unique<BeastFraming<false>>(head, of == Framing::Of::kReplyToHead);
+std::unique_ptr<Framing::Parser> parser_of(Framing::MessageKind of, Framing::Head& head) {
+  if (of == Framing::MessageKind::kRequest)
+    return std::make_unique<BeastFraming<true>>(head, false);
+  return std::make_unique<BeastFraming<false>>(head, of == Framing::MessageKind::kReplyToHead);
 }
 
 }  // namespace
 
-Framing::Framing(Of of) : parser_(parser_of(of, head_)) {}
+Framing::Framing(MessageKind of) : parser_(parser_of(of, head_)) {}
 
 Framing::~Framing() = default;
 

@@ -11,7 +11,7 @@ namespace dogfs::sim {
 
 class Framing {
  public:
-  enum class Of : uint8_t { kRequest, kReply, kReplyToHead };
+  enum class MessageKind : uint8_t { kRequest, kReply, kReplyToHead };
   enum class State : uint8_t { kIncomplete, kComplete, kMalformed };
   struct Head {
     bool complete = false;
@@ -24,7 +24,7 @@ class Framing {
     bool keeps_alive = false;
   };
 
-  explicit Framing(Of of);
+  explicit Framing(MessageKind of);
   ~Framing();
   Framing(const Framing&) = delete;
   Framing& operator=(const Framing&) = delete;

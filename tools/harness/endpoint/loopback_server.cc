@@ -19,7 +19,7 @@
 namespace dogfs::sim {
 namespace {
 
-bool send_whole(int socket, std::string_view bytes) {
+bool send_all_bytes(int socket, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t sent = ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno != EINTR) return false;
@@ -42,21 +42,21 @@ void refuse_as_too_large(int socket) {
   const std::string body =
       "<Error><Code>EntityTooLarge</Code><Message>The simulator holds a request in memory, and "
       "takes at most 1 GiB. Use a multipart upload.</Message></Error>";
-  send_whole(socket, fmt::format("HTTP/1.1 400 Bad Request\r\ncontent-type: application/xml\r\n"
-                                 "connection: close\r\ncontent-length: {}\r\n\r\n{}",
-                                 body.size(), body));
+  send_all_bytes(socket, fmt::format("HTTP/1.1 400 Bad Request\r\ncontent-type: application/xml\r\n"
+                                     "connection: close\r\ncontent-length: {}\r\n\r\n{}",
+                                     body.size(), body));
   ::shutdown(socket, SHUT_WR);
   for (std::string dropped; receive_some(socket, dropped);) dropped.clear();
 }
 
 // Null when the connection ends first. A malformed request goes to the gateway, which refuses it.
 std::shared_ptr<Exchange> receive_request(int socket, std::string& received) {
-  Framing framing(Framing::Of::kRequest);
+  Framing framing(Framing::MessageKind::kRequest);
   Framing::State state = Framing::State::kIncomplete;
   bool invited = false;
   const auto invite = [&] {
     if (framing.head().complete && framing.head().expects_continue && !std::exchange(invited, true))
-      send_whole(socket, "HTTP/1.1 100 Continue\r\n\r\n");
+      send_all_bytes(socket, "HTTP/1.1 100 Continue\r\n\r\n");
   };
   while ((state = framing.scan(received)) == Framing::State::kIncomplete) {
     if (std::max<uint64_t>(framing.head().length, framing.size()) >
@@ -89,7 +89,7 @@ void show_real_date(std::string& reply) {
     reply.replace(line + kDateLine.size(), date.size(), date);
 }
 
-void switch_on(int socket, int level, int option) {
+void enable_socket_option(int socket, int level, int option) {
   const int on = 1;
   ::setsockopt(socket, level, option, &on, sizeof on);
 }
@@ -103,7 +103,7 @@ LoopbackServer::LoopbackServer(uint16_t port, Handler handler)
                       .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
   auto* const generic = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof address;
-  if (listener_ >= 0) switch_on(listener_, SOL_SOCKET, SO_REUSEADDR);
+  if (listener_ >= 0) enable_socket_option(listener_, SOL_SOCKET, SO_REUSEADDR);
   if (listener_ < 0 || ::bind(listener_, generic, size) != 0 ||
       ::listen(listener_, SOMAXCONN) != 0 || ::getsockname(listener_, generic, &size) != 0) {
     const int error = errno;
@@ -132,7 +132,7 @@ void LoopbackServer::accept_all() {
       if (!stopping_) std::this_thread::sleep_for(std::chrono::milliseconds(10));
       continue;
     }
-    switch_on(socket, IPPROTO_TCP, TCP_NODELAY);
+    enable_socket_option(socket, IPPROTO_TCP, TCP_NODELAY);
     Connection& connection = connections_.emplace_back();
     connection.socket = socket;
     const auto end = [&connection] {
@@ -167,7 +167,7 @@ void LoopbackServer::serve(int socket) const {
   while (const auto exchange = receive_request(socket, received)) {
     handler_(exchange);
     show_real_date(exchange->reply);
-    if (!send_whole(socket, exchange->reply) || !exchange->keeps_alive) return;
+    if (!send_all_bytes(socket, exchange->reply) || !exchange->keeps_alive) return;
   }
 }
 

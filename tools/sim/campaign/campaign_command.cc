@@ -14,7 +14,7 @@
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/sim/campaign/campaign_report.h"
 #include "tools/sim/guarded_runs.h"
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 #include "tools/staging/scenario_file.h"
 
 namespace dogfs::tool {
@@ -100,8 +100,9 @@ Result<CampaignReport> report_of(const CampaignRequest& request, const std::stri
 }
 
 // Options that the command line omits keep the values with which the campaign began.
-Result<CampaignTerms> terms_of(const CampaignRequest& request, const Ledger& ledger) {
-  CampaignTerms terms = ledger.terms().value_or(CampaignTerms{{}, {}, {1, 1000}});
+Result<CampaignParameters> campaign_parameters_of(const CampaignRequest& request,
+                                                  const Ledger& ledger) {
+  CampaignParameters terms = ledger.terms().value_or(CampaignParameters{{}, {}, {1, 1000}});
   if (!request.mutant.empty()) terms.mutant = request.mutant;
   TRY_VOID(check_mutant(terms.mutant));
   if (!request.seeds.empty()) {
@@ -167,8 +168,8 @@ Result<void> run_campaign(Output& output, const CampaignRequest& request) {
   Ledger ledger;
   if (auto read = ledger.read(request.directory); !read && !read.error().is(Code::kNotFound))
     return read;
-  TRY(terms, terms_of(request, ledger));
-  TRY_VOID(ledger.agree(terms, request.directory));
+  TRY(terms, campaign_parameters_of(request, ledger));
+  TRY_VOID(ledger.merge_parameters(terms, request.directory));
   SeedRunsOptions options{
       .seeds = terms.seeds, .workers = report.workers, .scenario = {}, .mutant = terms.mutant};
   if (!terms.scenario.empty()) {

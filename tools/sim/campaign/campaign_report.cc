@@ -47,8 +47,8 @@ std::vector<FailureGroup> group_failures(const Ledger& ledger) {
 }
 
 // Returns the name of the shrunk scenario's file. A file from an earlier report is kept.
-Result<std::string> shrink_group(Output& output, const Subject& subject, const FailureGroup& group,
-                                 const CampaignReport& report) {
+Result<std::string> shrink_group(Output& output, const SelectedRun& subject,
+                                 const FailureGroup& group, const CampaignReport& report) {
   const std::string oracle(sim::oracle_name(group.violation.oracle));
   std::string file = report.directory / fmt::format("{}-{}.json", oracle, *subject.seed);
   if (file_exists(file)) return file;
@@ -62,12 +62,13 @@ Result<std::string> shrink_group(Output& output, const Subject& subject, const F
   return file;
 }
 
-void report_group(Output& output, Subject subject, const FailureGroup& group,
+void report_group(Output& output, SelectedRun subject, const FailureGroup& group,
                   const CampaignReport& report) {
   subject.seed = group.seeds.front();
   const auto shown = std::span(group.seeds).first(std::min(group.seeds.size(), kSeedsShownMax));
   output.line(fmt::format("\n{}: {}\n  {} {}{}", counted(group.seeds.size(), "seed"), group.cause,
-                          agreeing(group.seeds.size(), "seed", "seeds"), fmt::join(shown, ", "),
+                          singular_or_plural(group.seeds.size(), "seed", "seeds"),
+                          fmt::join(shown, ", "),
                           shown.size() < group.seeds.size() ? ", ..." : ""));
   output.line(fmt::format("  {}\n  replay it: {}", describe(group.violation),
                           subject.command("replay", *subject.seed)));
@@ -86,8 +87,8 @@ void report_group(Output& output, Subject subject, const FailureGroup& group,
 }  // namespace
 
 Result<void> report_campaign(Output& output, const Ledger& ledger, const CampaignReport& report) {
-  const CampaignTerms& terms = *ledger.terms();
-  Subject subject{.file = {}, .seed = {}, .mutant = terms.mutant};
+  const CampaignParameters& terms = *ledger.terms();
+  SelectedRun subject{.file = {}, .seed = {}, .mutant = terms.mutant};
   const std::vector<FailureGroup> groups = group_failures(ledger);
   if (!terms.scenario.empty() && !groups.empty()) {  // the file may be on another machine
     subject.file = report.directory / "runs-scenario.json";

@@ -38,7 +38,7 @@ Result<void> Ledger::read_line(const std::string& text, const std::string& where
     const nlohmann::json line = nlohmann::json::parse(text);
     if (line.at("type") == "campaign") {
       TRY(seeds, SeedRange::parse(line.at("seeds").get<std::string>()));
-      return agree({line.at("scenario"), line.at("mutant"), seeds}, where);
+      return merge_parameters({line.at("scenario"), line.at("mutant"), seeds}, where);
     }
     if (const auto run = parse_run(text); run && terms_) {
       add(*run, {line.at("time"), line.at("build"), run->result.violations});
@@ -51,7 +51,7 @@ Result<void> Ledger::read_line(const std::string& text, const std::string& where
   return {};
 }
 
-Result<void> Ledger::agree(const CampaignTerms& terms, const std::string& where) {
+Result<void> Ledger::merge_parameters(const CampaignParameters& terms, const std::string& where) {
   if (!terms_) terms_ = terms;
   if (terms.scenario != terms_->scenario || terms.mutant != terms_->mutant)
     return fail(Code::kInvalid,
@@ -103,7 +103,7 @@ Result<void> LedgerFile::open(const std::filesystem::path& directory, const std:
 }
 
 // A crash may have left the previous line unfinished.
-Result<void> LedgerFile::write(const CampaignTerms& terms) {
+Result<void> LedgerFile::write(const CampaignParameters& terms) {
   const nlohmann::json line = {
       {"type", "campaign"},
       {"scenario", terms.scenario},

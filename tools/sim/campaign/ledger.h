@@ -17,7 +17,7 @@
 namespace dogfs::tool {
 
 // The parameters that all parts of a campaign must share.
-struct CampaignTerms {
+struct CampaignParameters {
   std::string scenario;  // the text of the scenario file; empty: randomised runs
   std::string mutant;
   SeedRange seeds;
@@ -34,11 +34,11 @@ class Ledger {
   // Adds the files of a directory. kInvalid: they are of another campaign; kNotFound, kDenied, kIo.
   Result<void> read(const std::filesystem::path& directory);
   // Adds the seeds. kInvalid: the scenario or the mutant is another; `where` names its place.
-  Result<void> agree(const CampaignTerms& terms, const std::string& where);
+  Result<void> merge_parameters(const CampaignParameters& terms, const std::string& where);
   void add(const RunLine& line, Entry entry);
 
   // Returns nothing until some part of the campaign has begun.
-  const std::optional<CampaignTerms>& terms() const { return terms_; }
+  const std::optional<CampaignParameters>& terms() const { return terms_; }
   // All seeds that some part was asked for: in order, and with gaps between them.
   const std::vector<SeedRange>& ranges() const { return ranges_; }
   const std::map<uint64_t, Entry>& seeds() const { return seeds_; }
@@ -49,7 +49,7 @@ class Ledger {
  private:
   Result<void> read_line(const std::string& text, const std::string& where);
 
-  std::optional<CampaignTerms> terms_;
+  std::optional<CampaignParameters> terms_;
   std::vector<SeedRange> ranges_;
   std::map<uint64_t, Entry> seeds_;
   std::set<uint64_t> counted_;
@@ -67,7 +67,7 @@ class LedgerFile {
 
   // Makes the directory if need be. kExists: that part runs already.
   Result<void> open(const std::filesystem::path& directory, const std::string& part);
-  Result<void> write(const CampaignTerms& terms);
+  Result<void> write(const CampaignParameters& terms);
   Result<void> write(const RunLine& line, const Ledger::Entry& entry);
 
  private:

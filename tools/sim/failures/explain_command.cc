@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "sim/shrink/cause.h"
-#include "sim/shrink/inevitability.h"
+#include "sim/shrink/point_of_no_return.h"
 #include "sim/world/world.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
@@ -15,7 +15,7 @@
 #include "tools/sim/failures/recorded_run.h"
 #include "tools/sim/guarded_runs.h"
 #include "tools/sim/seed_runs.h"
-#include "tools/view/lanes.h"
+#include "tools/view/lane_layout.h"
 #include "tools/view/nearby_events.h"
 
 namespace dogfs::tool {
@@ -24,7 +24,7 @@ namespace {
 constexpr uint64_t kContinuationsMax = 1000;
 
 struct ExplainRequest {
-  Subject subject;
+  SelectedRun subject;
   std::string oracle;
   std::optional<uint64_t> continuations;
   std::optional<uint64_t> jobs;
@@ -32,14 +32,14 @@ struct ExplainRequest {
 
 class Explainer {
  public:
-  Explainer(const ExplainRequest& request, sim::Finding failing)
+  Explainer(const ExplainRequest& request, sim::FailingRun failing)
       : request_(request), failing_(std::move(failing)) {
     if (!in_drill()) failing_.capsule.scenario.drill = sim::Drill::kNone;
   }
 
-  const Result<void>& trouble() const { return trouble_; }
+  const Result<void>& worker_error() const { return last_failure_; }
 
-  sim::Inevitability find_moment(uint32_t each) {
+  sim::PointOfNoReturn find_moment(uint32_t each) {
     return sim::find_inevitability(
         {.noticed = failing_.violation.when.value_or(ended()), .ended = ended(), .each = each},
         [this](const std::vector<sim::Divergence>& divergences) {
@@ -54,7 +54,7 @@ class Explainer {
   Instant find_act_of_mutant() {
     Instant low;
     Instant high = ended();
-    while (high - low > 1ms && trouble_) {
+    while (high - low > 1ms && last_failure_) {
       const Instant middle = low + (high - low) / 2;
       const auto take_out = [middle](uint64_t, sim::RunOptions& options) {
         options.on_world = [middle](sim::World* world) {
@@ -87,16 +87,16 @@ class Explainer {
           sim::find_same_promise(failing_.violation, line.result.violations).has_value();
       return true;
     };
-    if (trouble_) trouble_ = run_guarded({workers_for(request_.jobs), count}, make, told);
+    if (last_failure_) last_failure_ = run_guarded({workers_for(request_.jobs), count}, make, told);
     return failed;
   }
 
   const ExplainRequest& request_;
-  sim::Finding failing_;
-  Result<void> trouble_;
+  sim::FailingRun failing_;
+  Result<void> last_failure_;
 };
 
-std::string verdict_on(const sim::Inevitability& found) {
+std::string verdict_on(const sim::PointOfNoReturn& found) {
   if (!found.found)
     return "The failure never becomes inevitable: other random choices avoid it up to the end.";
   if (found.inevitable_at == Instant())
@@ -105,22 +105,22 @@ std::string verdict_on(const sim::Inevitability& found) {
                      moment_text(found.avoidable_at), moment_text(found.inevitable_at));
 }
 
-nlohmann::json print_prospects(Output& output, const sim::Inevitability& found) {
+nlohmann::json print_prospects(Output& output, const sim::PointOfNoReturn& found) {
   constexpr auto kRight = Table::Align::kRight;
   Table table({{"OTHER CHOICES FROM", kRight},
                {"FAIL AS PLANNED", kRight},
                {"FAIL WITHOUT MORE FAULTS AND REQUESTS", kRight},
                {""}});
   nlohmann::json rows = nlohmann::json::array();
-  for (const sim::Prospect& prospect : found.prospects) {
+  for (const sim::ContinuationResults& prospect : found.prospects) {
     table.add({moment_text(prospect.from),
                fmt::format("{} of {}", prospect.failed_as_planned, prospect.each),
-               fmt::format("{} of {}", prospect.failed_calm, prospect.each),
+               fmt::format("{} of {}", prospect.failed_without_faults, prospect.each),
                prospect.is_inevitable() ? "inevitable" : ""});
     rows.push_back({{"from_ns", prospect.from.time_since_epoch().count()},
                     {"each", prospect.each},
                     {"failed_as_planned", prospect.failed_as_planned},
-                    {"failed_calm", prospect.failed_calm}});
+                    {"failed_calm", prospect.failed_without_faults}});
   }
   table.print(output);
   return rows;
@@ -134,10 +134,11 @@ Result<void> run_explain(Output& output, const ExplainRequest& request) {
   TRY(failing, find_failure(request.subject, request.oracle));
   output.line(fmt::format("seed {} fails: {}", failing.capsule.seed, describe(failing.violation)));
   Explainer explainer(request, failing);
-  const sim::Inevitability found = explainer.find_moment(static_cast<uint32_t>(continuations / 2));
+  const sim::PointOfNoReturn found =
+      explainer.find_moment(static_cast<uint32_t>(continuations / 2));
   std::optional<Instant> acted;
   if (!request.subject.mutant.empty()) acted = explainer.find_act_of_mutant();
-  TRY_VOID(explainer.trouble());
+  TRY_VOID(explainer.worker_error());
   TRY(events, render_run(request.subject, failing.capsule, failing.result, failing.violation,
                          [&](const sim::Recording& recording) {
                            return events_near(recording, found.inevitable_at);

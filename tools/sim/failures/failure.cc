@@ -23,7 +23,7 @@ std::optional<sim::Violation> choose_violation(const sim::RunResult& result,
   return *best;
 }
 
-Result<sim::Finding> find_failure(const Subject& subject, const std::string& oracle) {
+Result<sim::FailingRun> find_failure(const SelectedRun& subject, const std::string& oracle) {
   TRY(capsule, subject.load());
   TRY(line, run_guarded([&] { return run_capsule(capsule, subject.mutant); }));
   if (line.result.ok()) {
@@ -45,7 +45,7 @@ Result<sim::Finding> find_failure(const Subject& subject, const std::string& ora
         "seed {} fails because it does too little, as any smaller run would: {}. Look at it "
         "with: {} -o run.html",
         capsule.seed, describe(*violation), subject.command("view", capsule.seed));
-  return sim::Finding{std::move(capsule), std::move(line.result), *violation};
+  return sim::FailingRun{std::move(capsule), std::move(line.result), *violation};
 }
 
 }  // namespace dogfs::tool

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 
 namespace dogfs::tool {
 
@@ -16,6 +16,6 @@ std::optional<sim::Violation> choose_violation(const sim::RunResult& result,
                                                const std::string& oracle);
 
 // Runs the selected run. kPrecondition: it passes, or fails in a way that cannot be followed.
-Result<sim::Finding> find_failure(const Subject& subject, const std::string& oracle);
+Result<sim::FailingRun> find_failure(const SelectedRun& subject, const std::string& oracle);
 
 }  // namespace dogfs::tool

@@ -12,7 +12,7 @@
 
 namespace dogfs::tool {
 
-Result<std::string> render_run(const Subject& subject, const sim::Capsule& capsule,
+Result<std::string> render_run(const SelectedRun& subject, const sim::Reproducer& capsule,
                                const sim::RunResult& known,
                                const std::optional<sim::Violation>& first, const Render& render) {
   // The worker inherits this file, and its position.

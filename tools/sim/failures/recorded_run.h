@@ -7,7 +7,7 @@
 #include <string>
 
 #include "sim/record/recording.h"
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 
 namespace dogfs::tool {
 
@@ -16,7 +16,7 @@ using Render = std::function<std::string(const sim::Recording&)>;
 
 // `known`: the result of an earlier run of the capsule, whose violations the recording gets, with
 // `first` in front. If that is of the drill, the drill is recorded.
-Result<std::string> render_run(const Subject& subject, const sim::Capsule& capsule,
+Result<std::string> render_run(const SelectedRun& subject, const sim::Reproducer& capsule,
                                const sim::RunResult& known,
                                const std::optional<sim::Violation>& first, const Render& render);
 

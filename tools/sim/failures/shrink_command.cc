@@ -17,7 +17,7 @@ namespace dogfs::tool {
 namespace {
 
 struct ShrinkRequest {
-  Subject subject;
+  SelectedRun subject;
   std::string file;
   std::string oracle;
   std::optional<uint64_t> runs;
@@ -26,7 +26,7 @@ struct ShrinkRequest {
 };
 
 // A run that crashed left no counts.
-nlohmann::ordered_json size_json(const sim::Finding& finding) {
+nlohmann::ordered_json size_json(const sim::FailingRun& finding) {
   const sim::Scenario& scenario = finding.capsule.scenario;
   uint32_t clients = 0;
   sim::for_each_load([&](const char*, auto member) { clients += (scenario.*member).clients; });
@@ -74,13 +74,13 @@ Result<void> run_shrink(Output& output, const ShrinkRequest& request) {
       fmt::format("{} in {:.0f} s{}", counted(shrunk.runs, "run"), took.count(),
                   shrunk.finished ? "" : "; stopped at the limit, so shrink the file again"));
   output.line(fmt::format("{} fails: {}", request.file, describe(shrunk.finding.violation)));
-  const Subject result{request.file, {}, request.subject.mutant};
+  const SelectedRun result{request.file, {}, request.subject.mutant};
   output.line(fmt::format("look at it: {} -o run.html",
                           result.command("view", shrunk.finding.capsule.seed)));
   return {};
 }
 
-Result<void> show_scenario(Output& output, const Subject& subject) {
+Result<void> show_scenario(Output& output, const SelectedRun& subject) {
   TRY(capsule, subject.load());
   TRY_VOID(check_seed_fits_file(capsule.seed));
   capsule.scenario.seed = capsule.seed;
@@ -93,7 +93,7 @@ Result<void> show_scenario(Output& output, const Subject& subject) {
 }  // namespace
 
 void add_show_command(CLI::App& app, Output& output) {
-  const auto subject = std::make_shared<Subject>();
+  const auto subject = std::make_shared<SelectedRun>();
   Command command(app, "show", "Print the scenario of a seed as a file that can be edited");
   output.add_json_option(command.app());
   command

@@ -15,17 +15,17 @@
 namespace dogfs::tool {
 namespace {
 
-class WorkerJudge final : public sim::Judge {
+class WorkerCandidateRunner final : public sim::CandidateRunner {
  public:
-  explicit WorkerJudge(const Shrinking& shrinking) : shrinking_(shrinking) {
+  explicit WorkerCandidateRunner(const ShrinkSettings& shrinking) : shrinking_(shrinking) {
     if (shrinking.budget.time)
       deadline_ = std::chrono::steady_clock::now() + *shrinking.budget.time;
   }
 
   // The lowest index wins whichever run ends first, and runs beyond that index are not counted.
   // So the number of workers changes no result.
-  std::optional<Verdict> first_failing(const std::vector<sim::Capsule>& capsules,
-                                       const sim::Finding& best) override {
+  std::optional<Verdict> first_failing(const std::vector<sim::Reproducer>& capsules,
+                                       const sim::FailingRun& best) override {
     std::map<uint64_t, RunLine> ended;
     uint64_t next = 0;
     std::optional<Verdict> verdict;
@@ -49,27 +49,27 @@ class WorkerJudge final : public sim::Judge {
     return verdict;
   }
   bool is_tired() const override {
-    return !trouble_ || runs_ >= shrinking_.budget.runs ||
+    return !last_failure_ || runs_ >= shrinking_.budget.runs ||
            (deadline_ && std::chrono::steady_clock::now() >= *deadline_);
   }
 
   void keep(const Result<void>& done) {
-    if (trouble_) trouble_ = done;
+    if (last_failure_) last_failure_ = done;
   }
-  const Result<void>& trouble() const { return trouble_; }
+  const Result<void>& worker_error() const { return last_failure_; }
   uint64_t runs() const { return runs_; }
 
  private:
   // A candidate that takes far more events than the best so far is no progress.
-  static uint64_t events_max(const sim::Finding& best) {
+  static uint64_t events_max(const sim::FailingRun& best) {
     constexpr uint64_t kSpareEvents = 300'000;
     const uint64_t usual = sim::RunOptions().events_max;
     return best.result.events == 0 ? usual : std::min(usual, 2 * best.result.events + kSpareEvents);
   }
-  static bool is_cut_off(const sim::RunResult& result, const sim::Finding& best) {
+  static bool is_cut_off(const sim::RunResult& result, const sim::FailingRun& best) {
     return result.events >= events_max(best) && events_max(best) < sim::RunOptions().events_max;
   }
-  bool passes_unmutated(const sim::Capsule& capsule) {
+  bool passes_unmutated(const sim::Reproducer& capsule) {
     if (shrinking_.subject.mutant.empty()) return true;
     bool passes = false;
     keep(run_guarded(
@@ -78,14 +78,14 @@ class WorkerJudge final : public sim::Judge {
     return passes;
   }
 
-  const Shrinking& shrinking_;
-  Deadline deadline_;
-  Result<void> trouble_;
+  const ShrinkSettings& shrinking_;
+  RunDeadline deadline_;
+  Result<void> last_failure_;
   uint64_t runs_ = 0;  // of candidates; the control runs without the mutant are free
 };
 
-Result<void> write_scenario(const Shrinking& shrinking, const sim::Finding& finding,
-                            const sim::Capsule& origin) {
+Result<void> write_scenario(const ShrinkSettings& shrinking, const sim::FailingRun& finding,
+                            const sim::Reproducer& origin) {
   const std::string& mutant = shrinking.subject.mutant;
   sim::Scenario scenario = finding.capsule.scenario;
   scenario.name = sim::broken_promise(finding.violation);
@@ -107,12 +107,12 @@ Result<void> check_seed_fits_file(uint64_t seed) {
               INT64_MAX);
 }
 
-Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
-                              const sim::Finding& failing) {
+Result<ShrinkOutcome> shrink_to_file(Output& output, const ShrinkSettings& shrinking,
+                                     const sim::FailingRun& failing) {
   TRY_VOID(check_seed_fits_file(failing.capsule.seed));
   TRY_VOID(write_scenario(shrinking, failing, failing.capsule));
-  WorkerJudge judge(shrinking);
-  sim::Finding smallest = sim::shrink(failing, judge, [&](const sim::Finding& best) {
+  WorkerCandidateRunner judge(shrinking);
+  sim::FailingRun smallest = sim::shrink(failing, judge, [&](const sim::FailingRun& best) {
     judge.keep(write_scenario(shrinking, best, failing.capsule));
     if (output.json() || ::isatty(STDERR_FILENO) == 0) return;
     output.show_progress(fmt::format(
@@ -120,8 +120,8 @@ Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
         counted(sim::operations_of(best.result), "operation"), counted(judge.runs(), "run")));
   });
   output.wipe_progress();
-  TRY_VOID(judge.trouble());
-  return Shrunk{std::move(smallest), judge.runs(), !judge.is_tired()};
+  TRY_VOID(judge.worker_error());
+  return ShrinkOutcome{std::move(smallest), judge.runs(), !judge.is_tired()};
 }
 
 }  // namespace dogfs::tool

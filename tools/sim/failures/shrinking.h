@@ -5,28 +5,28 @@
 #include <string>
 
 #include "tools/sim/failures/shrink_budget.h"
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 
 namespace dogfs::tool {
 
 class Output;
 
-struct Shrinking {
-  Subject subject;
+struct ShrinkSettings {
+  SelectedRun subject;
   std::string file;  // receives the shrunk scenario
   uint32_t workers = 1;
   ShrinkBudget budget;
 };
 
-struct Shrunk {
-  sim::Finding finding;
+struct ShrinkOutcome {
+  sim::FailingRun finding;
   uint64_t runs = 0;
   bool finished = false;  // the shrink completed within its budget
 };
 
 // Shows its progress on a terminal. Errors as replace_file().
-Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
-                              const sim::Finding& failing);
+Result<ShrinkOutcome> shrink_to_file(Output& output, const ShrinkSettings& shrinking,
+                                     const sim::FailingRun& failing);
 
 // Fails with kInvalid if the seed is too large to be stored in a scenario file.
 Result<void> check_seed_fits_file(uint64_t seed);

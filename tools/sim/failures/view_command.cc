@@ -16,7 +16,7 @@ namespace dogfs::tool {
 namespace {
 
 struct ViewRequest {
-  Subject subject;
+  SelectedRun subject;
   std::string file = "run.html";
 };
 

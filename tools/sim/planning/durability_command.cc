@@ -143,7 +143,8 @@ Result<void> compare_with_markov(Output& output, const PlannedCluster& cluster,
   const double seconds = cluster.disk_bytes * cluster.fill / cluster.repair_bytes_per_second;
   Table table({{"POLICY"}, {"PLANNER"}, {"95 % INTERVAL"}, {"MARKOV MODEL"}, {""}});
   for (const PolicyLoss& loss : losses) {
-    const auto model = sim::one_stripe(loss.policy, cluster.failures_per_disk_year, seconds);
+    const auto model =
+        sim::single_stripe_model(loss.policy, cluster.failures_per_disk_year, seconds);
     TRY(estimate, sim::estimate_loss(model, seed));
     const double exact = sim::markov_yearly_loss(model);
     nlohmann::json row = loss_json("markov", {loss.policy, estimate});

@@ -17,7 +17,7 @@ int nines_shown(const std::vector<PolicyLoss>& losses) {
 }
 
 // "if 10 nodes die at once: 100 % risk of a loss, 1068 blocks on average"
-std::string burst_in_words(const sim::BurstLoss& burst) {
+std::string describe_burst(const sim::BurstLoss& burst) {
   const std::string when = burst.servers == 1
                                ? "if 1 node dies"
                                : "if " + counted(burst.servers, "node") + " die at once";
@@ -40,7 +40,7 @@ std::vector<std::string> loss_chart_lines(const std::vector<PolicyLoss>& losses)
     const auto length = static_cast<size_t>(kColumns * loss.nines() / nines_shown(losses));
     lines.push_back(fmt::format("{:<9}|{} {:.1f} nines", loss.policy.text(),
                                 std::string(length, '#'), loss.nines()));
-    lines.push_back(fmt::format("{:<9}|{}", "", burst_in_words(loss.burst)));
+    lines.push_back(fmt::format("{:<9}|{}", "", describe_burst(loss.burst)));
   }
   return lines;
 }
@@ -74,7 +74,7 @@ std::string loss_chart_svg(const std::vector<PolicyLoss>& losses, const std::str
             "accent");
     svg.text({x_of(estimate.low) + 8, y + 18},
              fmt::format("{:.1e}, at {:.2f} times the space", estimate.yearly, loss.space()), "");
-    svg.text({kAxisLeft + 4, y + 38}, burst_in_words(loss.burst), "small");
+    svg.text({kAxisLeft + 4, y + 38}, describe_burst(loss.burst), "small");
     y += kBarStep;
   }
   svg.text({kAxisLeft, bottom + 20}, "Longer is safer. The dark end of a bar is its 95 % interval.",

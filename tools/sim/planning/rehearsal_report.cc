@@ -7,7 +7,7 @@
 #include "core/base/words.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
-#include "tools/sim/planning/survey.h"
+#include "tools/sim/planning/cluster_scan.h"
 
 namespace dogfs::tool {
 namespace {
@@ -30,7 +30,7 @@ std::string verdict_of(const std::string& step, const RehearsalOutcome& calm) {
         "{} spares the present blocks only by luck: the copy loses about {} % of its blocks.", step,
         std::max<uint64_t>(1, 100 * calm.blocks_lost / calm.blocks));
   switch (calm.end) {
-    case RehearsalEnd::kNoRoom:
+    case RehearsalEnd::kOutOfSpace:
       return step +
              " does not fit: the other servers lack room for the shards. Add a server first.";
     case RehearsalEnd::kTooFewServers:
@@ -92,7 +92,7 @@ void print_scale(Output& output, const sim::Rehearsal& rehearsal, const Rehearsa
 
 }  // namespace
 
-bool report_objection(Output& output, const std::string& step, const StepOutlook& outlook) {
+bool report_objection(Output& output, const std::string& step, const StepImpact& outlook) {
   if (outlook.blocks_lost == 0 && outlook.obstacle.empty()) return false;
   output.object({{"type", "rehearsal"},
                  {"end", outlook.blocks_lost > 0 ? "loses_data" : "refused"},

@@ -10,10 +10,10 @@
 namespace dogfs::tool {
 
 class Output;
-struct StepOutlook;
+struct StepImpact;
 
 // Prints the reason and returns true if the cluster says that the step loses data or cannot end.
-bool report_objection(Output& output, const std::string& step, const StepOutlook& outlook);
+bool report_objection(Output& output, const std::string& step, const StepImpact& outlook);
 
 // `runs`: by seed, with seed 1 among them. `step`: "draining chunk-3". False: the step cannot be
 // finished, or some run lost data or violated an invariant.

@@ -13,10 +13,10 @@
 #include "tools/dogfs/session/client_session.h"
 #include "tools/sim/guarded_runs.h"
 #include "tools/sim/planning/amounts.h"
+#include "tools/sim/planning/cluster_scan.h"
 #include "tools/sim/planning/planning_commands.h"
 #include "tools/sim/planning/rehearsal_report.h"
-#include "tools/sim/planning/survey.h"
-#include "tools/sim/subject.h"
+#include "tools/sim/selected_run.h"
 
 namespace dogfs::tool {
 namespace {
@@ -39,7 +39,7 @@ struct RehearseRequest {
 };
 
 // Marks the servers, and returns the step in words.
-Result<std::string> choose_servers(const RehearseRequest& request, Fate fate, Survey& survey) {
+Result<std::string> choose_servers(const RehearseRequest& request, Fate fate, ClusterScan& survey) {
   for (const std::string& name : request.names) {
     const bool of_server = std::ranges::count(survey.nodes, name, &placement::Node::name) > 0;
     bool found = false;
@@ -61,7 +61,7 @@ Result<std::string> choose_servers(const RehearseRequest& request, Fate fate, Su
 }
 
 // By default, new servers are like the server that joined last.
-Result<std::string> add_servers(const RehearseRequest& request, Survey& survey) {
+Result<std::string> add_servers(const RehearseRequest& request, ClusterScan& survey) {
   const uint64_t count = request.servers.value_or(1);
   const uint64_t disks = request.disks.value_or(survey.nodes.back().disks);
   if (count < 1 || count > kRehearsedServersMax)
@@ -86,7 +86,7 @@ Result<std::string> add_servers(const RehearseRequest& request, Survey& survey) 
   return fmt::format("Adding {} of {}", counted(count, "empty server"), size_in_words(capacity));
 }
 
-Result<void> set_speeds(const RehearseRequest& request, Survey& survey) {
+Result<void> set_speeds(const RehearseRequest& request, ClusterScan& survey) {
   constexpr uint64_t kWaitMax = 365ULL * 86'400;
   TRY(disk, parse_size_with_unit("--disk-rate", request.disk_rate));
   TRY(network, parse_size_with_unit("--network-rate", request.network_rate));
@@ -116,7 +116,7 @@ Result<std::map<uint64_t, sim::RunResult>> play(const RehearseRequest& request,
 Result<void> run_rehearsal(Output& output, const RehearseRequest& request, Fate fate) {
   if (request.runs && (*request.runs < 1 || *request.runs > kRehearsalRunsMax))
     return fail(Code::kInvalid, "--runs is {}; give 1 to {}", *request.runs, kRehearsalRunsMax);
-  std::optional<Survey> survey = survey_cluster(output, request.cluster);
+  std::optional<ClusterScan> survey = scan_cluster(output, request.cluster);
   if (!survey) return {};
   sim::Rehearsal& rehearsal = survey->cluster;
   for (const sim::Rehearsal::Server& server : rehearsal.servers)
@@ -131,7 +131,7 @@ Result<void> run_rehearsal(Output& output, const RehearseRequest& request, Fate 
     return fail(Code::kTooLarge,
                 "a rehearsal has at most {} chunk servers; use dogfs admin drain --plan",
                 kRehearsedServersMax);
-  const auto outlook = outlook_of(output, request.cluster, rehearsal);
+  const auto outlook = step_impact_of(output, request.cluster, rehearsal);
   if (!outlook) return {};
   if (report_objection(output, step, *outlook)) {
     output.set_exit_code(kFailed);

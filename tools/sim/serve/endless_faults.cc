@@ -12,33 +12,33 @@
 namespace dogfs::tool {
 namespace {
 
-struct PassingTrouble {
+struct TransientFault {
   sim::FaultKind kind;
   const char* victim;
   uint64_t amount = 0;
 };
 
 // The faults are grouped by the symptom that a program notices.
-constexpr PassingTrouble kSlowReplies[] = {
+constexpr TransientFault kSlowReplies[] = {
     {sim::FaultKind::kKill, "metadata:leader"},  {sim::FaultKind::kPowerLoss, "metadata:leader"},
     {sim::FaultKind::kPause, "metadata:leader"}, {sim::FaultKind::kPartition, "metadata:leader"},
     {sim::FaultKind::kClog, "gateway:any", 300}, {sim::FaultKind::kDiskSlow, "metadata:all", 50}};
-constexpr PassingTrouble kMissingShards[] = {{sim::FaultKind::kKill, "chunk:any"},
+constexpr TransientFault kMissingShards[] = {{sim::FaultKind::kKill, "chunk:any"},
                                              {sim::FaultKind::kDiskStall, "chunk:any"},
                                              {sim::FaultKind::kKill, "chunk-1,chunk-2,chunk-3"}};
 // A change that waits in a hung or paused server may be made after its refusal.
-constexpr PassingTrouble kOutages[] = {{sim::FaultKind::kPowerLoss, "metadata:all"},
+constexpr TransientFault kOutages[] = {{sim::FaultKind::kPowerLoss, "metadata:all"},
                                        {sim::FaultKind::kPause, "metadata:all"},
                                        {sim::FaultKind::kDiskStall, "metadata:all"}};
-constexpr PassingTrouble kBrokenConnections[] = {{sim::FaultKind::kKill, "gateway:any"}};
+constexpr TransientFault kBrokenConnections[] = {{sim::FaultKind::kKill, "gateway:any"}};
 
-struct TroubleFamily {
-  std::span<const PassingTrouble> troubles;
+struct FaultFamily {
+  std::span<const TransientFault> troubles;
   Duration least;
   Duration most;
 };
 
-constexpr TroubleFamily kTroubleFamilies[] = {
+constexpr FaultFamily kFaultFamilies[] = {
     {kSlowReplies, 300ms, 4s},
     {kMissingShards, 300ms, 4s},
     {kOutages, EndlessFaults::kOperationLimit + 1s, EndlessFaults::kOperationLimit + 3s},
@@ -46,7 +46,7 @@ constexpr TroubleFamily kTroubleFamilies[] = {
 
 // A short program may meet only the first fault, so that fault comes early and usually fails a
 // request. Missing shards are left out, because small objects have no shards.
-constexpr size_t kFirstTroubleFamilies[] = {0, 2, 2, 3, 3};
+constexpr size_t kFirstFaultFamilies[] = {0, 2, 2, 3, 3};
 constexpr uint64_t kSuccessesBeforeFirstFault[] = {0, 0, 1, 2};
 // The longest gap between two faults grows with each fault, up to the maximum.
 constexpr uint64_t kFaultGapGrowth = 4;
@@ -61,15 +61,15 @@ EndlessFaults::EndlessFaults(sim::World& world, sim::Injector& injector)
       kSuccessesBeforeFirstFault[random_.below(std::size(kSuccessesBeforeFirstFault))];
 }
 
-Duration EndlessFaults::draw_time(Duration least, Duration most) {
+Duration EndlessFaults::generate_time(Duration least, Duration most) {
   return std::chrono::milliseconds(
       random_.between(static_cast<uint64_t>(to_ms(least)), static_cast<uint64_t>(to_ms(most))));
 }
 
 size_t EndlessFaults::next_family() {
-  if (faults_ == 0) return kFirstTroubleFamilies[random_.below(std::size(kFirstTroubleFamilies))];
+  if (faults_ == 0) return kFirstFaultFamilies[random_.below(std::size(kFirstFaultFamilies))];
   if (families_to_come_.empty())
-    for (size_t i = 0; i < std::size(kTroubleFamilies); ++i) families_to_come_.push_back(i);
+    for (size_t i = 0; i < std::size(kFaultFamilies); ++i) families_to_come_.push_back(i);
   std::swap(families_to_come_[random_.below(families_to_come_.size())], families_to_come_.back());
   const size_t family = families_to_come_.back();
   families_to_come_.pop_back();
@@ -78,9 +78,9 @@ size_t EndlessFaults::next_family() {
 
 void EndlessFaults::before_request(const std::string& method) {
   if (successes_until_fault_ > 0) return;
-  const TroubleFamily& family = kTroubleFamilies[next_family()];
-  const PassingTrouble& trouble = family.troubles[random_.below(family.troubles.size())];
-  const Duration lasts = draw_time(family.least, family.most);
+  const FaultFamily& family = kFaultFamilies[next_family()];
+  const TransientFault& trouble = family.troubles[random_.below(family.troubles.size())];
+  const Duration lasts = generate_time(family.least, family.most);
   latest_ = {
       .kind = trouble.kind, .victim = trouble.victim, .amount = trouble.amount, .duration = lasts};
   // Earlier requests tell how long this request will be in flight.

@@ -32,7 +32,7 @@ class EndlessFaults {
   void after_request(const sim::FinishedRequest& request);
 
  private:
-  Duration draw_time(Duration least, Duration most);
+  Duration generate_time(Duration least, Duration most);
   size_t next_family();
 
   sim::World& world_;

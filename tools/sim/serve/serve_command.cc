@@ -146,7 +146,7 @@ void announce_endpoint(Output& output, const ServedRun& run,
 
 // Waits a moment for one of the signals that HeldSignals holds. A terminal signals the command
 // itself.
-void hear_signal(const std::optional<UserProgram>& program, int& last_signal) {
+void on_stop_signal(const std::optional<UserProgram>& program, int& last_signal) {
   sigset_t held;
   sigemptyset(&held);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&held, signal);
@@ -170,7 +170,7 @@ Result<int> attend_endpoint(Output& output, const ServeRequest& request, const S
     announce_endpoint(output, run, served.endpoint().access());
   }
   while (true) {
-    hear_signal(program, signal);
+    on_stop_signal(program, signal);
     std::optional<int> code = program ? program->exit_code() : std::nullopt;
     if (signal != 0 && !program) code = 0;
     for (const std::string& event : served.take_events())

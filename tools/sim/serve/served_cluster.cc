@@ -33,7 +33,7 @@ std::string name_of_served_fault(const sim::Fault& fault) {
 
 // Requests fail sooner than on a real cluster, so that short faults show. Removed bytes leave the
 // disks sooner, because these are memory.
-sim::Scenario cluster_of_drawn_faults() {
+sim::Scenario cluster_for_random_faults() {
   sim::Scenario scenario;
   scenario.cluster.operation_limit = EndlessFaults::kOperationLimit;
   scenario.cluster.deletion_grace = scenario.cluster.compact_after = 10s;
@@ -77,7 +77,7 @@ Result<sim::Scenario> as_served(sim::Scenario scenario) {
 
 ServedCluster::ServedCluster(ServedRun run)
     : stage_(sim::Stage::start({.seed = run.seed,
-                                .scenario = run.scenario.value_or(cluster_of_drawn_faults()),
+                                .scenario = run.scenario.value_or(cluster_for_random_faults()),
                                 .date = run.date,
                                 .record = run.record,
                                 .title = fmt::format("dogfs sim serve, seed {}", run.seed),
@@ -136,7 +136,7 @@ void ServedCluster::begin_faults(bool drawn) {
     endless_.emplace(world, stage_->injector);
     return;
   }
-  sim::lay_cables(world, scenario);
+  sim::configure_network(world, scenario);
   stage_->injector.start();
   world.after(std::max<Duration>(0s, Instant(scenario.faults_until) - world.now()),
               [this] { stage_->injector.heal(); });

@@ -20,7 +20,7 @@ namespace dogfs::tool {
 namespace {
 
 // Whether the variable could point an AWS SDK elsewhere. Other settings are left to the user.
-bool leads_elsewhere(std::string_view variable) {
+bool redirects_clients(std::string_view variable) {
   for (const std::string_view prefix :
        {"AWS_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=", "AWS_ACCESS_KEY", "AWS_SECRET",
         "AWS_SESSION_TOKEN=", "AWS_SECURITY_TOKEN=", "AWS_PROFILE=", "AWS_DEFAULT_PROFILE=",
@@ -40,7 +40,7 @@ std::string hosts_without_proxy() {
 }
 
 // The process and all its descendants, parents before their children.
-std::vector<pid_t> family_of(pid_t head) {
+std::vector<pid_t> process_tree_of(pid_t head) {
   std::multimap<pid_t, pid_t> children;
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
@@ -84,7 +84,7 @@ Result<UserProgram> UserProgram::start(const std::string& command,
   variables.emplace_back("DOGFS_CLUSTER=/dev/null/a simulated test cannot use a real cluster");
   std::vector<char*> environment;
   for (char** own = environ; *own != nullptr; ++own)
-    if (!leads_elsewhere(*own)) environment.push_back(*own);
+    if (!redirects_clients(*own)) environment.push_back(*own);
   for (std::string& variable : variables) environment.push_back(variable.data());
   environment.push_back(nullptr);
   std::array<std::string, 3> words{"sh", "-c", command};
@@ -115,7 +115,7 @@ std::optional<int> UserProgram::exit_code() {
 
 void UserProgram::send(int signal) const {
   if (exit_code_) return;
-  for (const pid_t process : family_of(pid_)) ::kill(process, signal);
+  for (const pid_t process : process_tree_of(pid_)) ::kill(process, signal);
 }
 
 }  // namespace dogfs::tool

@@ -18,7 +18,7 @@ bool is_plain_name(std::string_view name) {
          !name.starts_with(kReservedName);
 }
 
-std::string unescaped_piece(std::string_view text) {
+std::string unescape_key_component(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const bool escape = text[i] == '.' && i + 1 < text.size();
@@ -40,7 +40,7 @@ size_t piece_end(std::string_view text) {
 }
 
 void add_pieces(std::string_view rest, std::vector<std::string>& names) {
-  const std::string text = escaped_piece(rest);
+  const std::string text = escape_key_component(rest);
   std::string_view left = text;
   while (left.size() > kPieceBytesMax) {
     const size_t end = piece_end(left);
@@ -67,7 +67,7 @@ Result<> check_key_text(std::string_view key) {
 }  // namespace
 
 // "." and "/" are neighbours in ASCII, so ".1" and ".2" keep the sort order.
-std::string escaped_piece(std::string_view text) {
+std::string escape_key_component(std::string_view text) {
   std::string out;
   for (const char c : text) {
     if (c == '.')
@@ -147,9 +147,9 @@ std::optional<uint32_t> part_number(std::string_view name) {
 NamePart part_of_key(std::string_view name) {
   if (!name.starts_with(kReservedName)) return {.text = std::string(name)};
   if (name.starts_with(kLastPiece))
-    return {.text = unescaped_piece(name.substr(kLastPiece.size()))};
+    return {.text = unescape_key_component(name.substr(kLastPiece.size()))};
   if (name.starts_with(kMorePiece))
-    return {.text = unescaped_piece(name.substr(kMorePiece.size())), .continued = true};
+    return {.text = unescape_key_component(name.substr(kMorePiece.size())), .continued = true};
   return {.text = {}, .reserved = true};
 }
 

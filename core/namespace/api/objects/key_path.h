@@ -56,7 +56,7 @@ std::string part_name(uint32_t number);
 std::optional<uint32_t> part_number(std::string_view name);
 
 // Escapes dots and slashes, so that the text is valid in a name. The sort order is kept.
-std::string escaped_piece(std::string_view text);
+std::string escape_key_component(std::string_view text);
 
 // The part that one name of a path contributes to a key.
 struct NamePart {

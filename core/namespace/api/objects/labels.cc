@@ -8,7 +8,7 @@
 namespace dogfs::metadata {
 namespace {
 
-auto order_of(const Label& label) {
+auto label_sort_key(const Label& label) {
   return std::pair<LabelKind, std::string_view>(label.kind, label.name);
 }
 
@@ -21,18 +21,21 @@ Versioning versioning_of(const Labels& bucket) {
 }
 
 std::optional<std::string> find_label(const Labels& labels, LabelKind kind, std::string_view name) {
-  const auto found = std::ranges::find(labels, std::pair(kind, name), order_of);
+  const auto found = std::ranges::find(labels, std::pair(kind, name), label_sort_key);
   if (found == labels.end()) return std::nullopt;
   return found->value;
 }
 
 bool has_label(const Labels& labels, std::string_view xattr) {
-  return std::ranges::find(labels, std::pair(LabelKind::kXattr, xattr), order_of) != labels.end();
+  return std::ranges::find(labels, std::pair(LabelKind::kXattr, xattr), label_sort_key) !=
+         labels.end();
 }
 
 void set_label(Labels& labels, LabelKind kind, std::string_view name, std::string value) {
   erase_label(labels, kind, name);
-  const auto behind = [&](const Label& label) { return order_of(label) > std::pair(kind, name); };
+  const auto behind = [&](const Label& label) {
+    return label_sort_key(label) > std::pair(kind, name);
+  };
   labels.insert(std::ranges::find_if(labels, behind), {kind, std::string(name), std::move(value)});
 }
 
@@ -41,7 +44,7 @@ void erase_label(Labels& labels, LabelKind kind, std::string_view name) {
                 [&](const Label& label) { return label.kind == kind && label.name == name; });
 }
 
-Labels in_order(Labels labels) {
+Labels sorted_labels(Labels labels) {
   std::map<std::pair<LabelKind, std::string>, std::string> sorted;
   for (Label& label : labels)
     sorted.insert_or_assign({label.kind, std::move(label.name)}, std::move(label.value));
@@ -56,7 +59,7 @@ size_t bytes_of(const Labels& labels) {
   return bytes;
 }
 
-bool speaks_of_content(const Label& label) {
+bool describes_content(const Label& label) {
   if (label.kind != LabelKind::kHeader) return false;
   return label.name == kEtagLabel || label.name == "content-md5" ||
          label.name.starts_with(kChecksumHeader);

@@ -59,11 +59,11 @@ bool has_label(const Labels& labels, std::string_view xattr);
 void set_label(Labels& labels, LabelKind kind, std::string_view name, std::string value);
 void erase_label(Labels& labels, LabelKind kind, std::string_view name);
 // Sorts the labels by kind and name. Among duplicates the last label wins.
-Labels in_order(Labels labels);
+Labels sorted_labels(Labels labels);
 size_t bytes_of(const Labels& labels);
 
 // Whether the label is a digest of the file's bytes, and so becomes wrong when they change.
-bool speaks_of_content(const Label& label);
+bool describes_content(const Label& label);
 
 // The ETag of a file that is appended to, when it has grown to this length.
 std::string etag_at_length(std::string etag, uint64_t length);

@@ -18,14 +18,14 @@ std::string_view lock_label_value(const std::vector<Label>& labels, std::string_
 }
 
 // Both labels of a retention are a mode and three numbers.
-struct LockWords {
+struct RetentionFields {
   RetentionMode mode = RetentionMode::kNone;
   std::array<int64_t, 3> numbers{};
 };
 
-std::optional<LockWords> parse_lock_words(std::string_view text) {
+std::optional<RetentionFields> parse_retention_fields(std::string_view text) {
   const std::string_view mode = text.substr(0, text.find(' '));
-  LockWords out{.mode = parse_retention_mode(mode)};
+  RetentionFields out{.mode = parse_retention_mode(mode)};
   if (mode != retention_mode_name(out.mode)) return std::nullopt;
   const char* at = text.data() + mode.size();
   const char* end = text.data() + text.size();
@@ -58,24 +58,24 @@ Label RetentionRequest::label() const {
 }
 
 // The clock has a fixed width, so that a later value cannot push a file's labels over their limit.
-Label Retention::label() const {
+Label RetentionLabel::label() const {
   return {LabelKind::kXattr, std::string(kRetentionLabel),
           fmt::format("{} {} {:012} {:d}", retention_mode_name(mode), until, clock, released)};
 }
 
 std::optional<RetentionRequest> retention_request_of(const std::vector<Label>& labels) {
   constexpr int64_t kEndOfYear9999 = 253'402'300'799;
-  const auto words = parse_lock_words(lock_label_value(labels, kRetainLabel));
+  const auto words = parse_retention_fields(lock_label_value(labels, kRetainLabel));
   if (!words || words->numbers[0] > kEndOfYear9999) return std::nullopt;
   const auto [until, asked_at, bypass] = words->numbers;
   return RetentionRequest{words->mode, until, asked_at, bypass != 0};
 }
 
-std::optional<Retention> retention_of(const std::vector<Label>& labels) {
-  const auto words = parse_lock_words(lock_label_value(labels, kRetentionLabel));
+std::optional<RetentionLabel> retention_of(const std::vector<Label>& labels) {
+  const auto words = parse_retention_fields(lock_label_value(labels, kRetentionLabel));
   if (!words) return std::nullopt;
   const auto [until, clock, released] = words->numbers;
-  return Retention{words->mode, until, static_cast<uint64_t>(clock), released != 0};
+  return RetentionLabel{words->mode, until, static_cast<uint64_t>(clock), released != 0};
 }
 
 bool has_legal_hold(const std::vector<Label>& labels) {

@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 // Extended attributes of files.
 inline constexpr std::string_view kLegalHoldLabel = "s3.legal-hold";  // "ON", "OFF"
 inline constexpr std::string_view kRetainLabel = "s3.retain";         // a RetentionRequest
-inline constexpr std::string_view kRetentionLabel = "s3.retention";   // a Retention
+inline constexpr std::string_view kRetentionLabel = "s3.retention";   // a RetentionLabel
 
 // A governance retention can be bypassed, a compliance retention cannot.
 enum class RetentionMode : uint8_t { kNone, kGovernance, kCompliance };
@@ -35,14 +35,14 @@ struct RetentionRequest {
 std::optional<RetentionRequest> retention_request_of(const std::vector<Label>& labels);
 
 // "COMPLIANCE 1893456000 000095456000 0".
-struct Retention {
+struct RetentionLabel {
   RetentionMode mode = RetentionMode::kNone;
   int64_t until = 0;
   uint64_t clock = 0;     // the trash's clock must reach this value, too
   bool released = false;  // `until` and `clock` have both passed
   Label label() const;
 };
-std::optional<Retention> retention_of(const std::vector<Label>& labels);
+std::optional<RetentionLabel> retention_of(const std::vector<Label>& labels);
 
 bool has_legal_hold(const std::vector<Label>& labels);
 // Whether the labels have a legal hold, or a retention that was not released.

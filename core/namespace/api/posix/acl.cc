@@ -92,7 +92,7 @@ void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete) {
 }
 
 // Without protection the change is empty, so that clusters of earlier versions accept it.
-ProtectionChange same_protection(const InodeAttributes& attributes) {
+ProtectionChange copy_protection_change(const InodeAttributes& attributes) {
   const Protection& protection = attributes.protection;
   if (protection.empty()) return {};
   return {.acl = complete_acl(protection.acl, attributes.mode.value_or(0)),

@@ -20,7 +20,7 @@ PosixAcl complete_acl(const PosixAcl& stored, uint32_t mode);
 // Also sets the mode's rights, unless the ACL is empty. The ACL has passed check_posix_acl().
 void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete);
 // The change that gives another inode the same ACLs and security attributes.
-ProtectionChange same_protection(const InodeAttributes& attributes);
+ProtectionChange copy_protection_change(const InodeAttributes& attributes);
 
 // Whether owner, group, mode and ACL give the caller all `rights`. `mode` overrides the inode's.
 bool grants_rights(const InodeAttributes& attributes, uint32_t mode, const Asker& asker,

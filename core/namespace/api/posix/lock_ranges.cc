@@ -21,7 +21,7 @@ bool has_same_owner(const FileLock& one, const FileLock& other) {
   return one.claim == other.claim && one.owner == other.owner && one.whole == other.whole;
 }
 
-bool is_in_the_way(const FileLock& held, const FileLock& wanted) {
+bool locks_conflict(const FileLock& held, const FileLock& wanted) {
   if (wanted.type == LockType::kUnlocked || has_same_owner(held, wanted)) return false;
   if (held.owner == wanted.owner && MUTANT("M510", "equal lock owners of two mounts are one owner"))
     return false;
@@ -32,7 +32,7 @@ bool is_in_the_way(const FileLock& held, const FileLock& wanted) {
 std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
                                          const FileLock& wanted) {
   for (const FileLock& lock : locks)
-    if (is_in_the_way(lock, wanted)) return lock;
+    if (locks_conflict(lock, wanted)) return lock;
   return std::nullopt;
 }
 

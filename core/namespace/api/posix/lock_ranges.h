@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 
 bool has_same_owner(const FileLock& one, const FileLock& other);
 // Whether `held` belongs to another owner, and conflicts with `wanted`.
-bool is_in_the_way(const FileLock& held, const FileLock& wanted);
+bool locks_conflict(const FileLock& held, const FileLock& wanted);
 // Returns the first lock that conflicts with `wanted`.
 std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
                                          const FileLock& wanted);

@@ -13,20 +13,20 @@
 namespace dogfs::metadata {
 namespace {
 
-// In the order of KeepRule::Period.
+// In the order of KeepRule::KeepPeriod.
 constexpr std::array<std::string_view, 6> kKeepUnits{"", "h", "d", "w", "mo", "y"};
 
-int64_t number_of_period(KeepRule::Period period, WallTime time, size_t index) {
+int64_t number_of_period(KeepRule::KeepPeriod period, WallTime time, size_t index) {
   const int64_t day = time.seconds() / 86'400;
   const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(day))};
   const int64_t year = static_cast<int>(date.year());
   switch (period) {
-    case KeepRule::Period::kEach: break;
-    case KeepRule::Period::kHour: return time.seconds() / 3600;
-    case KeepRule::Period::kDay: return day;
-    case KeepRule::Period::kWeek: return (day + 3) / 7;  // from Monday; day 0 was a Thursday
-    case KeepRule::Period::kMonth: return year * 12 + static_cast<unsigned>(date.month());
-    case KeepRule::Period::kYear: return year;
+    case KeepRule::KeepPeriod::kEach: break;
+    case KeepRule::KeepPeriod::kHour: return time.seconds() / 3600;
+    case KeepRule::KeepPeriod::kDay: return day;
+    case KeepRule::KeepPeriod::kWeek: return (day + 3) / 7;  // from Monday; day 0 was a Thursday
+    case KeepRule::KeepPeriod::kMonth: return year * 12 + static_cast<unsigned>(date.month());
+    case KeepRule::KeepPeriod::kYear: return year;
   }
   return static_cast<int64_t>(index);
 }
@@ -45,7 +45,7 @@ Result<KeepRules> parse_keep_rules(std::string_view text) {
                   "{} is not a count to keep; give a number from 1 up, alone or with h, d, w, mo "
                   "or y, as in 24h,30d",
                   shown(word));
-    rule.period = static_cast<KeepRule::Period>(unit - kKeepUnits.begin());
+    rule.period = static_cast<KeepRule::KeepPeriod>(unit - kKeepUnits.begin());
     if (std::ranges::count(rules, rule.period, &KeepRule::period) > 0)
       return fail(Code::kInvalid, "{} has two counts with the same unit; give each unit once",
                   shown(text));
@@ -54,8 +54,8 @@ Result<KeepRules> parse_keep_rules(std::string_view text) {
   return rules;
 }
 
-std::vector<size_t> unkept(const KeepRules& rules, std::span<const WallTime> taken,
-                           WallTime trusted) {
+std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const WallTime> taken,
+                                    WallTime trusted) {
   std::vector<bool> stays(
       taken.size(),
       rules.empty() && !MUTANT("M4600", "a schedule without retention deletes snapshots"));

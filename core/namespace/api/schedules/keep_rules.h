@@ -14,8 +14,8 @@
 namespace dogfs::metadata {
 
 struct KeepRule {
-  enum class Period : uint8_t { kEach, kHour, kDay, kWeek, kMonth, kYear };
-  Period period = Period::kEach;
+  enum class KeepPeriod : uint8_t { kEach, kHour, kDay, kWeek, kMonth, kYear };
+  KeepPeriod period = KeepPeriod::kEach;
   uint32_t count = 0;
 };
 using KeepRules = std::vector<KeepRule>;  // empty: keep everything
@@ -25,7 +25,7 @@ Result<KeepRules> parse_keep_rules(std::string_view text);
 
 // The indexes of the dates that no rule keeps, ascending. `taken` is in the order of creation. The
 // last date is always kept. A date after `trusted` is also kept, and counts for no rule.
-std::vector<size_t> unkept(const KeepRules& rules, std::span<const WallTime> taken,
-                           WallTime trusted);
+std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const WallTime> taken,
+                                    WallTime trusted);
 
 }  // namespace dogfs::metadata

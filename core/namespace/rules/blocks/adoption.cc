@@ -38,7 +38,7 @@ bool is_recoded_since(const Tables& tables, const BlockRow& row, const FoundShar
 
 }  // namespace
 
-bool server_is_there(const Tables& tables, NodeId id) {
+bool server_is_present(const Tables& tables, NodeId id) {
   const auto* node = tables.map().find(id);
   return node != nullptr && node->kind == placement::NodeKind::kChunk &&
          node->state != placement::NodeState::kDead && node->state != placement::NodeState::kGone;
@@ -55,12 +55,13 @@ bool is_ahead_of_row(const Tables& tables, const FoundShard& shard) {
          known.checksum == shard.checksum;
 }
 
-std::optional<BlockRow> adopted(const Tables& tables, const FoundShard& shard) {
-  if (!is_ahead_of_row(tables, shard) || !server_is_there(tables, shard.node)) return std::nullopt;
+std::optional<BlockRow> row_after_adoption(const Tables& tables, const FoundShard& shard) {
+  if (!is_ahead_of_row(tables, shard) || !server_is_present(tables, shard.node))
+    return std::nullopt;
   BlockRow row = *tables.block(shard.block);
   ShardRow& known = row.shards[shard.index];
   // A server that was draining at the export keeps that state, though it may be long gone.
-  const bool stays = server_is_there(tables, known.node) &&
+  const bool stays = server_is_present(tables, known.node) &&
                      tables.map().find(known.node)->state != placement::NodeState::kDraining;
   if (known.durable && stays) return std::nullopt;
   // A row names each server once. If it has a missing shard on this server, the two swap servers.
@@ -79,7 +80,7 @@ Response apply(Tables& tables, const EntryContext&, const AdoptShards& operation
                 operation.shards.size(), limits::kVerdictsPerEntry);
   }
   for (const FoundShard& shard : operation.shards) {
-    if (const auto row = adopted(tables, shard)) tables.put(shard.block, *row);
+    if (const auto row = row_after_adoption(tables, shard)) tables.put(shard.block, *row);
   }
   return Done{};
 }
@@ -107,7 +108,7 @@ bool is_complete(const Tables& tables, const AdoptConversion& found) {
   std::set<NodeId> servers;
   for (const FoundShard& shard : found.shards) {
     if (shard.block != first.block || shard.generation != first.generation) return false;
-    if (!is_converted_since(tables, shard) || !server_is_there(tables, shard.node)) return false;
+    if (!is_converted_since(tables, shard) || !server_is_present(tables, shard.node)) return false;
     if (!indices.insert(shard.index).second || !servers.insert(shard.node).second) return false;
   }
   BlockRow row = *tables.block(first.block);

@@ -15,12 +15,12 @@
 namespace dogfs::metadata {
 
 // Whether the node is a chunk server that is neither dead nor gone.
-bool server_is_there(const Tables& tables, NodeId id);
+bool server_is_present(const Tables& tables, NodeId id);
 
 // Whether the shard has the checksum that its row demands, and was placed later than the row knows.
 bool is_ahead_of_row(const Tables& tables, const FoundShard& shard);
 // Returns the block's row with the shard adopted, or nothing unless the row's own shard is missing.
-std::optional<BlockRow> adopted(const Tables& tables, const FoundShard& shard);
+std::optional<BlockRow> row_after_adoption(const Tables& tables, const FoundShard& shard);
 
 // Whether the shard's block was converted or recoded after its row was written, and no deletion
 // order can be in flight for the shard.

@@ -9,7 +9,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/garbage.h"
-#include "core/namespace/rules/blocks/pack_room.h"
+#include "core/namespace/rules/blocks/pack_space.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -136,7 +136,7 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   if (!place.entry && operation.create) return make_target(tables, entry, operation);
   if (!place.entry) return fail(Code::kNotFound, "there is no file {}", shown(operation.path));
   if (place.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+    return fail(Code::kPrecondition, ErrorReason::kIsDirectory, "{} is a directory, not a file",
                 shown(operation.path));
   }
   auto row = tables.file(place.entry->file());
@@ -214,7 +214,7 @@ Response open_already(const Tables& tables, const Target& target, std::string_vi
 }
 
 Result<> check_may_grow(const Tables& tables, const Target& target) {
-  if (target.row.pack) TRY_VOID(check_room_for_pack(tables));
+  if (target.row.pack) TRY_VOID(check_space_for_pack(tables));
   if (target.row.extents.size() >= limits::kFileBlocksMax) {
     return fail(Code::kTooLarge, "the file has {} blocks, which is the most; go on in a new file",
                 limits::kFileBlocksMax);
@@ -226,7 +226,7 @@ Result<> check_may_grow(const Tables& tables, const Target& target) {
                 "another directory");
   }
   if (target.row.pack) return {};  // a pack uses no quota; its small files are charged
-  const bool copied = target.change && target.change->stays();
+  const bool copied = target.change && target.change->stays_as_noncurrent();
   const Use more{.bytes = 1 + (copied ? target.row.length() : 0),
                  .entries = target.made || copied ? 1u : 0u};
   return check_quota(tables, target.place.parent(), {.more = more, .less = {}});

@@ -76,7 +76,7 @@ FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& 
 }
 
 Response BlockCopy::take_step(InodeId home, std::string_view name) {
-  if (!upload_ && !has_room_for_lease(tables_, LeaseKind::kCopy))
+  if (!upload_ && !can_add_lease(tables_, LeaseKind::kCopy))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   const FileRow upload{
       .state = FileState::kUpload,

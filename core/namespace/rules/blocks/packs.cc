@@ -22,8 +22,8 @@ constexpr uint32_t kPacksVersion = 3;  // the cluster version that introduced pa
 constexpr uint32_t kReplicasMax = 5;
 
 // Returns the pack's block if a file may refer to it. `operation` is a PutPacked or a MovePacked.
-template <class Claim>
-Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
+template <class LockSet>
+Result<BlockRow> claimable(const Tables& tables, const LockSet& operation,
                            const placement::Policy& policy) {
   auto block = tables.block(operation.block);
   const bool open = block && !block->is_garbage() && block->held_since == 0 && block->pack &&
@@ -47,8 +47,8 @@ Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
               operation.length, operation.block_offset);
 }
 
-template <class Claim>
-void note_claimed(Tables& tables, const Claim& operation, BlockRow block) {
+template <class LockSet>
+void note_claimed(Tables& tables, const LockSet& operation, BlockRow block) {
   if (!block.unsealed()) return;
   uint64_t& claimed = block.append->claimed;
   claimed = std::max(claimed, operation.block_offset + operation.length);
@@ -56,8 +56,8 @@ void note_claimed(Tables& tables, const Claim& operation, BlockRow block) {
 }
 
 // Makes the file, whose row is `row`, refer to the operation's range of the block.
-template <class Claim>
-void claim(Tables& tables, const Claim& operation, BlockRow block, FileHandle file,
+template <class LockSet>
+void claim(Tables& tables, const LockSet& operation, BlockRow block, FileHandle file,
            const FileRow& row) {
   note_claimed(tables, operation, std::move(block));
   share_block(tables, operation.block, operation.pack, file);

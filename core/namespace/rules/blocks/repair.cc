@@ -9,7 +9,7 @@
 namespace dogfs::metadata {
 namespace {
 
-Result<BlockRow> repairable(const Tables& tables, const CommitRepair& operation) {
+Result<BlockRow> repairable_block_row(const Tables& tables, const CommitRepair& operation) {
   auto row = tables.block(operation.block);
   if (!row || row->is_garbage()) {
     return fail(Code::kNotFound, "block {} was removed", operation.block);
@@ -97,7 +97,7 @@ std::optional<PlacementVersion> orphan_until(const Tables& tables, NodeId node,
 }  // namespace
 
 Response apply(Tables& tables, const EntryContext&, const CommitRepair& operation) {
-  TRY(row, repairable(tables, operation));
+  TRY(row, repairable_block_row(tables, operation));
   if (operation.shards.empty()) return fail(Code::kInvalid, "the repair names no shard");
   // Clear all old places first, because two shards may have swapped servers.
   for (const RebuiltShard& shard : operation.shards) {

@@ -92,7 +92,7 @@ UploadStarted open_upload(Tables& tables, const EntryContext& entry, FileHandle 
 // Starts an upload whose blocks become the payload of a WriteInode (StartUpload::for_file).
 Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
   TRY(found, find_open_file(tables, entry.asker, name));
-  if (found.standing == FoundFile::Standing::kGone)
+  if (found.standing == FoundFile::LinkState::kGone)
     return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
   TRY_VOID(check_open_access(entry.asker, found.row, Access::kWrite, name.opening.path));
   InodeId directory = has_admission(tables) ? found.name.directory : InodeId();
@@ -103,7 +103,7 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   // The home of an upload decides whose blocks it may share, and the file may have left its home.
   const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
   const Slot slot = slot_of(has_moved ? directory : name.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.local().groups().has_inodes(slot))
+  if (!can_add_lease(tables, LeaseKind::kUpload) || !tables.local().groups().has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
   return open_upload(tables, entry,
@@ -295,8 +295,8 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
   if (auto refusal = to.refusal()) return *std::move(refusal);
   if (!operation.encrypted && !to.layout().encryption_key.empty() &&
       !MUTANT("M255", "a plain upload begins in an encrypted directory"))
-    return plain_put_refused(to.path());
-  if (!has_room_for_lease(tables, LeaseKind::kUpload)) {
+    return unencrypted_put_error(to.path());
+  if (!can_add_lease(tables, LeaseKind::kUpload)) {
     return fail(Code::kUnavailable,
                 "{} files are being written, which is the most; try again later",
                 limits::kUploadsMax);

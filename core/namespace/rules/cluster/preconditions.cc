@@ -87,7 +87,7 @@ bool preconditions_hold(const Tables& tables, const Clearance& clearance) {
 
 Error outdated_preconditions() {
   return {Code::kUnavailable, "the files kept changing while the rights were checked; try again",
-          Reason::kOutdatedClearance};
+          ErrorReason::kOutdatedClearance};
 }
 
 void give_owner(Tables& tables, const Clearance& clearance) {

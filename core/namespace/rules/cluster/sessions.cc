@@ -53,7 +53,7 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
   }
   Response response = execute();
   if (response ? std::holds_alternative<Unfinished>(*response)
-               : response.error().is(Reason::kOutdatedClearance))
+               : response.error().is(ErrorReason::kOutdatedClearance))
     return response;
   put_result(tables, command.client, command.request, response);
   ++session.results;

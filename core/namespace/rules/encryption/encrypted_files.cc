@@ -17,11 +17,11 @@ namespace {
 // A segment takes as much of a row as this many extents.
 constexpr size_t kExtentsPerSegment = 5;
 
-enum class KeyedBy : uint8_t { kNone, kRing, kCustomer };
+enum class KeyOwnerKind : uint8_t { kNone, kRing, kCustomer };
 
-KeyedBy keyed_by(const FileRow& row) {
-  if (row.segments.empty()) return KeyedBy::kNone;
-  return row.segments.front().key.by_customer() ? KeyedBy::kCustomer : KeyedBy::kRing;
+KeyOwnerKind key_owner_kind_of(const FileRow& row) {
+  if (row.segments.empty()) return KeyOwnerKind::kNone;
+  return row.segments.front().key.by_customer() ? KeyOwnerKind::kCustomer : KeyOwnerKind::kRing;
 }
 
 // Whether both paths have their encryption from the same directory. The trash inherits the
@@ -84,7 +84,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
   if (!key) {
     const bool refused = stored_bytes > 0 && !layout.encryption_key.empty();
     if (refused && !MUTANT("M251", "a plain put commits in an encrypted directory"))
-      return plain_put_refused(path);
+      return unencrypted_put_error(path);
     return PutBytes{.length = stored_bytes, .segments = {}};
   }
   const auto length = plain_bytes_of(stored_bytes);
@@ -100,7 +100,7 @@ Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
   if (layout.encryption_key.empty() || !row.has_plain_bytes() ||
       MUTANT("M252", "a plain file enters an encrypted directory"))
     return {};
-  return plain_file_refused(path);
+  return unencrypted_file_error(path);
 }
 
 // Files from before the policy may move within the encrypted directory, and back from the trash.
@@ -144,7 +144,7 @@ Result<> join_segments(FileRow& row, const FileRow& added) {
     return {};
   }
   if (added.length() == 0) return {};
-  if (keyed_by(row) != keyed_by(added))
+  if (key_owner_kind_of(row) != key_owner_kind_of(added))
     return fail(Code::kPrecondition,
                 "files that are not encrypted in the same way cannot be joined without moving "
                 "bytes; get them and put them again as one");
@@ -166,7 +166,7 @@ static_assert(limits::kInlineBytesMax / stored_bytes_of(1) <= kSegmentsPerLocati
 static_assert(limits::kBlocksPerLocation <= kSegmentsPerLocation);
 
 // The first segment stays in any case: it says how an empty file is encrypted.
-uint64_t cut_segments(FileRow& row, uint64_t length) {
+uint64_t truncate_segments(FileRow& row, uint64_t length) {
   if (row.segments.empty()) return length;
   uint64_t stored = 0;
   size_t kept = 0;
@@ -182,7 +182,7 @@ uint64_t cut_segments(FileRow& row, uint64_t length) {
   return stored;
 }
 
-bool segments_fit(const FileRow& row) {
+bool segments_match_length(const FileRow& row) {
   if (row.segments.empty() || !row.readable() || !row.pieces.empty()) return true;
   uint64_t stored = 0;
   for (const Segment& segment : row.segments) stored += segment.stored_bytes();

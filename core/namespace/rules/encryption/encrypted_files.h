@@ -21,7 +21,7 @@ struct PutBytes {
   std::vector<Segment> segments;
 };
 // kInvalid: the key does not exist, or no encrypted segment can have that size. Plaintext for an
-// encrypted directory fails with plain_put_refused().
+// encrypted directory fails with unencrypted_put_error().
 Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               const std::optional<KeyReference>& key, uint64_t stored_bytes,
                               std::string_view path);
@@ -40,9 +40,9 @@ Result<> join_segments(FileRow& row, const FileRow& added);
 // kTooLarge: the row would not fit a log entry.
 Result<> check_segment_count(const FileRow& row);
 // Truncates the file's segments to this plaintext length. Returns the matching stored length.
-uint64_t cut_segments(FileRow& row, uint64_t length);
+uint64_t truncate_segments(FileRow& row, uint64_t length);
 // Whether the file's encrypted segments add up to its stored bytes, as they always must.
-bool segments_fit(const FileRow& row);
+bool segments_match_length(const FileRow& row);
 
 std::optional<FileEncryption> encryption_of(const Tables& tables, const FileRow& row);
 

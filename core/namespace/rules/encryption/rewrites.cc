@@ -30,7 +30,7 @@ Result<RewrittenFile> rewritten_at(const Tables& tables, const EntryContext& ent
 Result<RewrittenFile> rewritten_version(const Tables& tables, const ObjectName& name) {
   TRY(found, find_key(tables, name));
   if (found.outcome != ObjectOutcome::kDone) return changed_during_rewrite(name.key);
-  auto version = History(tables, found.place).find(name.version);
+  auto version = VersionHistory(tables, found.place).find(name.version);
   if (!version || version->is_directory() || version->is_marker())
     return changed_during_rewrite(name.key);
   return RewrittenFile{*std::move(version), layout_at(tables, found.place)};

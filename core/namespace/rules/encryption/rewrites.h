@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 #include "core/namespace/rules/tree/files.h"
 
 namespace dogfs::metadata {

@@ -9,7 +9,7 @@
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/store/hidden_names.h"
@@ -24,7 +24,7 @@ struct ImagedDirectory {
 
 std::string seal_of_fingerprint(FileHandle file, const FileRow& row) {
   const InodeId id = row.identity(file).file;
-  return restored_seal(contents_at(id, row.cuts), row.shown_length());
+  return restored_seal(content_id_at(id, row.cuts), row.shown_length());
 }
 
 Result<> check_reads_images(const Asker* asker) {
@@ -81,7 +81,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
                     ImageFound& found) {
   FileRow& row = version.row;
   found.file = row.identity(version.dentry.file());
-  found.contents = contents_at(found.file.file, row.cuts);
+  found.contents = content_id_at(found.file.file, row.cuts);
   found.more_names = static_cast<uint32_t>(row.posix.links.size());
   found.has_holes = row.data_bytes() < row.shown_length();
   found.partial = row.posix.link.has_value();
@@ -93,7 +93,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
     set_label(labels, LabelKind::kHeader, kEtagLabel, version.etag());
   if (const auto retention = retention_of(labels))
     set_label(labels, LabelKind::kXattr, kRetentionLabel,
-              Retention{.mode = retention->mode, .until = retention->until}.label().value);
+              RetentionLabel{.mode = retention->mode, .until = retention->until}.label().value);
 
   EntryImage& image = found.image;
   image = {.attributes = std::move(row.attributes),

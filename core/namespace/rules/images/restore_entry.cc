@@ -140,7 +140,7 @@ Response restore_link(Tables& tables, const EntryContext& entry, const RestoreEn
   FileRow row = *tables.file(file);
   if (const auto key = versioned_place(tables, operation.path);
       key && (place.entry || operation.mode == RestoreMode::kAsPut ||
-              History(tables, *key).find(Version{.row = row}.id())))
+              VersionHistory(tables, *key).find(Version{.row = row}.id())))
     return refuse();
   if (row.unsealed() || counts_as_locked(row.attributes.labels) ||
       row.posix.links.size() + 1 >= limits::kLinksMax ||
@@ -204,10 +204,10 @@ Response remove_restored(Tables& tables, const EntryContext& entry, const Restor
                        first->dentry.kind == EntryKind::kFile;
   if ((first && (!has_own || tables.next_entry(id, kOwnObject))) ||
       (!versioned_place(tables, operation.path, true) && tables.first_entry(id, kDormantSign)))
-    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+    return fail(Code::kPrecondition, ErrorReason::kNotEmpty, "the directory {} is not empty",
                 shown(operation.path));
   if (has_own) tables.erase_dentry(id, kOwnObject);
-  put_away(tables, place.parent(), place.name, id);
+  retire_empty_directory(tables, place.parent(), place.name, id);
   if (has_own) tables.put(place.parent(), place.name, first->dentry);
   return Done{};
 }
@@ -215,7 +215,7 @@ Response remove_restored(Tables& tables, const EntryContext& entry, const Restor
 }  // namespace
 
 Response apply(Tables& tables, const EntryContext& entry, const RestoreEntry& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   TRY_VOID(parse_path(operation.path));
   for (const std::string& path : {operation.path, operation.linked_path}) {
     if (path.empty()) continue;

@@ -23,7 +23,7 @@ namespace dogfs::metadata {
 
 Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryContext& entry,
                                           const RestoreEntry& restored) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   TRY_VOID(check_image(tables, restored));
   if (restored.image.is_directory)
     return fail(Code::kInvalid, "the image of {} is that of a directory", shown(restored.path));
@@ -36,7 +36,7 @@ Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryConte
     return fail(Code::kTooLarge, "the directory of {} has used up its file numbers",
                 shown(restored.path));
   if (out.current_ && !out.mirrors() && !out.attributes_.mode)
-    keep_rights(nullptr, out.current_->row, true, out.attributes_);
+    copy_permissions(nullptr, out.current_->row, true, out.attributes_);
   if (out.key_) {
     TRY_VOID(out.find_among_versions(tables));
   } else {
@@ -52,7 +52,7 @@ Result<> RestoredPlace::find_name(const Tables& tables, const EntryContext& entr
       return fail(Code::kPrecondition, "{} is not in a bucket that keeps versions",
                   shown(restored_->path));
     layout_ = layout_at(tables, *key_);
-    home_ = key_->deepest();
+    home_ = key_->deepest_live_directory();
     name_ = key_->name();
     return {};
   }
@@ -73,11 +73,11 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
                 "the versions in the bucket of {} are being upgraded; try again",
                 shown(restored_->path));
   id_ = Version{.row = {.attributes = attributes_}}.id();
-  auto twin = key_->parent() ? History(tables, *key_).find(id_) : std::nullopt;
+  auto twin = key_->parent() ? VersionHistory(tables, *key_).find(id_) : std::nullopt;
   // An explicitly made directory is the null version of its own key, unless a file hides that.
   if (twin && twin->is_directory()) twin.reset();
   if (restored_->sequence != 0 && id_ == kNullVersion && key_->parent() &&
-      home_of(tables, *key_).directory_counts && !tables.traits(key_->parent()).implied)
+      key_location_of(tables, *key_).directory_counts && !tables.traits(key_->parent()).implied)
     return fail(Code::kExists, "{} already has the version null", shown(restored_->path));
   if (mirrors()) {
     replaced_ = std::move(twin);
@@ -105,9 +105,9 @@ bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
   const bool stays_current = old->is_current() && restored_->sequence == 0;
   if (old->row.posix.is_linked() && !stays_current) return false;
   Labels& labels = attributes_.labels;
-  keep_lock(old->row.attributes.labels, restored_->mode, labels);
+  preserve_object_lock(old->row.attributes.labels, restored_->mode, labels);
   if (old->row.posix.is_linked() && counts_as_locked(labels)) return false;
-  Version file = old->followed(tables);
+  Version file = old->resolve_hard_link(tables);
   ++file.row.changes;
   if (stays_current) {
     erase_label(labels, LabelKind::kXattr, kVersionLabel);
@@ -131,7 +131,7 @@ Result<> RestoredPlace::check_growth(const Tables& tables, const EntryContext& e
     TRY_VOID(check_unlocked(tables, entry, replaced_->dentry, restored_->path));
     TRY_VOID(check_not_awaiting_retention(tables, replaced_->directory, replaced_->row,
                                           restored_->path, false));
-    growth.less = freed_with(tables, replaced_->dentry);
+    growth.less = quota_freed_by(tables, replaced_->dentry);
   } else if (key_ && id_.empty()) {
     TRY(lost, check_new_version(tables, entry, *key_));
     growth.less = lost;
@@ -141,7 +141,7 @@ Result<> RestoredPlace::check_growth(const Tables& tables, const EntryContext& e
 
 void RestoredPlace::prepare(Tables& tables, const EntryContext& entry) {
   if (restored_->sequence == 0) return;
-  make_dormant_way(tables, entry, *key_);
+  make_dormant_parents(tables, entry, *key_);
   home_ = key_->parent();
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "core/namespace/rules/entry_context.h"
-#include "core/namespace/rules/objects/history.h"
 #include "core/namespace/rules/objects/key_place.h"
+#include "core/namespace/rules/objects/version_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {

@@ -17,7 +17,7 @@ namespace {
 
 constexpr uint64_t kRestoredSequenceMax = uint64_t{1} << 62;
 
-bool has_sound_holes(const EntryImage& image) {
+bool has_valid_holes(const EntryImage& image) {
   uint64_t end = 0;
   for (const FileRange& hole : image.holes) {
     if (hole.length == 0 || hole.offset < end || hole.offset > image.length ||
@@ -28,7 +28,7 @@ bool has_sound_holes(const EntryImage& image) {
   return image.length <= limits::kFileBytesMax;
 }
 
-bool has_sound_segments(const EntryImage& image) {
+bool has_valid_segments(const EntryImage& image) {
   uint64_t length = 0;
   for (const Segment& segment : image.customer_segments) {
     if (!segment.key.by_customer() || segment.key.seed.size() != kKeySeedBytes ||
@@ -40,7 +40,7 @@ bool has_sound_segments(const EntryImage& image) {
   return image.customer_segments.empty() || (length == image.length && image.holes.empty());
 }
 
-bool has_sound_type(const EntryImage& image) {
+bool has_valid_type(const EntryImage& image) {
   if ((image.type == FileType::kSymlink) == image.target.empty() || image.target.contains('\0') ||
       (image.device != 0 && image.type < FileType::kCharacterDevice))
     return false;
@@ -49,7 +49,7 @@ bool has_sound_type(const EntryImage& image) {
           image.customer_segments.empty());
 }
 
-bool has_sound_version(const RestoreEntry& restored) {
+bool has_valid_version(const RestoreEntry& restored) {
   const Labels& labels = restored.image.attributes.labels;
   const std::string id = find_label(labels, LabelKind::kXattr, kVersionLabel).value_or("null");
   const bool is_noncurrent = restored.sequence != 0;
@@ -61,8 +61,8 @@ bool has_sound_version(const RestoreEntry& restored) {
 }
 
 // `data` begins at the offset `begin` of the file. Halving keeps the work near linear.
-void spread_around_holes(const std::vector<Stretch>& data, uint64_t begin,
-                         std::span<const FileRange> holes, std::vector<Stretch>& out) {
+void spread_around_holes(const std::vector<DataRange>& data, uint64_t begin,
+                         std::span<const FileRange> holes, std::vector<DataRange>& out) {
   if (holes.empty()) {
     out.insert(out.end(), data.begin(), data.end());
     return;
@@ -70,9 +70,9 @@ void spread_around_holes(const std::vector<Stretch>& data, uint64_t begin,
   const size_t middle = holes.size() / 2;
   uint64_t before = holes[middle].offset - begin;
   for (const FileRange& hole : holes.first(middle)) before -= hole.length;
-  spread_around_holes(stretches_in(data, {0, before}), begin, holes.first(middle), out);
+  spread_around_holes(data_ranges_in(data, {0, before}), begin, holes.first(middle), out);
   out.push_back({{.kind = PieceKind::kHole, .length = holes[middle].length}});
-  spread_around_holes(stretches_in(data, {before, length_of(data) - before}), holes[middle].end(),
+  spread_around_holes(data_ranges_in(data, {before, length_of(data) - before}), holes[middle].end(),
                       holes.subspan(middle + 1), out);
 }
 
@@ -80,8 +80,8 @@ void spread_around_holes(const std::vector<Stretch>& data, uint64_t begin,
 
 Result<> check_image(const Tables& tables, const RestoreEntry& restored) {
   const EntryImage& image = restored.image;
-  if (!has_sound_holes(image) || !has_sound_segments(image) || !has_sound_type(image) ||
-      !has_sound_version(restored) || !is_utf8(restored.fingerprint))
+  if (!has_valid_holes(image) || !has_valid_segments(image) || !has_valid_type(image) ||
+      !has_valid_version(restored) || !is_utf8(restored.fingerprint))
     return fail(Code::kInvalid, "the image of {} contradicts itself", shown(restored.path));
   if (tables.settings().serves_mounts ||
       !(image.needs_mounts() || restored.step == RestoreStep::kLink))
@@ -115,8 +115,8 @@ Result<PutBytes> restored_bytes(const Tables& tables, const LayoutInForce& layou
 
 void insert_holes(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
                   const std::vector<FileRange>& holes) {
-  std::vector<Stretch> spread;
-  spread_around_holes(stretches_of(row), 0, holes, spread);
+  std::vector<DataRange> spread;
+  spread_around_holes(data_ranges_of(row), 0, holes, spread);
   PieceTree tree(tables, entry, file, row, false);
   tree.replace(0, std::move(spread));
   tree.store({});
@@ -137,7 +137,7 @@ void drop_for_restore(Tables& tables, const EntryContext& entry, InodeId directo
   update_links(tables, file, *row);
 }
 
-void keep_lock(const Labels& old, RestoreMode mode, Labels& labels) {
+void preserve_object_lock(const Labels& old, RestoreMode mode, Labels& labels) {
   if (!counts_as_locked(old)) return;
   const auto is_fixed = [](const Label& label) {
     return label.kind == LabelKind::kHeader && label.name != kEtagLabel;
@@ -149,9 +149,10 @@ void keep_lock(const Labels& old, RestoreMode mode, Labels& labels) {
     set_label(labels, LabelKind::kXattr, kLegalHoldLabel, "ON");
   const auto before = retention_of(old);
   if (!before || before->released) return;
-  const Retention asked = retention_of(labels).value_or(*before);
-  const Retention kept{std::max(before->mode, asked.mode), std::max(before->until, asked.until),
-                       std::max(before->clock, asked.clock)};
+  const RetentionLabel asked = retention_of(labels).value_or(*before);
+  const RetentionLabel kept{std::max(before->mode, asked.mode),
+                            std::max(before->until, asked.until),
+                            std::max(before->clock, asked.clock)};
   set_label(labels, LabelKind::kXattr, kRetentionLabel, kept.label().value);
 }
 

@@ -30,6 +30,7 @@ void drop_for_restore(Tables& tables, const EntryContext& entry, InodeId directo
                       std::string_view name, const DentryRow& named);
 // For new labels of an existing file: a retention never gets weaker, and the headers of a locked
 // file stay. Only a mirror lifts a legal hold.
-void keep_lock(const std::vector<Label>& old, RestoreMode mode, std::vector<Label>& labels);
+void preserve_object_lock(const std::vector<Label>& old, RestoreMode mode,
+                          std::vector<Label>& labels);
 
 }  // namespace dogfs::metadata

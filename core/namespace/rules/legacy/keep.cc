@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-std::string former_name(const EntryContext& entry, char order) {
+std::string noncurrent_version_name(const EntryContext& entry, char order) {
   return fmt::format("{:016x}{}", ~entry.index.value, order);
 }
 
@@ -22,7 +22,8 @@ Label mark_version(std::string_view name, std::string value) {
 
 // The directory for noncurrent versions. A missing directory is made, as the own object of its
 // parent (rules/objects/object_names.h).
-Result<InodeId> former_directory(Tables& tables, const EntryContext& entry, const Keep& keep) {
+Result<InodeId> make_noncurrent_directory(Tables& tables, const EntryContext& entry,
+                                          const Keep& keep) {
   TRY(names, parse_path(keep.directory));
   if (names.empty()) return fail(Code::kInvalid, "the root cannot hold former versions");
   const MakeDirectory make{.path = keep.directory, .parents = true, .policy = {}, .implied = true};
@@ -43,17 +44,19 @@ bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
                              [](const Label& label) { return label.name == kVersionLabel; });
 }
 
-Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
-                                const std::optional<Keep>& keep,
-                                const std::optional<DentryRow>& replaced, std::string_view path) {
+Result<InodeId> noncurrent_directory_for(Tables& tables, const EntryContext& entry,
+                                         const std::optional<Keep>& keep,
+                                         const std::optional<DentryRow>& replaced,
+                                         std::string_view path) {
   const bool kept = is_kept(tables, keep, replaced);
   TRY_VOID(check_may_move(tables, entry, replaced, path, kept ? keep->directory : ""));
   if (!kept) return InodeId();
-  return former_directory(tables, entry, *keep);
+  return make_noncurrent_directory(tables, entry, *keep);
 }
 
-void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file) {
-  tables.put(place, former_name(entry, 'b'), file);
+void keep_as_noncurrent(Tables& tables, const EntryContext& entry, InodeId place,
+                        const DentryRow& file) {
+  tables.put(place, noncurrent_version_name(entry, 'b'), file);
 }
 
 Result<> check_not_hidden(const Tables& tables, const Resolved& former, std::string_view path) {
@@ -77,7 +80,7 @@ Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove
   const bool kept = is_kept(tables, operation.keep, target.entry);
   TRY_VOID(check_may_move(tables, entry, target.entry, operation.path,
                           kept ? operation.keep->directory : ""));
-  TRY(place, former_directory(tables, entry, *operation.keep));
+  TRY(place, make_noncurrent_directory(tables, entry, *operation.keep));
   if (!tables.local().groups().has_inodes(slot_of(place))) {
     return fail(Code::kTooLarge, "the directory {} has used up its file numbers",
                 shown(operation.keep->directory));
@@ -85,7 +88,7 @@ Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove
   if (target.entry) {
     tables.erase_dentry(target.parent(), target.name);
     if (kept) {
-      keep_former(tables, entry, place, *target.entry);
+      keep_as_noncurrent(tables, entry, place, *target.entry);
     } else {
       drop_file(tables, entry, slot_of(target.parent()), target.entry->file());
     }
@@ -97,7 +100,7 @@ Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove
   }
   const FileHandle marker{place, allocate_inode(tables, slot_of(place))};
   tables.put(marker, published_row(tables, entry, target.layout, attributes, {}));
-  tables.put(place, former_name(entry, 'a'),
+  tables.put(place, noncurrent_version_name(entry, 'a'),
              {.kind = EntryKind::kFile, .id = marker.file, .home = marker.home});
   return Done{};
 }

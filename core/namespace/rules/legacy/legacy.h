@@ -24,11 +24,13 @@ bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
 // The directory that will keep `replaced`, made if it is missing; 0 if the file is not kept. Call
 // it after all other checks: a refusal writes nothing, but a directory that it makes must be used.
 // kDenied: a locked file would be lost.
-Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
-                                const std::optional<Keep>& keep,
-                                const std::optional<DentryRow>& replaced, std::string_view path);
+Result<InodeId> noncurrent_directory_for(Tables& tables, const EntryContext& entry,
+                                         const std::optional<Keep>& keep,
+                                         const std::optional<DentryRow>& replaced,
+                                         std::string_view path);
 // Links the file, which has lost its name, into `place`.
-void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file);
+void keep_as_noncurrent(Tables& tables, const EntryContext& entry, InodeId place,
+                        const DentryRow& file);
 
 // kExists: `former` is a noncurrent version, and the newest version is a delete marker. A move to a
 // free name would bring back the deleted object.

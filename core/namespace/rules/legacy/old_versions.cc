@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kLeftOver = "left-in-s3-versions";
 
 // The directories from the bucket down, through kOldVersions.
-struct OldWay {
+struct OldVersionsPath {
   std::vector<InodeId> directories;
   std::vector<std::string> names;  // names[i] is in directories[i]
 
@@ -31,7 +31,7 @@ struct OldWay {
   }
 };
 
-void remove_empty_directories(Tables& tables, const OldWay& way) {
+void remove_empty_directories(Tables& tables, const OldVersionsPath& way) {
   for (size_t i = way.names.size(); i > 0 && !tables.first_entry(way.directories[i], ""); --i) {
     tables.erase_dentry(way.directories[i - 1], way.names[i - 1]);
     tables.erase_directory(way.directories[i]);
@@ -39,7 +39,7 @@ void remove_empty_directories(Tables& tables, const OldWay& way) {
 }
 
 // Rescues a file that is not a version: it gets a name at the top of the bucket.
-void set_aside(Tables& tables, const EntryContext& entry, const OldWay& way,
+void set_aside(Tables& tables, const EntryContext& entry, const OldVersionsPath& way,
                const NamedDentry& leftover) {
   const std::string name = fmt::format("{}-{:x}", kLeftOver, leftover.dentry.id.value);
   KeyPlace place = place_of(tables, way.directories.front(), {name});
@@ -59,7 +59,7 @@ std::optional<InodeId> bucket_with_old_versions(const Tables& tables) {
 
 // Moves the first key in kOldVersions, or clears the first other entry. Returns the work done.
 uint32_t move_first(Tables& tables, const EntryContext& entry, InodeId bucket) {
-  OldWay way{.directories = {bucket}, .names = {}};
+  OldVersionsPath way{.directories = {bucket}, .names = {}};
   way.enter(tables, kOldVersions);
   auto first = tables.next_entry(way.directories.back(), "");
   while (first && way.enter(tables, first->name))
@@ -83,14 +83,14 @@ uint32_t move_first(Tables& tables, const EntryContext& entry, InodeId bucket) {
 }  // namespace
 
 uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& place) {
-  const KeyHome home = home_of(tables, place);
+  const KeyLocation home = key_location_of(tables, place);
   if (!home.old_versions) return 0;
-  const History history(tables, home);
+  const VersionHistory history(tables, home);
   uint64_t sequence = tables.use(home.old_versions).entries;
   const auto current = history.current();
   auto version = history.newest_noncurrent();
   const bool lacks_marker = !current && version && !version->is_marker();
-  if (version) make_dormant_way(tables, entry, place);
+  if (version) make_dormant_parents(tables, entry, place);
   std::set<std::string> ids;
   if (current) ids.insert(current->id());
   WallTime successor = current ? current->row.modified : entry.wall;
@@ -118,7 +118,7 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
     link_noncurrent(tables, place, version->dentry, version->id(), at);
     successor = row.modified;
   }
-  OldWay way{.directories = {place.bucket()}, .names = {}};
+  OldVersionsPath way{.directories = {place.bucket()}, .names = {}};
   way.enter(tables, kOldVersions);
   for (const std::string& name : place.names) way.enter(tables, name);
   way.enter(tables, kOwnObject);

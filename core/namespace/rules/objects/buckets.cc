@@ -15,7 +15,7 @@
 namespace dogfs::metadata {
 namespace {
 
-bool is_sound_state(Versioning before, const Labels& labels) {
+bool is_valid_state(Versioning before, const Labels& labels) {
   const Versioning now = versioning_of(labels);
   if (has_label(labels, kLockConfigurationLabel)) return now == Versioning::kEnabled;
   return before == Versioning::kNever || now != Versioning::kNever;
@@ -31,19 +31,19 @@ Result<Labels> changed_labels(Labels labels, const std::vector<LabelChange>& cha
     erase_label(labels, change.kind, change.name);
     if (change.value) labels.push_back({change.kind, change.name, *change.value});
   }
-  InodeAttributes out{.labels = in_order(std::move(labels))};
+  InodeAttributes out{.labels = sorted_labels(std::move(labels))};
   TRY_VOID(check_attributes(out, kObjectLabelBounds));
   return std::move(out.labels);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateBucket& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   TRY_VOID(check_name(operation.name));
   if (!may_be_bucket(operation.name))
     return fail(Code::kInvalid, "the bucket name {} begins with a dot", shown(operation.name));
   TRY_VOID(check_attributes({.labels = operation.labels}, kObjectLabelBounds));
   if (tables.dentry(kRootDirectory, operation.name)) return refused(ObjectOutcome::kBucketExists);
-  if (!is_sound_state(Versioning::kNever, operation.labels))
+  if (!is_valid_state(Versioning::kNever, operation.labels))
     return refused(ObjectOutcome::kBucketState);
   TRY_VOID(check_quota(tables, kRootDirectory, {.more = {.bytes = 0, .entries = 1}, .less = {}}));
   const InodeId id = make_directory_below(tables, entry, kRootDirectory, operation.name);
@@ -54,13 +54,13 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateBucket& op
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const ChangeBucket& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   const FoundBucket bucket = find_bucket(tables, operation.bucket);
   if (!bucket.id) return refused(bucket.outcome);
   DirectoryRow row = *tables.directory(bucket.id);
   TRY(labels,
       changed_labels(std::move(row.attributes.labels), operation.labels, operation.replace_tags));
-  if (!is_sound_state(tables.bucket(bucket.id).versioning, labels))
+  if (!is_valid_state(tables.bucket(bucket.id).versioning, labels))
     return refused(ObjectOutcome::kBucketState);
   row.attributes.labels = std::move(labels);
   if (const auto& key = operation.encryption_key) {
@@ -72,7 +72,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeBucket& op
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const DeleteBucket& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   const FoundBucket bucket = find_bucket(tables, operation.bucket);
   if (!bucket.id) return refused(bucket.outcome);
   const Use use = tables.use(bucket.id);

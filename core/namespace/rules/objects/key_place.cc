@@ -65,7 +65,7 @@ bool prune_live(Tables& tables, InodeId parent, std::string_view name, InodeId d
   if (first && (!own || tables.next_entry(directory, kOwnObject))) return false;
   if (!is_only_for_keys(tables, directory)) return false;
   if (own) tables.erase_dentry(directory, kOwnObject);
-  put_away(tables, parent, name, directory);
+  retire_empty_directory(tables, parent, name, directory);
   if (own) tables.put(parent, name, first->dentry);
   return !own;
 }
@@ -129,9 +129,9 @@ Result<> check_ids_left(const Tables& tables, const KeyPlace& place) {
               shown(place.name()));
 }
 
-void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
+void make_parent_directories(Tables& tables, const EntryContext& entry, KeyPlace& place) {
   for (; place.live < place.names.size(); ++place.live) {
-    const InodeId parent = place.deepest();
+    const InodeId parent = place.deepest_live_directory();
     const std::string& name = place.names[place.live - 1];
     if (place.live < place.directories.size())
       tables.erase_dentry(parent, dormant_name(name));
@@ -154,7 +154,7 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
   }
 }
 
-void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
+void make_dormant_parents(Tables& tables, const EntryContext& entry, KeyPlace& place) {
   while (!place.parent()) {
     const InodeId parent = place.directories.back();
     const InodeId id =
@@ -166,7 +166,8 @@ void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place
   }
 }
 
-void put_away(Tables& tables, InodeId parent, std::string_view name, InodeId directory) {
+void retire_empty_directory(Tables& tables, InodeId parent, std::string_view name,
+                            InodeId directory) {
   const bool has_history = tables.first_entry(directory, "").has_value();
   if (has_history)
     tables.put(directory, implied_row(parent, tables.directory(directory)->modified, nullptr));

@@ -32,7 +32,7 @@ struct KeyPlace {
     return directories.size() == names.size() ? directories.back() : InodeId();
   }
   // The deepest directory that exists and is not dormant.
-  InodeId deepest() const { return directories[live - 1]; }
+  InodeId deepest_live_directory() const { return directories[live - 1]; }
   bool keeps_versions() const { return versioning != Versioning::kNever; }
 };
 
@@ -48,12 +48,14 @@ Result<> check_ids_left(const Tables& tables, const KeyPlace& place);
 
 // Creates the missing directories of the key's path, and makes dormant directories visible. A file
 // that has a directory's name moves into that directory.
-void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place);
+void make_parent_directories(Tables& tables, const EntryContext& entry, KeyPlace& place);
 // Creates the missing directories as dormant (hidden) directories, for a noncurrent version.
-void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place);
+void make_dormant_parents(Tables& tables, const EntryContext& entry, KeyPlace& place);
 // Removes a directory without visible names, or makes it dormant if it still holds versions.
-void put_away(Tables& tables, InodeId parent, std::string_view name, InodeId directory);
-// Calls put_away() for each directory of the key's path that no key and no setting needs.
+void retire_empty_directory(Tables& tables, InodeId parent, std::string_view name,
+                            InodeId directory);
+// Calls retire_empty_directory() for each directory of the key's path that no key and no setting
+// needs.
 void prune(Tables& tables, KeyPlace place);
 
 }  // namespace dogfs::metadata

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kBehindReserved = "%s3.";
 
-bool has_sign(std::string_view name, std::string_view sign) {
+bool has_name_marker(std::string_view name, std::string_view sign) {
   return sign.empty() ? !is_hidden_name(name) : name.starts_with(sign);
 }
 
@@ -18,10 +18,10 @@ bool has_sign(std::string_view name, std::string_view sign) {
 
 KeyWalk::KeyWalk(const Tables& tables, InodeId bucket, bool versions)
     : tables_(tables), versions_(versions) {
-  ahead_.emplace(std::pair("", Kind::kDirectory), Ahead{.directory = bucket});
+  ahead_.emplace(std::pair("", Kind::kDirectory), Lookahead{.directory = bucket});
   const bool kept = versions && tables.bucket(bucket).versioning != Versioning::kNever;
   if (const auto old = kept ? find_old_versions(tables, bucket) : std::nullopt)
-    ahead_.emplace(std::pair("", Kind::kDirectory), Ahead{.directory = old->id, .old = true});
+    ahead_.emplace(std::pair("", Kind::kDirectory), Lookahead{.directory = old->id, .old = true});
 }
 
 void KeyWalk::skip_to(std::string floor) {
@@ -32,7 +32,7 @@ std::optional<KeyWalk::Candidate> KeyWalk::next(std::string_view prefix) {
   while (!ahead_.empty()) {
     auto first = ahead_.extract(ahead_.begin());
     auto& [key, kind] = first.key();
-    Ahead& ahead = first.mapped();
+    Lookahead& ahead = first.mapped();
     if (key > prefix && !key.starts_with(prefix)) break;
     // Made too long by renames.
     if (key.size() > limits::kPathBytesMax && kind != Kind::kStream) continue;
@@ -47,16 +47,16 @@ std::optional<KeyWalk::Candidate> KeyWalk::next(std::string_view prefix) {
       // Skip the other versions of this name: their hidden names continue with a NUL byte.
       std::string from =
           std::max(std::string(visible_name(ahead.entry.name)) + '\x01', first_wanted(ahead));
-      go_on(std::move(ahead), std::move(from));
+      advance_stream(std::move(ahead), std::move(from));
     }
   }
   ahead_.clear();
   return std::nullopt;
 }
 
-void KeyWalk::enter(const Ahead& directory) {
+void KeyWalk::enter(const Lookahead& directory) {
   if (directory.directory_counts) {
-    Ahead itself = directory;
+    Lookahead itself = directory;
     itself.entry.name = kLastPiece;
     ahead_.emplace(std::pair(directory.base, Kind::kKey), std::move(itself));
   }
@@ -66,20 +66,20 @@ void KeyWalk::enter(const Ahead& directory) {
   for (const std::string_view sign : {std::string_view(), kDormantSign, kVersionSign}) {
     for (const std::string_view beginning : {std::string_view(), kMorePiece, kLastPiece}) {
       if ((!sign.empty() && !hidden) || (!beginning.empty() && !pieces)) continue;
-      Ahead stream = directory;
+      Lookahead stream = directory;
       stream.sign = sign;
       stream.beginning = beginning;
       if (beginning.empty() && sign != kVersionSign &&
           !MUTANT("M186", "a listing misses directories with shorter names"))
         add_shorter_names(stream);
       std::string from = first_wanted(stream);
-      go_on(std::move(stream), std::move(from));
+      advance_stream(std::move(stream), std::move(from));
     }
   }
 }
 
 // Behind "a-b" come the keys of the directory "a", whose name sorts before: "-" is less than "/".
-void KeyWalk::add_shorter_names(const Ahead& stream) {
+void KeyWalk::add_shorter_names(const Lookahead& stream) {
   const std::string first = first_wanted(stream);
   for (size_t end = 1; end < std::min(first.size(), limits::kNameBytesMax + 1); ++end) {
     if (static_cast<uint8_t>(first[end]) >= '/' || first[end - 1] == '\0') continue;
@@ -90,18 +90,18 @@ void KeyWalk::add_shorter_names(const Ahead& stream) {
   }
 }
 
-std::string KeyWalk::first_wanted(const Ahead& stream) const {
+std::string KeyWalk::first_wanted(const Lookahead& stream) const {
   std::string_view rest;
   if (floor_.starts_with(stream.base)) rest = std::string_view(floor_).substr(stream.base.size());
   if (stream.beginning.empty()) return std::string(rest.substr(0, rest.find('/')));
   const size_t length = stream.beginning == kMorePiece ? kPieceBytesMin : kPieceBytesMax + 1;
-  return std::string(stream.beginning) + escaped_piece(rest).substr(0, length);
+  return std::string(stream.beginning) + escape_key_component(rest).substr(0, length);
 }
 
-void KeyWalk::go_on(Ahead stream, std::string from) {
+void KeyWalk::advance_stream(Lookahead stream, std::string from) {
   const auto at = [&](std::string_view name) {
     auto entry = tables_.first_entry(stream.directory, std::string(stream.sign).append(name));
-    return entry && has_sign(entry->name, stream.sign) ? entry : std::nullopt;
+    return entry && has_name_marker(entry->name, stream.sign) ? entry : std::nullopt;
   };
   auto entry = at(from);
   if (entry && stream.beginning.empty() && visible_name(entry->name).starts_with(kReservedName))
@@ -117,20 +117,21 @@ bool KeyWalk::holds_keys(InodeId directory) const {
   return below.keys || (versions_ && below.versions) || !tables_.traits(directory).implied;
 }
 
-void KeyWalk::add(const Ahead& stream, const NamedDentry& entry) {
+void KeyWalk::add(const Lookahead& stream, const NamedDentry& entry) {
   const std::string_view name = visible_name(entry.name);
   const NamePart part = part_of_key(name);
   std::string key = stream.base + part.text;
   const bool directory = entry.dentry.kind == EntryKind::kDirectory;
   if (directory && holds_keys(entry.dentry.id)) {
-    Ahead below{.directory = entry.dentry.id,
-                .base = part.continued ? key : key + '/',
-                .old = stream.old,
-                .directory_counts = !stream.old && stream.beginning.empty() &&
-                                    !tables_.traits(entry.dentry.id).implied};
+    Lookahead below{.directory = entry.dentry.id,
+                    .base = part.continued ? key : key + '/',
+                    .old = stream.old,
+                    .directory_counts = !stream.old && stream.beginning.empty() &&
+                                        !tables_.traits(entry.dentry.id).implied};
     ahead_.emplace(std::pair(below.base, Kind::kDirectory), below);
   }
-  Ahead found{.directory = stream.directory, .old = stream.old, .entry = {std::string(name), {}}};
+  Lookahead found{
+      .directory = stream.directory, .old = stream.old, .entry = {std::string(name), {}}};
   if (stream.old) {
     const auto own = directory ? tables_.dentry(entry.dentry.id, kOwnObject) : std::nullopt;
     if (!own || own->kind != EntryKind::kDirectory) return;
@@ -140,9 +141,9 @@ void KeyWalk::add(const Ahead& stream, const NamedDentry& entry) {
     ahead_.emplace(std::pair(std::move(key), Kind::kKey), std::move(found));
 }
 
-KeyWalk::Candidate KeyWalk::gather(std::string key, const Ahead& first) {
+KeyWalk::Candidate KeyWalk::gather(std::string key, const Lookahead& first) {
   Candidate out{.key = std::move(key), .home = {}};
-  const auto take = [&](const Ahead& ahead) {
+  const auto take = [&](const Lookahead& ahead) {
     if (ahead.old) {
       out.home.old_versions = ahead.directory;
     } else if (!out.home.directory) {

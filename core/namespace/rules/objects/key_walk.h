@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 
 namespace dogfs::metadata {
 
@@ -22,14 +22,14 @@ class KeyWalk {
   // A key that may have versions. next() returns nothing if no key with this prefix is left.
   struct Candidate {
     std::string key;
-    KeyHome home;
+    KeyLocation home;
   };
   std::optional<Candidate> next(std::string_view prefix);
 
  private:
   // For equal keys kKey sorts last, because directories and streams may lead to the same key.
   enum class Kind : uint8_t { kDirectory, kStream, kKey };
-  struct Ahead {
+  struct Lookahead {
     InodeId directory;
     std::string base;  // the prefix of all keys in the directory
     bool old = false;  // the directory is below kOldVersions
@@ -42,18 +42,18 @@ class KeyWalk {
     bool directory_counts = false;
   };
 
-  void enter(const Ahead& directory);
-  void add_shorter_names(const Ahead& stream);
-  std::string first_wanted(const Ahead& stream) const;
-  void go_on(Ahead stream, std::string from);
-  void add(const Ahead& stream, const NamedDentry& entry);
+  void enter(const Lookahead& directory);
+  void add_shorter_names(const Lookahead& stream);
+  std::string first_wanted(const Lookahead& stream) const;
+  void advance_stream(Lookahead stream, std::string from);
+  void add(const Lookahead& stream, const NamedDentry& entry);
   bool holds_keys(InodeId directory) const;
-  Candidate gather(std::string key, const Ahead& first);
+  Candidate gather(std::string key, const Lookahead& first);
 
   const Tables& tables_;
   const bool versions_;
   std::string floor_;
-  std::multimap<std::pair<std::string, Kind>, Ahead> ahead_;  // by the least key each can yield
+  std::multimap<std::pair<std::string, Kind>, Lookahead> ahead_;  // by the least key each can yield
 };
 
 }  // namespace dogfs::metadata

@@ -30,14 +30,14 @@ uint64_t clock_after(const Tables& tables, int64_t seconds) {
 
 // The seconds that the retention still lasts; 0: it has ended.
 int64_t seconds_retained(const Tables& tables, const EntryContext& entry,
-                         const std::optional<Retention>& retention) {
+                         const std::optional<RetentionLabel>& retention) {
   if (!retention || retention->released) return 0;
   const uint64_t counted = std::min(retention->clock, tables.settings().trash_clock);
   return std::max(static_cast<int64_t>(retention->clock - counted),
                   retention->until - entry.wall.seconds());
 }
 
-void set_retention(std::vector<Label>& labels, const std::optional<Retention>& retention) {
+void set_retention(std::vector<Label>& labels, const std::optional<RetentionLabel>& retention) {
   std::erase_if(labels, [](const Label& label) {
     return is_lock_label(label) && label.name != kLegalHoldLabel;
   });
@@ -61,9 +61,10 @@ std::vector<Label> identity_labels(InodeAttributes attributes) {
 }
 
 // The retention that replaces `old`. kDenied: the request would weaken a running retention.
-Result<std::optional<Retention>> next_retention(const Tables& tables, const EntryContext& entry,
-                                                const std::optional<Retention>& old,
-                                                const RetentionRequest& asked) {
+Result<std::optional<RetentionLabel>> next_retention(const Tables& tables,
+                                                     const EntryContext& entry,
+                                                     const std::optional<RetentionLabel>& old,
+                                                     const RetentionRequest& asked) {
   const bool binds = seconds_retained(tables, entry, old) > 0 &&
                      !(asked.bypass && old->mode == RetentionMode::kGovernance);
   if (binds && (asked.mode != old->mode || asked.until < old->until)) {
@@ -73,11 +74,12 @@ Result<std::optional<Retention>> next_retention(const Tables& tables, const Entr
   if (asked.mode == RetentionMode::kNone) return std::nullopt;
   const int64_t now = std::min(asked.asked_at, entry.wall.seconds());
   const uint64_t clock = std::max(clock_after(tables, asked.until - now), binds ? old->clock : 0);
-  return Retention{.mode = asked.mode, .until = asked.until, .clock = clock};
+  return RetentionLabel{.mode = asked.mode, .until = asked.until, .clock = clock};
 }
 
 Result<InodeAttributes> with_retention(const Tables& tables, const EntryContext& entry,
-                                       std::optional<Retention> retention, InodeAttributes asked) {
+                                       std::optional<RetentionLabel> retention,
+                                       InodeAttributes asked) {
   const bool asks = std::ranges::any_of(asked.labels, [](const Label& label) {
     return is_lock_label(label) && label.name == kRetainLabel;
   });
@@ -150,9 +152,9 @@ Result<InodeAttributes> attributes_of_new_file(const Tables& tables, const Entry
 void add_default_retention(const Tables& tables, const EntryContext& entry,
                            const BucketSettings& bucket, Labels& labels) {
   if (bucket.retention == RetentionMode::kNone || retention_of(labels)) return;
-  set_retention(labels, Retention{.mode = bucket.retention,
-                                  .until = entry.wall.seconds() + bucket.retention_seconds,
-                                  .clock = clock_after(tables, bucket.retention_seconds)});
+  set_retention(labels, RetentionLabel{.mode = bucket.retention,
+                                       .until = entry.wall.seconds() + bucket.retention_seconds,
+                                       .clock = clock_after(tables, bucket.retention_seconds)});
 }
 
 Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const EntryContext& entry,

@@ -135,7 +135,7 @@ InodeId find_upload(const Tables& tables, InodeId bucket, std::string_view key,
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const BeginMultipart& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   TRY(found, find_key(tables, operation.name));
   if (found.outcome == ObjectOutcome::kDone)
     found.outcome = check_write(tables, found.place, {.name = operation.name});
@@ -201,7 +201,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AbortMultipart& operation) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   const FoundBucket bucket = find_bucket(tables, operation.name.bucket);
   if (!bucket.id) return refused(bucket.outcome);
   const InodeId upload = find_upload(tables, bucket.id, operation.name.key, operation.upload);

@@ -42,13 +42,13 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
     TRY_VOID(check_new_version(tables, entry, place_of(tables, last.bucket(), names)));
   }
   const Use more{.entries = 2 * markers.size()};
-  TRY_VOID(check_quota(tables, last.deepest(), {.more = more, .less = {}}));
+  TRY_VOID(check_quota(tables, last.deepest_live_directory(), {.more = more, .less = {}}));
   const InodeAttributes empty{
       .labels = {{LabelKind::kHeader, std::string(kEtagLabel), std::string(kEmptyEtag)}}};
   KeyPlace place;
   for (auto& names : markers) {
     place = place_of(tables, last.bucket(), std::move(names));
-    make_way(tables, entry, place);
+    make_parent_directories(tables, entry, place);
     if (place.names[place.names.size() - 2].starts_with(kReservedName)) continue;
     const FileHandle file = allocate_file(tables, place.parent(), place.name());
     add_version(tables, entry, place,
@@ -61,8 +61,8 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
 }
 
 // A path with a reserved name is no key, so nothing would wake the dormant directories on its way.
-std::optional<Response> refuse_way_to_reserved(const Tables& tables, std::string_view path,
-                                               size_t existing) {
+std::optional<Response> refuse_reserved_path(const Tables& tables, std::string_view path,
+                                             size_t existing) {
   const auto names = *parse_path(path);
   const std::string_view first = names[existing];
   const auto length = static_cast<size_t>(first.data() - path.data()) + first.size();
@@ -75,16 +75,16 @@ std::optional<Response> refuse_way_to_reserved(const Tables& tables, std::string
 
 Response remove_directory(Tables& tables, const EntryContext& entry, const Remove& operation,
                           const Resolved& target, KeyPlace& marker) {
-  if (!looks_empty(tables, target.entry->id)) {
+  if (!lists_as_empty(tables, target.entry->id)) {
     if (operation.recursive) return file_by_file(operation.path);
-    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+    return fail(Code::kPrecondition, ErrorReason::kNotEmpty, "the directory {} is not empty",
                 shown(operation.path));
   }
-  if (History(tables, marker).current()) {
+  if (VersionHistory(tables, marker).current()) {
     TRY_VOID(check_new_version(tables, entry, marker));
     add_delete_marker(tables, entry, marker);
   }
-  put_away(tables, target.parent(), target.name, target.entry->id);
+  retire_empty_directory(tables, target.parent(), target.name, target.entry->id);
   return Done{};
 }
 
@@ -96,7 +96,7 @@ Response remove_file(Tables& tables, const EntryContext& entry, const Remove& op
     TRY_VOID(check_not_awaiting_retention(
         tables, place.bucket(), *tables.file(target.entry->file()), operation.path, false));
     move_old_versions(tables, entry, place);
-    remove_version(tables, entry, place, *History(tables, place).current());
+    remove_version(tables, entry, place, *VersionHistory(tables, place).current());
     return Done{};
   }
   const std::string id = operation.keep ? operation.keep->marker : "";
@@ -126,9 +126,10 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
                 shown(operation.from));
   if (source) TRY_VOID(check_new_version(tables, entry, *source));
   if (!target) TRY_VOID(check_unlocked(tables, entry, to.entry, operation.to));
-  const Use replaced = to.entry ? freed_with(tables, *to.entry) : Use();
+  const Use replaced = to.entry ? quota_freed_by(tables, *to.entry) : Use();
   TRY(lost, target ? check_new_version(tables, entry, *target, moved.id) : replaced);
-  const bool kept = source && stays(*source, *History(tables, *source).current(), "");
+  const bool kept =
+      source && stays_as_noncurrent(*source, *VersionHistory(tables, *source).current(), "");
   TRY_VOID(check_move_quota(tables, from, to, kept, lost));
 
   if (source) {
@@ -172,7 +173,7 @@ bool holds_no_bytes(const FileRow& row) {
   return row.content.empty() && row.extents.empty() && row.shown_length() == 0;
 }
 
-bool looks_empty(const Tables& tables, InodeId directory) {
+bool lists_as_empty(const Tables& tables, InodeId directory) {
   const auto first = tables.next_entry(directory, "");
   return !first ||
          (is_directory_marker(tables, *first) && !tables.next_entry(directory, first->name));
@@ -181,10 +182,10 @@ bool looks_empty(const Tables& tables, InodeId directory) {
 std::optional<Response> make_versioned_directory(Tables& tables, const EntryContext& entry,
                                                  const MakeDirectory& operation, size_t existing) {
   auto place = versioned_place(tables, operation.path, true);
-  if (!place) return refuse_way_to_reserved(tables, operation.path, existing);
+  if (!place) return refuse_reserved_path(tables, operation.path, existing);
   if (!operation.implied)
     return answered(make_directories(tables, entry, operation, *place, existing));
-  make_way(tables, entry, *place);
+  make_parent_directories(tables, entry, *place);
   return answered(Done{});
 }
 
@@ -194,7 +195,7 @@ Result<> check_removed_version(const Tables& tables, const Remove& operation,
   if (!directory || operation.version != FileVersion() || !keeps_objects(tables))
     return check_version(tables, target.entry, *operation.version, operation.path);
   const auto slash = versioned_place(tables, operation.path, true);
-  if (!slash || !History(tables, *slash).current()) return {};
+  if (!slash || !VersionHistory(tables, *slash).current()) return {};
   return fail(Code::kPrecondition, "the directory {} was made again meanwhile; repeat the command",
               shown(operation.path));
 }
@@ -255,7 +256,8 @@ Result<ChangedFile> ChangedFile::find(const Tables& tables, const EntryContext& 
     if (const auto row = tables.file(target.entry->file()); row->posix.is_linked())
       TRY_VOID(check_ordinary_file(*row, path, "changed in a bucket that keeps versions"));
   TRY_VOID(check_new_version(tables, entry, *out.place_));
-  out.stays_ = metadata::stays(*out.place_, *History(tables, *out.place_).current(), "");
+  out.stays_ = metadata::stays_as_noncurrent(*out.place_,
+                                             *VersionHistory(tables, *out.place_).current(), "");
   return out;
 }
 
@@ -274,7 +276,8 @@ void ChangedFile::begin_version(Tables& tables, const EntryContext& entry, FileR
 void ChangedFile::begin_version_as_copy(Tables& tables, const EntryContext& entry, FileHandle& file,
                                         FileRow& row) {
   if (!place_) return;
-  NewVersion copy = share_bytes(tables, *History(tables, *place_).current(), directory_, name_);
+  NewVersion copy =
+      share_bytes(tables, *VersionHistory(tables, *place_).current(), directory_, name_);
   copy.row.attributes = without_lock(tables, std::move(copy.row.attributes));
   file = copy.file;
   add_version(tables, entry, *place_, std::move(copy));

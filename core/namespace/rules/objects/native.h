@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 
 // Whether a listing of the directory is empty. Listings hide a directory marker.
-bool looks_empty(const Tables& tables, InodeId directory);
+bool lists_as_empty(const Tables& tables, InodeId directory);
 bool is_directory_marker(const Tables& tables, const NamedDentry& entry);
 // Whether the file is empty. An empty file with the name kLastPiece is a directory marker.
 bool holds_no_bytes(const FileRow& row);
@@ -43,7 +43,7 @@ class ChangedFile {
   static Result<ChangedFile> find(const Tables& tables, const EntryContext& entry,
                                   std::string_view path, const Resolved& target);
   // Whether the file's present bytes stay, as a noncurrent version.
-  bool stays() const { return stays_; }
+  bool stays_as_noncurrent() const { return stays_; }
   // Makes the file a new version of its key, where versions are kept. `row` is its row.
   void begin_version(Tables& tables, const EntryContext& entry, FileRow& row, bool lockable = true);
   // As begin_version(), but a copy becomes the new version and is returned in `file` and `row`.

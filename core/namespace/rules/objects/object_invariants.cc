@@ -1,6 +1,6 @@
 #include "core/namespace/rules/objects/object_invariants.h"
 
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 #include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 

@@ -18,15 +18,15 @@ namespace dogfs::metadata {
 namespace {
 
 // How far a path leads through existing directories, and the file that blocks it there, if any.
-struct Way {
+struct ResolvedPrefix {
   InodeId directory = kRootDirectory;
   size_t names = 0;
   std::optional<DentryRow> file;
 };
 
-Result<Way> follow(const Tables& tables, const Asker* asker, std::string_view path,
-                   const std::vector<std::string_view>& names) {
-  Way way;
+Result<ResolvedPrefix> follow(const Tables& tables, const Asker* asker, std::string_view path,
+                              const std::vector<std::string_view>& names) {
+  ResolvedPrefix way;
   for (const std::string_view name : names) {
     TRY_VOID(check_directory(tables, asker, way.directory, Access::kEnter, path));
     const auto found = tables.dentry(way.directory, name);
@@ -113,7 +113,7 @@ bool forget_upload(std::string_view from, FileRow& row) {
 
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
-  std::erase_if(row.attributes.labels, speaks_of_content);
+  std::erase_if(row.attributes.labels, describes_content);
   if (!MUTANT("M3702", "a file capability survives a write"))
     row.attributes.protection.drop_capability();
 }

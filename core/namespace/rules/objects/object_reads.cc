@@ -11,7 +11,8 @@
 namespace dogfs::metadata {
 namespace {
 
-ObjectVersion info_of(const Tables& tables, std::string key, Version version, bool latest) {
+ObjectVersion object_version_of(const Tables& tables, std::string key, Version version,
+                                bool latest) {
   const bool directory = version.is_directory();
   return {.key = std::move(key),
           .version = version.id().substr(0, limits::kVersionIdBytesMax),
@@ -39,7 +40,7 @@ std::string path_of_version(const ObjectName& name, const Version& version) {
                      kOwnObject, version.name);
 }
 
-std::optional<Version> first_listed(const History& history, const ObjectsQuery& query,
+std::optional<Version> first_listed(const VersionHistory& history, const ObjectsQuery& query,
                                     const std::string& key) {
   if (!query.versions) return key == query.range.after ? std::nullopt : history.current();
   if (key == query.range.after) return history.first_behind(query.range.after_id);
@@ -48,7 +49,7 @@ std::optional<Version> first_listed(const History& history, const ObjectsQuery& 
 }
 
 // Returns false if the page is full.
-bool list_versions(const Tables& tables, const History& history, const ObjectsQuery& query,
+bool list_versions(const Tables& tables, const VersionHistory& history, const ObjectsQuery& query,
                    const std::string& key, std::optional<Version> version, KeyPage& page) {
   const auto latest = version->is_current() ? std::nullopt : history.latest();
   const InodeId latest_file = latest ? latest->dentry.id : InodeId();
@@ -61,7 +62,7 @@ bool list_versions(const Tables& tables, const History& history, const ObjectsQu
       version->dentry.noncurrent_since = successor;
     successor = version->row.modified;
     const bool is_latest = version->is_current() || version->dentry.id == latest_file;
-    ObjectVersion info = info_of(tables, key, *std::move(version), is_latest);
+    ObjectVersion info = object_version_of(tables, key, *std::move(version), is_latest);
     std::erase_if(info.labels, [&](const Label& label) {
       return label.kind == LabelKind::kTag ? !query.with_tags : !is_listed_label(label);
     });
@@ -93,7 +94,7 @@ QueryResponse answer_query(const Tables& tables, const BucketQuery& query) {
 QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
   TRY(found, find_key(tables, query.name));
   if (found.outcome != ObjectOutcome::kDone) return ObjectFound{found.outcome};
-  const History history(tables, found.place);
+  const VersionHistory history(tables, found.place);
   auto version = history.find(query.name.version);
   if (check_precondition(query.name, version) != ObjectOutcome::kDone)
     return ObjectFound{ObjectOutcome::kStale};
@@ -102,7 +103,7 @@ QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
   const bool is_latest =
       version->is_current() || (latest && latest->dentry.id == version->dentry.id);
   std::string path = path_of_version(query.name, *version);
-  ObjectVersion info = info_of(tables, query.name.key, *std::move(version), is_latest);
+  ObjectVersion info = object_version_of(tables, query.name.key, *std::move(version), is_latest);
   info.path = std::move(path);
   if (!query.with_parts) erase_label(info.labels, LabelKind::kXattr, kPartsLabel);
   return ObjectFound{.object = std::move(info)};
@@ -110,7 +111,7 @@ QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
 
 bool list_key(const Tables& tables, const ObjectsQuery& query, const KeyWalk::Candidate& found,
               KeyWalk& walk, KeyPage& page) {
-  const History history(tables, found.home);
+  const VersionHistory history(tables, found.home);
   auto version = first_listed(history, query, found.key);
   if (!version) return true;
   const auto common = page.common_prefix(found.key);

@@ -32,12 +32,12 @@ struct NamedVersion {
 };
 
 Result<NamedVersion> find_named(Tables& tables, const EntryContext& entry, const ObjectName& name) {
-  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_no_posix_caller(entry.asker));
   TRY(found, find_key(tables, name));
   if (found.outcome != ObjectOutcome::kDone) return NamedVersion{.outcome = found.outcome};
   TRY_VOID(check_ids_left(tables, found.place));
   move_old_versions(tables, entry, found.place);
-  auto version = History(tables, found.place).find(name.version);
+  auto version = VersionHistory(tables, found.place).find(name.version);
   return NamedVersion{check_precondition(name, version), std::move(found.place),
                       std::move(version)};
 }
@@ -50,7 +50,7 @@ ObjectOutcome check_is_object(const ObjectName& name, const NamedVersion& found)
   return found.version ? ObjectOutcome::kDeleteMarker : ObjectOutcome::kNoSuchVersion;
 }
 
-std::string told_id(const NamedVersion& found) {
+std::string reported_version_id(const NamedVersion& found) {
   return found.place.keeps_versions() ? found.version->id() : "";
 }
 
@@ -92,7 +92,8 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
   TRY(lost, check_new_version(tables, entry, found.place, operation.marker));
   if (!exists) {  // a quota never keeps an object from being deleted
     const Use more{.entries = 1 + found.place.names.size() - found.place.directories.size()};
-    TRY_VOID(check_quota(tables, found.place.deepest(), {.more = more, .less = lost}));
+    TRY_VOID(
+        check_quota(tables, found.place.deepest_live_directory(), {.more = more, .less = lost}));
   }
   if (!found.place.keeps_versions() && tables.trash_seconds() > 0)
     TRY_VOID(move_object_to_trash(tables, entry, operation.name, *found.version));
@@ -126,7 +127,8 @@ Result<InodeId> check_move(const Tables& tables, const EntryContext& entry,
                 shown(operation.from.key));
   TRY_VOID(check_new_version(tables, entry, source.place));
   if (has_admission(tables) && source.version->row.posix.is_linked()) return InodeId();
-  return stays(source.place, *source.version, "") ? InodeId() : source.version->directory;
+  return stays_as_noncurrent(source.place, *source.version, "") ? InodeId()
+                                                                : source.version->directory;
 }
 
 }  // namespace
@@ -135,7 +137,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
   TRY(found, find_named(tables, entry, operation.name));
   if (const auto outcome = check_is_object(operation.name, found); outcome != ObjectOutcome::kDone)
     return refused(outcome);
-  found.version = found.version->followed(tables);
+  found.version = found.version->resolve_hard_link(tables);
   FileRow& row = found.version->row;
   const auto locks = [](const LabelChange& one) { return is_lock_label({one.kind, one.name, {}}); };
   if (row.unsealed() && std::ranges::any_of(operation.labels, locks))
@@ -155,7 +157,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
   file.row.attributes = std::move(changed);
   ++file.row.changes;
   tables.resize(file.directory, file.dentry.file(), file.row);
-  return ObjectChanged{.version = told_id(found), .modified = file.row.modified};
+  return ObjectChanged{.version = reported_version_id(found), .modified = file.row.modified};
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const DeleteObject& operation) {
@@ -163,7 +165,7 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteObject& op
   TRY(found, find_named(tables, entry, operation.name));
   if (found.outcome == ObjectOutcome::kDone && found.version)
     found.outcome =
-        check_conditions(History(tables, found.place), operation.conditions, *found.version);
+        check_conditions(VersionHistory(tables, found.place), operation.conditions, *found.version);
   if (found.outcome != ObjectOutcome::kDone) return refused(found.outcome);
   if (operation.name.version.empty()) return delete_current(tables, entry, operation, found);
   return delete_version(tables, entry, operation, found);
@@ -175,7 +177,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY(source, find_named(tables, entry, operation.from));
   if (const auto outcome = check_is_object(operation.from, source); outcome != ObjectOutcome::kDone)
     return refused(outcome);
-  const Version version = source.version->followed(tables);
+  const Version version = source.version->resolve_hard_link(tables);
   if (version.row.unsealed()) return refused(ObjectOutcome::kAppending);
   const std::optional<Keep> no_keep;
   const std::optional<ObjectWrite> write = operation.to;
@@ -204,7 +206,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   if (operation.move && has_admission(tables) && !version.is_directory() &&
       !version.row.posix.is_linked()) {
     const KeyPlace from = place_of(tables, source.place.bucket(), source.place.names);
-    NewVersion original = take_original(tables, entry, *History(tables, from).current(),
+    NewVersion original = take_original(tables, entry, *VersionHistory(tables, from).current(),
                                         {copy.file, std::move(copy.row)});
     copy = {original.file, std::move(original.row)};
     copy.row.modified = entry.wall;

@@ -22,7 +22,7 @@ bool needs_length(const ObjectConditions& conditions) {
 }
 
 // Whether at least `count` noncurrent versions are newer than `version`. The latest does not count.
-bool has_newer_noncurrent(const History& history, const Version& version, uint32_t count) {
+bool has_newer_noncurrent(const VersionHistory& history, const Version& version, uint32_t count) {
   auto newer = history.latest();
   for (uint32_t i = 0; i <= count; ++i) {
     if (!newer || newer->dentry.id == version.dentry.id) return false;
@@ -31,7 +31,7 @@ bool has_newer_noncurrent(const History& history, const Version& version, uint32
   return true;
 }
 
-bool holds_for_lifecycle(const History& history, const ObjectConditions& conditions,
+bool holds_for_lifecycle(const VersionHistory& history, const ObjectConditions& conditions,
                          const Version& version) {
   if (conditions.only_version) {
     const auto latest = history.latest();
@@ -46,7 +46,7 @@ bool holds_for_lifecycle(const History& history, const ObjectConditions& conditi
 
 }  // namespace
 
-Result<> check_no_asker(const Asker* asker) {
+Result<> check_no_posix_caller(const Asker* asker) {
   if (asker == nullptr) return {};
   return fail(Code::kDenied, "user {} cannot ask for objects directly; use a gateway",
               shown(asker->user));
@@ -81,7 +81,7 @@ ObjectOutcome check_precondition(const ObjectName& name, const std::optional<Ver
   return !name.judged || *name.judged == found ? ObjectOutcome::kDone : ObjectOutcome::kStale;
 }
 
-ObjectOutcome check_conditions(const History& history, const ObjectConditions& conditions,
+ObjectOutcome check_conditions(const VersionHistory& history, const ObjectConditions& conditions,
                                const Version& version) {
   if (version.row.unsealed() && needs_length(conditions)) return ObjectOutcome::kAppending;
   const std::string etag = version.etag();
@@ -98,7 +98,7 @@ ObjectOutcome check_conditions(const History& history, const ObjectConditions& c
 
 ObjectOutcome check_write(const Tables& tables, const KeyPlace& place, const ObjectWrite& write) {
   if (!write.name.judged && write.conditions == ObjectConditions()) return ObjectOutcome::kDone;
-  const History history(tables, place);
+  const VersionHistory history(tables, place);
   const auto latest = history.latest();
   if (check_precondition(write.name, latest) != ObjectOutcome::kDone) return ObjectOutcome::kStale;
   if (latest && latest->is_current()) return check_conditions(history, write.conditions, *latest);

@@ -4,12 +4,12 @@
 
 #include <optional>
 
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 
 namespace dogfs::metadata {
 
 // kDenied if the request names a POSIX user, because POSIX modes say nothing about S3's rights.
-Result<> check_no_asker(const Asker* asker);
+Result<> check_no_posix_caller(const Asker* asker);
 
 struct FoundBucket {
   ObjectOutcome outcome = ObjectOutcome::kDone;
@@ -28,7 +28,7 @@ Result<FoundKey> find_key(const Tables& tables, const ObjectName& name);
 // kStale unless `version` (absent: no object) is the version that `name.judged` demands.
 ObjectOutcome check_precondition(const ObjectName& name, const std::optional<Version>& version);
 // Checks the conditions on an existing version: kDone, kConditionFailed or kAppending.
-ObjectOutcome check_conditions(const History& history, const ObjectConditions& conditions,
+ObjectOutcome check_conditions(const VersionHistory& history, const ObjectConditions& conditions,
                                const Version& version);
 // Checks the precondition and the conditions of a write against the current version.
 ObjectOutcome check_write(const Tables& tables, const KeyPlace& place, const ObjectWrite& write);

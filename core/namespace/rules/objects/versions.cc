@@ -34,7 +34,7 @@ DentryRow name_of_file(FileHandle file) {
 // The id of a version is its sequence, unless it came from elsewhere or is the null version.
 void add_noncurrent(Tables& tables, const EntryContext& entry, const KeyPlace& place,
                     const Version& version) {
-  const auto newest = History(tables, place).newest_noncurrent();
+  const auto newest = VersionHistory(tables, place).newest_noncurrent();
   const uint64_t last = newest ? sequence_in(newest->name) : 0;
   const std::string id = version.id();
   const uint64_t own = sequence_of_id(id);
@@ -63,8 +63,8 @@ void unlink_current(Tables& tables, const KeyPlace& place, const Version& curren
   if (made && place.names.size() > 1) make_implied_only(tables, place.parent());
 }
 
-void destroy(Tables& tables, const EntryContext& entry, const KeyPlace& place,
-             const Version& version) {
+void destroy_version(Tables& tables, const EntryContext& entry, const KeyPlace& place,
+                     const Version& version) {
   if (version.is_current())
     unlink_current(tables, place, version);
   else
@@ -85,7 +85,8 @@ void link_current(Tables& tables, const KeyPlace& place, FileHandle file) {
   note_own_object(tables, named->id, kOwnObject);
 }
 
-std::string unused_id(const Tables& tables, const EntryContext& entry, const History& history) {
+std::string unused_id(const Tables& tables, const EntryContext& entry,
+                      const VersionHistory& history) {
   uint64_t sequence = sequence_of_entry(tables, entry);
   while (history.find(id_of_sequence(sequence))) ++sequence;
   return id_of_sequence(sequence);
@@ -96,7 +97,8 @@ void separate_from_links(Tables& tables, const EntryContext& entry, Version& ver
   if (!has_admission(tables) || !version.row.posix.is_linked() ||
       MUTANT("M3003", "a hard link changes a noncurrent version"))
     return;
-  NewVersion copy = share_bytes(tables, version.followed(tables), version.directory, version.name);
+  NewVersion copy =
+      share_bytes(tables, version.resolve_hard_link(tables), version.directory, version.name);
   set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, version.etag());
   const FileHandle linked = version.dentry.file();
   version.dentry = name_of_file(copy.file);
@@ -110,13 +112,13 @@ void separate_from_links(Tables& tables, const EntryContext& entry, Version& ver
 std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           std::string id) {
   if (!place.keeps_versions()) {
-    if (const auto current = History(tables, place).current())
-      destroy(tables, entry, place, *current);
+    if (const auto current = VersionHistory(tables, place).current())
+      destroy_version(tables, entry, place, *current);
     return {};
   }
   move_old_versions(tables, entry, place);
-  const History history(tables, place);
-  const bool null = comes_as_null(place, id);
+  const VersionHistory history(tables, place);
+  const bool null = gets_null_version_id(place, id);
   auto latest = history.latest();
   // Seal an open block, or else its writers would go on appending to a noncurrent version.
   if (latest && latest->row.unsealed()) {
@@ -124,7 +126,7 @@ std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& p
     std::ignore = apply(tables, entry, seal);
     latest = history.latest();
   }
-  if (latest && latest->is_current() && stays(place, *latest, id)) {
+  if (latest && latest->is_current() && stays_as_noncurrent(place, *latest, id)) {
     Version file = as_file(tables, place, *std::move(latest));
     separate_from_links(tables, entry, file);
     finish_version(tables, entry, file.directory, file.dentry.file(), file.row);
@@ -134,10 +136,10 @@ std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& p
     latest->dentry.noncurrent_since = entry.wall;
     tables.put(latest->directory, latest->name, latest->dentry);
   } else if (latest) {
-    destroy(tables, entry, place, *latest);
+    destroy_version(tables, entry, place, *latest);
   }
   if (null) {
-    if (const auto old = history.find(kNullVersion)) destroy(tables, entry, place, *old);
+    if (const auto old = history.find(kNullVersion)) destroy_version(tables, entry, place, *old);
     return std::string(kNullVersion);
   }
   return id.empty() ? unused_id(tables, entry, history) : id;
@@ -150,35 +152,36 @@ void set_version_id(Labels& labels, const std::string& id) {
 
 }  // namespace
 
-bool comes_as_null(const KeyPlace& place, std::string_view id) {
+bool gets_null_version_id(const KeyPlace& place, std::string_view id) {
   if (!place.keeps_versions() || id == kNullVersion) return true;
   return id.empty() && place.versioning == Versioning::kSuspended;
 }
 
-bool stays(const KeyPlace& place, const Version& current, std::string_view id) {
+bool stays_as_noncurrent(const KeyPlace& place, const Version& current, std::string_view id) {
   if (place.versioning == Versioning::kSuspended &&
       MUTANT("M173", "suspended versioning overwrites a version with an id"))
     return false;
-  return place.keeps_versions() && !(comes_as_null(place, id) && current.id() == kNullVersion);
+  return place.keeps_versions() &&
+         !(gets_null_version_id(place, id) && current.id() == kNullVersion);
 }
 
 Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,
                               const KeyPlace& place, std::string_view id) {
   TRY_VOID(check_ids_left(tables, place));
-  const History history(tables, place);
-  if (!comes_as_null(place, id)) {
+  const VersionHistory history(tables, place);
+  if (!gets_null_version_id(place, id)) {
     if (id.empty() || !history.find(id)) return Use();
     return fail(Code::kExists, "{} already has the version {}", shown(place.name()), shown(id));
   }
   const auto lost = place.keeps_versions() ? history.find(kNullVersion) : history.current();
   if (!lost || lost->is_directory()) return Use();
   TRY_VOID(check_unlocked(tables, entry, lost->dentry, place.name()));
-  return Use{.bytes = freed_with(tables, lost->dentry).bytes, .entries = 1};
+  return Use{.bytes = quota_freed_by(tables, lost->dentry).bytes, .entries = 1};
 }
 
 ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           NewVersion version) {
-  make_way(tables, entry, place);
+  make_parent_directories(tables, entry, place);
   std::string id = retire_latest(tables, entry, place, std::move(version.id));
   Labels& labels = version.row.attributes.labels;
   erase_label(labels, LabelKind::kXattr, kMarkerLabel);
@@ -193,12 +196,12 @@ ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& p
 void renew_version_id(const Tables& tables, const EntryContext& entry, const KeyPlace& place,
                       Labels& labels) {
   if (has_label(labels, kVersionLabel))
-    set_version_id(labels, unused_id(tables, entry, History(tables, place)));
+    set_version_id(labels, unused_id(tables, entry, VersionHistory(tables, place)));
 }
 
 ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPlace& place,
                                 std::string id, std::optional<WallTime> modified) {
-  if (place.keeps_versions()) make_dormant_way(tables, entry, place);
+  if (place.keeps_versions()) make_dormant_parents(tables, entry, place);
   id = retire_latest(tables, entry, place, std::move(id));
   if (!place.keeps_versions()) return {};
   const FileHandle file = allocate_file(tables, place.parent(), place.name());
@@ -214,14 +217,14 @@ ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPl
 
 void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
                     const Version& version) {
-  destroy(tables, entry, place, version);
-  const History history(tables, place);
+  destroy_version(tables, entry, place, version);
+  const VersionHistory history(tables, place);
   const auto next = history.current() ? std::nullopt : history.newest_noncurrent();
   if (!next || next->is_marker() ||
       (version.is_marker() && MUTANT("M175", "removing a delete marker restores no version")))
     return;
   unlink_name(tables, next->directory, next->name, next->dentry);
-  make_way(tables, entry, place);
+  make_parent_directories(tables, entry, place);
   link_current(tables, place, next->dentry.file());
 }
 
@@ -240,7 +243,7 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std:
 }
 
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place) {
-  const Version current = *History(tables, place).current();
+  const Version current = *VersionHistory(tables, place).current();
   return take_original(tables, entry, current,
                        share_bytes(tables, current, current.directory, current.name));
 }

@@ -7,14 +7,14 @@
 #include <string_view>
 
 #include "core/namespace/rules/entry_context.h"
-#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/version_history.h"
 
 namespace dogfs::metadata {
 
 // Whether a new version that asks for this id ("": any) becomes the null version.
-bool comes_as_null(const KeyPlace& place, std::string_view id);
+bool gets_null_version_id(const KeyPlace& place, std::string_view id);
 // Whether the current version stays, as a noncurrent version, when a version with this id is added.
-bool stays(const KeyPlace& place, const Version& current, std::string_view id);
+bool stays_as_noncurrent(const KeyPlace& place, const Version& current, std::string_view id);
 // Returns the usage that a new version or delete marker would free. kDenied: it would destroy a
 // locked version. kExists: the key has a version with this id. kTooLarge: no file ids are left.
 Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,

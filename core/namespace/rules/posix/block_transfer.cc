@@ -10,9 +10,10 @@
 
 namespace dogfs::metadata {
 
-void BlockTransfer::add(Shares Block::* side, FileHandle holder, std::span<const Extent> extents) {
+void BlockTransfer::add(BlockReferences Block::* side, FileHandle holder,
+                        std::span<const Extent> extents) {
   for (const Extent& extent : extents) {
-    Share& share = (blocks_[extent.block].*side)[holder];
+    BlockReference& share = (blocks_[extent.block].*side)[holder];
     share.bytes += extent.length;
     ++share.extents;
     share.ranges +=
@@ -28,8 +29,8 @@ void BlockTransfer::lends(FileHandle holder, std::span<const Extent> extents) {
 bool BlockTransfer::is_unchanged(const Tables& tables, const Block& block) {
   const bool has_ranges = tables.settings().settings.cluster_version >= kAgingVersion;
   return std::ranges::equal(block.had, block.has, [&](const auto& before, const auto& after) {
-    const Share& was = before.second;
-    const Share& now = after.second;
+    const BlockReference& was = before.second;
+    const BlockReference& now = after.second;
     return before.first == after.first && was.bytes == now.bytes && was.extents == now.extents &&
            (!has_ranges || was.ranges == now.ranges);
   });
@@ -53,7 +54,7 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
   for (const auto& [id, block] : blocks_) {
     if (is_unchanged(tables, block)) continue;
     const BlockRow row = *tables.block(id);
-    Share kept;
+    BlockReference kept;
     bool is_split = false;
     for (const auto& [holder, share] : block.has) {
       kept.extents += share.extents;
@@ -74,7 +75,7 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
         MUTANT("M3400", "a mostly overwritten block is never compacted"))
       continue;
     if (row.append || !count_live_bytes(tables, id, {}))
-      note_cut_block(tables, id, block.has.begin()->first);
+      note_truncated_block(tables, id, block.has.begin()->first);
   }
 }
 

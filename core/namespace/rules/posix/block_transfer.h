@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 class BlockTransfer {
  public:
-  void had(FileHandle holder, std::span<const Extent> extents) {
+  void note_previous_extents(FileHandle holder, std::span<const Extent> extents) {
     add(&Block::had, holder, extents);
   }
   void has(FileHandle holder, std::span<const Extent> extents) {
@@ -27,19 +27,19 @@ class BlockTransfer {
   void settle(Tables& tables, const EntryContext& entry, Waste waste) const;
 
  private:
-  struct Share {
+  struct BlockReference {
     uint64_t bytes = 0;
     uint32_t extents = 0;
     uint32_t ranges = 0;  // a fingerprint of the extents' places in the block
   };
-  using Shares = std::map<FileHandle, Share>;
+  using BlockReferences = std::map<FileHandle, BlockReference>;
   struct Block {
-    Shares had;
-    Shares has;
+    BlockReferences had;
+    BlockReferences has;
     std::optional<FileHandle> lender;
   };
 
-  void add(Shares Block::* side, FileHandle holder, std::span<const Extent> extents);
+  void add(BlockReferences Block::* side, FileHandle holder, std::span<const Extent> extents);
   static bool is_unchanged(const Tables& tables, const Block& block);
   static void add_referrers(Tables& tables, BlockId id, const Block& block, BlockRow row);
 

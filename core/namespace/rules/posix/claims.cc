@@ -21,12 +21,13 @@ bool keeps_lapsed_locks(const Tables& tables) {
 // Reads only the file's row, so taking a lease never needs the group of the file's name.
 Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const InodeName& name) {
   auto row = tables.file(name.file);
-  if (!row || !row->readable() || row->pack || row->posix.link) return obstructed(Obstacle::kStale);
+  if (!row || !row->readable() || row->pack || row->posix.link)
+    return refusal_reply(Obstacle::kStale);
   if (!check_open_access(entry.asker, *row, Access::kWrite, name.opening.path))
     TRY_VOID(check_open_access(entry.asker, *row, Access::kRead, name.opening.path));
   const Slot slot = slot_of(name.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kClaim) || !tables.local().groups().has_inodes(slot))
-    return obstructed(Obstacle::kTooManyLocks, "too many files are being written or held");
+  if (!can_add_lease(tables, LeaseKind::kClaim) || !tables.local().groups().has_inodes(slot))
+    return refusal_reply(Obstacle::kTooManyLocks, "too many files are being written or held");
   const FileHandle claim{name.file.home, allocate_inode(tables, slot)};
   tables.put(claim, FileRow{.state = FileState::kUpload,
                             .policy = row->policy,
@@ -63,17 +64,17 @@ Result<InodeChanged> lock_file(Tables& tables, const EntryContext& entry,
   if (lock.last < lock.first)
     return fail(Code::kInvalid, "the range of a lock ends before it begins");
   if (!holds_claim(tables, entry, operation.file, lock.claim))
-    return obstructed(Obstacle::kClaimLost);
+    return refusal_reply(Obstacle::kClaimLost);
   FileRow row = *tables.file(operation.file);
-  if (conflicting_lock(row.posix.locks, lock)) return obstructed(Obstacle::kLocked);
+  if (conflicting_lock(row.posix.locks, lock)) return refusal_reply(Obstacle::kLocked);
   std::vector<FileLock> locks = with_lock(row.posix.locks, lock);
-  if (locks.size() > limits::kLocksPerFileMax) return obstructed(Obstacle::kTooManyLocks);
+  if (locks.size() > limits::kLocksPerFileMax) return refusal_reply(Obstacle::kTooManyLocks);
   if (locks != row.posix.locks || keeps_lapsed_locks(tables)) {
     row.posix.locks = std::move(locks);
     if (keeps_lapsed_locks(tables)) ++row.posix.lock_changes;
     if (!MUTANT("M3603", "a lock is regained although another owner had it"))
       std::erase_if(row.posix.lapsed_locks,
-                    [&](const FileLock& lapsed) { return is_in_the_way(lapsed, lock); });
+                    [&](const FileLock& lapsed) { return locks_conflict(lapsed, lock); });
     tables.put(operation.file, row);
   }
   return InodeChanged{.status = status_of(operation.file, row), .copied = row.posix.lock_changes};
@@ -97,7 +98,7 @@ Result<InodeChanged> regain_locks(Tables& tables, const EntryContext& entry,
     return fail(Code::kInvalid, "the locks to regain must be ascending ranges of one owner");
   const FileHandle file = operation.file;
   const FileLock& owner = operation.locks.front();
-  if (!holds_claim(tables, entry, file, owner.claim)) return obstructed(Obstacle::kClaimLost);
+  if (!holds_claim(tables, entry, file, owner.claim)) return refusal_reply(Obstacle::kClaimLost);
   const auto is_owners = [&](const FileLock& lock) {
     return lock.owner == owner.owner && lock.whole == owner.whole &&
            (lock.claim == owner.claim ||
@@ -107,15 +108,16 @@ Result<InodeChanged> regain_locks(Tables& tables, const EntryContext& entry,
   std::vector<FileLock> held;
   std::ranges::copy_if(row.posix.locks, std::back_inserter(held), is_owners);
   for (const FileLock& lock : held)
-    if (!holds_claim(tables, entry, file, lock.claim)) return obstructed(Obstacle::kLocked);
+    if (!holds_claim(tables, entry, file, lock.claim)) return refusal_reply(Obstacle::kLocked);
   std::ranges::copy_if(row.posix.lapsed_locks, std::back_inserter(held), is_owners);
   std::ranges::sort(held, {}, &FileLock::first);
   for (const FileLock& lock : operation.locks)
-    if (!locks_cover(held, lock)) return obstructed(Obstacle::kChanged);
+    if (!locks_cover(held, lock)) return refusal_reply(Obstacle::kChanged);
   std::erase_if(row.posix.locks, is_owners);
   std::erase_if(row.posix.lapsed_locks, is_owners);
   row.posix.locks.insert(row.posix.locks.end(), operation.locks.begin(), operation.locks.end());
-  if (row.posix.locks.size() > limits::kLocksPerFileMax) return obstructed(Obstacle::kTooManyLocks);
+  if (row.posix.locks.size() > limits::kLocksPerFileMax)
+    return refusal_reply(Obstacle::kTooManyLocks);
   ++row.posix.lock_changes;
   tables.put(file, row);
   return InodeChanged{.status = status_of(file, row)};
@@ -143,19 +145,21 @@ void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, P
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const RegainLocks& operation) {
-  return answer_mount(tables, entry, [&] { return regain_locks(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return regain_locks(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const ClaimFile& operation) {
-  return answer_mount(tables, entry, [&] { return claim_file(tables, entry, operation.inode); });
+  return run_mount_operation(tables, entry,
+                             [&] { return claim_file(tables, entry, operation.inode); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const RenewClaims& operation) {
-  return answer_mount(tables, entry, [&] { return renew_claims(tables, entry, operation.claims); });
+  return run_mount_operation(tables, entry,
+                             [&] { return renew_claims(tables, entry, operation.claims); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const LockFile& operation) {
-  return answer_mount(tables, entry, [&] { return lock_file(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return lock_file(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const EndLingering& operation) {

@@ -60,11 +60,11 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
                                   const CreateEntry& operation) {
   TRY_VOID(check_type(operation));
   TRY(found, find_name(tables, entry.asker, operation.path, operation.directory));
-  if (found.obstacle != Obstacle::kNone) return obstructed(found.obstacle);
+  if (found.obstacle != Obstacle::kNone) return refusal_reply(found.obstacle);
   if (found.place.entry && (!operation.replaces || operation.is_directory || found.place.root()))
     return fail(Code::kExists, "{} exists already", shown(operation.path));
   if (operation.type >= FileType::kCharacterDevice && entry.asker != nullptr && !entry.asker->root)
-    return obstructed(Obstacle::kNotPermitted, "a user cannot make devices");
+    return refusal_reply(Obstacle::kNotPermitted, "a user cannot make devices");
   InodeAttributes asked = attributes_in(tables, entry, found.place.parent(), operation);
   if (operation.is_directory) return create_directory(tables, entry, operation, std::move(asked));
 
@@ -88,12 +88,11 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
                       .layout = write_layout(tables, found.place.parent(), &row)};
 }
 
-Obstacle obstacle_to_link(const Tables& tables, const EntryContext& entry,
-                          const LinkEntry& operation, const FoundFile& linked,
-                          const Resolved& place) {
+Obstacle link_refusal(const Tables& tables, const EntryContext& entry, const LinkEntry& operation,
+                      const FoundFile& linked, const Resolved& place) {
   const std::string& path = operation.linked.opening.path;
   if (linked.is_stale()) return Obstacle::kStale;
-  if (linked.standing != FoundFile::Standing::kNamed || !check_not_in_trash(tables, path))
+  if (linked.standing != FoundFile::LinkState::kNamed || !check_not_in_trash(tables, path))
     return Obstacle::kMissing;
   if (versioned_place(tables, operation.path) || counts_as_locked(linked.row.attributes.labels))
     return Obstacle::kNotPermitted;
@@ -109,11 +108,11 @@ Obstacle obstacle_to_link(const Tables& tables, const EntryContext& entry,
 Result<InodeChanged> link_entry(Tables& tables, const EntryContext& entry,
                                 const LinkEntry& operation) {
   TRY(found, find_name(tables, entry.asker, operation.path, operation.directory));
-  if (found.obstacle != Obstacle::kNone) return obstructed(found.obstacle);
+  if (found.obstacle != Obstacle::kNone) return refusal_reply(found.obstacle);
   TRY(place, file_place(tables, entry, {operation.path, PublishCondition::kIfAbsent, {}}));
   TRY(linked, find_open_file(tables, entry.asker, operation.linked));
-  const Obstacle obstacle = obstacle_to_link(tables, entry, operation, linked, place);
-  if (obstacle != Obstacle::kNone) return obstructed(obstacle);
+  const Obstacle obstacle = link_refusal(tables, entry, operation, linked, place);
+  if (obstacle != Obstacle::kNone) return refusal_reply(obstacle);
   TRY_VOID(check_room(tables, place, operation.path));
   TRY_VOID(check_growth(tables, place, 0));
 
@@ -140,27 +139,27 @@ InodeStatus status_of_entry(const Tables& tables, const DentryRow& entry) {
 Result<InodeChanged> remove_entry(Tables& tables, const EntryContext& entry,
                                   const RemoveEntry& operation) {
   TRY(found, find_name(tables, entry.asker, operation.path, operation.directory));
-  if (found.obstacle != Obstacle::kNone) return obstructed(found.obstacle);
-  if (!found.place.entry) return obstructed(Obstacle::kMissing);
+  if (found.obstacle != Obstacle::kNone) return refusal_reply(found.obstacle);
+  if (!found.place.entry) return refusal_reply(Obstacle::kMissing);
   const bool is_directory = found.place.entry->kind == EntryKind::kDirectory;
   if (is_directory != operation.is_directory)
-    return obstructed(is_directory ? Obstacle::kIsDirectory : Obstacle::kNotDirectory);
+    return refusal_reply(is_directory ? Obstacle::kIsDirectory : Obstacle::kNotDirectory);
   InodeChanged out{.status = status_of_entry(tables, *found.place.entry)};
   auto done = apply(tables, entry, Remove{.path = operation.path, .forever = operation.forever});
   if (done) return out;
   if (!is_directory || !done.error().is(Code::kPrecondition)) return fail(done.error());
-  return obstructed(Obstacle::kNotEmpty, done.error().message);
+  return refusal_reply(Obstacle::kNotEmpty, done.error().message);
 }
 
-Obstacle obstacle_to_move(const Tables& tables, const MoveEntry& operation, const Resolved& from,
-                          const Resolved& to) {
+Obstacle move_refusal(const Tables& tables, const MoveEntry& operation, const Resolved& from,
+                      const Resolved& to) {
   if (!from.entry) return Obstacle::kMissing;
   if (!to.entry || operation.no_replace || to.entry->id == from.entry->id) return Obstacle::kNone;
   const bool onto_directory = to.entry->kind == EntryKind::kDirectory;
   if (to.entry->kind != from.entry->kind)
     return onto_directory ? Obstacle::kIsDirectory : Obstacle::kNotDirectory;
-  return onto_directory && !looks_empty(tables, to.entry->id) ? Obstacle::kNotEmpty
-                                                              : Obstacle::kNone;
+  return onto_directory && !lists_as_empty(tables, to.entry->id) ? Obstacle::kNotEmpty
+                                                                 : Obstacle::kNone;
 }
 
 void note_move(Tables& tables, const EntryContext& entry, const InodeStatus& moved) {
@@ -174,11 +173,11 @@ void note_move(Tables& tables, const EntryContext& entry, const InodeStatus& mov
 Result<InodeChanged> move_entry(Tables& tables, const EntryContext& entry,
                                 const MoveEntry& operation) {
   TRY(from, find_name(tables, entry.asker, operation.from, operation.from_directory));
-  if (from.obstacle != Obstacle::kNone) return obstructed(from.obstacle);
+  if (from.obstacle != Obstacle::kNone) return refusal_reply(from.obstacle);
   TRY(to, find_name(tables, entry.asker, operation.to, operation.to_directory));
-  if (to.obstacle != Obstacle::kNone) return obstructed(to.obstacle);
-  const Obstacle obstacle = obstacle_to_move(tables, operation, from.place, to.place);
-  if (obstacle != Obstacle::kNone) return obstructed(obstacle);
+  if (to.obstacle != Obstacle::kNone) return refusal_reply(to.obstacle);
+  const Obstacle obstacle = move_refusal(tables, operation, from.place, to.place);
+  if (obstacle != Obstacle::kNone) return refusal_reply(obstacle);
 
   InodeChanged out{.status = status_of_entry(tables, *from.place.entry)};
   if (to.place.entry) out.replaced = status_of_entry(tables, *to.place.entry).file.file;
@@ -189,7 +188,7 @@ Result<InodeChanged> move_entry(Tables& tables, const EntryContext& entry,
   }
   const Error& error = done.error();
   if (error.is(Code::kPrecondition) || error.is(Code::kTooLarge))
-    return obstructed(Obstacle::kCrossDevice, error.message);
+    return refusal_reply(Obstacle::kCrossDevice, error.message);
   if (!error.is(Code::kUnavailable) || !out.status.appending) return fail(error);
   out.obstacle = Obstacle::kAppending;
   return out;
@@ -206,19 +205,19 @@ Response apply(Tables& tables, const EntryContext&, const EnableMounts&) {
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateEntry& operation) {
-  return answer_mount(tables, entry, [&] { return create_entry(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return create_entry(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const LinkEntry& operation) {
-  return answer_mount(tables, entry, [&] { return link_entry(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return link_entry(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const RemoveEntry& operation) {
-  return answer_mount(tables, entry, [&] { return remove_entry(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return remove_entry(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const MoveEntry& operation) {
-  return answer_mount(tables, entry, [&] { return move_entry(tables, entry, operation); });
+  return run_mount_operation(tables, entry, [&] { return move_entry(tables, entry, operation); });
 }
 
 }  // namespace dogfs::metadata

@@ -42,7 +42,7 @@ Result<FoundName> find_name(const Tables& tables, const Asker* asker, std::strin
 }
 
 Result<FoundFile> find_open_file(const Tables& tables, const Asker* asker, const InodeName& name) {
-  using enum FoundFile::Standing;
+  using enum FoundFile::LinkState;
   auto row = tables.file(name.file);
   if (!row || !row->readable() || row->pack || row->posix.link) return FoundFile();
   FoundFile out{.standing = kNameless, .row = *std::move(row)};
@@ -87,7 +87,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
   out.data_bytes = row.data_bytes();
   out.changed = posix.changed.value_or(row.modified);
   out.changes = row.changes;
-  out.contents = contents_at(out.file.file, row.cuts);
+  out.contents = content_id_at(out.file.file, row.cuts);
   out.appending = row.unsealed();
   out.awaits_close = posix.writer != 0 && posix.writer != kAppendWriter && !was_rewritten(row);
   return out;
@@ -138,17 +138,17 @@ WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow*
   return out;
 }
 
-InodeChanged obstructed(Obstacle obstacle, std::string detail) {
+InodeChanged refusal_reply(Obstacle obstacle, std::string detail) {
   detail.resize(std::min<size_t>(detail.size(), limits::kErrorTextBytesMax));
   return {.obstacle = obstacle, .detail = std::move(detail)};
 }
 
-Response answer_mount(const Tables& tables, const EntryContext& entry,
-                      const std::function<Result<InodeChanged>()>& operation) {
-  if (!tables.settings().serves_mounts) return obstructed(Obstacle::kNotEnabled);
+Response run_mount_operation(const Tables& tables, const EntryContext& entry,
+                             const std::function<Result<InodeChanged>()>& operation) {
+  if (!tables.settings().serves_mounts) return refusal_reply(Obstacle::kNotEnabled);
   auto done = operation();
   if (!done && done.error().is(Code::kNoSpace))
-    return obstructed(Obstacle::kQuota, std::move(done).error().message);
+    return refusal_reply(Obstacle::kQuota, std::move(done).error().message);
   if (!done) return fail(std::move(done).error());
   done->time = entry.wall;
   return *std::move(done);

@@ -27,19 +27,19 @@ Result<FoundName> find_name(const Tables& tables, const Asker* asker, std::strin
                             InodeId directory);
 
 struct FoundFile {
-  enum class Standing : uint8_t {
+  enum class LinkState : uint8_t {
     kGone,
     kNamed,     // the request's path leads to the file
     kMoved,     // another path leads to the file
     kRemoved,   // the file is in the trash, or is a noncurrent version
     kNameless,  // the file is kept only for the mounts that have it open
   };
-  Standing standing = Standing::kGone;
+  LinkState standing = LinkState::kGone;
   FileRow row = {};
   NamePlace name = {};  // the file's first name, if any
   Resolved place = {};  // for kNamed: the resolved path, with hard links followed
 
-  bool is_stale() const { return standing == Standing::kGone || standing == Standing::kMoved; }
+  bool is_stale() const { return standing == LinkState::kGone || standing == LinkState::kMoved; }
 };
 // Finds the file that a mount has open. `name` must outlive the result. kDenied: the caller is not
 // the owner, and may not enter the path.
@@ -64,9 +64,9 @@ std::vector<InodeId> directories_from(const Tables& tables, InodeId directory);
 // The settings of the bucket that is or holds the directory; the defaults outside buckets.
 BucketSettings bucket_above(const Tables& tables, InodeId directory);
 
-InodeChanged obstructed(Obstacle obstacle, std::string detail = {});
+InodeChanged refusal_reply(Obstacle obstacle, std::string detail = {});
 // Runs an operation of a mount, if mounts are enabled. A full quota becomes Obstacle::kQuota.
-Response answer_mount(const Tables& tables, const EntryContext& entry,
-                      const std::function<Result<InodeChanged>()>& operation);
+Response run_mount_operation(const Tables& tables, const EntryContext& entry,
+                             const std::function<Result<InodeChanged>()>& operation);
 
 }  // namespace dogfs::metadata

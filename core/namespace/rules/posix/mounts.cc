@@ -75,15 +75,15 @@ ListedLease listed_lease(const Tables& tables, FileHandle lease, LeaseKind lease
 
 }  // namespace
 
-std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& entry,
-                                     const Operation& operation) {
+std::optional<InodeChanged> fencing_reply(const Tables& tables, const EntryContext& entry,
+                                          const Operation& operation) {
   return std::visit(
       [&]<class Kind>(const Kind& op) -> std::optional<InodeChanged> {
         constexpr bool kIsChange = requires { op.guards; };
         if constexpr (kIsChange || std::is_same_v<Kind, ClaimFile> ||
                       std::is_same_v<Kind, RenewClaims> || std::is_same_v<Kind, LockFile> ||
                       std::is_same_v<Kind, RegainLocks>) {
-          if (is_evicted_session(tables, entry.client)) return obstructed(Obstacle::kEvicted);
+          if (is_evicted_session(tables, entry.client)) return refusal_reply(Obstacle::kEvicted);
         }
         if constexpr (kIsChange) return check_guards(tables, entry, op);
         return std::nullopt;
@@ -109,7 +109,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& o
   own.mount = {operation.mount, entry.asker != nullptr ? entry.asker->user : "", entry.wall};
   if (operation.ends) own.mount.reset();
   tables.put(entry.client, own);
-  return obstructed(own.evicted ? Obstacle::kEvicted : Obstacle::kNone);
+  return refusal_reply(own.evicted ? Obstacle::kEvicted : Obstacle::kNone);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const EvictMount& operation) {

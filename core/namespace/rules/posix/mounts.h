@@ -12,8 +12,8 @@ namespace dogfs::metadata {
 
 // The refusal for an operation of an evicted mount, or for a change under a file lock that the
 // mount has lost. Returns nothing if the operation may run.
-std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& entry,
-                                     const Operation& operation);
+std::optional<InodeChanged> fencing_reply(const Tables& tables, const EntryContext& entry,
+                                          const Operation& operation);
 
 // AnnounceMount and EvictMount change only the sessions of the group that applies them.
 Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& operation);

@@ -15,21 +15,23 @@ constexpr size_t kPiecesAfterSplit = limits::kPiecesPerRow * 3 / 4;
 constexpr size_t kCrowdedPiecesMin = 24;
 constexpr uint64_t kCrowdedPieceBytes = 16 * limits::kKiB;
 
-Stretch hole_of(uint64_t length) { return {{.kind = PieceKind::kHole, .length = length}}; }
+DataRange hole_of(uint64_t length) { return {{.kind = PieceKind::kHole, .length = length}}; }
 
 // A small file stays in its inode, with zeros in place of holes.
-void fill_inline_holes(std::vector<Stretch>& stretches, uint64_t inline_bytes) {
-  const auto is_text = [](const Stretch& one) { return !one.content.empty() && !one.piece.sealed; };
-  const auto fits = [&](const Stretch& one) {
+void fill_inline_holes(std::vector<DataRange>& data_ranges, uint64_t inline_bytes) {
+  const auto is_text = [](const DataRange& one) {
+    return !one.content.empty() && !one.piece.sealed;
+  };
+  const auto fits = [&](const DataRange& one) {
     return is_text(one) || one.piece.kind == PieceKind::kHole;
   };
-  if (length_of(stretches) > inline_bytes || !std::ranges::all_of(stretches, fits) ||
-      std::ranges::none_of(stretches, is_text))
+  if (length_of(data_ranges) > inline_bytes || !std::ranges::all_of(data_ranges, fits) ||
+      std::ranges::none_of(data_ranges, is_text))
     return;
   std::string content;
-  for (const Stretch& one : stretches)
+  for (const DataRange& one : data_ranges)
     is_text(one) ? content.append(one.content) : content.append(one.length(), '\0');
-  stretches = {{{.kind = PieceKind::kInline, .length = content.size()}, content}};
+  data_ranges = {{{.kind = PieceKind::kInline, .length = content.size()}, content}};
 }
 
 }  // namespace
@@ -49,19 +51,19 @@ PieceTree::PieceTree(Tables& tables, const EntryContext& entry, FileHandle file,
 
 PieceTree::Node PieceTree::read(FileHandle handle, const FileRow& row, bool owned) {
   Node node{handle, owned, {}};
-  for (Stretch& stretch : stretches_of(row)) node.items.push_back({std::move(stretch)});
+  for (DataRange& data_range : data_ranges_of(row)) node.items.push_back({std::move(data_range)});
   if (!owned) {
     blocks_.lends(handle, row.extents);
     return node;
   }
-  blocks_.had(handle, row.extents);
+  blocks_.note_previous_extents(handle, row.extents);
   for (const FileHandle span : row.spans()) --sharers_[span];
   return node;
 }
 
 PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
   if (item.opened) return *item.opened;
-  const FileHandle span = item.stretch.piece.span;
+  const FileHandle span = item.data_range.piece.span;
   const FileRow row = *tables_.file(span);
   const bool owned = parent.owned && (row.posix.sharers == 1 ||
                                       MUTANT("M506", "a write changes a span that a copy shares"));
@@ -95,28 +97,28 @@ void PieceTree::resize(uint64_t length) {
   length_ = length;
 }
 
-void PieceTree::replace(uint64_t offset, std::vector<Stretch> stretches) {
+void PieceTree::replace(uint64_t offset, std::vector<DataRange> data_ranges) {
   if (offset > length_) resize(offset);
-  const uint64_t end = offset + length_of(stretches);
-  splice(root_, {offset, std::min(end, length_) - offset}, std::move(stretches));
+  const uint64_t end = offset + length_of(data_ranges);
+  splice(root_, {offset, std::min(end, length_) - offset}, std::move(data_ranges));
   length_ = std::max(length_, end);
 }
 
 // The first span that the range touches gets the new data. Spans that lie wholly within the range
 // go without being opened.
-void PieceTree::splice(Node& node, FileRange range, std::vector<Stretch> stretches) {
-  if (node.is_leaf()) return splice_leaf(node, range, std::move(stretches));
+void PieceTree::splice(Node& node, FileRange range, std::vector<DataRange> data_ranges) {
+  if (node.is_leaf()) return splice_leaf(node, range, std::move(data_ranges));
   auto at = node.items.begin();
-  for (; range.offset >= at->stretch.length() && at + 1 != node.items.end(); ++at)
-    range.offset -= at->stretch.length();
+  for (; range.offset >= at->data_range.length() && at + 1 != node.items.end(); ++at)
+    range.offset -= at->data_range.length();
   do {
-    uint64_t& length = at->stretch.piece.length;
+    uint64_t& length = at->data_range.piece.length;
     const uint64_t cut = std::min(range.length, length - range.offset);
-    const uint64_t left = length - cut + length_of(stretches);
+    const uint64_t left = length - cut + length_of(data_ranges);
     if (left == 0) {
       at = node.items.erase(at);
     } else {
-      splice(open(node, *at), {range.offset, cut}, std::exchange(stretches, {}));
+      splice(open(node, *at), {range.offset, cut}, std::exchange(data_ranges, {}));
       length = left;
       ++at;
     }
@@ -124,24 +126,24 @@ void PieceTree::splice(Node& node, FileRange range, std::vector<Stretch> stretch
   } while (range.length > 0);
 }
 
-void PieceTree::splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> stretches) {
+void PieceTree::splice_leaf(Node& leaf, FileRange range, std::vector<DataRange> data_ranges) {
   std::vector<Item>& items = leaf.items;
   // Splits an item if needed, and returns the index of the item that begins at `offset`.
   const auto split_at = [&items](uint64_t offset) {
     auto at = items.begin();
-    for (; at != items.end() && offset >= at->stretch.length(); ++at)
-      offset -= at->stretch.length();
+    for (; at != items.end() && offset >= at->data_range.length(); ++at)
+      offset -= at->data_range.length();
     if (offset == 0) return at - items.begin();
-    Item rest{at->stretch.part(offset, at->stretch.length() - offset)};
-    at->stretch = at->stretch.part(0, offset);
+    Item rest{at->data_range.part(offset, at->data_range.length() - offset)};
+    at->data_range = at->data_range.part(0, offset);
     at = items.insert(at + 1, std::move(rest));
     return at - items.begin();
   };
   const ptrdiff_t first = split_at(range.offset);
   const ptrdiff_t last = split_at(range.end());
   std::vector<Item> added;
-  added.reserve(stretches.size());
-  for (Stretch& stretch : stretches) added.push_back({std::move(stretch)});
+  added.reserve(data_ranges.size());
+  for (DataRange& data_range : data_ranges) added.push_back({std::move(data_range)});
   const auto place = items.erase(items.begin() + first, items.begin() + last);
   items.insert(place, std::make_move_iterator(added.begin()), std::make_move_iterator(added.end()));
 }
@@ -156,20 +158,21 @@ void PieceTree::note_row(FileHandle handle, const FileRow& row) {
   for (const FileHandle span : row.spans()) ++sharers_[span];
 }
 
-void PieceTree::note_if_crowded(std::span<const Stretch> stretches, uint64_t offset) {
-  const uint64_t length = length_of(stretches);
-  if (stretches.size() >= kCrowdedPiecesMin && length / stretches.size() < kCrowdedPieceBytes &&
-      stretches.front().piece.kind != PieceKind::kSpan && crowded_.size() < limits::kRangesPerWrite)
+void PieceTree::note_if_fragmented(std::span<const DataRange> data_ranges, uint64_t offset) {
+  const uint64_t length = length_of(data_ranges);
+  if (data_ranges.size() >= kCrowdedPiecesMin && length / data_ranges.size() < kCrowdedPieceBytes &&
+      data_ranges.front().piece.kind != PieceKind::kSpan &&
+      crowded_.size() < limits::kRangesPerWrite)
     crowded_.push_back({offset, length});
 }
 
 // Writes the spans that were opened below the node, and returns the node's data ranges.
-std::vector<Stretch> PieceTree::flatten(Node& node, uint64_t offset) {
-  std::vector<Stretch> out;
+std::vector<DataRange> PieceTree::flatten(Node& node, uint64_t offset) {
+  std::vector<DataRange> out;
   for (Item& item : node.items) {
-    const uint64_t begin = std::exchange(offset, offset + item.stretch.length());
+    const uint64_t begin = std::exchange(offset, offset + item.data_range.length());
     if (!item.opened) {
-      append_stretch(out, std::move(item.stretch));
+      append_data_range(out, std::move(item.data_range));
       continue;
     }
     const FileHandle reused = item.opened->owned ? item.opened->handle : FileHandle();
@@ -180,20 +183,20 @@ std::vector<Stretch> PieceTree::flatten(Node& node, uint64_t offset) {
 }
 
 // Writes the data ranges into one span, or into several of about equal weight.
-std::vector<Stretch> PieceTree::store_spans(const std::vector<Stretch>& all, FileHandle reused,
-                                            uint64_t offset) {
+std::vector<DataRange> PieceTree::store_spans(const std::vector<DataRange>& all, FileHandle reused,
+                                              uint64_t offset) {
   const size_t weight = weight_of(all);
   const size_t parts = weight <= limits::kPiecesPerRow ? 1 : weight / kPiecesAfterSplit + 1;
   const size_t part_weight = (weight + parts - 1) / parts;
-  std::vector<Stretch> spans;
-  for (std::span<const Stretch> left = all; !left.empty();) {
+  std::vector<DataRange> spans;
+  for (std::span<const DataRange> left = all; !left.empty();) {
     size_t count = 0;
     for (size_t taken = 0; count < left.size() && taken < part_weight; ++count)
       taken += left[count].weight();
     while (count > 1 && !fit_one_row(left.first(count))) --count;
     FileRow row{.state = FileState::kSpan, .policy = row_.policy, .posix = {.sharers = 1}};
     store_pieces(row, left.first(count));
-    note_if_crowded(left.first(count), offset);
+    note_if_fragmented(left.first(count), offset);
     Piece piece{.kind = PieceKind::kSpan,
                 .length = row.length(),
                 .span = reused.file ? std::exchange(reused, {}) : new_span(),
@@ -216,12 +219,12 @@ std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) 
     Node only = std::move(open(root_, root_.items.front()));
     root_ = std::move(only);
   }
-  std::vector<Stretch> all = flatten(root_, 0);
+  std::vector<DataRange> all = flatten(root_, 0);
   fill_inline_holes(all, tables_.settings().inline_bytes_accepted());
   const bool had_pieces = !row_.pieces.empty();
   FileRow next;
   const bool whole = !(had_pieces && keeps_bytes_) && store_whole(next, all);
-  if (whole || fit_one_row(all)) note_if_crowded(all, 0);
+  if (whole || fit_one_row(all)) note_if_fragmented(all, 0);
   while (!whole && !fit_one_row(all)) all = store_spans(all, {}, 0);
   if (!whole) store_pieces(next, all);
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/namespace/rules/posix/block_transfer.h"
-#include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/posix/data_ranges.h"
 
 namespace dogfs::metadata {
 
@@ -27,7 +27,7 @@ class PieceTree {
   // Truncates the file, or extends it by a hole.
   void resize(uint64_t length);
   // Overwrites the file at `offset` with the data ranges. An offset past the end leaves a hole.
-  void replace(uint64_t offset, std::vector<Stretch> stretches);
+  void replace(uint64_t offset, std::vector<DataRange> data_ranges);
 
   // Writes the spans, and updates the row's contents and content generation. Returns the ranges
   // that are worth merging. `key` is the encryption key of the new ranges.
@@ -37,7 +37,7 @@ class PieceTree {
  private:
   struct Node;
   struct Item {
-    Stretch stretch;
+    DataRange data_range;
     std::unique_ptr<Node> opened = nullptr;  // the span's pieces, once they are read
   };
   struct Node {
@@ -46,21 +46,21 @@ class PieceTree {
     std::vector<Item> items;
 
     bool is_leaf() const {
-      return items.empty() || items[0].stretch.piece.kind != PieceKind::kSpan;
+      return items.empty() || items[0].data_range.piece.kind != PieceKind::kSpan;
     }
   };
 
   Node read(FileHandle handle, const FileRow& row, bool owned);
   Node& open(const Node& parent, Item& item);
-  void splice(Node& node, FileRange range, std::vector<Stretch> stretches);
-  static void splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> stretches);
+  void splice(Node& node, FileRange range, std::vector<DataRange> data_ranges);
+  static void splice_leaf(Node& leaf, FileRange range, std::vector<DataRange> data_ranges);
   void keep_for_pins();
-  std::vector<Stretch> flatten(Node& node, uint64_t offset);
-  std::vector<Stretch> store_spans(const std::vector<Stretch>& all, FileHandle reused,
-                                   uint64_t offset);
+  std::vector<DataRange> flatten(Node& node, uint64_t offset);
+  std::vector<DataRange> store_spans(const std::vector<DataRange>& all, FileHandle reused,
+                                     uint64_t offset);
   FileHandle new_span();
   void note_row(FileHandle handle, const FileRow& row);
-  void note_if_crowded(std::span<const Stretch> stretches, uint64_t offset);
+  void note_if_fragmented(std::span<const DataRange> data_ranges, uint64_t offset);
 
   Tables& tables_;
   const EntryContext& entry_;

@@ -4,7 +4,7 @@
 
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/claims.h"
-#include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/posix/data_ranges.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -30,7 +30,7 @@ Result<> check_spans(const FileRows& files) {
     const FileHandle file = reached[i];
     const FileRow& row = files.at(file);
     const bool has_bytes = row.readable() || row.state == FileState::kSpan;
-    if (has_bytes && !row.pieces.empty() && !pieces_fit(row))
+    if (has_bytes && !row.pieces.empty() && !pieces_match_extents(row))
       return wrong_file(file, "has pieces that do not fit its stored bytes");
     std::vector<FileHandle> named = row.spans();
     if (!named.empty() && named.size() != row.pieces.size())

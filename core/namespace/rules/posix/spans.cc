@@ -10,7 +10,7 @@
 
 namespace dogfs::metadata {
 
-uint64_t contents_at(InodeId file, uint64_t cuts) {
+uint64_t content_id_at(InodeId file, uint64_t cuts) {
   return std::max<uint64_t>(1, Digest().add(file.value).add(cuts).value());
 }
 
@@ -31,12 +31,12 @@ void detach_copy(Tables& tables, FileRow& row) {
   for (const FileHandle span : row.spans()) add_sharers(tables, {}, span, 1);
 }
 
-std::optional<uint64_t> hold_contents(FileHandle file, FileRow& row, uint64_t contents) {
+std::optional<uint64_t> pin_contents(FileHandle file, FileRow& row, uint64_t contents) {
   std::vector<HeldBytes>& held = row.posix.held;
-  const bool present = contents == 0 || contents == contents_at(file.file, row.cuts);
+  const bool present = contents == 0 || contents == content_id_at(file.file, row.cuts);
   if (present && (held.empty() || held.back().cuts != row.cuts)) held.push_back({row.cuts});
   const auto found = std::ranges::find_if(held, [&](const HeldBytes& bytes) {
-    return present ? bytes.cuts == row.cuts : contents_at(file.file, bytes.cuts) == contents;
+    return present ? bytes.cuts == row.cuts : content_id_at(file.file, bytes.cuts) == contents;
   });
   if (found == held.end()) return std::nullopt;
   ++found->pins;
@@ -62,7 +62,7 @@ bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const F
 std::optional<FileHandle> span_with_contents(FileHandle file, const FileRow& row,
                                              uint64_t contents) {
   for (const HeldBytes& held : row.posix.held)
-    if (held.span.file && contents_at(file.file, held.cuts) == contents) return held.span;
+    if (held.span.file && content_id_at(file.file, held.cuts) == contents) return held.span;
   return std::nullopt;
 }
 

@@ -8,7 +8,7 @@
 namespace dogfs::metadata {
 
 // Identifies one generation of a file's contents for its readers (FileLocation::contents).
-uint64_t contents_at(InodeId file, uint64_t cuts);
+uint64_t content_id_at(InodeId file, uint64_t cuts);
 
 // Changes a span's reference count. At zero, the span is queued for RemoveStep.
 void add_sharers(Tables& tables, const EntryContext& entry, FileHandle span, int64_t change);
@@ -19,7 +19,7 @@ void detach_copy(Tables& tables, FileRow& row);
 
 // Records a pin on these contents of the file (0: the present contents). Returns their content
 // generation, or nothing if they are gone. The caller writes the row.
-std::optional<uint64_t> hold_contents(FileHandle file, FileRow& row, uint64_t contents);
+std::optional<uint64_t> pin_contents(FileHandle file, FileRow& row, uint64_t contents);
 // Removes a pin, or a mount's lease, from the pinned file's row. True if the row changed.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row);

@@ -14,9 +14,9 @@
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/inodes.h"
-#include "core/namespace/rules/posix/payload.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/posix/write_payload.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
@@ -69,8 +69,8 @@ Result<InodeChanged> write_directory(Tables& tables, const EntryContext& entry,
   auto place = resolve(tables, path, entry.asker);
   if (!place && place.error().is(Code::kDenied)) return fail(std::move(place).error());
   if (!row || !place || !place->entry || place->entry->id != id)
-    return obstructed(Obstacle::kStale);
-  if (operation.bytes) return obstructed(Obstacle::kIsDirectory);
+    return refusal_reply(Obstacle::kStale);
+  if (operation.bytes) return refusal_reply(Obstacle::kIsDirectory);
   if (operation.changed) {
     TRY_VOID(check_directory(tables, entry.asker, id, Access::kWrite, path));
     pass_on_time(tables, id, *operation.changed);
@@ -78,7 +78,7 @@ Result<InodeChanged> write_directory(Tables& tables, const EntryContext& entry,
   }
   TRY(changed,
       change_attributes(entry, EntryKind::kDirectory, row->attributes, row->modified, operation));
-  if (changed.obstacle != Obstacle::kNone) return obstructed(changed.obstacle);
+  if (changed.obstacle != Obstacle::kNone) return refusal_reply(changed.obstacle);
   SetAttributes asked = operation.change.at(path);
   if (changed.attributes.accessed != row->attributes.accessed)
     asked.accessed = changed.attributes.accessed;
@@ -107,7 +107,7 @@ class FileWrite {
     if (!merges_) set_attributes();
     if (operation_.bytes) {
       out.crowded = write_bytes(out.layout);
-      out.copied = length_of(payload_->stretches());
+      out.copied = length_of(payload_->data_ranges());
     } else {
       store_row();
     }
@@ -119,7 +119,7 @@ class FileWrite {
   }
 
  private:
-  using enum FoundFile::Standing;
+  using enum FoundFile::LinkState;
 
   bool is_noncurrent() const {
     return found_.standing == kRemoved && is_version_name(found_.name.name);
@@ -175,7 +175,7 @@ class FileWrite {
     if (!row_.segments.empty() && row_.segments.front().key.by_customer())
       return fail(Code::kDenied, "{} has a customer's key; change it through S3", shown(path_));
     if (is_frozen()) return Obstacle::kNotPermitted;
-    TRY(payload, Payload::find(tables_, entry_, operation_, row_, layout));
+    TRY(payload, WritePayload::find(tables_, entry_, operation_, row_, layout));
     // Bytes in a pack have no digest. A merge is not tried again, and brings no new content.
     if (change.packed && layout.dedup && !merges_) return Obstacle::kNeedsBlocks;
     if (payload.obstacle() != Obstacle::kNone) return payload.obstacle();
@@ -195,7 +195,7 @@ class FileWrite {
       TRY_VOID(version);
       version_ = *std::move(version);
     }
-    const bool stays = version_ && version_->stays();
+    const bool stays = version_ && version_->stays_as_noncurrent();
     if (is_counted())
       TRY_VOID(admit_growth(
           tables_, found_.name.directory, row_,
@@ -206,7 +206,7 @@ class FileWrite {
   // A merge makes no version, so it must not touch the bytes of a finished version.
   bool may_merge(uint64_t length) const {
     const ContentChange& change = *operation_.bytes;
-    const bool same = change.merges == contents_at(file_.file, row_.cuts) ||
+    const bool same = change.merges == content_id_at(file_.file, row_.cuts) ||
                       MUTANT("M509", "a merge brings back overwritten bytes");
     return same && length == row_.length() && !change.length && !change.hole &&
            (!key_ || is_own_version_) && !is_noncurrent();
@@ -219,7 +219,7 @@ class FileWrite {
   }
 
   // A noncurrent version never changes. So a copy takes its place, and the file loses its name.
-  void leave_version_behind() {
+  void preserve_noncurrent_version() {
     const NamePlace& name = found_.name;
     finish_version(tables_, entry_, name.directory, file_, row_);
     DentryRow dentry = *tables_.dentry(name.directory, name.name);
@@ -237,7 +237,7 @@ class FileWrite {
   void begin_version() {
     const bool is_new = key_ && version_;
     if (!is_new && !is_noncurrent()) return;
-    is_new ? version_->begin_version(tables_, entry_, row_, false) : leave_version_behind();
+    is_new ? version_->begin_version(tables_, entry_, row_, false) : preserve_noncurrent_version();
     row_ = *tables_.file(file_);
     attributes_ = without_lock(tables_, std::move(attributes_));
     const auto id = find_label(row_.attributes.labels, LabelKind::kXattr, kVersionLabel);
@@ -287,12 +287,12 @@ class FileWrite {
     uint64_t taken = 0;
     for (const FileRange& range : payload_->ranges()) {
       tree.replace(origin + range.offset,
-                   stretches_in(payload_->stretches(), {taken, range.length}));
+                   data_ranges_in(payload_->data_ranges(), {taken, range.length}));
       taken += range.length;
     }
     std::vector<FileRange> crowded = tree.store(operation_.key);
     // Check the new blocks first, because the old blocks may belong to other groups.
-    if (std::ranges::none_of(payload_->stretches(), [&](const Stretch& added) {
+    if (std::ranges::none_of(payload_->data_ranges(), [&](const DataRange& added) {
           return has_weakest_block(tables_, row_, added.extents);
         }))
       raise_policy(tables_, layout.policy, row_);
@@ -319,13 +319,13 @@ class FileWrite {
   bool began_version_ = false;
   std::optional<ChangedFile> version_;
   InodeAttributes attributes_;
-  std::optional<Payload> payload_;
+  std::optional<WritePayload> payload_;
 };
 
 }  // namespace
 
 Response apply(Tables& tables, const EntryContext& entry, const WriteInode& operation) {
-  return answer_mount(tables, entry, [&]() -> Result<InodeChanged> {
+  return run_mount_operation(tables, entry, [&]() -> Result<InodeChanged> {
     if (operation.inode.is_directory()) return write_directory(tables, entry, operation);
     TRY(found, find_open_file(tables, entry.asker, operation.inode));
     return FileWrite(tables, entry, operation, std::move(found)).run();

@@ -61,7 +61,7 @@ std::optional<std::string_view> top_name_above(const Tables& tables, InodeId dir
 }
 
 // A rename or an import may have left a conversion mark that all groups have already finished.
-bool converts_here(const Tables& tables, InodeId directory) {
+bool has_local_conversion(const Tables& tables, InodeId directory) {
   const auto row = tables.directory(directory);
   if (!row || !row->conversion) return false;
   return unconverted_slots(*row->conversion, tables.local().slots()) > 0 ||

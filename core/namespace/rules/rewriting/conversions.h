@@ -18,7 +18,7 @@ class Tables;
 std::optional<std::string_view> top_name_above(const Tables& tables, InodeId directory);
 
 // Whether this group still has to convert its files below the directory.
-bool converts_here(const Tables& tables, InodeId directory);
+bool has_local_conversion(const Tables& tables, InodeId directory);
 // This group's share of the lowest rate of its conversions; absent: no limit.
 std::optional<uint64_t> conversion_rate(const Tables& tables);
 

@@ -106,7 +106,7 @@ Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const M
 using RangesByBlock = std::map<BlockId, std::map<uint64_t, MovedRange>>;  // then by offset
 
 // The row's extents, with the moved parts in the new block. Neighbours there become one extent.
-std::vector<Extent> redirected(const FileRow& row, const RangesByBlock& moved, BlockId to) {
+std::vector<Extent> extents_after_move(const FileRow& row, const RangesByBlock& moved, BlockId to) {
   std::vector<Extent> out;
   for (Extent rest : row.extents) {
     const auto ranges = moved.find(rest.block);
@@ -147,7 +147,7 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
     row.extents = {{0, range.length, to, range.to_offset}};
     return row;
   }
-  std::vector<Extent> extents = redirected(row, moved, to);
+  std::vector<Extent> extents = extents_after_move(row, moved, to);
   if (extents == row.extents || extents.size() > limits::kFileBlocksMax) return std::nullopt;
   row.extents = std::move(extents);
   if (MUTANT("M4104", "a move changes the version of a file")) ++row.changes;
@@ -162,7 +162,8 @@ void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, con
   std::set<BlockId> left;
   for (const Extent& extent : before.extents) {
     if (moved.contains(extent.block)) left.insert(extent.block);
-    if (moved.contains(extent.block) || extent.block == to) transfer.had(file, {&extent, 1});
+    if (moved.contains(extent.block) || extent.block == to)
+      transfer.note_previous_extents(file, {&extent, 1});
   }
   for (const Extent& extent : after.extents)
     if (moved.contains(extent.block) || extent.block == to) transfer.has(file, {&extent, 1});
@@ -211,7 +212,7 @@ bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
   return true;
 }
 
-void note_cut_block(Tables& tables, BlockId block, FileHandle file) {
+void note_truncated_block(Tables& tables, BlockId block, FileHandle file) {
   if (MUTANT("M4100", "bytes that a truncation cuts off are never freed") ||
       tables.block(block)->pack)
     return;
@@ -241,7 +242,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& op
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
   if (!tables.local().groups().has_blocks(slot, 1))
     return fail(Code::kTooLarge, "slot {} has used up its block numbers", slot);
-  using enum placement::RoomUse;
+  using enum placement::SpaceUse;
   TRY(nodes, place_rewritten(tables, {.policy = operation.policy,
                                       .length = operation.length,
                                       .needed = operation.policy.min_shards(),

@@ -22,7 +22,7 @@ bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row)
 bool count_live_bytes(Tables& tables, BlockId block, FileHandle file);
 bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file);
 // Call it when a file keeps only a part of the block, so that the dead bytes get counted.
-void note_cut_block(Tables& tables, BlockId block, FileHandle file);
+void note_truncated_block(Tables& tables, BlockId block, FileHandle file);
 
 Result<InlineBytes> read_inline_bytes(const Tables& tables, const Asker* asker,
                                       const InlineBytesQuery& query);

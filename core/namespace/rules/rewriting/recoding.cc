@@ -11,14 +11,14 @@
 #include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
-#include "core/placement/room.h"
+#include "core/placement/space_level.h"
 
 namespace dogfs::metadata {
 namespace {
 
 uint32_t present_shards(const Tables& tables, const std::vector<ShardRow>& shards) {
   return static_cast<uint32_t>(std::ranges::count_if(shards, [&](const ShardRow& shard) {
-    return shard.durable && server_is_there(tables, shard.node);
+    return shard.durable && server_is_present(tables, shard.node);
   }));
 }
 
@@ -49,8 +49,9 @@ Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteT
                                                                 .use = target.use});
   std::erase_if(nodes, [&](NodeId id) {
     const placement::Node& node = *tables.map().find(id);
-    return target.use == placement::RoomUse::kNewData && node.capacity_bytes > 0 &&
-           placement::room_on(node, shard_bytes, target.use) != placement::Room::kAmple;
+    return target.use == placement::SpaceUse::kNewData && node.capacity_bytes > 0 &&
+           placement::space_level_on(node, shard_bytes, target.use) !=
+               placement::SpaceLevel::kAmple;
   });
   if (nodes.size() < target.needed)
     return fail(Code::kUnavailable,
@@ -68,7 +69,7 @@ Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& 
   return place_rewritten(tables, {.policy = policy,
                                   .length = block.length,
                                   .needed = shards_to_replace(tables, block, policy),
-                                  .use = room_use_of_recoding(block.policy, policy),
+                                  .use = space_use_of_recoding(block.policy, policy),
                                   .seed = seed});
 }
 

@@ -24,7 +24,7 @@ struct RewriteTarget {
   placement::Policy policy;
   uint64_t length = 0;
   uint32_t needed = 0;  // the least number of servers
-  placement::RoomUse use = placement::RoomUse::kNewData;
+  placement::SpaceUse use = placement::SpaceUse::kNewData;
   uint64_t seed = 0;
 };
 // Chooses a server for each shard, or 0. kUnavailable: too few live servers have free space.

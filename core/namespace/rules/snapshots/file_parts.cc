@@ -15,9 +15,9 @@
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/posix/data_ranges.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
-#include "core/namespace/rules/posix/stretches.h"
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
@@ -51,7 +51,7 @@ struct PackedFilePart {
 struct FilePart {
   PackedFilePart packed;
   FileRow head;
-  std::vector<Stretch> stretches;  // of a file in pieces
+  std::vector<DataRange> data_ranges;  // of a file in pieces
   std::vector<Extent> extents;
   std::map<BlockId, FileHandle> holders;
 };
@@ -92,16 +92,16 @@ uint64_t add_pieces_to_part(const Tables& view, FileHandle file, const FileRow& 
   uint64_t end = std::min(part.from, row.length());
   size_t weight = 0;
   size_t content = 0;
-  const auto add = [&](FileHandle holder, uint64_t offset, const Stretch& stretch) {
+  const auto add = [&](FileHandle holder, uint64_t offset, const DataRange& data_range) {
     FileRow bytes{.state = FileState::kPublished, .policy = row.policy};
-    store_pieces(bytes, {&stretch, 1});
+    store_pieces(bytes, {&data_range, 1});
     part.bytes.push_back({holder, encode(bytes)});
-    end = offset + stretch.length();
-    weight += stretch.weight();
-    content += stretch.content.size();
+    end = offset + data_range.length();
+    weight += data_range.weight();
+    content += data_range.content.size();
     return weight < kExtentsOfFilePart && content < limits::kInlineBytesMax;
   };
-  visit_stretches(view, file, row, {end, row.length() - end}, add);
+  visit_data_ranges(view, file, row, {end, row.length() - end}, add);
   return end < row.length() ? end : 0;
 }
 
@@ -124,8 +124,9 @@ Result<FilePart> read_file_part(const SnapshotFilePart& sent) {
       part.holders[extent.block] = holder;
     }
     if (!part.packed.in_pieces) continue;
-    if (!pieces_fit(*row) || !row->spans().empty()) return damaged_file_part();
-    for (Stretch& stretch : stretches_of(*row)) part.stretches.push_back(std::move(stretch));
+    if (!pieces_match_extents(*row) || !row->spans().empty()) return damaged_file_part();
+    for (DataRange& data_range : data_ranges_of(*row))
+      part.data_ranges.push_back(std::move(data_range));
   }
   return part;
 }
@@ -143,10 +144,11 @@ Result<> check_file_part(const Tables& tables, const FilePart& part) {
       (is_regular || (part.extents.empty() && !part.packed.in_pieces)) &&
       (!is_regular || !head.segments.empty() ||
        head.content.size() <= tables.settings().inline_bytes_accepted());
-  if (part.packed.in_pieces) sound = sound && head.length() == 0 && segments_fit(head);
-  for (const Stretch& stretch : part.stretches)
-    sound = sound && (stretch.piece.sealed ? is_known(stretch.piece.sealed->key)
-                                           : head.segments.empty() || !stretch.piece.has_bytes());
+  if (part.packed.in_pieces) sound = sound && head.length() == 0 && segments_match_length(head);
+  for (const DataRange& data_range : part.data_ranges)
+    sound =
+        sound && (data_range.piece.sealed ? is_known(data_range.piece.sealed->key)
+                                          : head.segments.empty() || !data_range.piece.has_bytes());
   return sound ? Result<>() : damaged_file_part();
 }
 
@@ -157,7 +159,7 @@ Result<> check_blocks_of_part(const Tables& tables, const FilePart& part) {
   for (const Extent& extent : part.extents) {
     const auto block = tables.block(extent.block);
     if (!block || block->is_garbage())
-      return fail(Code::kNotFound, Reason::kNoSnapshot,
+      return fail(Code::kNotFound, ErrorReason::kNoSnapshot,
                   "the snapshot was deleted while {} was copied out of it",
                   shown(part.packed.path));
     const uint64_t end = block->unsealed() ? block->append->claimed : block->length;
@@ -169,7 +171,7 @@ Result<> check_blocks_of_part(const Tables& tables, const FilePart& part) {
     if (!present.contains(holder))
       present.emplace(holder, tables.file(holder).value_or(FileRow()).extents);
     if (!present.at(holder).contains(extent.block))
-      return fail(Code::kPrecondition, Reason::kWeakerBlocks,
+      return fail(Code::kPrecondition, ErrorReason::kWeakerBlocks,
                   "the blocks of {} cannot be shared; get the file, and put it",
                   shown(part.packed.path));
   }
@@ -190,7 +192,7 @@ Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
     std::tie(row.content, row.extents, row.segments, row.pieces) =
         std::tie(upload->content, upload->extents, upload->segments, upload->pieces);
     if (row.length() != part.packed.from ||
-        row.length() + length_of(part.stretches) > limits::kFileBytesMax)
+        row.length() + length_of(part.data_ranges) > limits::kFileBytesMax)
       return damaged_file_part();
     return row;
   }
@@ -198,7 +200,7 @@ Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
   append_extents_to(row, part.extents);
   if (!upload->pieces.empty() || upload->extents.size() != part.packed.from ||
       row.extents.size() > limits::kFileBlocksMax ||
-      (operation.part.next == 0 && !segments_fit(row)))
+      (operation.part.next == 0 && !segments_match_length(row)))
     return damaged_file_part();
   return row;
 }
@@ -206,10 +208,10 @@ Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
 Result<> admit_file_part(const Tables& tables, const Destination& to, const FilePart& part) {
   FileRow added = part.head;
   append_extents_to(added, part.extents);
-  for (const Stretch& stretch : part.stretches) added.pieces.push_back(stretch.piece);
+  for (const DataRange& data_range : part.data_ranges) added.pieces.push_back(data_range.piece);
   auto admitted = admit_shared(tables, to.layout(), added, added.extents, part.packed.path);
   if (admitted) return {};
-  return fail(Code::kPrecondition, Reason::kWeakerBlocks, "{}", admitted.error().message);
+  return fail(Code::kPrecondition, ErrorReason::kWeakerBlocks, "{}", admitted.error().message);
 }
 
 // Leaves the row as that of an upload, and `row` with all bytes so far.
@@ -234,7 +236,7 @@ void take_blocks_of_part(Tables& tables, const EntryContext& entry, FileHandle f
     return tables.put(file, upload);
   }
   PieceTree tree(tables, entry, file, row, false);
-  if (!part.stretches.empty()) tree.replace(row.length(), part.stretches);
+  if (!part.data_ranges.empty()) tree.replace(row.length(), part.data_ranges);
   tree.store({});
   row.cuts = 0;
   std::tie(upload.content, upload.extents, upload.segments, upload.pieces) =
@@ -252,7 +254,7 @@ QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query) {
   if (!file) {
     TRY(place, resolve(view, query.path));
     if (place.entry && place.entry->kind == EntryKind::kDirectory)
-      return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+      return fail(Code::kPrecondition, ErrorReason::kIsDirectory, "{} is a directory, not a file",
                   shown(query.path));
     follow_link(view, place);
     if (place.entry) file = place.entry->file();
@@ -299,9 +301,9 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
   TRY_VOID(check_blocks_of_part(tables, part));
   TRY_VOID(admit_file_part(tables, to, part));
   TRY_VOID(to.check_room(tables));
-  TRY_VOID(to.check_growth(tables, entry, row.length() + length_of(part.stretches)));
+  TRY_VOID(to.check_growth(tables, entry, row.length() + length_of(part.data_ranges)));
   const bool is_last = operation.part.next == 0;
-  if (!is_last && !operation.upload && !has_room_for_lease(tables, LeaseKind::kCopy))
+  if (!is_last && !operation.upload && !can_add_lease(tables, LeaseKind::kCopy))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   if (is_last) TRY_VOID(to.prepare(tables, entry));
 
@@ -318,7 +320,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
   Reply linked = to.link(tables, entry, file, std::move(row));
   for (const Extent& extent : part.extents)
     if (extent.length < tables.block(extent.block)->length)
-      note_cut_block(tables, extent.block, file);
+      note_truncated_block(tables, extent.block, file);
   return linked;
 }
 

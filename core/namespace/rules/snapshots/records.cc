@@ -78,7 +78,7 @@ SnapshotNumber next_snapshot_number(const Tables& root) {
   return std::max(root.local().snapshots().highest, recoveries << kSnapshotCounterBits) + 1;
 }
 
-bool is_snapshot_over(const Tables& root, SnapshotNumber number) {
+bool is_snapshot_gone(const Tables& root, SnapshotNumber number) {
   return !root.settings().importing && number < next_snapshot_number(root) &&
          !root.local().snapshots().records.contains(number);
 }
@@ -87,7 +87,7 @@ Error no_such_snapshot(SnapshotNumber number) {
   return {
       Code::kNotFound,
       fmt::format("snapshot {} was deleted, or never existed; see: dogfs snapshot list", number),
-      Reason::kNoSnapshot};
+      ErrorReason::kNoSnapshot};
 }
 
 Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted) {
@@ -111,7 +111,7 @@ Result<InodeId> directory_to_snapshot(const Tables& tables, std::string_view pat
   if (!place.entry || in_packs(tables, path))
     return fail(Code::kNotFound, "there is no directory {}", shown(path));
   if (place.entry->kind == EntryKind::kDirectory) return place.entry->id;
-  return fail(Code::kPrecondition, Reason::kNotDirectory,
+  return fail(Code::kPrecondition, ErrorReason::kNotDirectory,
               "{} is a file; take a snapshot of its directory", shown(path));
 }
 

@@ -14,7 +14,7 @@ class Tables;
 // `root` is the root group. Snapshot numbers grow with the incarnation, so a recovery repeats none.
 SnapshotNumber next_snapshot_number(const Tables& root);
 // Whether the snapshot was deleted or abandoned. A lagging replica returns false.
-bool is_snapshot_over(const Tables& root, SnapshotNumber number);
+bool is_snapshot_gone(const Tables& root, SnapshotNumber number);
 Error no_such_snapshot(SnapshotNumber number);
 
 // The refusals of CreateTreeSnapshot that do not depend on the tree.

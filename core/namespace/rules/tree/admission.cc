@@ -108,7 +108,7 @@ Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& ro
   return {};
 }
 
-Use freed_with(const Tables& tables, const DentryRow& name) {
+Use quota_freed_by(const Tables& tables, const DentryRow& name) {
   Use freed = use_of(tables, name);
   if (has_admission(tables) && name.kind == EntryKind::kFile &&
       tables.file(name.file())->posix.is_linked())
@@ -148,7 +148,7 @@ Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const F
   const placement::Policy stored =
       weakest_policy(tables, has_all ? layout.policy : source.policy, extents);
   if (!stored.is_weaker_than(layout.policy)) return {};
-  return fail(Code::kPrecondition, Reason::kWeakerBlocks,
+  return fail(Code::kPrecondition, ErrorReason::kWeakerBlocks,
               "{} is stored as {}, which is weaker than the target's storage policy {}; get it, "
               "and put it there",
               shown(path), stored.text(), layout.policy.text());
@@ -188,8 +188,8 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
   return check_tree_move(tables, operation, from, to);
 }
 
-void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
-                 InodeAttributes& attributes) {
+void copy_permissions(const Asker* asker, const FileRow& replaced, bool is_copy,
+                      InodeAttributes& attributes) {
   const InodeAttributes& old = replaced.attributes;
   if (replaced.posix.type != FileType::kRegular) return;
   if (!old.mode) {

@@ -26,7 +26,7 @@ Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& ro
                       const Growth& growth);
 
 // The usage that a quota regains when the name is removed. Hard links keep their file's bytes.
-Use freed_with(const Tables& tables, const DentryRow& name);
+Use quota_freed_by(const Tables& tables, const DentryRow& name);
 
 // Whether the bytes must not change, because the file has hard links and a name where versions are
 // kept. Its names share one row, so they cannot have different versions.
@@ -63,8 +63,8 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
 
 // Gives a new file the owner, group, mode and ACL of the file that it replaces, if that has a mode.
 // Otherwise it only fills in owner and group, and not for a copy.
-void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
-                 InodeAttributes& attributes);
+void copy_permissions(const Asker* asker, const FileRow& replaced, bool is_copy,
+                      InodeAttributes& attributes);
 
 // Clears setuid and setgid after a write or a new owner, as a kernel would. True if they were set.
 bool drop_set_id_bits(const Tables& tables, InodeAttributes& attributes);

@@ -18,8 +18,8 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/rewriting/inline_recall.h"
 #include "core/namespace/rules/rewriting/moves.h"
-#include "core/namespace/rules/rewriting/recall.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -44,7 +44,7 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
   TRY(place, resolve(tables, path, entry.asker));
   if (!place.entry) return fail(Code::kNotFound, "there is no file {}", shown(path));
   if (place.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+    return fail(Code::kPrecondition, ErrorReason::kIsDirectory, "{} is a directory, not a file",
                 shown(path));
   }
   if (follows) follow_link(tables, place);
@@ -91,7 +91,7 @@ std::vector<Extent> cut(const std::vector<Extent>& extents, uint64_t length) {
 // Truncates a file in pieces, or a file whose pins keep its bytes.
 Response cut_in_place(Tables& tables, const EntryContext& entry, Found& found, uint64_t length) {
   if (length == found.row.length()) return Done{};
-  if (found.change.stays())
+  if (found.change.stays_as_noncurrent())
     TRY_VOID(check_quota(tables, found.place.parent(), {.more = {length, 1}, .less = {}}));
   found.change.begin_version_as_copy(tables, entry, found.file, found.row);
   PieceTree tree(tables, entry, found.file, found.row, false);
@@ -204,7 +204,7 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
 
 // Small files join as if they were inline, wherever their bytes are stored. This changes their rows
 // in `target` and `sources` only if they do not join as they are.
-Result<FileRow> joined_with_recall(const Tables& tables, Recall& recall, Found& target,
+Result<FileRow> joined_with_recall(const Tables& tables, InlineRecall& recall, Found& target,
                                    std::vector<Found>& sources) {
   auto as_stored = joined(tables, target, sources);
   if (as_stored || tables.settings().settings.cluster_version < kAgingVersion ||
@@ -222,9 +222,10 @@ Result<FileRow> joined_with_recall(const Tables& tables, Recall& recall, Found& 
 Result<> check_quota_of_join(const Tables& tables, const Found& target,
                              const std::vector<Found>& sources) {
   std::vector<Move> moves;
-  if (target.change.stays()) moves.push_back({{}, {.bytes = target.row.length(), .entries = 1}});
+  if (target.change.stays_as_noncurrent())
+    moves.push_back({{}, {.bytes = target.row.length(), .entries = 1}});
   for (const Found& source : sources) {
-    moves.push_back({source.change.stays() ? InodeId() : source.place.parent(),
+    moves.push_back({source.change.stays_as_noncurrent() ? InodeId() : source.place.parent(),
                      {.bytes = source.row.length(), .entries = 0}});
   }
   return check_quota_of_moves(tables, moves, target.place.parent(), {});
@@ -252,7 +253,7 @@ void note_truncated_blocks(Tables& tables, FileHandle file, const std::vector<Ex
     if (!shortened.contains(extent.block) || extent.length == tables.block(extent.block)->length)
       continue;
     shortened.erase(extent.block);
-    note_cut_block(tables, extent.block, file);
+    note_truncated_block(tables, extent.block, file);
   }
 }
 
@@ -321,7 +322,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
   if (!found.row.pieces.empty() || !found.row.posix.held.empty())
     return cut_in_place(tables, entry, found, operation.length);
   FileRow shorter{.segments = found.row.segments};
-  const uint64_t stored = cut_segments(shorter, operation.length);
+  const uint64_t stored = truncate_segments(shorter, operation.length);
   auto kept = cut(found.row.extents, stored);
   if (found.row.extents.size() - kept.size() > limits::kRemoveStepMax) {
     return fail(Code::kTooLarge,
@@ -330,7 +331,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
                 found.row.extents.size() - kept.size(), limits::kRemoveStepMax);
   }
   if (operation.length == length) return Done{};
-  if (found.change.stays())
+  if (found.change.stays_as_noncurrent())
     TRY_VOID(
         check_quota(tables, found.place.parent(), {.more = {operation.length, 1}, .less = {}}));
   found.change.begin_version_as_copy(tables, entry, found.file, found.row);
@@ -358,7 +359,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
                 target.row.length(), *operation.at);
   }
   TRY(sources, find_sources(tables, entry, operation, target));
-  Recall recall(operation.recalled);
+  InlineRecall recall(operation.recalled);
   TRY(row, joined_with_recall(tables, recall, target, sources));
   TRY_VOID(check_quota_of_join(tables, target, sources));
   if (!recall.is_complete() &&

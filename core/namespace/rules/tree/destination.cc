@@ -28,7 +28,7 @@ Result<Destination> Destination::find(const Tables& tables, const EntryContext& 
                 shown(wanted.path));
   Destination out(wanted.path, keep);
   if (object) {
-    TRY_VOID(check_no_asker(entry.asker));
+    TRY_VOID(check_no_posix_caller(entry.asker));
     TRY_VOID(out.find_object(tables, *object));
     return out;
   }
@@ -96,8 +96,8 @@ std::string_view Destination::name() const {
 
 FileHandle Destination::new_upload(Tables& tables) const {
   if (part_ && has_admission(tables) && layout().content_mode == ContentMode::kDedup &&
-      volume_of(tables, key_->deepest()) != volume_of(tables, home()))
-    return allocate_file(tables, key_->deepest(), key_->names[key_->live - 1]);
+      volume_of(tables, key_->deepest_live_directory()) != volume_of(tables, home()))
+    return allocate_file(tables, key_->deepest_live_directory(), key_->names[key_->live - 1]);
   return allocate_file(tables, home(), name());
 }
 
@@ -108,7 +108,7 @@ std::optional<Response> Destination::refusal() const {
 
 std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
   if (!key_ || part_) return target_.entry ? tables.file(target_.entry->file()) : std::nullopt;
-  auto current = History(tables, *key_).current();
+  auto current = VersionHistory(tables, *key_).current();
   return current ? std::optional(std::move(current->row)) : std::nullopt;
 }
 
@@ -124,7 +124,7 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
   const bool keeps_rights = is_copy || (origin == Origin::kRequest && !asked.mode);
   if (has_admission(tables) && keeps_rights &&
       !(object_ && MUTANT("M3005", "PutObject resets the owner and the mode")))
-    if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, is_copy, asked);
+    if (const auto old = replaced_row(tables)) copy_permissions(entry.asker, *old, is_copy, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");
   if (keeps_objects(tables) && !keep_) {
@@ -172,8 +172,10 @@ Result<> Destination::check_growth(const Tables& tables, const EntryContext& ent
   const auto lost = check_new_version(tables, entry, *key_, version_);
   if (!lost && !part_) return fail(lost.error());
   const Use more{.bytes = length, .entries = 1 + key_->names.size() - key_->directories.size()};
-  if (!from) return check_quota(tables, key_->deepest(), {.more = more, .less = *lost});
-  return check_quota_of_moves(tables, {{from, more}}, key_->deepest(), lost.value_or(Use()));
+  if (!from)
+    return check_quota(tables, key_->deepest_live_directory(), {.more = more, .less = *lost});
+  return check_quota_of_moves(tables, {{from, more}}, key_->deepest_live_directory(),
+                              lost.value_or(Use()));
 }
 
 Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
@@ -184,10 +186,10 @@ Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
   }
   if (rewritten_) return {};
   if (key_ && !part_) {
-    make_way(tables, entry, *key_);
+    make_parent_directories(tables, entry, *key_);
     return {};
   }
-  TRY(kept_in, place_of_former(tables, entry, keep_, target_.entry, path_));
+  TRY(kept_in, noncurrent_directory_for(tables, entry, keep_, target_.entry, path_));
   kept_in_ = kept_in;
   return {};
 }

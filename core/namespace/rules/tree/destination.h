@@ -8,8 +8,8 @@
 
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/images/restored_place.h"
-#include "core/namespace/rules/objects/history.h"
 #include "core/namespace/rules/objects/key_place.h"
+#include "core/namespace/rules/objects/version_history.h"
 #include "core/namespace/rules/tree/files.h"
 
 namespace dogfs::metadata {
@@ -38,7 +38,9 @@ class Destination {
   // The file that has the path now; nothing for an object.
   const std::optional<DentryRow>& replaced() const { return target_.entry; }
   // The directory for the file's row. For an object it may be an ancestor until prepare() has run.
-  InodeId home() const { return key_ && !part_ ? key_->deepest() : target_.parent(); }
+  InodeId home() const {
+    return key_ && !part_ ? key_->deepest_live_directory() : target_.parent();
+  }
   // The name in that directory that leads to the file.
   std::string_view name() const;
   // Allocates the handle of an upload to this destination. The upload's home directory decides
@@ -93,7 +95,7 @@ class Destination {
   ObjectOutcome outcome_ = ObjectOutcome::kDone;
   std::optional<Version> rewritten_;  // the file whose place the new file takes
   std::optional<RestoredPlace> restored_;
-  InodeId kept_in_;  // the result of place_of_former()
+  InodeId kept_in_;  // the result of noncurrent_directory_for()
 };
 
 }  // namespace dogfs::metadata

@@ -75,7 +75,7 @@ Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view
   out.last = DentryRow{.kind = EntryKind::kDirectory, .id = kRootDirectory, .home = {}};
   for (const auto name : names) {
     if (out.last->kind == EntryKind::kFile) {
-      return fail(Code::kPrecondition, Reason::kNotDirectory,
+      return fail(Code::kPrecondition, ErrorReason::kNotDirectory,
                   "{} cannot exist: one of the names before the last is a file, not a directory",
                   shown(path));
     }
@@ -90,24 +90,24 @@ Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view
 
 // Noncurrent versions make a directory non-empty, but its own directory marker does not.
 bool empty(const Tables& tables, InodeId directory) {
-  return looks_empty(tables, directory) && tables.use(directory).versions == 0;
+  return lists_as_empty(tables, directory) && tables.use(directory).versions == 0;
 }
 
 // Checks that POSIX allows the rename to replace `target`.
 Result<> check_target(const Tables& tables, const Rename& operation, const DentryRow& from,
                       const DentryRow& target) {
   if (target.kind == EntryKind::kDirectory && from.kind == EntryKind::kFile) {
-    return fail(Code::kExists, Reason::kIsDirectory,
+    return fail(Code::kExists, ErrorReason::kIsDirectory,
                 "{} is a directory; a file cannot take its place", shown(operation.to));
   }
   if (target.kind == EntryKind::kFile && from.kind == EntryKind::kDirectory) {
-    return fail(Code::kExists, Reason::kNotDirectory,
+    return fail(Code::kExists, ErrorReason::kNotDirectory,
                 "{} is a file; a directory cannot take its place", shown(operation.to));
   }
   const bool versioned = versioned_place(tables, operation.to, true).has_value();
   if (target.kind == EntryKind::kDirectory &&
-      !(versioned ? looks_empty(tables, target.id) : empty(tables, target.id))) {
-    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+      !(versioned ? lists_as_empty(tables, target.id) : empty(tables, target.id))) {
+    return fail(Code::kPrecondition, ErrorReason::kNotEmpty, "the directory {} is not empty",
                 shown(operation.to));
   }
   return {};
@@ -167,14 +167,14 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
                    Resolved& from, const Resolved& to) {
   if (any_quota(tables)) {
     const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
-    const Use replaced = goes ? freed_with(tables, *to.entry) : Use();
+    const Use replaced = goes ? quota_freed_by(tables, *to.entry) : Use();
     TRY_VOID(check_quota_of_moves(tables, {{from.parent(), use_of(tables, *from.entry)}},
                                   to.parent(), replaced));
   }
-  TRY(former, place_of_former(tables, entry, operation.keep, to.entry, operation.to));
+  TRY(former, noncurrent_directory_for(tables, entry, operation.keep, to.entry, operation.to));
   if (former) {
     tables.erase_dentry(to.parent(), to.name);
-    keep_former(tables, entry, former, *to.entry);
+    keep_as_noncurrent(tables, entry, former, *to.entry);
   } else if (to.entry) {
     take_away(tables, entry, to.parent(), to.name, *to.entry);
   }
@@ -310,13 +310,13 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   if (auto done = remove_versioned(tables, entry, operation, target)) return *done;
   if (operation.keep) return remove_and_keep(tables, entry, operation, target);
   const bool tree = target.entry->kind == EntryKind::kDirectory && !empty(tables, target.entry->id);
-  if (tree && !operation.recursive && looks_empty(tables, target.entry->id)) {
+  if (tree && !operation.recursive && lists_as_empty(tables, target.entry->id)) {
     return fail(Code::kPrecondition,
                 "{} still holds noncurrent versions; remove them, too, with: rm -r",
                 shown(operation.path));
   }
   if (tree && !operation.recursive) {
-    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+    return fail(Code::kPrecondition, ErrorReason::kNotEmpty, "the directory {} is not empty",
                 shown(operation.path));
   }
   TRY_VOID(check_unlocked(tables, entry, target.entry, operation.path));

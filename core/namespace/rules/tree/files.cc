@@ -50,7 +50,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
                             const PlaceWanted& wanted) {
   TRY(target, resolve(tables, wanted.path, entry.asker));
   if (target.root() || (target.entry && target.entry->kind == EntryKind::kDirectory)) {
-    return fail(Code::kExists, Reason::kIsDirectory, "{} is a directory", shown(wanted.path));
+    return fail(Code::kExists, ErrorReason::kIsDirectory, "{} is a directory", shown(wanted.path));
   }
   TRY_VOID(check_not_in_trash(tables, wanted.path));
   TRY_VOID(check_not_in_packs(tables, wanted.path));
@@ -71,7 +71,7 @@ Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t len
   if (!any_quota(tables)) return {};
   const bool goes = target.entry && !is_kept(tables, keep, target.entry);
   const Growth growth{.more = {.bytes = length, .entries = 1},
-                      .less = goes ? freed_with(tables, *target.entry) : Use()};
+                      .less = goes ? quota_freed_by(tables, *target.entry) : Use()};
   return check_quota(tables, target.parent(), growth);
 }
 
@@ -103,7 +103,7 @@ void link_file(Tables& tables, const EntryContext& entry, const Resolved& target
   tables.put(target.parent(), target.name,
              DentryRow{.kind = EntryKind::kFile, .id = file.file, .home = file.home});
   note_own_object(tables, target.parent(), target.name);
-  if (former) return keep_former(tables, entry, former, *target.entry);
+  if (former) return keep_as_noncurrent(tables, entry, former, *target.entry);
   if (target.entry) drop_file(tables, entry, slot_of(target.parent()), target.entry->file());
 }
 

@@ -7,7 +7,7 @@
 
 namespace dogfs::metadata {
 
-bool has_room_for_lease(const Tables& tables, LeaseKind kind) {
+bool can_add_lease(const Tables& tables, LeaseKind kind) {
   const bool by_kind = tables.settings().settings.cluster_version >= kLeaseKindsVersion;
   return (by_kind ? tables.unguarded().leases().count(kind)
                   : tables.unguarded().leases().uploads().size()) < limits::kUploadsMax;
@@ -20,11 +20,11 @@ Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operat
   TRY_VOID(
       check_access(entry.asker, pinned->attributes, EntryKind::kFile, Access::kRead, "the file"));
   const Slot slot = slot_of(operation.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kPin) || !tables.local().groups().has_inodes(slot))
+  if (!can_add_lease(tables, LeaseKind::kPin) || !tables.local().groups().has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   std::optional<uint64_t> cuts;
   if (tables.settings().serves_mounts) {
-    cuts = hold_contents(operation.file, *pinned, operation.contents);
+    cuts = pin_contents(operation.file, *pinned, operation.contents);
     if (!cuts) return fail(Code::kNotFound, "file {} was changed", operation.file.file);
     tables.put(operation.file, *pinned);
   }

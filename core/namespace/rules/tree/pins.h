@@ -10,7 +10,7 @@ namespace dogfs::metadata {
 
 // Whether the group can take one more lease. Each kind has its own limit, so that open files never
 // refuse a put.
-bool has_room_for_lease(const Tables& tables, LeaseKind kind);
+bool can_add_lease(const Tables& tables, LeaseKind kind);
 
 Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operation);
 

@@ -73,7 +73,7 @@ Error refusal(const Tables& tables, InodeId directory, const std::string& most,
   return {Code::kNoSpace,
           fmt::format("{} may hold {}, has {}, and this needs {} more; see: dogfs quota {}",
                       path.value_or("a directory above"), most, used, more, path.value_or("PATH")),
-          Reason::kQuota};
+          ErrorReason::kQuota};
 }
 
 Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth) {
@@ -81,8 +81,8 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
   CHECK(row.has_value(), "directory {} has no row", directory);
   if (row->quota == Quota()) return {};
   const auto& [more, less] = growth;
-  const Credit net{more.bytes - std::min(more.bytes, less.bytes),
-                   more.entries - std::min(more.entries, less.entries)};
+  const QuotaCredit net{more.bytes - std::min(more.bytes, less.bytes),
+                        more.entries - std::min(more.entries, less.entries)};
   if (has_credit(tables, directory, net)) return {};
   const Use used = tables.use(directory);
   if (const auto need = excess(row->quota.bytes, used.bytes, more.bytes, less.bytes))
@@ -143,7 +143,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetQuota& operat
     return fail(Code::kNotFound, "there is no directory {}", shown(operation.path));
   }
   if (target.entry->kind != EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+    return fail(Code::kPrecondition, ErrorReason::kNotDirectory, "{} is a file, not a directory",
                 shown(operation.path));
   }
   DirectoryRow row = *tables.directory(target.entry->id);

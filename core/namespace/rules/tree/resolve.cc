@@ -35,7 +35,7 @@ Result<Resolved> resolve(const Tables& tables, std::string_view path, const Aske
       return fail(Code::kNotFound, "there is no directory {}", shown(up_to(path, names[i])));
     }
     if (entry->kind != EntryKind::kDirectory) {
-      return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+      return fail(Code::kPrecondition, ErrorReason::kNotDirectory, "{} is a file, not a directory",
                   shown(up_to(path, names[i])));
     }
     here = *entry;

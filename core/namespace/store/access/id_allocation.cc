@@ -7,7 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/store/access/features.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -25,11 +25,11 @@ uint64_t mix_slot_bits(uint64_t x) {
   return x ^ (x >> 31);
 }
 
-Naming naming_at_top(std::string_view name, bool shares_work) {
-  if (name == kTrashName && shares_work) return Naming::kStamped;
-  if (name == kPacksDirectory.substr(1)) return Naming::kNumbered;
-  if (name == kUsersDirectory.substr(1)) return Naming::kEverywhere;
-  return may_be_bucket(name) ? Naming::kStriped : Naming::kAtHome;
+NameSlotMapping naming_at_top(std::string_view name, bool shares_work) {
+  if (name == kTrashName && shares_work) return NameSlotMapping::kStamped;
+  if (name == kPacksDirectory.substr(1)) return NameSlotMapping::kNumbered;
+  if (name == kUsersDirectory.substr(1)) return NameSlotMapping::kEverywhere;
+  return may_be_bucket(name) ? NameSlotMapping::kStriped : NameSlotMapping::kAtHome;
 }
 
 // A split may share a directory that has left the slot of its name, and then its removal needs all
@@ -63,7 +63,7 @@ InodeId allocate_inode(Tables& tables, Slot slot_number) {
   const auto id =
       compose_id<InodeId>(slot_number, tables.settings().settings.incarnation, row.next_inode);
   ++row.next_inode;
-  if (RowGuard* guard = tables.store().guard()) guard->give_out(id.value, Tag::kFile);
+  if (RowGuard* guard = tables.store().guard()) guard->note_allocated_id(id.value, Tag::kFile);
   tables.put(slot_number, row);
   return id;
 }
@@ -74,7 +74,7 @@ BlockId allocate_block_id(Tables& tables, Slot slot_number) {
   const auto id =
       compose_id<BlockId>(slot_number, tables.settings().settings.incarnation, row.next_block);
   ++row.next_block;
-  if (RowGuard* guard = tables.store().guard()) guard->give_out(id.value, Tag::kBlock);
+  if (RowGuard* guard = tables.store().guard()) guard->note_allocated_id(id.value, Tag::kBlock);
   tables.put(slot_number, row);
   return id;
 }
@@ -88,24 +88,25 @@ InodeId allocate_directory(Tables& tables, InodeId parent, std::string_view name
     return allocate_inode(tables, slot_before_split(tables, parent, name));
   Slot chosen = slot_of_name(tables, parent, name);
   const SharedDirectory* above = tables.unguarded().shared(parent);
-  Naming naming =
-      parent == kRootDirectory ? naming_at_top(name, shares_work(tables)) : Naming::kAtHome;
-  if (above != nullptr && above->naming == Naming::kEverywhere) naming = Naming::kEverywhere;
+  NameSlotMapping naming = parent == kRootDirectory ? naming_at_top(name, shares_work(tables))
+                                                    : NameSlotMapping::kAtHome;
+  if (above != nullptr && above->naming == NameSlotMapping::kEverywhere)
+    naming = NameSlotMapping::kEverywhere;
   const SharedDirectory shared_by_all{
       .scope = {},
       .named_in = chosen,
       .naming = naming,
-      .no_old_versions = {naming == Naming::kStriped && shares_work(tables)}};
+      .no_old_versions = {naming == NameSlotMapping::kStriped && shares_work(tables)}};
   if (SlotRow row = tables.slot(chosen); leaves_full_slot(tables, parent, chosen) &&
                                          tables.local().slots().contains(chosen) &&
-                                         naming == Naming::kAtHome) {
+                                         naming == NameSlotMapping::kAtHome) {
     const uint64_t drawn = Digest().add(chosen.value).add(++row.directories_made).value();
     tables.put(chosen, row);
     chosen = Slot(static_cast<uint16_t>(tables.local().slots().first +
                                         drawn % tables.local().slots().size()));
   }
   const InodeId id = allocate_inode(tables, chosen);
-  if (naming != Naming::kAtHome) put_mark(tables, id, shared_by_all);
+  if (naming != NameSlotMapping::kAtHome) put_mark(tables, id, shared_by_all);
   return id;
 }
 

@@ -80,7 +80,7 @@ std::optional<uint16_t> choose_uploads_number(const Tables& tables, InodeId buck
   if (!has_cluster_version(tables, kLocalGroupsVersion)) return std::nullopt;
   tables.store().guard_directory(bucket);
   const SharedDirectory* mark = tables.unguarded().shared(bucket);
-  if (mark == nullptr || mark->naming != Naming::kStriped) return std::nullopt;
+  if (mark == nullptr || mark->naming != NameSlotMapping::kStriped) return std::nullopt;
   const SlotRange stripes = mark->stripes;
   const Slot wanted = nearest_stripe_slot(stripes, slot_of_name(tables, parent, name));
   // Each try succeeds with a chance of 1 in stripe_count(). Any number is correct, if slower.

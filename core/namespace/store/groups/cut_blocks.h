@@ -11,6 +11,7 @@ namespace dogfs::metadata {
 
 // The partly used blocks whose live bytes are not counted yet. `with_foreign` adds the blocks of
 // other groups that may be partly used: only a transaction can read their lengths.
-std::vector<BlockId> cut_blocks(const BTreeView& rows, const FileRow& file, bool with_foreign);
+std::vector<BlockId> truncated_blocks(const BTreeView& rows, const FileRow& file,
+                                      bool with_foreign);
 
 }  // namespace dogfs::metadata

@@ -6,36 +6,39 @@
 namespace dogfs::metadata {
 namespace {
 
-Credit limited_part(const Credit& growth, const Quota& quota) {
+QuotaCredit quota_limited_part(const QuotaCredit& growth, const Quota& quota) {
   return {quota.bytes ? growth.bytes : 0, quota.entries ? growth.entries : 0};
 }
 
 }  // namespace
 
-Credit group_credit(const Tables& tables, GroupId group, InodeId directory) {
+QuotaCredit group_credit(const Tables& tables, GroupId group, InodeId directory) {
   const auto bytes = tables.store().guarded_find(key::credit(group, directory));
-  return bytes ? *unpack<Credit>(*bytes) : Credit();
+  return bytes ? *unpack<QuotaCredit>(*bytes) : QuotaCredit();
 }
 
-void put_credit(Tables& tables, GroupId group, InodeId directory, const Credit& credit) {
+void put_credit(Tables& tables, GroupId group, InodeId directory, const QuotaCredit& credit) {
   if (credit == group_credit(tables, group, directory)) return;
   tables.store().put_row(key::credit(group, directory),
-                         credit == Credit() ? std::nullopt : std::optional(pack(credit)));
+                         credit == QuotaCredit() ? std::nullopt : std::optional(pack(credit)));
 }
 
-bool has_credit(const Tables& tables, InodeId directory, const Credit& growth) {
+bool has_credit(const Tables& tables, InodeId directory, const QuotaCredit& growth) {
   if (!tables.unguarded().lends(directory)) return false;
-  const Credit needed = limited_part(growth, tables.unguarded().usage().quotas().at(directory));
-  if (needed == Credit()) return true;
-  const Credit left = group_credit(tables, tables.local().slots().group(), directory);
+  const QuotaCredit needed =
+      quota_limited_part(growth, tables.unguarded().usage().quotas().at(directory));
+  if (needed == QuotaCredit()) return true;
+  const QuotaCredit left = group_credit(tables, tables.local().slots().group(), directory);
   return needed.bytes <= left.bytes && needed.entries <= left.entries;
 }
 
-bool spend_credit(Tables& tables, InodeId directory, const Credit& growth) {
+bool spend_credit(Tables& tables, InodeId directory, const QuotaCredit& growth) {
   if (!has_credit(tables, directory, growth)) return false;
-  const Credit spent = limited_part(growth, tables.unguarded().usage().quotas().at(directory));
-  if (spent == Credit() || MUTANT("M403", "a group uses its credit again and again")) return true;
-  const Credit left = group_credit(tables, tables.local().slots().group(), directory);
+  const QuotaCredit spent =
+      quota_limited_part(growth, tables.unguarded().usage().quotas().at(directory));
+  if (spent == QuotaCredit() || MUTANT("M403", "a group uses its credit again and again"))
+    return true;
+  const QuotaCredit left = group_credit(tables, tables.local().slots().group(), directory);
   put_credit(tables, tables.local().slots().group(), directory,
              {left.bytes - spent.bytes, left.entries - spent.entries});
   return true;

@@ -63,7 +63,7 @@ const KeyInterval* KeySet::around(std::string_view key) const {
   return first != intervals.end() && first->begin <= key ? &*first : nullptr;
 }
 
-void Claim::add(const Claim& more) {
+void LockSet::add(const LockSet& more) {
   shared.add(more.shared.intervals);
   exclusive.add(more.exclusive.intervals);
   sums.insert(sums.end(), more.sums.begin(), more.sums.end());
@@ -72,7 +72,7 @@ void Claim::add(const Claim& more) {
 }
 
 // Below kLocalGroupsVersion a writer does not say which sums it will change.
-bool Claim::hides_sum(InodeId directory) const {
+bool LockSet::may_change_sum(InodeId directory) const {
   const auto intends = [this](InodeId id) {
     const std::string key = key::intent(id);
     const KeyInterval* locked = shared.around(key);
@@ -81,10 +81,10 @@ bool Claim::hides_sum(InodeId directory) const {
   return intends(InodeId()) ? intends(directory) : !exclusive.empty();
 }
 
-bool Claim::conflicts_with(const Claim& other) const {
-  const auto disturbs = [](const Claim& writer, const Claim& reader) {
+bool LockSet::conflicts_with(const LockSet& other) const {
+  const auto disturbs = [](const LockSet& writer, const LockSet& reader) {
     return writer.exclusive.meets(reader.shared) ||
-           std::ranges::any_of(reader.sums, [&](InodeId id) { return writer.hides_sum(id); });
+           std::ranges::any_of(reader.sums, [&](InodeId id) { return writer.may_change_sum(id); });
   };
   return disturbs(*this, other) || disturbs(other, *this) || exclusive.meets(other.exclusive);
 }
@@ -131,7 +131,7 @@ KeyInterval all_of(uint64_t id, Tag tag, std::string_view prefix) {
 
 Result<> check_group_row(const key::Parsed& key, std::string_view value) {
   if (key.tag == Tag::kGroup) return check_packed<GroupRow>(value);
-  if (key.tag == Tag::kCredit) return check_packed<Credit>(value);
+  if (key.tag == Tag::kCredit) return check_packed<QuotaCredit>(value);
   if (key.tag == Tag::kLock) return check_packed<LockRow>(value);
   if (key.tag == Tag::kDecision) return check_packed<DecisionRow>(value);
   return key.tail.empty() ? check_packed<SharedDirectory>(value) : check_packed<SharedFile>(value);

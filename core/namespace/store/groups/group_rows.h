@@ -47,20 +47,22 @@ struct GroupRow {
 };
 
 // Which slot holds each name of a directory.
-enum class Naming : uint8_t {
+enum class NameSlotMapping : uint8_t {
   kAtHome,      // in the directory's slot
   kStriped,     // in the slot that the hash of each name gives
   kNumbered,    // packs: in the slot that the number in each name gives
   kEverywhere,  // users: in the directory's slot, and every group has copies
   kStamped,     // the trash: in the slot that the stamp of each name gives, or else at home
 };
-constexpr std::pair<Naming, Naming> choices(Naming) { return {Naming::kAtHome, Naming::kStamped}; }
+constexpr std::pair<NameSlotMapping, NameSlotMapping> choices(NameSlotMapping) {
+  return {NameSlotMapping::kAtHome, NameSlotMapping::kStamped};
+}
 
 // Marks a shared directory. Each group that overlaps `scope` holds its row and its name.
 struct SharedDirectory {
   SlotRange scope;
   Slot named_in;  // the slot that stores the directory's name
-  Naming naming = Naming::kAtHome;
+  NameSlotMapping naming = NameSlotMapping::kAtHome;
   SlotRange stripes = {};
   // Set for a bucket that has no directory kOldVersions, so no group needs to ask for that name.
   Appended<bool> no_old_versions = {};
@@ -81,11 +83,11 @@ struct SharedFile {
 
 // How much a group may add below a shared directory with a quota, without asking other groups. The
 // credits of all groups together never exceed the unused part of the quota.
-struct Credit {
+struct QuotaCredit {
   uint64_t bytes = 0;
   uint64_t entries = 0;
   auto fields(this auto& self) { return std::tie(self.bytes, self.entries); }
-  bool operator==(const Credit&) const = default;
+  bool operator==(const QuotaCredit&) const = default;
 };
 
 // Only the coordinator's leader of that term decides the transaction.
@@ -121,21 +123,21 @@ struct KeySet {
 };
 
 // The locks of one transaction in one group.
-struct Claim {
+struct LockSet {
   KeySet shared;
   KeySet exclusive;
   std::vector<InodeId> sums;  // sorted: nothing below these directories changes
 
-  void add(const Claim& more);
-  bool conflicts_with(const Claim& other) const;
+  void add(const LockSet& more);
+  bool conflicts_with(const LockSet& other) const;
   // Whether the transaction's writes may change the directory's sum.
-  bool hides_sum(InodeId directory) const;
+  bool may_change_sum(InodeId directory) const;
   auto fields(this auto& self) { return std::tie(self.shared, self.exclusive, self.sums); }
 };
 
 struct LockRow {
   LogIndex since;  // distinguishes this lock from a lock retaken by a late duplicate request
-  Claim claim;
+  LockSet claim;
   auto fields(this auto& self) { return std::tie(self.since, self.claim); }
 };
 
@@ -147,7 +149,7 @@ struct RowWrite {
 };
 
 // The writes of a committed transaction in one group.
-struct Outcome {
+struct CommittedWrites {
   GroupId group;
   LogIndex since;  // LockRow::since of the group's lock
   uint64_t order = 0;
@@ -157,7 +159,7 @@ struct Outcome {
 
 // Kept by the coordinator until every participant has its outcome.
 struct DecisionRow {
-  std::vector<Outcome> outcomes;
+  std::vector<CommittedWrites> outcomes;
   auto fields(this auto& self) { return std::tie(self.outcomes); }
 };
 

@@ -5,7 +5,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/cut_blocks.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/local_rows.h"
 #include "core/namespace/store/row_store.h"
 #include "core/namespace/store/stored_rows.h"
@@ -16,12 +16,13 @@ namespace {
 // A transaction notes truncated blocks only in its view, so each group finds them again in the
 // written rows. From kAgingVersion on, the transaction has counted the blocks of other groups
 // itself.
-void note_installed_cuts(RowStore& store, const RowWrite& write) {
+void note_installed_truncations(RowStore& store, const RowWrite& write) {
   if (key::tag_of(write.key) != Tag::kFile || !write.value || !peek_changed(*write.value)) return;
   const FileHandle file = file_in(*key::parse(write.key));
   const bool with_foreign =
       LocalRows(store).owns(file.file) && store.settings().settings.cluster_version < kAgingVersion;
-  for (const BlockId block : cut_blocks(store.tree(), *decode<FileRow>(*write.value), with_foreign))
+  for (const BlockId block :
+       truncated_blocks(store.tree(), *decode<FileRow>(*write.value), with_foreign))
     store.note_cut(block, file);
 }
 
@@ -42,25 +43,25 @@ class RowStore::Installation {
   }
 
   void run() {
-    for (const auto& name : new_names_) tie(name, InodeId());
-    for (const auto& name : old_names_) tie(name, name.directory);
+    for (const auto& name : new_names_) attach_to_parent(name, InodeId());
+    for (const auto& name : old_names_) attach_to_parent(name, name.directory);
     count_resized(-1);
     for (const auto& name : old_names_) {
       store_.count_entry(name.directory, name.name, name.entry, -1);
-      tie(name, InodeId());
+      attach_to_parent(name, InodeId());
     }
     for (const RowWrite& write : writes_) write_row(write);
-    for (const auto& name : new_names_) tie(name, InodeId());
+    for (const auto& name : new_names_) attach_to_parent(name, InodeId());
     for (const auto& name : new_names_) {
       store_.count_entry(name.directory, name.name, name.entry, 1);
-      tie(name, name.directory);
+      attach_to_parent(name, name.directory);
     }
     count_resized(1);
     for (const auto& name : old_names_)
       if (name.entry.kind == EntryKind::kDirectory)
         if (const auto row =
                 decode_found<DirectoryRow>(store_.guarded_find(key::directory(name.entry.id))))
-          tie(name, row->parent);
+          attach_to_parent(name, row->parent);
   }
 
  private:
@@ -88,7 +89,7 @@ class RowStore::Installation {
     if (mark && !LocalRows(store_).owns_slot(mark->named_in)) named_elsewhere_.insert(file);
   }
 
-  void tie(const Name& name, InodeId parent) {
+  void attach_to_parent(const Name& name, InodeId parent) {
     if (name.entry.kind == EntryKind::kDirectory)
       store_.indexes_.usage.set_parent(name.entry.id, parent);
   }
@@ -125,13 +126,13 @@ void RowStore::install(const std::vector<RowWrite>& writes) {
   Installation(*this, writes).run();
   const LocalRows rows(*this);
   for (const RowWrite& write : writes) {
-    note_installed_cuts(*this, write);
+    note_installed_truncations(*this, write);
     const SharedDirectory* mark = rows.shared(InodeId(key::id_of(write.key)));
     const bool of_root = InodeId(key::id_of(write.key)) == kRootDirectory;
     const bool of_users =
         key::tag_of(write.key) == Tag::kFile &&
         rows.shared(file_in(*key::parse(write.key))).value_or(SharedFile()).everywhere;
-    if (of_root || of_users || (mark != nullptr && mark->naming == Naming::kEverywhere))
+    if (of_root || of_users || (mark != nullptr && mark->naming == NameSlotMapping::kEverywhere))
       ++user_changes_;
   }
 }

@@ -1,6 +1,6 @@
 #pragma once
 // RowGuard: Tables calls it before every access to a row, while an operation of a partitioned
-// cluster runs. A guard may load the row, or end the operation (partition/hindrance.h). So the
+// cluster runs. A guard may load the row, or end the operation (partition/conflict.h). So the
 // operations themselves know nothing of groups.
 
 #include <string>
@@ -33,7 +33,7 @@ class RowGuard {
   // Announces a change of the bytes and entries below a directory.
   virtual void count(InodeId directory) = 0;
   // The operation allocates this id, so no row has it yet.
-  virtual void give_out(uint64_t id, Tag kind) = 0;
+  virtual void note_allocated_id(uint64_t id, Tag kind) = 0;
 };
 
 }  // namespace dogfs::metadata

@@ -15,12 +15,12 @@ inline SettingsRow with_shared_of(SettingsRow own, const SettingsRow& other) {
   return own;
 }
 
-inline bool differ_in_shared(const SettingsRow& one, const SettingsRow& other) {
+inline bool shared_settings_differ(const SettingsRow& one, const SettingsRow& other) {
   return with_shared_of(one, other) != one;
 }
 
 // Whether the change alters the meaning of operations, so groups must await it before they write.
-inline bool differ_in_rules(const SettingsRow& one, const SettingsRow& other) {
+inline bool rule_settings_differ(const SettingsRow& one, const SettingsRow& other) {
   return one.settings.cluster_version != other.settings.cluster_version ||
          one.serves_mounts != other.serves_mounts;
 }

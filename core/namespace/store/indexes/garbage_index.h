@@ -28,7 +28,7 @@ class GarbageIndex {
   // Blocks whose deletion, or that of a former generation, is not ordered yet.
   const BlockSet& waiting() const { return waiting_; }
   // Blocks that cannot be converted until a former generation is deleted.
-  const BlockSet& held_up() const { return held_up_; }
+  const BlockSet& blocked_conversions() const { return held_up_; }
   const std::map<NodeId, Server>& servers() const { return servers_; }
 
  private:

@@ -1,6 +1,6 @@
 #include "core/namespace/store/indexes/group_index.h"
 
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/stored_rows.h"
 
 namespace dogfs::metadata {
@@ -17,12 +17,12 @@ const SharedDirectory* GroupIndex::shared(InodeId directory) const {
 
 bool GroupIndex::has_names_at_home(InodeId directory) const {
   const SharedDirectory* mark = shared(directory);
-  return mark == nullptr || mark->naming == Naming::kAtHome;
+  return mark == nullptr || mark->naming == NameSlotMapping::kAtHome;
 }
 
 bool GroupIndex::is_striped(InodeId directory) const {
   const SharedDirectory* mark = shared(directory);
-  return mark != nullptr && mark->naming == Naming::kStriped;
+  return mark != nullptr && mark->naming == NameSlotMapping::kStriped;
 }
 
 SlotRange GroupIndex::slots_of_tree(InodeId directory) const {

@@ -13,7 +13,7 @@ namespace dogfs::metadata {
 
 // A long first extent waits until half its length has been appended. So a byte of a slow log is
 // written a few times, and not again for every few lines.
-std::span<const Extent> tiny_run(std::span<const Extent> extents) {
+std::span<const Extent> first_joinable_extents(std::span<const Extent> extents) {
   constexpr uint64_t kAlwaysJoinedBytes = 32 * limits::kKiB;
   const auto is_tiny = [](const Extent& extent) {
     return extent.length > 0 && extent.length < limits::kTinyExtentBytes;
@@ -29,7 +29,8 @@ std::span<const Extent> tiny_run(std::span<const Extent> extents) {
   return {};
 }
 
-std::vector<BlockId> cut_blocks(const BTreeView& rows, const FileRow& file, bool with_foreign) {
+std::vector<BlockId> truncated_blocks(const BTreeView& rows, const FileRow& file,
+                                      bool with_foreign) {
   if (!file.readable() && file.state != FileState::kSpan) return {};
   uint64_t whole = 0;
   if (const auto settings = with_foreign ? rows.find(key::settings()) : std::nullopt)
@@ -137,20 +138,20 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
   if (!peek_appended(value)) return;
   if (sign > 0) {
     const auto row = must_decode<FileRow>(value);
-    if (!row.pieces.empty() || tiny_run(row.extents).empty()) return;
+    if (!row.pieces.empty() || first_joinable_extents(row.extents).empty()) return;
   }
   note(RewriteReason::kSlowLog, key, sign, {now, file});
 }
 
 // The copy of a truncated file counts no changes, so it is found by its referrer rows. Each block
 // of another group costs a transaction, which is spent only once, for the upgrade.
-void RewriteIndex::find_cuts(const BTreeView& rows) {
+void RewriteIndex::find_truncated_files(const BTreeView& rows) {
   const auto settings = rows.find(key::settings());
   const bool awaits_upgrade =
       settings && must_decode<SettingsRow>(*settings).settings.cluster_version < kAgingVersion;
   const auto look_at = [&](FileHandle file, std::string_view value) {
     const auto row = must_decode<FileRow>(value);
-    for (const BlockId block : cut_blocks(rows, row, awaits_upgrade && row.changes > 0))
+    for (const BlockId block : truncated_blocks(rows, row, awaits_upgrade && row.changes > 0))
       note_cut(block, file);
   };
   std::vector<FileHandle> sharers;

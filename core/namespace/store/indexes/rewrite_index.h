@@ -59,7 +59,7 @@ class RewriteIndex {
   void account(InodeId directory, const DirectoryRow& row, int sign);
   void note_cut(BlockId block, FileHandle file);
   // After a restore: queues the files that were truncated below cluster version 17.
-  void find_cuts(const BTreeView& rows);
+  void find_truncated_files(const BTreeView& rows);
 
  private:
   struct Counted {
@@ -85,6 +85,6 @@ class RewriteIndex {
 };
 
 // The first neighbouring extents that are worth joining; empty: none.
-std::span<const Extent> tiny_run(std::span<const Extent> extents);
+std::span<const Extent> first_joinable_extents(std::span<const Extent> extents);
 
 }  // namespace dogfs::metadata

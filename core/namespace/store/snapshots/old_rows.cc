@@ -5,7 +5,7 @@
 
 #include "core/base/coding.h"
 #include "core/namespace/api/path.h"
-#include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/row_check.h"
 
@@ -63,7 +63,7 @@ std::optional<OldKey> old_key_in(std::string_view tail) {
   constexpr size_t kEndBytes = 2 + sizeof(SnapshotNumber);
   if (tail.size() < kIdAndTagBytes + kEndBytes) return std::nullopt;
   const size_t end = tail.size() - kEndBytes;
-  OldKey out{.key = {}, .number = number_of_old(tail)};
+  OldKey out{.key = {}, .number = old_row_snapshot_number(tail)};
   out.key.reserve(end);
   out.key.append(tail.substr(0, kIdAndTagBytes));
   for (size_t at = kIdAndTagBytes; at < end; ++at) {
@@ -80,7 +80,7 @@ std::optional<OldKey> old_key_in(std::string_view tail) {
 
 OldKey old_key_of(std::string_view old) { return *old_key_in(old.substr(kIdAndTagBytes)); }
 
-SnapshotNumber number_of_old(std::string_view old) {
+SnapshotNumber old_row_snapshot_number(std::string_view old) {
   return id_of(old.substr(old.size() - sizeof(SnapshotNumber)));
 }
 

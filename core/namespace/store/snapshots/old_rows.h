@@ -46,7 +46,7 @@ KeyInterval all_old_rows();
 std::optional<OldKey> old_key_in(std::string_view tail);
 // These two parse the whole key of an old row, which must be valid.
 OldKey old_key_of(std::string_view old);
-SnapshotNumber number_of_old(std::string_view old);
+SnapshotNumber old_row_snapshot_number(std::string_view old);
 // Whether both keys are of old rows of the same row. `other` may be any key.
 bool is_same_old_key(std::string_view old, std::string_view other);
 

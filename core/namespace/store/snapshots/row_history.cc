@@ -81,7 +81,7 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
   const std::optional<std::string> before(rows.tree().find(key));
   if (before == after) return false;
   if (is_mark && parsed.tail.empty()) {
-    if (!after && unpack<SharedDirectory>(*before)->naming != Naming::kAtHome)
+    if (!after && unpack<SharedDirectory>(*before)->naming != NameSlotMapping::kAtHome)
       keep_old_row(store, key, before, false);
     return false;
   }

@@ -115,7 +115,7 @@ class Importer {
   Task<Result<void>> send() {
     if (rows_.empty()) co_return Result<void>();
     const auto sent = co_await client_.import_rows(rows_);
-    if (!sent) co_return fail(co_await blame(sent.error()));
+    if (!sent) co_return fail(co_await find_refused_row(sent.error()));
     count_ += rows_.size();
     bytes_ = 0;
     rows_.clear();
@@ -135,7 +135,7 @@ class Importer {
  private:
   // Rows that were refused together are sent one by one to find out which is wrong: this import has
   // failed in any case.
-  Task<Error> blame(Error refusal) {
+  Task<Error> find_refused_row(Error refusal) {
     if (!refusal.is(Code::kInvalid) && !refusal.is(Code::kCorrupt)) co_return refusal;
     for (size_t i = 0; i < rows_.size(); ++i) {
       const auto sent = co_await client_.import_rows({rows_[i]});

@@ -33,7 +33,7 @@ bool count_entries(InspectedLog& log, ByteView entries, const std::function<void
 
 }  // namespace
 
-Result<std::optional<InspectedLog>> inspect_log(const StoredFile& file,
+Result<std::optional<InspectedLog>> inspect_log(const RawStoredFile& file,
                                                 const std::function<void(ByteView)>& take) {
   const std::string header = file.read(0, chunk::kAppendHeaderBytes);
   const auto named = chunk::parse_append_file_name(file.name);

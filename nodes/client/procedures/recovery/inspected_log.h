@@ -9,7 +9,7 @@
 
 #include "core/base/error.h"
 #include "core/chunk/append_file.h"
-#include "nodes/client/procedures/recovery/stored_file.h"
+#include "nodes/client/procedures/recovery/raw_stored_file.h"
 
 namespace dogfs::procedures {
 
@@ -31,6 +31,6 @@ struct InspectedLog {
 // Returns nothing if the file is no append log. kCorrupt, kUnsupported: the log cannot be trusted;
 // kIo. `take` gets the bytes of the intact records, in order.
 Result<std::optional<InspectedLog>> inspect_log(
-    const StoredFile& file, const std::function<void(ByteView)>& take = [](ByteView) {});
+    const RawStoredFile& file, const std::function<void(ByteView)>& take = [](ByteView) {});
 
 }  // namespace dogfs::procedures

@@ -37,7 +37,7 @@ class ShardedBlock {
     const uint32_t k = block.facts().shape.k;
     if (numbers.size() >= k) return block;
     trouble = fmt::format("{} of the {} needed shards {} there", numbers.size(), k,
-                          agreeing(numbers.size(), "is", "are"));
+                          singular_or_plural(numbers.size(), "is", "are"));
     return std::nullopt;
   }
 
@@ -92,7 +92,7 @@ class ShardedBlock {
 Result<RescuedBlock> rescue_log(BlockId block, const BlockFiles& files,
                                 const std::function<Result<void>(const RescuedBlock&)>& begin,
                                 const WriteBytes& write, std::string trouble) {
-  std::optional<StoredFile> longest;
+  std::optional<RawStoredFile> longest;
   RescuedBlock rescued{.block = block};
   for (const std::string& path : files.logs) {
     const auto file = files.open(path);

@@ -11,7 +11,7 @@
 
 #include "core/base/error.h"
 #include "core/ec/stripe.h"
-#include "nodes/client/procedures/recovery/stored_file.h"
+#include "nodes/client/procedures/recovery/raw_stored_file.h"
 
 namespace dogfs::procedures {
 
@@ -20,7 +20,7 @@ struct BlockFiles {
   // Shard files, newest first.
   std::map<Generation, std::vector<std::string>, std::greater<>> shards;
   std::vector<std::string> logs;  // replicas of records that were appended
-  std::function<Result<StoredFile>(const std::string& path)> open;
+  std::function<Result<RawStoredFile>(const std::string& path)> open;
 };
 
 struct RescuedBlock {

@@ -4,7 +4,7 @@
 
 namespace dogfs::procedures {
 
-Result<ShardFileReader> ShardFileReader::open(const StoredFile& file) {
+Result<ShardFileReader> ShardFileReader::open(const RawStoredFile& file) {
   const uint64_t size = file.size;
   ShardFileReader reader(file);
   if (size < chunk::kShardFooterBytes)
@@ -29,7 +29,7 @@ Result<std::string> ShardFileReader::read(uint64_t offset, size_t length) {
   return fail(Code::kIo, "cannot read {} bytes at {}", length, offset);
 }
 
-bool ShardFileReader::is_sound(uint64_t unit, ByteView bytes) const {
+bool ShardFileReader::is_intact(uint64_t unit, ByteView bytes) const {
   const uint64_t offset = footer_.facts.units().range(unit).offset;
   return chunk::cell_checksum({footer_.cluster, footer_.facts.name}, offset, bytes) ==
          checksums_[unit];
@@ -41,7 +41,7 @@ Result<std::vector<uint64_t>> ShardFileReader::damaged_cells() {
     const auto [offset, length] = footer_.facts.units().range(unit);
     TRY(bytes, read(offset, length));
     const uint64_t cell = offset / footer_.facts.shape.cell_bytes;
-    if (!is_sound(unit, as_bytes(bytes)) && (damaged.empty() || damaged.back() != cell))
+    if (!is_intact(unit, as_bytes(bytes)) && (damaged.empty() || damaged.back() != cell))
       damaged.push_back(cell);
   }
   return damaged;
@@ -55,7 +55,7 @@ Result<std::string> ShardFileReader::read_cell(uint64_t cell) {
   for (uint64_t at = begin; at < end;) {
     const uint64_t unit = facts.units().at(at);
     const uint64_t length = facts.units().range(unit).length;
-    if (!is_sound(unit, as_bytes(bytes).subspan(at - begin, length)))
+    if (!is_intact(unit, as_bytes(bytes).subspan(at - begin, length)))
       return fail(Code::kCorrupt, "cell {} is damaged", cell);
     at += length;
   }

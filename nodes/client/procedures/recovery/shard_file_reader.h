@@ -8,14 +8,14 @@
 
 #include "core/base/error.h"
 #include "core/chunk/shard_file.h"
-#include "nodes/client/procedures/recovery/stored_file.h"
+#include "nodes/client/procedures/recovery/raw_stored_file.h"
 
 namespace dogfs::procedures {
 
 class ShardFileReader {
  public:
   // kIo; kCorrupt or kUnsupported if the file has no valid footer, or its checksums are damaged.
-  static Result<ShardFileReader> open(const StoredFile& file);
+  static Result<ShardFileReader> open(const RawStoredFile& file);
 
   const chunk::Footer& footer() const { return footer_; }
   // Whether the file name belongs to another shard than the footer describes.
@@ -26,11 +26,11 @@ class ShardFileReader {
   Result<std::string> read_cell(uint64_t cell);
 
  private:
-  explicit ShardFileReader(StoredFile file) : file_(std::move(file)) {}
+  explicit ShardFileReader(RawStoredFile file) : file_(std::move(file)) {}
   Result<std::string> read(uint64_t offset, size_t length);
-  bool is_sound(uint64_t unit, ByteView bytes) const;
+  bool is_intact(uint64_t unit, ByteView bytes) const;
 
-  StoredFile file_;
+  RawStoredFile file_;
   chunk::Footer footer_;
   std::vector<uint32_t> checksums_;  // one for each checksum unit of the shard
   bool misplaced_ = false;

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "nodes/client/client.h"
 
 namespace dogfs::procedures {
@@ -42,7 +42,7 @@ class DeepPaths {
   nodes::Client& client_;
   const std::string top_;
   const bool dry_run_;
-  Budget turn_;  // a mutex
+  ByteBudget turn_;  // a mutex
   uint64_t moves_ = 0;
 };
 

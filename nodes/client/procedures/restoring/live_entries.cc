@@ -4,7 +4,7 @@
 #include <ranges>
 #include <utility>
 
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "nodes/client/procedures/deep_directories.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/put/put_parts.h"
@@ -76,7 +76,7 @@ Task<Result<void>> LiveEntries::fetch() {
   Result<void> completed;
   const auto complete_one = [&](size_t i) { return complete(page[partial[i]], completed); };
   if (!partial.empty())
-    co_await perform_all(parts.env, kCompletionsAtOnce, partial.size(), complete_one);
+    co_await run_concurrently(parts.env, kCompletionsAtOnce, partial.size(), complete_one);
   CO_TRY_VOID(completed);
   more_ = listed.more;
   if (!page.empty()) query_.after = listed.entries.back().name;
@@ -109,7 +109,7 @@ Task<Result<std::optional<metadata::ImageFound>>> live_entry_if_any(nodes::Clien
                                                                     std::string path) {
   auto found = co_await live_entry(client, std::move(path));
   if (found) co_return *std::move(found);
-  if (found.error().is(Code::kNotFound) && !found.error().is(Reason::kNoSnapshot))
+  if (found.error().is(Code::kNotFound) && !found.error().is(ErrorReason::kNoSnapshot))
     co_return std::nullopt;
   co_return fail(found.error());
 }

@@ -55,7 +55,7 @@ metadata::Labels labels_of_existing(const RestoreRules& rules, std::string_view 
   for (const metadata::Label& label : present)
     if (stays(label) || (!rules.removes && !is_s3_setting(path, label))) labels.push_back(label);
   labels.insert(labels.end(), saved.begin(), saved.end());
-  return metadata::in_order(std::move(labels));
+  return metadata::sorted_labels(std::move(labels));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/env.h"
-#include "core/env/perform_all.h"
+#include "core/env/run_concurrently.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
@@ -154,7 +154,7 @@ class SnapshotRestorer {
     if (done_.failures++ == 0) done_.failure = error;
     request_.on_failure(error);
     // One unreadable file must not keep the other files from being restored.
-    if (error.is(Code::kUnknown) || error.is(Reason::kNoSnapshot) ||
+    if (error.is(Code::kUnknown) || error.is(ErrorReason::kNoSnapshot) ||
         (error.is(Code::kUnavailable) && !co_await live_entry_if_any(now_, pair.path)))
       stopped_ = true;
   }
@@ -162,8 +162,9 @@ class SnapshotRestorer {
   // Removals come first, since they make room under a quota.
   Task<> restore_all(std::vector<Pair> pairs) {
     const bool is_deep = !pairs.empty() && DeepPaths::is_below_anchor(pairs.front().path);
-    co_await perform_all(env_, is_deep ? 1 : kSnapshotCopiesAtOnce, pairs.size(),
-                         [&](size_t i) { return attempt(&SnapshotRestorer::clear, pairs[i]); });
+    co_await run_concurrently(
+        env_, is_deep ? 1 : kSnapshotCopiesAtOnce, pairs.size(),
+        [&](size_t i) { return attempt(&SnapshotRestorer::clear, pairs[i]); });
     std::vector<Pair*> files;
     for (Pair& pair : pairs) {
       if (!pair.saved) continue;
@@ -178,7 +179,7 @@ class SnapshotRestorer {
     }
     // Each wave ends before the next begins, so that no copy loses its conflicts for ever.
     for (size_t first = 0; first < files.size(); first += kSnapshotCopiesAtOnce)
-      co_await perform_all(
+      co_await run_concurrently(
           env_, kSnapshotCopiesAtOnce, std::min(kSnapshotCopiesAtOnce, files.size() - first),
           [&](size_t i) { return attempt(&SnapshotRestorer::restore_file, *files[first + i]); });
   }
@@ -340,7 +341,7 @@ class SnapshotRestorer {
                                    .version = found.version(),
                                    .group = wanted.group,
                                    .mode = wanted.mode,
-                                   .protection = same_protection(wanted)};
+                                   .protection = copy_protection_change(wanted)};
     if (!change.protection.acl) change.protection.acl.emplace();
     CO_TRY_VOID(co_await now_.set_attributes(std::move(change)));
     co_return Result<void>();
@@ -364,7 +365,7 @@ class SnapshotRestorer {
                             .settings = request_.settings,
                             .allow_public = request_.allow_public};
   DeepPaths deep_{env_, now_, request_.to, request_.dry_run};
-  Budget memory_{env_, kSnapshotCopyMemory};
+  ByteBudget memory_{env_, kSnapshotCopyMemory};
   std::map<metadata::FileHandle, FirstName> first_names_;  // by the files of the snapshot
   std::set<metadata::FileHandle> kept_;
   SnapshotRestored done_;

@@ -74,8 +74,8 @@ Task<Result<void>> RootKeyChange::check(AccessKey root) {
   const std::vector<std::string> others = gateways_without(report, key);
   if (others.empty() && !report.gateways.empty()) co_return Result<void>();
   SecretStore secrets(env_, client_, std::move(root));
-  CO_TRY(found, co_await secrets.survey());
-  if (found.opens_none())
+  CO_TRY(found, co_await secrets.scan_secrets());
+  if (found.decrypts_no_secret())
     co_return fail(Code::kDenied, "this root key opens no secret of the cluster's users");
   if (found.readable == 0 && !others.empty() && others.size() == report.gateways.size())
     co_return fail(Code::kDenied, "the gateway at {} has another root key", others.front());
@@ -88,7 +88,7 @@ Task<Result<SecurityPlan>> RootKeyChange::plan_replacement(AccessKey present, Ac
   const crypto::Key key = root_identity(next);
   const SecretStore before(env_, client_, std::move(present));
   SecretStore after(env_, client_, std::move(next));
-  CO_TRY(found, co_await after.survey(&before));
+  CO_TRY(found, co_await after.scan_secrets(&before));
   SecurityPlan plan;
   plan.lines.emplace_back(
       report.keys().current == key
@@ -111,7 +111,7 @@ Task<Result<void>> RootKeyChange::replace(AccessKey present, AccessKey next) {
   CO_TRY_VOID(co_await secrets.change_root_keys([&](trust::RootKeys& keys) {
     return record_replacement(report, present, root_identity(next), keys);
   }));
-  co_return co_await secrets.store_all_anew();
+  co_return co_await secrets.rewrap_all_secrets();
 }
 
 Task<Result<SecurityPlan>> RootKeyChange::plan_retirement(AccessKey current, bool patient) {
@@ -140,7 +140,7 @@ Task<Result<SecurityPlan>> RootKeyChange::plan_retirement(AccessKey current, boo
     plan.locked_out.push_back(
         fmt::format("the gateway at {} has an old root key; restart it with the new key", gateway));
   SecretStore secrets(env_, client_, std::move(current));
-  CO_TRY(found, co_await secrets.survey());
+  CO_TRY(found, co_await secrets.scan_secrets());
   for (const std::string& lost : found.unreadable)
     plan.locked_out.push_back(lost +
                               " is not stored for the new root key; repeat the replacement with "
@@ -159,7 +159,7 @@ Task<Result<void>> RootKeyChange::retire(AccessKey current) {
     keys.retire();
     return check_is_current(report, key);
   }));
-  co_return co_await secrets.store_all_anew();
+  co_return co_await secrets.rewrap_all_secrets();
 }
 
 }  // namespace dogfs::nodes

@@ -10,7 +10,7 @@ namespace {
 constexpr Duration kAnnounceEvery = 1s;
 constexpr Duration kAnnounceLimit = waits::kAnswer;
 constexpr Duration kAnnounceRefusedLimit = 200ms;
-constexpr Duration kDoubtEvery = 10min;
+constexpr Duration kRecheckEvery = 10min;
 static_assert(kAnnounceEvery + kAnnounceLimit < waits::kGatewaySilence);
 
 }  // namespace
@@ -28,9 +28,9 @@ RootKeyWatch::RootKeyWatch(Env& env, Client& client, rpc::Client& rpc, std::vect
       key_(root_identity(root)),
       port_(port) {}
 
-void RootKeyWatch::doubt(std::string_view cause) {
-  if (env_.now() < next_doubt_) return;
-  next_doubt_ = env_.now() + kDoubtEvery;
+void RootKeyWatch::request_recheck(std::string_view cause) {
+  if (env_.now() < next_recheck_) return;
+  next_recheck_ = env_.now() + kRecheckEvery;
   env_.log().warning("gateway: check --root-key and --cluster; with the root key {}, {}", id_,
                      cause);
 }
@@ -38,7 +38,7 @@ void RootKeyWatch::doubt(std::string_view cause) {
 Task<Result<bool>> RootKeyWatch::check() {
   const auto report = co_await calls_.announce(key_, port_, withdraw_ != nullptr);
   if (!report) {
-    if (report.error().is(Code::kDenied)) doubt(report.error().message);
+    if (report.error().is(Code::kDenied)) request_recheck(report.error().message);
     co_return false;
   }
   if (withdraw_ && report->withdraw) withdraw_(*report->withdraw);
@@ -49,7 +49,8 @@ Task<Result<bool>> RootKeyWatch::check() {
                    "the root key {} is of another cluster, or was retired; start the gateway with "
                    "the cluster's current key as --root-key",
                    id_);
-  if (report->authority) doubt("this gateway will be refused once the cluster requires proofs");
+  if (report->authority)
+    request_recheck("this gateway will be refused once the cluster requires proofs");
   co_return true;
 }
 
@@ -57,9 +58,10 @@ Task<Result<void>> RootKeyWatch::run() {
   for (bool surveyed = false;; co_await env_.sleep(kAnnounceEvery)) {
     CO_TRY(answered, co_await check());
     if (surveyed || !answered) continue;
-    const auto found = co_await secrets_.survey();
+    const auto found = co_await secrets_.scan_secrets();
     surveyed = found.has_value();
-    if (found && found->opens_none()) doubt("no secret of a user opens, so all users are refused");
+    if (found && found->decrypts_no_secret())
+      request_recheck("no secret of a user opens, so all users are refused");
   }
 }
 

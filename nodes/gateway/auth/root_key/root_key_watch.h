@@ -23,10 +23,10 @@ class RootKeyWatch {
 
   // Further announcements say that the gateway reaches no chunk server, and `withdraw` hears
   // whether it shall call itself not ready. An empty function ends that.
-  void announce_cut_off(std::function<void(bool)> withdraw) { withdraw_ = std::move(withdraw); }
+  void announce_isolation(std::function<void(bool)> withdraw) { withdraw_ = std::move(withdraw); }
 
  private:
-  void doubt(std::string_view cause);
+  void request_recheck(std::string_view cause);
 
   Env& env_;
   RootKeyCalls calls_;
@@ -35,7 +35,7 @@ class RootKeyWatch {
   const crypto::Key key_;
   const uint16_t port_;
   std::function<void(bool)> withdraw_;
-  Instant next_doubt_ = Instant::min();
+  Instant next_recheck_ = Instant::min();
 };
 
 }  // namespace dogfs::nodes

@@ -15,7 +15,7 @@ std::string owner_of_secret(std::string_view key, const StoredKey& stored) {
   return fmt::format("{} {}", key, stored.user_id);
 }
 
-Error kept_changing() {
+Error concurrent_change_error() {
   return {Code::kUnavailable, "others kept changing the keys meanwhile; try again"};
 }
 
@@ -46,7 +46,7 @@ Result<StoredKey> SecretStore::stored_for(const trust::RootKeys& keys, const Acc
       stored.wrapped_secret = wrap_secret(root_.secret, owner, key.secret);
       continue;
     }
-    const auto sealed = crypto::seal_for(root, env_.secret_key(), owner, key.secret);
+    const auto sealed = crypto::encrypt_for_recipient(root, env_.secret_key(), owner, key.secret);
     if (!sealed) return fail(Code::kCorrupt, "the list of root keys holds a damaged key");
     stored.sealed_secrets.push_back(s3::to_base64(*sealed));
   }
@@ -83,14 +83,14 @@ Task<Result<void>> SecretStore::add(AccessKey key, StoredKey stored) {
   for (int attempt = 0; attempt < kSecretWritesMax; ++attempt) {
     CO_TRY(record, co_await records_.read(kind, key.id));
     if (read_stored_key(record.text).user_id != first.user_id) break;
-    const auto done = co_await store_anew(key, std::move(record));
+    const auto done = co_await rewrap_secret(key, std::move(record));
     if (done || !done.error().is(Code::kPrecondition)) co_return done;
   }
-  co_return fail(kept_changing());
+  co_return fail(concurrent_change_error());
 }
 
 // kPrecondition: the record or the root keys have changed meanwhile.
-Task<Result<void>> SecretStore::store_anew(AccessKey key, UsersRecord record) {
+Task<Result<void>> SecretStore::rewrap_secret(AccessKey key, UsersRecord record) {
   CO_TRY(keys, co_await root_keys());
   CO_TRY(stored, stored_for(keys, key, read_stored_key(record.text)));
   if (std::string text = text_of_key(stored); text != record.text) {
@@ -102,16 +102,16 @@ Task<Result<void>> SecretStore::store_anew(AccessKey key, UsersRecord record) {
   co_return Result<void>();
 }
 
-Task<Result<void>> SecretStore::store_all_anew() {
+Task<Result<void>> SecretStore::rewrap_all_secrets() {
   const std::string kind(kKeyKind);
   CO_TRY(listed, co_await records_.list(kind));
   for (const UsersRecord& first : listed) {
     Result<UsersRecord> record = first;
     for (int attempt = 0; record; ++attempt) {
-      if (attempt == kSecretWritesMax) co_return fail(kept_changing());
+      if (attempt == kSecretWritesMax) co_return fail(concurrent_change_error());
       const auto secret = open(first.name, read_stored_key(record->text));
       if (!secret) break;
-      const auto done = co_await store_anew({first.name, *secret}, *record);
+      const auto done = co_await rewrap_secret({first.name, *secret}, *record);
       if (done || done.error().is(Code::kNotFound)) break;
       if (!done.error().is(Code::kPrecondition)) co_return done;
       record = co_await records_.read(kind, first.name);
@@ -121,9 +121,9 @@ Task<Result<void>> SecretStore::store_all_anew() {
   co_return Result<void>();
 }
 
-Task<Result<SecretStore::Survey>> SecretStore::survey(const SecretStore* other) {
+Task<Result<SecretStore::SecretScan>> SecretStore::scan_secrets(const SecretStore* other) {
   CO_TRY(listed, co_await records_.list(std::string(kKeyKind)));
-  Survey found;
+  SecretScan found;
   for (const UsersRecord& record : listed) {
     const StoredKey stored = read_stored_key(record.text);
     if (open(record.name, stored) || (other != nullptr && other->open(record.name, stored)))
@@ -150,7 +150,7 @@ Task<Result<void>> SecretStore::change_root_keys(
     const auto done = co_await std::move(write);
     if (done || !done.error().is(found ? Code::kPrecondition : Code::kExists)) co_return done;
   }
-  co_return fail(kept_changing());
+  co_return fail(concurrent_change_error());
 }
 
 }  // namespace dogfs::nodes

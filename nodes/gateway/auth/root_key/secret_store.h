@@ -24,7 +24,7 @@ class SecretStore {
 
   bool has_root_key() const { return !root_.secret.empty(); }
   // For a caller without a root key: the keys to seal secrets for while the cluster records none.
-  void assume(trust::RootKeys keys) { assumed_ = std::move(keys); }
+  void assume_root_keys(trust::RootKeys keys) { assumed_ = std::move(keys); }
 
   // Decrypts the secret. Returns nothing if it is not stored for this root key.
   std::optional<std::string> open(std::string_view id, const StoredKey& stored) const;
@@ -33,23 +33,23 @@ class SecretStore {
   // Adds the record of a new key. kExists; kPrecondition: this root key is not valid.
   Task<Result<void>> add(AccessKey key, StoredKey stored);
 
-  struct Survey {
+  struct SecretScan {
     size_t readable = 0;
     std::vector<std::string> unreadable{};  // "the key AKIA... of alice"
-    bool opens_none() const { return readable == 0 && !unreadable.empty(); }
+    bool decrypts_no_secret() const { return readable == 0 && !unreadable.empty(); }
   };
   // A secret that the root key `other` opens counts as readable, too.
-  Task<Result<Survey>> survey(const SecretStore* other = nullptr);
+  Task<Result<SecretScan>> scan_secrets(const SecretStore* other = nullptr);
   // Changes the record of root keys; `change` is called again after a concurrent change.
   Task<Result<void>> change_root_keys(std::function<Result<void>(trust::RootKeys&)> change);
   // Stores each secret that this root key opens for the recorded root keys, and for no other.
-  Task<Result<void>> store_all_anew();
+  Task<Result<void>> rewrap_all_secrets();
 
  private:
   Task<Result<trust::RootKeys>> root_keys();
   Result<StoredKey> stored_for(const trust::RootKeys& keys, const AccessKey& key,
                                StoredKey stored) const;
-  Task<Result<void>> store_anew(AccessKey key, UsersRecord record);
+  Task<Result<void>> rewrap_secret(AccessKey key, UsersRecord record);
 
   Env& env_;
   UsersRecords records_;

@@ -7,8 +7,8 @@
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "nodes/gateway/objects/completion.h"
-#include "nodes/gateway/objects/file_source.h"
 #include "nodes/gateway/objects/legacy/legacy.h"
+#include "nodes/gateway/objects/object_file_source.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -145,7 +145,7 @@ metadata::Labels OldCluster::labels_of_version(metadata::Labels labels, const Wr
   labels.push_back(
       metadata::RetentionRequest{settings.retention, now + settings.retention_seconds, now}
           .label());
-  return in_order(std::move(labels));
+  return sorted_labels(std::move(labels));
 }
 
 // Makes the directories of the key when the attempt misses them, and leaves one null version.
@@ -268,7 +268,7 @@ OldCluster::Placed OldCluster::copy_to(Write at, ObjectVersion from, metadata::L
     copied = co_await client_.copy(
         {from.path, at.path, at.condition, at.replaced, from.file_version(), attributes, at.keep});
   if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
-  FileSource bytes(client_, from.file, 0, from.length);
+  ObjectFileSource bytes(client_, from.file, 0, from.length);
   PutOptions options{.overwrite = at.condition != PublishCondition::kIfAbsent,
                      .attributes = attributes,
                      .keep = at.keep};
@@ -343,7 +343,7 @@ OldCluster::Changed OldCluster::apply(metadata::DeleteObject operation) {
   if (operation.name.version.empty()) co_return co_await delete_current(operation, found.object);
   if (found.object) co_return co_await delete_version(operation, *found.object);
   // The request may be the retry of an interrupted deletion, so finish that deletion's work.
-  CO_TRY_VOID(co_await uncover(operation.name.key));
+  CO_TRY_VOID(co_await promote_newest_version(operation.name.key));
   co_return ObjectChanged{.version = operation.name.version};
 }
 
@@ -392,13 +392,13 @@ OldCluster::Changed OldCluster::delete_version(metadata::DeleteObject operation,
   if (!removed && (removed.error().is(Code::kPrecondition) || removed.error().is(Code::kNotFound)))
     co_return ObjectChanged{Outcome::kStale};
   CO_TRY_VOID(removed);
-  CO_TRY_VOID(co_await uncover(operation.name.key));
+  CO_TRY_VOID(co_await promote_newest_version(operation.name.key));
   co_await prune(version.path);
   co_return ObjectChanged{.version = version.version, .delete_marker = version.delete_marker};
 }
 
 // The newest version gets the key's path if no delete marker hides it.
-Task<Result<void>> OldCluster::uncover(std::string key) {
+Task<Result<void>> OldCluster::promote_newest_version(std::string key) {
   CO_TRY(newest, co_await newest_versions(key, 1));
   Result<ObjectChanged> moved = ObjectChanged{};
   if (!newest.empty() && !newest[0].latest && !newest[0].delete_marker) {

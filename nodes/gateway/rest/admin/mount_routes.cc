@@ -10,7 +10,7 @@
 namespace dogfs::nodes::rest {
 
 Task<Result<void>> list_mounts(RestCall& call) {
-  CO_TRY(survey, co_await procedures::survey_leases(call.client));
+  CO_TRY(survey, co_await procedures::scan_leases(call.client));
   co_return co_await call.answer({{"mounts", mounts_json(survey, call.env.wall_now(), time_text)},
                                   {"locks", locks_json(survey)},
                                   {"incomplete", survey.gap ? survey.gap->message : ""}});

@@ -171,7 +171,7 @@ class ArchivePlan {
     const bool only_a_name = listed.key.ends_with('/') && listed.length == 0;
     if (call_.caller.root || only_a_name) co_return co_await add_file(name, std::move(listed));
     ObjectRequest request = request_for(call_, {std::move(bucket), listed.key}, "s3:GetObject");
-    auto found = result_at(co_await call_.objects.find(request), request);
+    auto found = to_path_result(co_await call_.objects.find(request), request);
     if (found && !found->delete_marker) co_return co_await add_file(name, *std::move(found));
     if (found || found.error().is(Code::kNotFound)) co_return Result<void>();  // deleted meanwhile
     co_return fail(found.error());
@@ -208,7 +208,7 @@ class ArchivePlan {
     const Folder folder = folder_of(choice.path).value_or(Folder());
     const std::string key = folder.prefix + name.substr(name.find('/') + 1);
     ObjectRequest request = request_for(call_, {folder.bucket, key}, "s3:GetObject");
-    CO_TRY(found, result_at(co_await call_.objects.find(request), request));
+    CO_TRY(found, to_path_result(co_await call_.objects.find(request), request));
     if (found.delete_marker)
       co_return fail(Code::kNotFound, "{} was deleted", metadata::shown(name));
     co_return std::move(found);

@@ -23,8 +23,8 @@ Result<metadata::ObjectConditions> conditions_of(const RestCall& call) {
 bool conditions_hold(const RestCall& call, const std::optional<std::string>& etag) {
   const auto match = call.headers().find("if-match");
   if (!etag) return !match;
-  if (match && !http::names_tag(*match, *etag, http::Comparison::kStrong)) return false;
-  return !http::names_tag(call.headers().get("if-none-match"), *etag);
+  if (match && !http::etag_list_matches(*match, *etag, http::EtagComparison::kStrong)) return false;
+  return !http::etag_list_matches(call.headers().get("if-none-match"), *etag);
 }
 
 bool has_conditions(const RestCall& call) {
@@ -45,7 +45,7 @@ Error write_error(RestCall& call, const s3::Error& error, const ObjectRequest& r
                          call.exchange.request().method == "PUT" && call.headers().has("if-match");
   if (unmatched || error.code == s3::ErrorCode::kPreconditionFailed)
     return failed_condition(call, call.path);
-  return error_at(error, request);
+  return to_path_error(error, request);
 }
 
 std::string file_etag(const metadata::Attributes& attributes) {

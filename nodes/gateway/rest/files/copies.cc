@@ -18,7 +18,7 @@ using metadata::LabelKind;
 Labels copied_labels(Labels labels) {
   std::erase_if(labels, [](const metadata::Label& label) {
     return (label.kind == LabelKind::kXattr && label.name.starts_with("s3.")) ||
-           metadata::speaks_of_content(label);
+           metadata::describes_content(label);
   });
   return labels;
 }
@@ -34,8 +34,8 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
 
 // The target was authorised with the tags and the encryption that the source had then. A move
 // encrypts a plain source, which keeps its ETag and its time.
-Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
-                                          metadata::ObjectVersion judged) {
+Task<s3::Result<Labels>> labels_as_authorised(metadata::ObjectVersion source,
+                                              metadata::ObjectVersion judged) {
   const auto kind = [](const StoredEncryption& stored) { return encryption_of(stored, {}, {}); };
   const bool rewritten =
       !judged.encryption && source.etag == judged.etag && source.modified == judged.modified;
@@ -48,29 +48,30 @@ Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
 }
 
 // The source and target requests of a copy, both authorised.
-struct JudgedCopy {
+struct AuthorisedCopy {
   ObjectRequest from;
   ObjectRequest to;
   ObjectCopy how;
 };
 
-Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to,
-                                    CopyOptions options) {
-  JudgedCopy out;
+Task<Result<AuthorisedCopy>> authorise_copy(RestCall& call, BucketKey from, BucketKey to,
+                                            CopyOptions options) {
+  AuthorisedCopy out;
   out.from = {.bucket_name = from.bucket,
               .key = from.key,
               .version = options.version,
               .admit = [&call, move = options.move](ObjectRequest& request) {
                 return admit_source(call, request, move);
               }};
-  CO_TRY(source, result_at(co_await call.objects.find(out.from), out.from));
-  if (source.delete_marker) co_return fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, out.from));
+  CO_TRY(source, to_path_result(co_await call.objects.find(out.from), out.from));
+  if (source.delete_marker)
+    co_return fail(to_path_error({s3::ErrorCode::kNoSuchKey, ""}, out.from));
   out.how.move = options.move;
   out.how.marker_is_missing = true;  // a null version may become a marker before the copy
   out.how.transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); };
   if (!options.replace) out.how.conditions.none_match = {"*"};
   out.how.labels = [judged = source](metadata::ObjectVersion tried) {
-    return labels_as_judged(std::move(tried), judged);
+    return labels_as_authorised(std::move(tried), judged);
   };
   AccessFacts facts = creation_facts(call, out.how.conditions);
   facts.add_encryption(source.encryption);
@@ -79,7 +80,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
                         options.version.empty() ? "" : "?versionId=", options.version));
   out.to = creation_request(call, std::move(to), copied_labels(std::move(source.labels)),
                             std::move(facts));
-  CO_TRY_VOID(result_at(co_await call.objects.admit(out.to), out.to));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit(out.to), out.to));
   co_return out;
 }
 
@@ -94,7 +95,7 @@ Task<Result<void>> pass_over_keys(RestCall& call, Folder from, Folder to, bool m
       if (moves)
         CO_TRY_VOID(co_await copy_object(call, source, target, options));
       else
-        CO_TRY_VOID(co_await judge_copy(call, source, target, options));
+        CO_TRY_VOID(co_await authorise_copy(call, source, target, options));
     }
   }
   co_return Result<void>();
@@ -116,7 +117,7 @@ Task<Result<std::string>> move_directory(RestCall& call, std::string from, std::
   CO_TRY(source, folder_at(call, from));
   CO_TRY(target, folder_at(call, to));
   const bool into_bucket = source && target && !target->prefix.empty();
-  if (!into_bucket || source->prefix.empty()) CO_TRY_VOID(call.must_be_root(from));
+  if (!into_bucket || source->prefix.empty()) CO_TRY_VOID(call.require_root(from));
   bool by_keys = !call.caller.root;
   if (!by_keys && into_bucket && source->bucket != target->bucket) {
     CO_TRY(found, co_await has_acls(call, *source));
@@ -197,7 +198,7 @@ Task<Result<void>> copy_or_move(RestCall& call, bool move) {
   if (source->bucket != target->bucket || source->key != target->key) {
     CO_TRY_VOID(co_await copy_object(call, *source, *target, options));
   } else {
-    CO_TRY_VOID(co_await judge_copy(call, *source, *target, options));
+    CO_TRY_VOID(co_await authorise_copy(call, *source, *target, options));
     if (!options.replace) co_return fail(Code::kExists, "{} exists already", metadata::shown(to));
     if (!move) co_return fail(Code::kInvalid, "{} cannot be its own copy", metadata::shown(to));
   }
@@ -207,11 +208,11 @@ Task<Result<void>> copy_or_move(RestCall& call, bool move) {
 }  // namespace
 
 Task<Result<void>> copy_object(RestCall& call, BucketKey from, BucketKey to, CopyOptions options) {
-  CO_TRY(copy, co_await judge_copy(call, std::move(from), std::move(to), std::move(options)));
+  CO_TRY(copy, co_await authorise_copy(call, std::move(from), std::move(to), std::move(options)));
   const auto copied = co_await call.objects.copy(copy.from, copy.to, std::move(copy.how));
   if (copied) co_return Result<void>();
   const bool of_target = copied.error().code == s3::ErrorCode::kPreconditionFailed;
-  co_return fail(error_at(copied.error(), of_target ? copy.to : copy.from));
+  co_return fail(to_path_error(copied.error(), of_target ? copy.to : copy.from));
 }
 
 // Changing the ACL takes two log entries. A crash between them leaves the file in both places.

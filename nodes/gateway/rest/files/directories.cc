@@ -20,7 +20,7 @@ Task<Result<void>> put_folder_key(RestCall& call, std::string path, BucketKey ob
   const metadata::ObjectConditions absent{.none_match = {"*"}};
   ObjectRequest request =
       creation_request(call, {object.bucket, object.key + '/'}, {}, creation_facts(call, absent));
-  CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit(request), request));
   CO_TRY(there, co_await attributes_at(call, path));
   CO_TRY(seen, co_await may_see(call, request.bucket, object.key));
   CO_TRY(directory, co_await is_known_directory(call, path));
@@ -30,7 +30,7 @@ Task<Result<void>> put_folder_key(RestCall& call, std::string path, BucketKey ob
   NoBytes nothing;
   ObjectBody body(call.env, nothing, {.length = 0});
   const auto stored =
-      result_at(co_await call.objects.put(request, body, {.conditions = absent}), request);
+      to_path_result(co_await call.objects.put(request, body, {.conditions = absent}), request);
   if (stored || (parents && stored.error().is(Code::kExists))) co_return Result<void>();
   co_return fail(stored.error());
 }

@@ -127,9 +127,9 @@ Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
 
 Task<Result<metadata::ObjectVersion>> find_object(RestCall& call, ObjectRequest& request,
                                                   std::string path) {
-  auto found = result_at(co_await call.objects.find(request), request);
+  auto found = to_path_result(co_await call.objects.find(request), request);
   if (found && found->delete_marker)
-    found = fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, request));
+    found = fail(to_path_error({s3::ErrorCode::kNoSuchKey, ""}, request));
   if (found || !found.error().is(Code::kNotFound)) co_return found;
   CO_TRY(directory, co_await is_known_directory(call, path));
   co_return directory ? refuse_directory(path) : found;
@@ -153,12 +153,12 @@ Task<Result<http::Headers>> stored_headers(RestCall& call, ReadableFile& readabl
 Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   const metadata::ObjectVersion& file = readable.file;
   CO_TRY_VOID(check_needs_no_key(file, call.path));
-  const http::Validators there{.tag = file.etag, .modified = file.modified.seconds()};
-  const http::Verdict verdict = http::judge_read(call.headers(), there);
-  if (verdict == http::Verdict::kPreconditionFailed)
+  const http::CacheValidators there{.tag = file.etag, .modified = file.modified.seconds()};
+  const http::PreconditionResult verdict = http::evaluate_read_preconditions(call.headers(), there);
+  if (verdict == http::PreconditionResult::kPreconditionFailed)
     co_return fail(failed_condition(call, call.path));
   CO_TRY(headers, co_await stored_headers(call, readable));
-  HttpResponse response{.status = verdict == http::Verdict::kGoOn ? 200 : 304,
+  HttpResponse response{.status = verdict == http::PreconditionResult::kGoOn ? 200 : 304,
                         .headers = std::move(headers)};
   response.headers.set("etag", '"' + there.tag + '"');
   response.headers.set("last-modified", http::http_date(there.modified));
@@ -275,7 +275,7 @@ Task<Result<void>> share_file(RestCall& call) {
         Code::kPrecondition,
         "{} cannot be shared: a link leads to a file in a bucket, which is a directory of /",
         metadata::shown(path));
-  const int64_t now = call.access.signers_now().seconds();
+  const int64_t now = call.access.signature_clock_now().seconds();
   const int64_t ends =
       std::min(now + static_cast<int64_t>(seconds), call.caller.ends.value_or(INT64_MAX));
   co_return co_await call.answer({{"url", presigned_url(call, readable.request, seconds, now)},

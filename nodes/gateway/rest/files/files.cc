@@ -36,7 +36,7 @@ Task<Result<void>> store_plain_file(RestCall& call) {
 // An object that the append makes gets the labels that a put would give it.
 Task<Result<AppendOptions>> admit_append(RestCall& call, BucketKey object) {
   ObjectRequest request = creation_request(call, std::move(object), {}, creation_facts(call, {}));
-  CO_TRY_VOID(result_at(co_await call.objects.admit_afresh(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit_with_fresh_settings(request), request));
   // Each request is a writer of its own, and would make a version.
   if (request.bucket->versioning != metadata::Versioning::kNever)
     co_return fail(Code::kPrecondition,
@@ -82,7 +82,7 @@ Task<Result<void>> append_record(RestCall& call) {
   if (bytes == 0) co_return fail(Code::kInvalid, "the body is empty; send the bytes to append");
   auto appender = co_await call.client.open_append(call.path, options);
   if (!appender && appender.error().is(Code::kNotFound) && object) {
-    CO_TRY_VOID(co_await imply_parents(call, call.path));
+    CO_TRY_VOID(co_await make_implied_parents(call, call.path));
     appender = co_await call.client.open_append(call.path, options);
   }
   if (!appender) co_return fail(appender.error());

@@ -14,7 +14,8 @@ KeyPages::KeyPages(RestCall& call, const Folder& folder)
 
 Task<Result<std::vector<metadata::ObjectVersion>>> KeyPages::next() {
   CO_TRY_VOID(co_await call_.exchange.reserve(kListingMemory));
-  CO_TRY(page, result_at(co_await call_.objects.list(request_, range_, false, true), request_));
+  CO_TRY(page,
+         to_path_result(co_await call_.objects.list(request_, range_, false, true), request_));
   at_end_ = !page.more;
   range_.after = std::move(page.last);
   co_return std::move(page.objects);
@@ -25,7 +26,7 @@ Task<Result<std::vector<std::string>>> first_keys(RestCall& call, Folder folder,
   metadata::KeyRange range{.prefix = std::move(folder.prefix), .limit = count};
   std::vector<std::string> keys;
   for (bool more = true; more && keys.size() < count;) {
-    CO_TRY(page, result_at(co_await call.objects.list(request, range, false), request));
+    CO_TRY(page, to_path_result(co_await call.objects.list(request, range, false), request));
     for (metadata::ObjectVersion& object : page.objects) keys.push_back(std::move(object.key));
     more = page.more;
     range.after = std::move(page.last);
@@ -39,7 +40,7 @@ Task<Result<std::set<std::string>>> prefixes_without_keys(RestCall& call, Folder
   metadata::KeyRange range{.prefix = std::move(folder.prefix), .delimiter = "/"};
   for (auto open = prefixes.begin(); open != prefixes.end();) {
     range.after = std::max(range.after, open->substr(0, open->size() - 1));
-    CO_TRY(page, result_at(co_await call.objects.list(request, range, false), request));
+    CO_TRY(page, to_path_result(co_await call.objects.list(request, range, false), request));
     for (const std::string& prefix : page.prefixes) prefixes.erase(prefix);
     if (!page.more) break;
     range.after = std::move(page.last);

@@ -54,7 +54,8 @@ Task<Result<ListedDirectory>> admit_listing(RestCall& call, std::string path, st
   if (!folder) co_return out;
   ObjectRequest request = request_for(call, {folder->bucket, ""}, "s3:ListBucket",
                                       listing_facts(call, folder->prefix + prefix));
-  const auto admitted = result_at(co_await call.objects.admit_afresh(request), request);
+  const auto admitted =
+      to_path_result(co_await call.objects.admit_with_fresh_settings(request), request);
   if (!admitted && call.caller.root && admitted.error().is(Code::kNotFound)) co_return out;
   CO_TRY_VOID(admitted);
   out.folder = std::move(folder);
@@ -173,7 +174,7 @@ Task<Result<json>> stat_directory(RestCall& call, std::string path) {
 
 // The right to list a key also allows a stat, since a listing reveals as much as HeadObject.
 Task<s3::Result<>> admit_stat(RestCall& call, ObjectRequest& request) {
-  CO_TRY(seen, translate(co_await may_see(call, request.bucket, request.key)));
+  CO_TRY(seen, to_s3_error(co_await may_see(call, request.bucket, request.key)));
   if (seen) co_return s3::Result<>();
   co_return co_await check_action(call, "s3:GetObject", request, call.facts());
 }
@@ -182,7 +183,7 @@ Task<Result<json>> stat_object(RestCall& call, std::string path, BucketKey key) 
   ObjectRequest request{.bucket_name = std::move(key.bucket),
                         .key = std::move(key.key),
                         .admit = [&call](ObjectRequest& asked) { return admit_stat(call, asked); }};
-  CO_TRY(object, result_at(co_await call.objects.find(request), request));
+  CO_TRY(object, to_path_result(co_await call.objects.find(request), request));
   CO_TRY(attributes, co_await attributes_at(call, object.path.empty() ? path : object.path));
   if (object.delete_marker || !attributes)
     co_return fail(Code::kNotFound, "there is no {}", metadata::shown(path));

@@ -10,7 +10,7 @@ namespace {
 Result<void> note_path(RestCall& call, std::string_view path, bool in_bucket) {
   if (std::string& noted = call.exchange.request().note->path; noted.empty()) noted = path;
   TRY_VOID(metadata::parse_path(path));
-  return in_bucket ? Result<void>() : call.must_be_root(path);
+  return in_bucket ? Result<void>() : call.require_root(path);
 }
 
 }  // namespace
@@ -72,13 +72,13 @@ Task<Result<std::optional<metadata::Attributes>>> attributes_at(RestCall& call, 
   co_return fail(found.error());
 }
 
-Task<Result<void>> imply_parents(RestCall& call, std::string path) {
+Task<Result<void>> make_implied_parents(RestCall& call, std::string path) {
   metadata::MakeDirectory above{.path = parent_of(path), .parents = true, .implied = true};
   if (parent_of(above.path) != "/") CO_TRY_VOID(co_await call.client.make_directory(above));
   co_return Result<void>();
 }
 
-Error error_at(const s3::Error& error, const ObjectRequest& request) {
+Error to_path_error(const s3::Error& error, const ObjectRequest& request) {
   const std::string path = shown_key(request.bucket_name, request.key);
   switch (error.code) {
     case s3::ErrorCode::kNoSuchBucket:

@@ -37,13 +37,13 @@ std::string shown_key(std::string_view bucket, std::string_view key);
 // Returns nothing if the path does not exist. Checks no permissions.
 Task<Result<std::optional<metadata::Attributes>>> attributes_at(RestCall& call, std::string path);
 // Makes the directories above an object's path, as a put of its key would.
-Task<Result<void>> imply_parents(RestCall& call, std::string path);
+Task<Result<void>> make_implied_parents(RestCall& call, std::string path);
 
 // Converts an error of the object layer to a message that names a path instead of a key.
-Error error_at(const s3::Error& error, const ObjectRequest& request);
+Error to_path_error(const s3::Error& error, const ObjectRequest& request);
 template <class T>
-Result<T> result_at(s3::Result<T> result, const ObjectRequest& request) {
-  if (!result) return fail(error_at(result.error(), request));
+Result<T> to_path_result(s3::Result<T> result, const ObjectRequest& request) {
+  if (!result) return fail(to_path_error(result.error(), request));
   return from_s3(std::move(result));
 }
 

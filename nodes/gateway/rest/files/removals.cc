@@ -20,7 +20,7 @@ Task<s3::Result<>> admit_removal(RestCall& call, ObjectRequest& request, AccessF
   CO_TRY(latest, co_await call.objects.look(request));
   current = latest && !latest->delete_marker ? std::move(latest) : std::nullopt;
   if (current) co_return s3::Result<>();
-  CO_TRY(seen, translate(co_await may_see(call, request.bucket, request.key)));
+  CO_TRY(seen, to_s3_error(co_await may_see(call, request.bucket, request.key)));
   if (seen) co_return s3::refuse(s3::ErrorCode::kNoSuchKey, "The specified key does not exist.");
   co_return s3::Result<>();
 }
@@ -37,9 +37,9 @@ Task<Result<std::string>> remove_object(RestCall& call, BucketKey object) {
       .key = std::move(object.key),
       .admit = [&](ObjectRequest& asked) { return admit_removal(call, asked, facts, current); }};
   const bool forever = call.flag("forever");
-  CO_TRY_VOID(result_at(
-      co_await (forever ? call.objects.admit_afresh(request) : call.objects.admit(request)),
-      request));
+  CO_TRY_VOID(to_path_result(co_await (forever ? call.objects.admit_with_fresh_settings(request)
+                                               : call.objects.admit(request)),
+                             request));
   if (!conditions_hold(call, current ? std::optional(current->etag) : std::nullopt))
     co_return fail(failed_condition(call, call.path));
   const bool versioned = request.bucket->versioning != Versioning::kNever;
@@ -56,7 +56,7 @@ Task<Result<std::string>> remove_object(RestCall& call, BucketKey object) {
   co_return removed->delete_marker&& current ? current->version : "";
 }
 
-Task<Result<void>> remove_if_there(RestCall& call, BucketKey object) {
+Task<Result<void>> remove_if_exists(RestCall& call, BucketKey object) {
   const auto removed = co_await remove_object(call, std::move(object));
   if (removed || removed.error().is(Code::kNotFound)) co_return Result<void>();
   co_return fail(removed.error());
@@ -69,20 +69,20 @@ Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
     for (metadata::ObjectVersion& object : objects) {
       ObjectRequest request =
           request_for(call, {folder.bucket, std::move(object.key)}, "s3:DeleteObject");
-      CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
+      CO_TRY_VOID(to_path_result(co_await call.objects.admit(request), request));
     }
   }
   for (KeyPages pages(call, folder); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
     for (metadata::ObjectVersion& object : objects)
-      CO_TRY_VOID(co_await remove_if_there(call, {folder.bucket, std::move(object.key)}));
+      CO_TRY_VOID(co_await remove_if_exists(call, {folder.bucket, std::move(object.key)}));
   }
   co_return co_await remove_if_bare(call, call.path);
 }
 
 Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   ObjectRequest request = request_for(call, {folder.bucket, folder.prefix}, "s3:DeleteObject");
-  CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit(request), request));
   // Also removes its quota.
   if (call.caller.root && request.bucket->versioning == Versioning::kNever) {
     const auto removed = co_await call.client.remove(call.path, false, call.flag("forever"));
@@ -94,7 +94,7 @@ Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   if (!keys.empty() && keys.back() != folder.prefix)
     co_return fail(Code::kPrecondition, "{} is not empty; add recursive=true to remove all of it",
                    metadata::shown(call.path));
-  if (!keys.empty()) CO_TRY_VOID(co_await remove_if_there(call, {folder.bucket, folder.prefix}));
+  if (!keys.empty()) CO_TRY_VOID(co_await remove_if_exists(call, {folder.bucket, folder.prefix}));
   co_return co_await remove_if_bare(call, call.path);
 }
 
@@ -112,9 +112,9 @@ Task<Result<void>> remove_directory(RestCall& call) {
   if (!folder->prefix.empty())
     co_return co_await (recursive ? remove_keys(call, *folder)
                                   : remove_empty_folder(call, *folder));
-  if (recursive) co_return call.must_be_root(call.path);
+  if (recursive) co_return call.require_root(call.path);
   ObjectRequest request = request_for(call, {folder->bucket, ""}, "s3:DeleteBucket");
-  co_return result_at(co_await call.objects.delete_bucket(request), request);
+  co_return to_path_result(co_await call.objects.delete_bucket(request), request);
 }
 
 Task<Result<void>> remove_plain_file(RestCall& call) {

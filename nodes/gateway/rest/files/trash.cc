@@ -128,12 +128,12 @@ Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::strin
     CO_TRY(page, co_await trash_page(call, after, limits::kListPageMax));
     for (const ListEntry& entry : page.entries) {
       after = entry.name;
-      const auto way = procedures::way_back(entry, path);
+      const auto way = procedures::plan_trash_restore(entry, path);
       const bool whole = path == original_path(entry);
       if (!way || !(whole || inside)) continue;
       CO_TRY(shown, co_await view.shows(entry));
       if (!shown || (found && !metadata::removed_before(found->name, entry.name))) continue;
-      CO_TRY(part, co_await procedures::look_in_trash(call.client, way->from));
+      CO_TRY(part, co_await procedures::find_in_trash(call.client, way->from));
       if (!part) continue;
       part->removed = entry.attributes.removed;
       part->removed->path = way->to;
@@ -146,7 +146,7 @@ Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::strin
 }
 
 // A cursor right after the entry that does not reveal the name of the file that was removed.
-std::string cursor_behind(std::string name) {
+std::string cursor_after(std::string name) {
   const size_t end = metadata::trash_stamp_end(name);
   if (end == std::string::npos) return name;
   name.resize(end + 1);
@@ -177,7 +177,7 @@ Task<Result<std::optional<std::string>>> acl_in_old_place(RestCall& call, Object
   AccessFacts facts = creation_facts(call, {});
   if (acl.is_public()) facts.add("s3:x-amz-acl", "public-read");
   const auto grants =
-      co_await check_action(call, "s3:PutObjectAcl", request, facts, Subject::kNewObject);
+      co_await check_action(call, "s3:PutObjectAcl", request, facts, AccessSubject::kNewObject);
   const auto puts = co_await check_action(call, "s3:PutObject", request, facts);
   if (!blocked && grants && puts) co_return text;
   co_return s3::acl_text(s3::private_acl(acl.owner));
@@ -190,13 +190,13 @@ Task<Result<void>> restore_object(RestCall& call, ListEntry entry, std::string t
   const Labels& labels = file.inode.labels;
   ObjectRequest request = creation_request(call, std::move(key), labels_of(tags_of(labels)),
                                            creation_facts(call, {.none_match = {"*"}}));
-  CO_TRY_VOID(result_at(co_await call.objects.admit_afresh(request), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.admit_with_fresh_settings(request), request));
   auto acl = find_label(request.granted, metadata::LabelKind::kXattr, metadata::kAclLabel);
   if (in_old_place) {
     CO_TRY(kept, co_await acl_in_old_place(call, request, labels));
     acl = std::move(kept);
   }
-  CO_TRY_VOID(co_await imply_parents(call, to));
+  CO_TRY_VOID(co_await make_implied_parents(call, to));
   co_return co_await move_with_acl(
       call, place_in_trash(entry), to, std::move(acl),
       MUTANT("M482", "a restore from the trash over REST replaces an object"));
@@ -205,9 +205,9 @@ Task<Result<void>> restore_object(RestCall& call, ListEntry entry, std::string t
 Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to,
                                  bool in_old_place) {
   CO_TRY(object, object_at(call, to));
-  if (is_directory(entry)) CO_TRY_VOID(call.must_be_root(to));
+  if (is_directory(entry)) CO_TRY_VOID(call.require_root(to));
   procedures::RestoreOptions options{.to_old_place = to == original_path(entry)};
-  const procedures::Return way{place_in_trash(entry), to};
+  const procedures::TrashRestore way{place_in_trash(entry), to};
   if (!object || is_directory(entry))
     co_return co_await procedures::restore(call.client, way, options);
   options.move = [&](const auto&) {
@@ -320,7 +320,7 @@ Task<Result<void>> list_trash(RestCall& call) {
   TrashView view(call);
   for (const ListEntry& entry : page.entries) {
     CO_TRY(shown, co_await view.shows(entry));
-    answer["last"] = shown ? entry.name : cursor_behind(entry.name);
+    answer["last"] = shown ? entry.name : cursor_after(entry.name);
     if (shown) answer["entries"].push_back(entry_json(entry.name, entry.attributes));
   }
   co_return co_await call.answer(std::move(answer));

@@ -39,7 +39,8 @@ Task<Result<void>> begin_upload(RestCall& call) {
   if (!type.empty())
     set_label(labels, metadata::LabelKind::kHeader, "content-type", std::move(type));
   ObjectRequest request = creation_request(call, std::move(object), labels, part_facts(call));
-  CO_TRY(id, result_at(co_await call.objects.begin_upload(request, labels, std::nullopt), request));
+  CO_TRY(id, to_path_result(co_await call.objects.begin_upload(request, labels, std::nullopt),
+                            request));
   co_return co_await call.answer({{"upload", id}});
 }
 
@@ -50,9 +51,9 @@ Task<Result<void>> show_upload(RestCall& call) {
   auto parts = nlohmann::json::array();
   uint32_t after = 0;
   for (bool more = true; more;) {
-    CO_TRY(page, result_at(co_await call.objects.list_parts(request, call.parameter("upload"),
-                                                            after, limits::kListPageMax),
-                           request));
+    CO_TRY(page, to_path_result(co_await call.objects.list_parts(request, call.parameter("upload"),
+                                                                 after, limits::kListPageMax),
+                                request));
     for (const metadata::UploadedPart& part : page.parts) {
       parts.push_back({{"part", part.number}, {"bytes", part.length}, {"etag", part.etag}});
       after = part.number;
@@ -73,10 +74,10 @@ Task<Result<void>> store_upload_part(RestCall& call) {
   ObjectRequest request = co_await later_step(call, std::move(object), part_facts(call));
   ObjectBody body(call.env, call.exchange,
                   {.length = http_request.length, .bounds = {.most = kPartBytesMax}});
-  CO_TRY_VOID(result_at(co_await call.objects.put_part(
-                            request, call.parameter("upload"), static_cast<uint32_t>(number), body,
-                            put_options(http_request, http_request.length)),
-                        request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.put_part(
+                                 request, call.parameter("upload"), static_cast<uint32_t>(number),
+                                 body, put_options(http_request, http_request.length)),
+                             request));
   co_return co_await call.answer({{"etag", body.md5()}});
 }
 
@@ -94,9 +95,9 @@ Task<Result<void>> complete_upload(RestCall& call) {
   if (!flag_of(body, "replace")) completion.conditions.none_match = {"*"};
   ObjectRequest request =
       co_await later_step(call, std::move(object), creation_facts(call, completion.conditions));
-  CO_TRY_VOID(result_at(co_await call.objects.complete_upload(request, call.parameter("upload"),
-                                                              std::move(completion)),
-                        request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.complete_upload(
+                                 request, call.parameter("upload"), std::move(completion)),
+                             request));
   co_return co_await call.answer({{"path", call.parameter("path")}});
 }
 
@@ -104,7 +105,7 @@ Task<Result<void>> abort_upload(RestCall& call) {
   CO_TRY(object, required_object(call, call.parameter("path")));
   ObjectRequest request = request_for(call, std::move(object), "s3:AbortMultipartUpload");
   const std::string upload = call.parameter("upload");
-  CO_TRY_VOID(result_at(co_await call.objects.abort_upload(request, upload), request));
+  CO_TRY_VOID(to_path_result(co_await call.objects.abort_upload(request, upload), request));
   co_return co_await call.answer({{"removed", upload}});
 }
 

@@ -53,7 +53,7 @@ Task<Result<void>> list_versions(RestCall& call) {
                                  .after_id = last,
                                  .limit = static_cast<uint32_t>(limit)};
   CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
-  CO_TRY(page, result_at(co_await call.objects.list(request, range, true), request));
+  CO_TRY(page, to_path_result(co_await call.objects.list(request, range, true), request));
   auto versions = nlohmann::json::array();
   for (const metadata::ObjectVersion& version : page.objects) {
     if (version.key != object.key) break;
@@ -81,7 +81,7 @@ Task<Result<void>> remove_version(RestCall& call) {
       .version = version,
       .admit = [&call](ObjectRequest& asked) { return admit_version_removal(call, asked); }};
   call.exchange.request().note->detail = "version " + metadata::shown(version);
-  CO_TRY_VOID(result_at(
+  CO_TRY_VOID(to_path_result(
       co_await call.objects.remove(request, {.bypass_governance = call.flag("bypass")}), request));
   nlohmann::json answer = {{"removed", path}, {"version", version}};
   const std::string warning =
@@ -120,7 +120,7 @@ Task<Result<void>> list_deleted(RestCall& call) {
   ObjectRequest request = request_for(call, {folder->bucket, ""}, "s3:ListBucketVersions",
                                       listing_facts(call, range.prefix));
   CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
-  CO_TRY(page, result_at(co_await call.objects.list(request, range, true), request));
+  CO_TRY(page, to_path_result(co_await call.objects.list(request, range, true), request));
   CO_TRY(deleted, co_await prefixes_without_keys(call, *folder,
                                                  {page.prefixes.begin(), page.prefixes.end()}));
   const size_t start = folder->prefix.size();

@@ -18,8 +18,8 @@ struct AclChange {
   LabelChanges changes;  // computed by the last call of decide_acl()
 };
 
-s3::Result<s3::Acl> asked_acl(const S3Call& call, std::string_view document,
-                              const std::string& owner, const Bucket& bucket) {
+s3::Result<s3::Acl> requested_acl(const S3Call& call, std::string_view document,
+                                  const std::string& owner, const Bucket& bucket) {
   const bool by_headers = s3::has_acl_headers(call.headers);
   if (!by_headers && document.empty())
     return s3::with_detail(s3::refuse(ErrorCode::kMissingSecurityHeader,
@@ -48,7 +48,7 @@ Task<Done> decide_acl(S3Call& call, ObjectRequest& request, AclChange& change) {
     CO_TRY(object, co_await call.objects.look(request));
     if (object) owner = bucket->acl_of(object->labels).owner;
   }
-  CO_TRY(asked, asked_acl(call, change.document, owner, *bucket));
+  CO_TRY(asked, requested_acl(call, change.document, owner, *bucket));
   CO_TRY(acl, co_await call.access.resolve_grantees(call.caller, std::move(asked)));
   if (acl.is_public() && bucket->block.block_acls)
     co_return s3::refuse(ErrorCode::kAccessDenied,
@@ -68,7 +68,7 @@ Task<Done> read_acl_change(S3Call& call, AclChange& change) {
 }  // namespace
 
 Task<Done> get_bucket_acl(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   co_return co_await call.answer(s3::acl_document(call.bucket().acl));
 }
 

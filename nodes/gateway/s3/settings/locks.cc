@@ -31,7 +31,7 @@ Task<Done> change_lock(S3Call& call, metadata::Label label) {
 }  // namespace
 
 Task<Done> check_cluster_locks(S3Call& call) {
-  CO_TRY(status, translate(co_await call.client.cluster_status()));
+  CO_TRY(status, to_s3_error(co_await call.client.cluster_status()));
   if (status.settings.cluster_version >= metadata::kLocksVersion) co_return Done();
   co_return s3::refuse(
       ErrorCode::kNotImplemented,

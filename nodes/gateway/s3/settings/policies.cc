@@ -35,7 +35,7 @@ Task<Done> get_policy(S3Call& call) {
 
 Task<Done> put_policy(S3Call& call) {
   CO_TRY(text, co_await admit_document(call));
-  CO_TRY(policy, s3::Policy::of_bucket(text, call.bucket_name()));
+  CO_TRY(policy, s3::Policy::parse_bucket_policy(text, call.bucket_name()));
   CO_TRY_VOID(co_await call.access.check_principals(policy));
   if (policy.is_public()) guard(call, check_public_policy);
   co_return co_await change_setting(call, std::string(metadata::kPolicyLabel), std::move(text),
@@ -47,7 +47,7 @@ Task<Done> delete_policy(S3Call& call) {
 }
 
 Task<Done> get_policy_status(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   const Bucket& bucket = call.bucket();
   const bool by_acl = bucket.acl.is_public() && !bucket.block.ignore_acls;
   const bool by_policy =

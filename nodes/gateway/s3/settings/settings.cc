@@ -28,7 +28,7 @@ Task<Done> change_lifecycle(S3Call& call, std::optional<std::string> document, i
 
 Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::ErrorCode missing,
                                            std::string name) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   CO_TRY_VOID(co_await call.reserve(2 * bytes_of(call.bucket().info.labels)));
   std::string text = call.bucket().label(label);
   if (text.empty()) co_return s3::refuse(missing, "The bucket has no {}", name);
@@ -54,7 +54,7 @@ Task<Done> change_object(S3Call& call, ObjectStore::ObjectChanges changes, int s
 }
 
 Task<Done> get_versioning(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   s3::XmlWriter xml("VersioningConfiguration");
   if (call.bucket().versioning != metadata::Versioning::kNever)
     xml.text("Status", call.bucket().label(metadata::kVersioningLabel));

@@ -29,7 +29,7 @@ LabelChanges replaced_tags(const Labels& tags) {
 }  // namespace
 
 Task<Done> get_bucket_tags(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   const std::vector<s3::Tag> tags = tags_of(call.bucket().info.labels);
   if (tags.empty()) co_return s3::refuse(s3::ErrorCode::kNoSuchTagSet, "The bucket has no tags");
   co_return co_await call.answer(tagging_document(tags));

@@ -110,8 +110,8 @@ void ConversionWalk::read_old_row(const metadata::Tables& tables) {
   auto blocks = metadata::blocks_of_old_row(*key::parse(at.key()), at.value());
   if (blocks.empty()) return;
   const InodeId directory = metadata::decode<metadata::OldRow>(at.value())->directory;
-  if (const auto policy =
-          policy_at(tables, surviving_directory(tables, directory, key::number_of_old(at.key()))))
+  if (const auto policy = policy_at(
+          tables, surviving_directory(tables, directory, key::old_row_snapshot_number(at.key()))))
     old_ = {.blocks = std::move(blocks), .policy = *policy};
 }
 

@@ -32,7 +32,7 @@ uint64_t moved_block_bytes(const metadata::Tables& tables) {
 }
 
 // The length of a block whose shards take half of the free space that is left for them.
-uint64_t bytes_with_room(const metadata::Tables& tables, const placement::Policy& policy) {
+uint64_t block_bytes_that_fit(const metadata::Tables& tables, const placement::Policy& policy) {
   std::vector<uint64_t> free;
   for (const auto& [id, node] : tables.map().nodes())
     if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive &&
@@ -48,7 +48,7 @@ uint64_t bytes_with_room(const metadata::Tables& tables, const placement::Policy
 std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, RewriteReason reason,
                                            uint64_t id, metadata::RewriteTarget target) {
   const bool frees = reason == RewriteReason::kSparse;
-  if (frees) target.use = placement::RoomUse::kFreeing;
+  if (frees) target.use = placement::SpaceUse::kFreeing;
   if (!metadata::place_rewritten(tables, target)) return std::nullopt;
   return PlannedRewrite{.reason = reason,
                         .task = {.target = {slot_of(BlockId(id)).value, target.policy,
@@ -102,14 +102,15 @@ std::optional<PlannedRewrite> planned_eviction(const metadata::Tables& tables,
 std::span<const metadata::Extent> run_of_one_policy(const metadata::Tables& tables,
                                                     std::span<const metadata::Extent> rest) {
   for (size_t read = 0; read < kJoinedExtentsMax;) {
-    const auto run = metadata::tiny_run(rest);
+    const auto run = metadata::first_joinable_extents(rest);
     if (run.empty()) break;
     const placement::Policy policy = tables.block(run.front().block)->destined_policy();
     size_t same = 1;
     while (same < std::min(run.size(), kJoinedExtentsMax) &&
            tables.block(run[same].block)->destined_policy() == policy)
       ++same;
-    if (const auto found = metadata::tiny_run(run.first(same)); !found.empty()) return found;
+    if (const auto found = metadata::first_joinable_extents(run.first(same)); !found.empty())
+      return found;
     rest = rest.subspan(static_cast<size_t>(run.data() - rest.data()) + same);
     read += same;
   }
@@ -160,7 +161,7 @@ std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
   return planned;
 }
 
-bool is_worth_a_round(RewriteReason reason, const RewritePlanner::Moment& moment) {
+bool is_worth_a_round(RewriteReason reason, const RewritePlanner::PlanningContext& moment) {
   const metadata::RewriteIndex& index = moment.tables.local().rewrites();
   if (reason == RewriteReason::kInline)
     return moment.cold && index.inline_bytes() >= moment.inline_batch_bytes;
@@ -172,12 +173,12 @@ bool is_worth_a_round(RewriteReason reason, const RewritePlanner::Moment& moment
 }  // namespace
 
 // A block may be both sparse and tiny.
-RewritePlanner::Source RewritePlanner::source_of(Reason reason, uint64_t id) {
-  return {reason == Reason::kTiny ? Reason::kSparse : reason, id};
+RewritePlanner::Source RewritePlanner::source_of(RewriteReason reason, uint64_t id) {
+  return {reason == RewriteReason::kTiny ? RewriteReason::kSparse : reason, id};
 }
 
-void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudget& budget,
-                          const Plan& plan) {
+void RewritePlanner::plan(RewriteReason reason, const PlanningContext& moment,
+                          metadata::RowBudget& budget, const Plan& plan) {
   for (; budget.left() && forgotten_.has_due(moment.now); budget.spend())
     rests_.erase(*forgotten_.take_due(moment.now));
   Round& round = rounds_[std::to_underlying(reason)];
@@ -194,22 +195,23 @@ void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudg
     if (busy_.contains(source)) continue;
     const auto rest = rests_.find(source);
     if ((rest == rests_.end() || rest->second.until <= moment.now) &&
-        (reason == Reason::kCut || moment.tables.local().owns_slot(slot_of(BlockId(at->first.id)))))
+        (reason == RewriteReason::kCut ||
+         moment.tables.local().owns_slot(slot_of(BlockId(at->first.id)))))
       consider(reason, at->first.id, at->second, moment, plan);
     round.visited += busy_.contains(source) ? 0 : 1;
   }
   end_round(reason, moment, plan);
 }
 
-void RewritePlanner::consider(Reason reason, uint64_t id,
+void RewritePlanner::consider(RewriteReason reason, uint64_t id,
                               const metadata::RewriteIndex::Candidate& candidate,
-                              const Moment& moment, const Plan& plan) {
+                              const PlanningContext& moment, const Plan& plan) {
   const metadata::Tables& tables = moment.tables;
   const BlockId block(id);
   std::optional<PlannedRewrite> part;
   switch (reason) {
-    case Reason::kStandIn:
-    case Reason::kMarked: {
+    case RewriteReason::kStandIn:
+    case RewriteReason::kMarked: {
       const metadata::BlockRow row = *tables.block(block);
       if (row.unchecked_from)
         plan.operations.emplace_back(metadata::CheckDemands{block});
@@ -217,40 +219,40 @@ void RewritePlanner::consider(Reason reason, uint64_t id,
         hand_over({reason, {.recode = block}, {id}, row.length}, plan);
       return;
     }
-    case Reason::kCut: {
+    case RewriteReason::kCut: {
       bool countable = true;
-      metadata::read_alone(tables, [&] {
+      metadata::read_in_single_group(tables, [&] {
         countable = metadata::can_count_live_bytes(tables, block, candidate.file);
       });
       if (countable) plan.operations.emplace_back(metadata::CountLiveBytes{block, candidate.file});
       return ended({.reason = reason, .sources = {id}}, tables, moment.now);
     }
-    case Reason::kSlowLog:
+    case RewriteReason::kSlowLog:
       if (auto join = planned_join(tables, candidate.file);
           join && !MUTANT("M4105", "the blocks of a slow log are never joined"))
         hand_over(*std::move(join), plan);
       return;
-    case Reason::kInline:
+    case RewriteReason::kInline:
       if (candidate.since <= moment.cold) part = planned_eviction(tables, candidate.file);
       break;
-    case Reason::kSparse:
-    case Reason::kTiny:
+    case RewriteReason::kSparse:
+    case RewriteReason::kTiny:
       if (candidate.since <= moment.settled) part = planned_emptying(tables, reason, block);
       break;
   }
   if (part) gather(*std::move(part), moment, plan);
 }
 
-void RewritePlanner::gather(PlannedRewrite part, const Moment& moment, const Plan& plan) {
+void RewritePlanner::gather(PlannedRewrite part, const PlanningContext& moment, const Plan& plan) {
   busy_.insert(source_of(part.reason, part.sources.front()));
   const metadata::ReserveBlock target = part.task.target;
-  const uint64_t room = bytes_with_room(moment.tables, target.policy);
-  part.takes_last_room = room < 4 * target.length;
+  const uint64_t room = block_bytes_that_fit(moment.tables, target.policy);
+  part.takes_last_space = room < 4 * target.length;
   auto& gathered = rounds_[std::to_underlying(part.reason)].gathered;
   const auto [known, is_new] = gathered.try_emplace(target.policy.code(), part);
   if (is_new) return;
   PlannedRewrite& batch = known->second;
-  const uint64_t most = part.reason == Reason::kInline ? kInlineTaskBytesMax : UINT64_MAX;
+  const uint64_t most = part.reason == RewriteReason::kInline ? kInlineTaskBytesMax : UINT64_MAX;
   if (batch.bytes + part.bytes > std::min({target.length, room, most}) ||
       batch.task.emptied.size() == limits::kSourcesPerRewrite ||
       batch.task.ranges.size() == limits::kRangesPerRewrite)
@@ -262,11 +264,12 @@ void RewritePlanner::gather(PlannedRewrite part, const Moment& moment, const Pla
 }
 
 // A few inline files or tiny blocks would only make another tiny block.
-void RewritePlanner::end_round(Reason reason, const Moment& moment, const Plan& plan) {
+void RewritePlanner::end_round(RewriteReason reason, const PlanningContext& moment,
+                               const Plan& plan) {
   Round& round = rounds_[std::to_underlying(reason)];
   for (auto& [policy, batch] : round.gathered) {
-    if ((reason == Reason::kInline && batch.bytes < moment.inline_batch_bytes) ||
-        (reason == Reason::kTiny && batch.sources.size() < limits::kJoinedBlocksMin))
+    if ((reason == RewriteReason::kInline && batch.bytes < moment.inline_batch_bytes) ||
+        (reason == RewriteReason::kTiny && batch.sources.size() < limits::kJoinedBlocksMin))
       for (const uint64_t id : batch.sources) busy_.erase(source_of(reason, id));
     else
       hand_over(std::move(batch), plan);
@@ -278,7 +281,7 @@ void RewritePlanner::end_round(Reason reason, const Moment& moment, const Plan& 
 
 void RewritePlanner::hand_over(PlannedRewrite rewrite, const Plan& plan) {
   // On full disks a batch may hold a single tiny block, which a move would leave as it is.
-  if (rewrite.reason == Reason::kTiny && rewrite.sources.size() == 1) {
+  if (rewrite.reason == RewriteReason::kTiny && rewrite.sources.size() == 1) {
     busy_.erase(source_of(rewrite.reason, rewrite.sources.front()));
     return;
   }
@@ -292,7 +295,7 @@ void RewritePlanner::ended(const PlannedRewrite& rewrite, const metadata::Tables
     const Source source = source_of(rewrite.reason, id);
     busy_.erase(source);
     if (!tables.local().rewrites().contains(rewrite.reason, id)) continue;
-    Rest& rest = rests_[source];
+    Cooldown& rest = rests_[source];
     rest.length = std::clamp(2 * rest.length, kRewriteRestMin, kRewriteRestMax);
     rest.until = now + rest.length;
     forgotten_.set(source, rest.until + kRewriteRestMax);

@@ -30,12 +30,12 @@ struct PlannedRewrite {
   metadata::RewriteTask task = {};
   std::vector<uint64_t> sources = {};  // ids of blocks or files
   uint64_t bytes = 0;
-  bool takes_last_room = false;  // no other move may run beside it
+  bool takes_last_space = false;  // no other move may run beside it
 };
 
 class RewritePlanner {
  public:
-  struct Moment {
+  struct PlanningContext {
     const metadata::Tables& tables;
     Instant now;
     // Blocks and inline files have waited long enough if they are from these entries or earlier.
@@ -51,14 +51,14 @@ class RewritePlanner {
   };
 
   // Goes on with the round of one queue.
-  void plan(metadata::RewriteReason reason, const Moment& moment, metadata::RowBudget& budget,
-            const Plan& plan);
+  void plan(metadata::RewriteReason reason, const PlanningContext& moment,
+            metadata::RowBudget& budget, const Plan& plan);
   // Records a task's end. Its sources that are still queued back off, longer after each attempt.
   void ended(const PlannedRewrite& rewrite, const metadata::Tables& tables, Instant now);
 
  private:
-  using Reason = metadata::RewriteReason;
-  using Source = std::pair<Reason, uint64_t>;
+  using RewriteReason = metadata::RewriteReason;
+  using Source = std::pair<RewriteReason, uint64_t>;
   struct Round {
     std::optional<metadata::RewriteIndex::Key> after;
     std::map<uint16_t, PlannedRewrite> gathered;  // by storage policy
@@ -66,20 +66,21 @@ class RewritePlanner {
     Instant next{};
   };
 
-  static Source source_of(Reason reason, uint64_t id);
-  void consider(Reason reason, uint64_t id, const metadata::RewriteIndex::Candidate& candidate,
-                const Moment& moment, const Plan& plan);
-  void gather(PlannedRewrite part, const Moment& moment, const Plan& plan);
-  void end_round(Reason reason, const Moment& moment, const Plan& plan);
+  static Source source_of(RewriteReason reason, uint64_t id);
+  void consider(RewriteReason reason, uint64_t id,
+                const metadata::RewriteIndex::Candidate& candidate, const PlanningContext& moment,
+                const Plan& plan);
+  void gather(PlannedRewrite part, const PlanningContext& moment, const Plan& plan);
+  void end_round(RewriteReason reason, const PlanningContext& moment, const Plan& plan);
   void hand_over(PlannedRewrite rewrite, const Plan& plan);
 
   std::array<Round, metadata::kRewriteReasons> rounds_;
   std::set<Source> busy_;
-  struct Rest {
+  struct Cooldown {
     Instant until{};
     Duration length{};
   };
-  std::map<Source, Rest> rests_;
+  std::map<Source, Cooldown> rests_;
   DueQueue<Source> forgotten_;  // when each entry of rests_ is dropped
 };
 

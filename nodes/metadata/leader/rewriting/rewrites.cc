@@ -41,7 +41,7 @@ Task<> Rewrites::turn(Term) {
       end_tasks(node, {});
   add_credit();
   std::vector<metadata::Operation> operations;
-  const RewritePlanner::Moment now = moment();
+  const RewritePlanner::PlanningContext now = moment();
   auto budget = group_.budget();
   for (size_t i = 0; i < ready_.size(); ++i) {
     using enum metadata::RewriteReason;
@@ -56,7 +56,7 @@ Task<> Rewrites::turn(Term) {
   }
 }
 
-RewritePlanner::Moment Rewrites::moment() {
+RewritePlanner::PlanningContext Rewrites::moment() {
   const Instant now = env_.now();
   const LogIndex applied = group_.state().applied();
   if (applied_.empty() || now - applied_.back().first >= kRewritesIdlePause)
@@ -115,8 +115,8 @@ bool Rewrites::has_ready() const {
 
 bool Rewrites::may_start(const PlannedRewrite& rewrite) const {
   if (rewrite.reason == metadata::RewriteReason::kMarked) return !rate_ || credit_bytes_ > 0;
-  return !rewrite.takes_last_room || std::ranges::none_of(running_, [](const auto& server) {
-    return std::ranges::any_of(server.second, &PlannedRewrite::takes_last_room);
+  return !rewrite.takes_last_space || std::ranges::none_of(running_, [](const auto& server) {
+    return std::ranges::any_of(server.second, &PlannedRewrite::takes_last_space);
   });
 }
 

@@ -45,7 +45,7 @@ class Rewrites final : public LeaderLoopWith<RewritesTerm> {
  private:
   Task<> turn(Term term) override;
   Duration pause() const override;
-  RewritePlanner::Moment moment();
+  RewritePlanner::PlanningContext moment();
   std::optional<LogIndex> applied_before(Duration age) const;
   void add_credit();
   void end_tasks(NodeId node, std::span<const uint64_t> unfinished);

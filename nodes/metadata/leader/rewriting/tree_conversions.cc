@@ -31,7 +31,8 @@ bool is_outdated_upload(const metadata::Tables& tables, InodeId top,
 template <class Step>
 std::optional<metadata::MarkedRows> marked_alone(const metadata::Tables& tables, const Step& step) {
   metadata::MarkedRows rows;
-  if (metadata::read_alone(tables, [&] { rows = metadata::rows_marked_by(tables, step); }))
+  if (metadata::read_in_single_group(tables,
+                                     [&] { rows = metadata::rows_marked_by(tables, step); }))
     return std::nullopt;
   return rows;
 }
@@ -51,7 +52,7 @@ Task<> TreeConversions::turn(Term) {
   for (const InodeId top : tops) {
     const metadata::Tables& tables = group_.state().tables();
     if (!in_term()) co_return;
-    if (!metadata::converts_here(tables, top)) continue;
+    if (!metadata::has_local_conversion(tables, top)) continue;
     const uint64_t serial = tables.directory(top)->conversion->serial;
     Job& job = jobs_[top];
     if (job.serial != serial) job = {.serial = serial};

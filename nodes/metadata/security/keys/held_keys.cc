@@ -24,9 +24,9 @@ Task<> HeldKeys::load() {
   while (loading_) co_await loaded_.wait();
   const Instant begun = env_.now();
   if (begun < rests_until_) co_return;
-  struct Leave {
+  struct ExitGuard {
     HeldKeys& held;
-    ~Leave() {
+    ~ExitGuard() {
       held.loading_ = false;
       held.loaded_.notify();
     }
@@ -42,8 +42,9 @@ void HeldKeys::take(const Result<std::string>& text) {
   auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
   const std::string trouble =
       keys ? "" : keys.error().message.substr(0, metadata::kKeyTroubleBytesMax);
-  if (!keys && trouble != trouble_) env_.log().warning("the master key is not read: {}", trouble);
-  trouble_ = trouble;
+  if (!keys && trouble != last_failure_)
+    env_.log().warning("the master key is not read: {}", trouble);
+  last_failure_ = trouble;
   const bool was_stored = stores_needed();
   if (keys) {
     stored_ = keys->fingerprints();
@@ -78,7 +79,7 @@ Task<bool> HeldKeys::refresh() {
   co_return loads_ >= awaited || stored_.empty();
 }
 
-void HeldKeys::missed() {
+void HeldKeys::note_missing_key() {
   if (!loading_ && env_.now() - loaded_at_ >= kKeyLoadPause) wanted_.set();
 }
 
@@ -95,9 +96,9 @@ std::vector<uint64_t> HeldKeys::masters() const {
 }
 
 uint64_t HeldKeys::needed() const {
-  KeyCensus own;
+  KeyInventory own;
   own.holders.emplace_back().read(proto::MasterKeyState{.stored = stored_, .held = held_});
-  own.need_weakest(masters());
+  own.select_least_held_key(masters());
   return own.needed;
 }
 
@@ -112,7 +113,7 @@ void HeldKeys::describe(KeyHolder& self) const {
   self.answers = true;
   self.stored = stored_;
   self.held = held_;
-  self.trouble = trouble_;
+  self.trouble = last_failure_;
   self.needed = needed();
   self.current = root_.is_current();
 }

@@ -7,7 +7,7 @@
 #include "core/env/event.h"
 #include "nodes/metadata/security/keys/master_key_source.h"
 #include "nodes/metadata/state/metadata_group.h"
-#include "nodes/transport/key_census.h"
+#include "nodes/transport/key_inventory.h"
 
 namespace dogfs::nodes {
 
@@ -21,14 +21,14 @@ class HeldKeys {
   // within a moment, so stored() may name keys that are gone.
   Task<bool> refresh();
   // A request has missed a key, so the source is read soon.
-  void missed();
-  // Reads the key source for refresh() and missed(), until cancelled.
+  void note_missing_key();
+  // Reads the key source for refresh() and note_missing_key(), until cancelled.
   Task<> run();
 
   const encryption::MasterKeys& keys() const { return keys_; }
   // The fingerprints of the last reading, and why that reading failed.
   const std::vector<uint64_t>& stored() const { return stored_; }
-  const std::string& trouble() const { return trouble_; }
+  const std::string& read_failure() const { return last_failure_; }
   bool has_source() const { return source_.read != nullptr; }
   // The ring's master keys, as masters_of_ring() gives them.
   std::vector<uint64_t> masters() const;
@@ -47,7 +47,7 @@ class HeldKeys {
   encryption::MasterKeys keys_;
   std::vector<uint64_t> held_;  // the fingerprints of keys_
   std::vector<uint64_t> stored_;
-  std::string trouble_;
+  std::string last_failure_;
   Event wanted_;
   Event loaded_;
   bool loading_ = false;

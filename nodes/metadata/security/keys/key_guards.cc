@@ -6,7 +6,7 @@
 
 namespace dogfs::nodes {
 
-Result<void> check_has_key(const KeyCensus& census, NodeId node) {
+Result<void> check_has_key(const KeyInventory& census, NodeId node) {
   if (!census.lacks(node)) return {};
   return fail(Code::kPrecondition,
               "{} lacks master key {:016x}, and could not serve encrypted files; give it the key "
@@ -14,7 +14,7 @@ Result<void> check_has_key(const KeyCensus& census, NodeId node) {
               census.find(node)->name, census.needed);
 }
 
-Result<void> check_key_stays(const KeyCensus& census, const raft::MemberChange& change,
+Result<void> check_key_stays(const KeyInventory& census, const raft::MemberChange& change,
                              const std::vector<raft::Member>& voters) {
   const KeyHolder* leaver = census.find(change.remove.node);
   if (census.needed == 0 || leaver == nullptr || census.lacks(leaver->node)) return {};
@@ -33,7 +33,7 @@ Result<void> check_key_stays(const KeyCensus& census, const raft::MemberChange& 
               leaver->name, census.needed);
 }
 
-Result<void> check_key_of_move(const KeyCensus& census, const std::vector<raft::Member>& from,
+Result<void> check_key_of_move(const KeyInventory& census, const std::vector<raft::Member>& from,
                                const std::vector<raft::Member>& to) {
   const auto lacks = [&](const raft::Member& voter) { return census.lacks(voter.node); };
   const auto holds = [&](const raft::Member& voter) { return census.holds(voter.node); };

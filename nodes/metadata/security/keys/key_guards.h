@@ -5,17 +5,17 @@
 #include <vector>
 
 #include "core/raft/membership.h"
-#include "nodes/transport/key_census.h"
+#include "nodes/transport/key_inventory.h"
 
 namespace dogfs::nodes {
 
 // Checks that a remaining voter has the key stored, and that no keyless server replaces a holder.
-Result<void> check_key_stays(const KeyCensus& census, const raft::MemberChange& change,
+Result<void> check_key_stays(const KeyInventory& census, const raft::MemberChange& change,
                              const std::vector<raft::Member>& voters);
 // Fails if the server is known to lack the master key.
-Result<void> check_has_key(const KeyCensus& census, NodeId node);
+Result<void> check_has_key(const KeyInventory& census, NodeId node);
 // Fails if a group would trade holders of the master key for servers that lack it.
-Result<void> check_key_of_move(const KeyCensus& census, const std::vector<raft::Member>& from,
+Result<void> check_key_of_move(const KeyInventory& census, const std::vector<raft::Member>& from,
                                const std::vector<raft::Member>& to);
 
 }  // namespace dogfs::nodes

@@ -10,20 +10,20 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kKeyCensusEvery = 1s;
-constexpr Duration kKeyCensusLasts = 5s;
+constexpr Duration kKeyInventoryEvery = 1s;
+constexpr Duration kKeyInventoryLifetime = 5s;
 // Handovers are retried seldom: each attempt blocks changes, and plain files need no key.
 constexpr Duration kKeyHandoverAgainAfter = 10s;
-constexpr size_t kKeyCensusRequestsMax = 1024;
+constexpr size_t kKeyInventoryRequestsMax = 1024;
 
 // Other roles must not learn the key file's path, or make the server read it.
-bool looks_after_keys(trust::Role role) {
+bool may_manage_keys(trust::Role role) {
   return role == trust::Role::kUnchecked || role == trust::Role::kMetadata ||
          rights::kOperators.has(role);
 }
 
 void add_key_holder(KeyHolder holder, trust::Role caller, proto::MetadataStatusReply& reply) {
-  if (!looks_after_keys(caller)) holder.trouble.clear();
+  if (!may_manage_keys(caller)) holder.trouble.clear();
   if (holder.answers) reply.key_holders.push_back({holder, holder.node});
 }
 
@@ -36,13 +36,13 @@ Task<> KeyWatch::run(LedGroups led) {
       wanted_.reset();
       ++rounds_begun_;
       const Instant begun = env_.now();
-      const KeyCensus asked = co_await survey();
+      const KeyInventory asked = co_await poll_key_holders();
       others_.assign(asked.holders.begin() + 1, asked.holders.end());
-      others_expire_ = begun + kKeyCensusLasts;
+      others_expire_ = begun + kKeyInventoryLifetime;
       ++rounds_ended_;
       for (MetadataGroup* group : led()) hand_over(*group);
     }
-    co_await wanted_.wait_for(kKeyCensusEvery);
+    co_await wanted_.wait_for(kKeyInventoryEvery);
   }
 }
 
@@ -59,18 +59,18 @@ KeyHolder KeyWatch::self() const {
   return holder;
 }
 
-KeyCensus KeyWatch::census() const {
-  KeyCensus out{.holders = {self()}};
+KeyInventory KeyWatch::inventory() const {
+  KeyInventory out{.holders = {self()}};
   if (env_.now() < others_expire_)
     out.holders.insert(out.holders.end(), others_.begin(), others_.end());
-  out.need_weakest(held_.masters(), out.holders.front().node);
+  out.select_least_held_key(held_.masters(), out.holders.front().node);
   out.holders.front().needed = out.needed;
   return out;
 }
 
-Task<KeyCensus> KeyWatch::survey(std::optional<KeyHolder> newcomer) {
+Task<KeyInventory> KeyWatch::poll_key_holders(std::optional<KeyHolder> newcomer) {
   const NodeId own = root_.host().core().self().node;
-  KeyCensus out;
+  KeyInventory out;
   if (newcomer && newcomer->node != own) out.holders.push_back(*std::move(newcomer));
   for (const raft::Member& member : root_.host().core().configuration().members())
     if (member.node != own && out.find(member.node) == nullptr)
@@ -78,18 +78,18 @@ Task<KeyCensus> KeyWatch::survey(std::optional<KeyHolder> newcomer) {
   out.holders = co_await ask_key_holders(env_, client_, out.holders);
   const bool fresh = co_await held_.refresh();
   out.holders.insert(out.holders.begin(), fresh ? self() : server(own));
-  out.need_weakest(held_.masters(), own);
+  out.select_least_held_key(held_.masters(), own);
   co_return out;
 }
 
 // A request expires no later than the answers that were collected for it.
-Result<KeyCensus> KeyWatch::census_for(const std::string& request) {
+Result<KeyInventory> KeyWatch::inventory_for(const std::string& request) {
   const Instant now = env_.now();
   std::erase_if(requests_, [now](const auto& each) { return each.second.expires <= now; });
   const auto known = requests_.find(request);
-  if (known != requests_.end() && rounds_ended_ >= known->second.round) return census();
-  if (known == requests_.end() && requests_.size() < kKeyCensusRequestsMax) {
-    requests_[request] = {.round = rounds_begun_ + 1, .expires = now + kKeyCensusLasts};
+  if (known != requests_.end() && rounds_ended_ >= known->second.round) return inventory();
+  if (known == requests_.end() && requests_.size() < kKeyInventoryRequestsMax) {
+    requests_[request] = {.round = rounds_begun_ + 1, .expires = now + kKeyInventoryLifetime};
     wanted_.set();
   }
   return fail(Code::kUnavailable,
@@ -100,7 +100,7 @@ std::vector<raft::Member> KeyWatch::successors(MetadataGroup& group) const {
   if (!held_.lacks_needed() &&
       !MUTANT("M394", "a leader that holds the master key hands its group over"))
     return {};
-  KeyCensus known = census();
+  KeyInventory known = inventory();
   const raft::Core& core = group.host().core();
   std::vector<raft::Member> voters = core.configuration().voters;
   // A successor that lacks another key of the ring would hand the group back.
@@ -135,7 +135,7 @@ void KeyWatch::hand_over(MetadataGroup& group) {
 }
 
 Task<Result<rpc::Reply>> KeyWatch::answer(trust::Role caller, KeyCommand command) {
-  if (looks_after_keys(caller)) {
+  if (may_manage_keys(caller)) {
     if (command == KeyCommand::kRun) co_await held_.load();
     if (command != KeyCommand::kRun && !co_await held_.refresh())
       co_return fail(Code::kUnavailable, "the master key's file is still being read");
@@ -143,12 +143,12 @@ Task<Result<rpc::Reply>> KeyWatch::answer(trust::Role caller, KeyCommand command
   proto::MetadataStatusReply reply;
   reply.node = root_.host().core().self().node;
   reply.store = root_.host().core().self().store;
-  add_key_holder(census().holders.front(), caller, reply);
+  add_key_holder(inventory().holders.front(), caller, reply);
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
 void KeyWatch::describe(trust::Role caller, proto::MetadataStatusReply& reply) const {
-  const KeyCensus known = census();
+  const KeyInventory known = inventory();
   for (const KeyHolder& holder : known.holders) add_key_holder(holder, caller, reply);
 }
 

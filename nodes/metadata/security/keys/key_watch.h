@@ -25,12 +25,12 @@ class KeyWatch {
   Task<> run(LedGroups led);
 
   // The master keys of this server now, and of the others as reported in the last seconds.
-  KeyCensus census() const;
+  KeyInventory inventory() const;
   // Asks all members now, and the server that is about to join.
-  Task<KeyCensus> survey(std::optional<KeyHolder> newcomer = {});
+  Task<KeyInventory> poll_key_holders(std::optional<KeyHolder> newcomer = {});
   // For callers that cannot wait: a poll of the servers that began after the first call with this
   // `request`. kUnavailable until there is such a poll.
-  Result<KeyCensus> census_for(const std::string& request);
+  Result<KeyInventory> inventory_for(const std::string& request);
   // Whether this server lacks the key, and will hand the group to a server that holds it.
   bool expects_successor(MetadataGroup& group);
 

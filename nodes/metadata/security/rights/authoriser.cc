@@ -7,7 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/trash_origin.h"
 #include "core/namespace/rules/cluster/preconditions.h"
-#include "nodes/metadata/security/issuer.h"
+#include "nodes/metadata/security/capability_issuer.h"
 
 namespace dogfs::nodes::rights {
 namespace {
@@ -39,7 +39,7 @@ void unmask_part(std::string& path) {
 }
 
 // Nobody can withdraw a grant in a tree snapshot, so an object keeps only its owner there.
-void drop_old_grants(const metadata::Tables& tables, Subject& subject) {
+void drop_old_grants(const metadata::Tables& tables, S3Resource& subject) {
   if (tables.store().shown_snapshot() == nullptr) return;
   for (metadata::Label& label : subject.attributes.labels)
     if (label.kind == metadata::LabelKind::kXattr && label.name == metadata::kAclLabel)
@@ -48,7 +48,7 @@ void drop_old_grants(const metadata::Tables& tables, Subject& subject) {
 
 }  // namespace
 
-Result<Subject> Authoriser::place(std::string_view path) {
+Result<S3Resource> Authoriser::place(std::string_view path) {
   TRY(names, metadata::parse_path(path));
   if (names.empty()) return no_key(path);
   std::string counted(path);
@@ -74,7 +74,8 @@ Result<Subject> Authoriser::place(std::string_view path) {
     return fail(Code::kDenied,
                 "bucket {} was removed or renamed, so only administrators read its snapshots",
                 shown(name));
-  return Subject{.path = std::string(path), .bucket = std::move(bucket), .key = std::move(counted)};
+  return S3Resource{
+      .path = std::string(path), .bucket = std::move(bucket), .key = std::move(counted)};
 }
 
 // In a tree snapshot the bucket's current settings apply. Returns null if the bucket is gone.
@@ -100,7 +101,7 @@ BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
              std::make_shared<const Bucket>(read_bucket(std::string(name), std::move(found)));
 }
 
-Result<Subject> Authoriser::file(std::string_view path) {
+Result<S3Resource> Authoriser::file(std::string_view path) {
   if (path.rfind('/') == 0) return no_key(path);
   TRY(subject, place(path));
   if (const auto plain = metadata::plain_key_of(subject.key)) {
@@ -115,7 +116,7 @@ Result<Subject> Authoriser::file(std::string_view path) {
 }
 
 // A directory is the object of its prefix, and belongs to the bucket's owner.
-Result<Subject> Authoriser::directory(std::string_view path) {
+Result<S3Resource> Authoriser::directory(std::string_view path) {
   TRY(subject, place(path));
   if (subject.key.rfind('/') == 0) {
     subject.key.clear();
@@ -141,8 +142,8 @@ bool Authoriser::names_file(std::string_view path, metadata::FileHandle handle) 
          (entry->file() == handle || tables().file(entry->file())->identity({}) == handle);
 }
 
-Result<Subject> Authoriser::opened_file(metadata::FileHandle handle,
-                                        const metadata::Opening& opening) {
+Result<S3Resource> Authoriser::opened_file(metadata::FileHandle handle,
+                                           const metadata::Opening& opening) {
   if (opening.path.empty() || !handle.file)
     return fail(Code::kDenied, "{} has not opened file {}; name the file by its path",
                 user().caller.name, handle.file);
@@ -173,7 +174,7 @@ std::optional<metadata::DentryRow> Authoriser::look(std::string_view path, bool 
   return entry_at(tables(), path);
 }
 
-void Authoriser::look_up(Subject& subject) {
+void Authoriser::look_up(S3Resource& subject) {
   if (subject.object != AccessQuestion::Object::kNotLookedUp) return;
   subject.object = AccessQuestion::Object::kMissing;
   const auto entry = look(subject.path);
@@ -186,11 +187,11 @@ std::unexpected<Error> Authoriser::refusal(std::string_view action, std::string_
               shown(path), action);
 }
 
-Result<void> Authoriser::require(std::string_view action, Subject& subject) {
+Result<void> Authoriser::require(std::string_view action, S3Resource& subject) {
   return require(action, subject, facts_);
 }
 
-AccessQuestion Authoriser::question_about(std::string_view action, const Subject& subject,
+AccessQuestion Authoriser::question_about(std::string_view action, const S3Resource& subject,
                                           const AccessFacts& facts) const {
   return {.caller = user().caller,
           .facts = facts,
@@ -204,14 +205,14 @@ AccessQuestion Authoriser::question_about(std::string_view action, const Subject
           .now = now()};
 }
 
-bool Authoriser::allows_if_present(std::string_view action, const Subject& file) const {
+bool Authoriser::allows_if_present(std::string_view action, const S3Resource& file) const {
   if (file.object != AccessQuestion::Object::kNotLookedUp) return false;
   AccessQuestion question = question_about(action, file, facts_);
   question.assumes_object = true;
   return user().verdicts.decide(question, file.bucket) == AccessVerdict::Outcome::kAllowed;
 }
 
-Result<void> Authoriser::require(std::string_view action, Subject& subject,
+Result<void> Authoriser::require(std::string_view action, S3Resource& subject,
                                  const AccessFacts& facts) {
   using enum AccessVerdict::Outcome;
   AccessQuestion question = question_about(action, subject, facts);
@@ -238,7 +239,8 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject,
   return refusal(effective_action(question), subject.path);
 }
 
-Result<void> Authoriser::require_own(std::string_view action, std::string_view bucket) const {
+Result<void> Authoriser::require_by_user_policy(std::string_view action,
+                                                std::string_view bucket) const {
   const AccessQuestion question{.caller = user().caller,
                                 .facts = facts_,
                                 .action = action,
@@ -260,12 +262,12 @@ bool Authoriser::lists(const BucketPointer& bucket, std::string prefix) const {
   return user().verdicts.decide(question, bucket) == AccessVerdict::Outcome::kAllowed;
 }
 
-Result<void> Authoriser::require_listing(const Subject& directory) const {
+Result<void> Authoriser::require_listing(const S3Resource& directory) const {
   if (lists(directory.bucket, directory.key)) return {};
   return refusal("s3:ListBucket", directory.path);
 }
 
-bool Authoriser::may_see(const Subject& file) const {
+bool Authoriser::may_see(const S3Resource& file) const {
   return lists(file.bucket, file.key.substr(0, file.key.rfind('/') + 1)) ||
          lists(file.bucket, file.key);
 }

@@ -22,7 +22,7 @@ inline constexpr std::string_view kTrashDirectory = "/.trash";
 using BucketCache = std::map<InodeId, BucketPointer>;
 
 // A path as S3 names it.
-struct Subject {
+struct S3Resource {
   std::string path;
   BucketPointer bucket;
   std::string key;  // for a directory, its prefix, which is empty for the bucket
@@ -65,27 +65,27 @@ class Authoriser {
 
   // An entry of the trash stands for the key that it had. kInvalid: the path is malformed;
   // kNotFound: there is no such bucket; kDenied: no key has this path.
-  Result<Subject> file(std::string_view path);
-  Result<Subject> directory(std::string_view path);
+  Result<S3Resource> file(std::string_view path);
+  Result<S3Resource> directory(std::string_view path);
   // The file that a request names by its handle. kNotFound, too, if the user has not opened it.
-  Result<Subject> opened_file(metadata::FileHandle handle, const metadata::Opening& opening);
+  Result<S3Resource> opened_file(metadata::FileHandle handle, const metadata::Opening& opening);
   bool names_file(std::string_view path, metadata::FileHandle handle) const;
   metadata::Opening opening_of(metadata::FileHandle handle, std::string path) const;
 
   // The entry at a path. The lookup becomes a precondition.
   std::optional<metadata::DentryRow> look(std::string_view path, bool tree = false);
-  void look_up(Subject& subject);
+  void look_up(S3Resource& subject);
 
   // kDenied; kNotFound for a missing file, if the user may learn that.
-  Result<void> require(std::string_view action, Subject& subject);
-  Result<void> require(std::string_view action, Subject& subject, const AccessFacts& facts);
+  Result<void> require(std::string_view action, S3Resource& subject);
+  Result<void> require(std::string_view action, S3Resource& subject, const AccessFacts& facts);
   // True if the action is allowed should the file exist; false is inconclusive. Does no lookup.
-  bool allows_if_present(std::string_view action, const Subject& file) const;
+  bool allows_if_present(std::string_view action, const S3Resource& file) const;
   // For actions that only the user's own policies decide, without a bucket's settings.
-  Result<void> require_own(std::string_view action, std::string_view bucket) const;
-  Result<void> require_listing(const Subject& directory) const;
+  Result<void> require_by_user_policy(std::string_view action, std::string_view bucket) const;
+  Result<void> require_listing(const S3Resource& directory) const;
   // Whether some listing that the user may ask for shows the key.
-  bool may_see(const Subject& file) const;
+  bool may_see(const S3Resource& file) const;
 
   // The ACL label that S3 gives the user's new objects; "": none.
   std::string acl_of_new_object(const Bucket& bucket) const;
@@ -93,9 +93,9 @@ class Authoriser {
 
  private:
   // Finds the bucket. `key` gets the path to authorise: for a trash entry, its original path.
-  Result<Subject> place(std::string_view path);
+  Result<S3Resource> place(std::string_view path);
   BucketPointer bucket_at(InodeId directory, std::string_view name);
-  AccessQuestion question_about(std::string_view action, const Subject& subject,
+  AccessQuestion question_about(std::string_view action, const S3Resource& subject,
                                 const AccessFacts& facts) const;
   bool lists(const BucketPointer& bucket, std::string prefix) const;
   std::unexpected<Error> refusal(std::string_view action, std::string_view path) const;

@@ -20,7 +20,7 @@ bool has_tags(const metadata::Labels& labels) {
   return std::ranges::count(labels, metadata::LabelKind::kTag, &metadata::Label::kind) > 0;
 }
 
-bool keeps_versions(const Subject& subject) {
+bool keeps_versions(const S3Resource& subject) {
   return subject.bucket->versioning != metadata::Versioning::kNever;
 }
 
@@ -44,8 +44,8 @@ Result<void> check_no_settings(const Authoriser& authoriser, InodeId directory,
 
 // Authorises the removal of each key below a directory, and passes each key to `also`, parents
 // first. So an error names only entries that the user may list.
-using KeyVisitor = std::function<Result<void>(Subject&, EntryKind)>;
-Result<void> require_deletions(Authoriser& authoriser, const Subject& top, InodeId id,
+using KeyVisitor = std::function<Result<void>(S3Resource&, EntryKind)>;
+Result<void> require_deletions(Authoriser& authoriser, const S3Resource& top, InodeId id,
                                const KeyVisitor& also) {
   const metadata::Tables& tables = authoriser.tables();
   TRY_VOID(authoriser.require_listing(top));
@@ -93,18 +93,20 @@ Result<void> check_move_target(Authoriser& authoriser, const metadata::Rename& o
   if (!there) return {};
   if (operation.no_replace || there->kind == EntryKind::kFile)
     return fail(Code::kExists, "{} is there already", shown(to));
-  if (!looks_empty(authoriser.tables(), there->id))
-    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty", shown(to));
+  if (!lists_as_empty(authoriser.tables(), there->id))
+    return fail(Code::kPrecondition, ErrorReason::kNotEmpty, "the directory {} is not empty",
+                shown(to));
   return check_no_settings(authoriser, there->id, to);
 }
 
 }  // namespace
 
-Result<void> require_creation(Authoriser& authoriser, Subject& target, const Creation& creation) {
+Result<void> require_creation(Authoriser& authoriser, S3Resource& target,
+                              const CreateObjectAccess& creation) {
   AccessFacts facts = authoriser.facts();
   facts.add("s3:ObjectCreationOperation", "true").add_labels(creation.labels, authoriser.now());
   if (creation.if_absent) facts.add("s3:if-none-match", "*");
-  if (const Subject* source = creation.source)
+  if (const S3Resource* source = creation.source)
     facts.add("s3:x-amz-copy-source", fmt::format("{}/{}", source->bucket->name, source->key));
   for (const char* header : {"x-amz-storage-class", "x-amz-website-redirect-location"})
     if (auto value = find_label(creation.labels, metadata::LabelKind::kHeader, header))
@@ -118,12 +120,12 @@ Result<void> require_creation(Authoriser& authoriser, Subject& target, const Cre
     return fail(Code::kDenied, "the bucket of {} blocks files with a customer key (SSE-C)",
                 shown(target.path));
   if (!has_tags(creation.labels)) return {};
-  Subject made = target;
+  S3Resource made = target;
   made.object = AccessQuestion::Object::kNew;
   return authoriser.require("s3:PutObjectTagging", made, facts);
 }
 
-Result<void> require_copy(Authoriser& authoriser, Subject& source, Subject& target,
+Result<void> require_copy(Authoriser& authoriser, S3Resource& source, S3Resource& target,
                           bool if_absent) {
   authoriser.look_up(source);
   if (!MUTANT("M228", "a copy needs no right to read its source"))
@@ -148,7 +150,8 @@ Result<void> clear_directory_removal(Authoriser& authoriser, const metadata::Rem
     return fail(Code::kDenied,
                 "the bucket {} keeps versions; delete each version through S3, and then the bucket",
                 shown(operation.path));
-  return require_deletions(authoriser, top, id, [](Subject&, EntryKind) { return Result<void>(); });
+  return require_deletions(authoriser, top, id,
+                           [](S3Resource&, EntryKind) { return Result<void>(); });
 }
 
 Result<void> clear_directory_move(Authoriser& authoriser, const metadata::Rename& operation) {
@@ -167,8 +170,8 @@ Result<void> clear_directory_move(Authoriser& authoriser, const metadata::Rename
   const bool leaves_bucket = from.bucket->name != to.bucket->name;
   const std::string acl = authoriser.acl_of_new_object(*to.bucket);
   bool changes_owners = false;
-  TRY_VOID(
-      require_deletions(authoriser, from, id, [&](Subject& source, EntryKind kind) -> Result<void> {
+  TRY_VOID(require_deletions(
+      authoriser, from, id, [&](S3Resource& source, EntryKind kind) -> Result<void> {
         const std::string path = operation.to + source.path.substr(operation.from.size());
         TRY(target, kind == EntryKind::kFile ? authoriser.file(path) : authoriser.directory(path));
         if (kind == EntryKind::kDirectory) return require_creation(authoriser, target, {{}});

@@ -7,15 +7,17 @@
 namespace dogfs::nodes::rights {
 
 // A request to create an object with these labels, as PutObject or CopyObject would.
-struct Creation {
+struct CreateObjectAccess {
   const metadata::Labels& labels;
   bool if_absent = false;
-  const Subject* source = nullptr;  // the source of a copy or move, whose encryption is kept
-  bool customer_key = false;        // a put with a customer key (SSE-C)
+  const S3Resource* source = nullptr;  // the source of a copy or move, whose encryption is kept
+  bool customer_key = false;           // a put with a customer key (SSE-C)
 };
-Result<void> require_creation(Authoriser& authoriser, Subject& target, const Creation& creation);
+Result<void> require_creation(Authoriser& authoriser, S3Resource& target,
+                              const CreateObjectAccess& creation);
 // Requires the rights to copy `source` to `target`, with its tags.
-Result<void> require_copy(Authoriser& authoriser, Subject& source, Subject& target, bool if_absent);
+Result<void> require_copy(Authoriser& authoriser, S3Resource& source, S3Resource& target,
+                          bool if_absent);
 
 Result<void> clear_directory_removal(Authoriser& authoriser, const metadata::Remove& operation);
 Result<void> clear_directory_move(Authoriser& authoriser, const metadata::Rename& operation);

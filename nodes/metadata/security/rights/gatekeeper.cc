@@ -15,7 +15,7 @@ namespace {
 using trust::Principal;
 using trust::Role;
 
-std::unexpected<Error> not_for(const Principal& principal, std::string_view request) {
+std::unexpected<Error> role_denied_error(const Principal& principal, std::string_view request) {
   return fail(Code::kDenied, "{} may not send {}{}", principal.to_string(), request,
               principal.role == Role::kUser ? "; ask an administrator" : "");
 }
@@ -49,7 +49,7 @@ metadata::QueryResponse answer_chunk_server(const metadata::Tables& tables,
   const auto* locate = std::get_if<metadata::LocateQuery>(&query);
   if (locate == nullptr) return answer();
   if (!locate->path.empty() && !in_packs(tables, locate->path))
-    return not_for(principal, "the path of a file");
+    return role_denied_error(principal, "the path of a file");
   TRY(whole, answer());
   auto& location = std::get<metadata::FileLocation>(whole);
   std::erase_if(location.blocks, [](const auto& block) { return !block.open_end(); });
@@ -128,18 +128,18 @@ Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,
                          .as_root = asker.root},
                         peer.address.host, clearance);
   if (asker.root && !MUTANT("M512", "every user may share a mount"))
-    TRY_VOID(authoriser.require_own("admin:SharedMount", ""));
+    TRY_VOID(authoriser.require_by_user_policy("admin:SharedMount", ""));
   return authoriser;
 }
 
-Result<void> Gatekeeper::name_asker(const Principal& principal,
-                                    std::optional<metadata::Asker>& asker) {
+Result<void> Gatekeeper::set_posix_caller(const Principal& principal,
+                                          std::optional<metadata::Asker>& asker) {
   // A shared mount need not know whose key it has.
   const bool as_root = asker && asker->root;
   if (as_root && asker->user.empty()) asker.reset();
   if (kOperators.has(principal.role)) return {};
   if (asker && (principal.role != Role::kUser || asker->user != principal.name))
-    return not_for(principal, "a request in the name of another user");
+    return role_denied_error(principal, "a request in the name of another user");
   if (principal.role != Role::kUser) return {};
   asker = users_.find(*principal.key)->asker;
   asker->root = as_root;
@@ -188,8 +188,8 @@ Result<void> Gatekeeper::clear_session(const Principal& principal, metadata::Com
                         MUTANT("M234", "any role may run any operation");
   if (!has_role ||
       (principal.role == Role::kChunk && !is_upkeep(state_.tables(), principal, command.operation)))
-    return not_for(principal, metadata::operation_name(command.operation));
-  TRY_VOID(name_asker(principal, command.asker));
+    return role_denied_error(principal, metadata::operation_name(command.operation));
+  TRY_VOID(set_posix_caller(principal, command.asker));
   const bool lenient = env_.trust()->state().mode != trust::Mode::kRequire;
   command.clearance = {.holder = holder_of(principal),
                        .adopts = lenient || kOperators.has(principal.role)};
@@ -213,8 +213,8 @@ metadata::QueryResponse Gatekeeper::answer(const metadata::StateMachine& view,
   const Principal& principal = peer.principal;
   if (principal.role == Role::kUnchecked) return answer();
   if (!roles_of(question.query).has(principal.role))
-    return not_for(principal, metadata::query_name(question.query));
-  TRY_VOID(name_asker(principal, question.asker));
+    return role_denied_error(principal, metadata::query_name(question.query));
+  TRY_VOID(set_posix_caller(principal, question.asker));
   if (principal.role == Role::kChunk)
     return answer_chunk_server(state_.tables(), principal, question.query, answer);
   if (principal.role != Role::kUser) return answer();

@@ -51,7 +51,8 @@ class Gatekeeper {
   bool was_answered(const metadata::Command& command) const;
   Result<Authoriser> authoriser_of(const metadata::StateMachine& view, const rpc::Peer& peer,
                                    metadata::Clearance* clearance, const metadata::Asker& asker);
-  Result<void> name_asker(const trust::Principal& principal, std::optional<metadata::Asker>& asker);
+  Result<void> set_posix_caller(const trust::Principal& principal,
+                                std::optional<metadata::Asker>& asker);
 
   Env& env_;
   const metadata::StateMachine& state_;

@@ -22,10 +22,10 @@ using metadata::shown;
 // Labels that users may not set, because the cluster and its gateways rely on them.
 bool is_closed_label(const Label& label) {
   return (label.kind == LabelKind::kXattr && label.name.starts_with("s3.")) ||
-         speaks_of_content(label);
+         describes_content(label);
 }
 
-std::unexpected<Error> closed_label(std::string_view name) {
+std::unexpected<Error> protected_label_error(std::string_view name) {
   return fail(Code::kDenied, "the label {} belongs to S3; set ACLs, locks and policies through S3",
               shown(name));
 }
@@ -34,7 +34,7 @@ std::unexpected<Error> closed_label(std::string_view name) {
 // owner nor its ACL, so they are dropped. A lock is refused, since the writer relies on it.
 Result<void> make_users_own(const Authoriser& authoriser, metadata::InodeAttributes& attributes) {
   const auto lock = std::ranges::find_if(attributes.labels, metadata::is_lock_label);
-  if (lock != attributes.labels.end()) return closed_label(lock->name);
+  if (lock != attributes.labels.end()) return protected_label_error(lock->name);
   if (!MUTANT("M229", "users write the labels of S3"))
     std::erase_if(attributes.labels, is_closed_label);
   if (authoriser.as_root()) return {};
@@ -60,7 +60,7 @@ Result<void> clear_new_file(Authoriser& authoriser, const std::string& path,
 }
 
 // Requires the rights to get and put the object, which the same change would need through S3.
-Result<void> require_rewrite(Authoriser& authoriser, Subject& file) {
+Result<void> require_rewrite(Authoriser& authoriser, S3Resource& file) {
   TRY_VOID(authoriser.require("s3:GetObject", file));
   return require_creation(authoriser, file, {{}});
 }
@@ -82,7 +82,7 @@ Result<void> require_read(Authoriser& authoriser, const metadata::InodeName& nam
 Result<void> clear_new_bucket(Authoriser& authoriser, const std::string& home,
                               const std::string& path) {
   const std::string name = home.substr(1);
-  TRY_VOID(authoriser.require_own("s3:CreateBucket", name));
+  TRY_VOID(authoriser.require_by_user_policy("s3:CreateBucket", name));
   if (!is_new_bucket_name(name))
     return fail(Code::kInvalid,
                 "{} cannot be a bucket; use 3 to 63 lower-case letters, digits, hyphens and dots",
@@ -98,7 +98,7 @@ Result<void> clear_new_bucket(Authoriser& authoriser, const std::string& home,
     return fail(Code::kDenied, "{} is not the path of a key in a bucket", shown(path));
   const std::string prefix = path.substr(home.size() + 1) + '/';
   for (size_t end = prefix.find('/'); end != std::string::npos; end = prefix.find('/', end + 1)) {
-    Subject directory{.path = path, .bucket = bucket, .key = prefix.substr(0, end + 1)};
+    S3Resource directory{.path = path, .bucket = bucket, .key = prefix.substr(0, end + 1)};
     directory.found({});
     TRY_VOID(require_creation(authoriser, directory, {{}}));
   }
@@ -251,7 +251,7 @@ Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
   bool others = operation.modified || operation.accessed;
   for (const metadata::LabelChange& change : operation.labels) {
     if (is_closed_label({change.kind, change.name, {}}) && !MUTANT("M229"))
-      return closed_label(change.name);
+      return protected_label_error(change.name);
     (change.kind == LabelKind::kTag ? tags : others) = true;
   }
   const bool modes = operation.owner || operation.group || operation.mode ||
@@ -278,7 +278,7 @@ Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
 }
 
 Result<void> clear(Authoriser& authoriser, metadata::SetQuota&) {
-  return authoriser.require_own("admin:SetQuota", "");
+  return authoriser.require_by_user_policy("admin:SetQuota", "");
 }
 
 Result<void> clear(Authoriser& authoriser, metadata::HoldFile& operation) {
@@ -330,7 +330,7 @@ Result<void> clear(Authoriser& authoriser, metadata::WriteInode& operation) {
   const auto& label = change.label;
   if (label &&
       (label->kind != LabelKind::kXattr || is_closed_label({label->kind, label->name, {}})))
-    return closed_label(label->name);
+    return protected_label_error(label->name);
   TRY_VOID(require_write(authoriser, name));
   if (operation.bytes && operation.bytes->copied)
     TRY_VOID(require_read(authoriser, operation.bytes->copied->source));

@@ -52,7 +52,7 @@ Error rights_are_pending() {
   return {Code::kUnavailable,
           "the rights of this access key are being changed, and a metadata group waits for the "
           "outcome; try again, or see: dogfs status",
-          Reason::kRightsPending};
+          ErrorReason::kRightsPending};
 }
 
 }  // namespace dogfs::nodes::rights

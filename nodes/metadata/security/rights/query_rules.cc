@@ -83,7 +83,7 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::StatQuery& query
 QueryResponse answer_to(Authoriser& authoriser, const metadata::UseQuery& query,
                         const Answerer& answer) {
   if (query.path == "/") {
-    TRY_VOID(authoriser.require_own("s3:ListAllMyBuckets", ""));
+    TRY_VOID(authoriser.require_by_user_policy("s3:ListAllMyBuckets", ""));
     return answer();
   }
   TRY_VOID(require_sight(authoriser, query.path));
@@ -100,7 +100,7 @@ bool shows_entry(Authoriser& authoriser, const std::string& path,
   if (path.rfind('/') == 0) {
     const auto bucket = authoriser.directory(path);
     return bucket && (bucket->bucket->owner == authoriser.user().caller.id ||
-                      authoriser.require_own("s3:ListBucket", entry.name) ||
+                      authoriser.require_by_user_policy("s3:ListBucket", entry.name) ||
                       authoriser.require_listing(*bucket));
   }
   const bool removed =
@@ -132,7 +132,7 @@ std::string skip_others_trash(const Authoriser& authoriser, std::string after) {
 QueryResponse answer_to(Authoriser& authoriser, metadata::ListQuery query, const Answerer&) {
   const bool root = query.path == "/";
   const bool trash = query.path == kTrashDirectory;
-  if (root) TRY_VOID(authoriser.require_own("s3:ListAllMyBuckets", ""));
+  if (root) TRY_VOID(authoriser.require_by_user_policy("s3:ListAllMyBuckets", ""));
   if (!root && !trash && !MUTANT("M232")) {
     TRY(directory, authoriser.directory(query.path));
     TRY_VOID(authoriser.require_listing(directory));
@@ -153,7 +153,8 @@ QueryResponse answer_to(Authoriser& authoriser, metadata::ListQuery query, const
 }
 
 // A reader that gets all bytes with the answer never asks by handle, and needs no ticket.
-bool ends_the_read(const metadata::LocateQuery& query, const metadata::FileLocation& location) {
+bool answer_has_all_bytes(const metadata::LocateQuery& query,
+                          const metadata::FileLocation& location) {
   return !query.path.empty() && query.reading == metadata::Reading::kPlain &&
          location.content.size() == location.length && location.contents == 0 &&
          location.blocks.empty() && !location.in_pieces && !location.plain_length;
@@ -171,7 +172,7 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& que
   if (!found && assumes_file) TRY_VOID(authoriser.require("s3:GetObject", file));
   if (!found) return found;
   auto& location = std::get<metadata::FileLocation>(*found);
-  if (!ends_the_read(query, location))
+  if (!answer_has_all_bytes(query, location))
     location.opening = authoriser.opening_of(location.file, std::move(file.path));
   return found;
 }
@@ -183,7 +184,7 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::InodeQuery& quer
   const bool by_handle = query.path.empty() && !query.inode.is_directory();
   std::string path = query.path.empty() ? query.inode.opening.path : query.path;
   if (!query.path.empty()) TRY_VOID(require_sight(authoriser, path));
-  std::optional<Subject> file;
+  std::optional<S3Resource> file;
   if (by_handle) {
     TRY(opened, authoriser.opened_file(query.inode.file, query.inode.opening));
     if (!authoriser.may_see(opened)) TRY_VOID(authoriser.require("s3:GetObject", opened));

@@ -97,7 +97,7 @@ Result<void> Enrolment::pin(trust::State& state, const crypto::Key& shown, const
   revoke_removed(state);
   if (request.token().empty() && key != shown) return trust::renew(state, shown, key);
   const auto role = static_cast<trust::Role>(std::min<uint32_t>(request.role(), UINT8_MAX));
-  trust::Enrolment asked{
+  trust::EnrolmentRequest asked{
       .key = key,
       .role = role,
       .node = NodeId(request.node()),
@@ -173,7 +173,7 @@ Task<Result<rpc::Reply>> Enrolment::fetch(rpc::Call call) {
   co_return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }
 
-Task<Result<void>> Enrolment::keep_in_order() {
+Task<Result<void>> Enrolment::maintain_enrolments() {
   if (!removed_with_keys(book_.state()).empty())
     CO_TRY_VOID(co_await book_.change([&](trust::State& next) {
       revoke_removed(next);
@@ -206,7 +206,7 @@ Task<> Enrolment::run() {
                   [&](const auto& known) { return !state.tokens.contains(known.first); });
     for (const auto& [digest, token] : state.tokens) known_tokens_.try_emplace(digest, env_.now());
     if (!group_.leading()) continue;
-    if (const auto kept = co_await keep_in_order(); !kept)
+    if (const auto kept = co_await maintain_enrolments(); !kept)
       env_.log().debug("trust: {}", kept.error());
   }
 }

@@ -7,7 +7,7 @@
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::proto {
 class EnrolRequest;
@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 
 class Enrolment {
  public:
-  Enrolment(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustBook& book,
+  Enrolment(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustStore& book,
             Duration capability_period)
       : env_(env), group_(group), peers_(peers), book_(book), period_(capability_period) {}
 
@@ -41,12 +41,12 @@ class Enrolment {
   void revoke_removed(trust::State& state) const;
   Duration overdue(const crypto::Key& digest, const trust::Token& token);
   bool is_forgotten(const crypto::Key& digest, const trust::Token& token);
-  Task<Result<void>> keep_in_order();
+  Task<Result<void>> maintain_enrolments();
 
   Env& env_;
   MetadataGroup& group_;
   const RaftPeers& peers_;
-  TrustBook& book_;
+  TrustStore& book_;
   const Duration period_;
   std::map<NodeId, uint64_t> stamps_;  // the stamp of the state that each server has saved
   std::map<crypto::Key, Instant> known_tokens_;  // when this server first saw each token

@@ -4,7 +4,7 @@
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::nodes {
 
@@ -13,7 +13,7 @@ struct HttpsServiceParts {
   Env& env;
   MetadataGroup& group;
   const RaftPeers& peers;
-  TrustBook& book;
+  TrustStore& book;
 };
 void register_https_service(rpc::Server& server, const HttpsServiceParts& parts);
 

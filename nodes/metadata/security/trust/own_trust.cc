@@ -7,7 +7,7 @@
 namespace dogfs::nodes {
 namespace {
 
-Task<> beside_connections(Nursery& children, MetadataCalls& metadata, Task<> work) {
+Task<> run_with_connections(Nursery& children, MetadataCalls& metadata, Task<> work) {
   children.spawn(metadata.run());
   co_await std::move(work);
 }
@@ -16,7 +16,7 @@ Task<> beside_connections(Nursery& children, MetadataCalls& metadata, Task<> wor
 
 OwnTrust::OwnTrust(Env& env, TrustOptions options)
     : env_(env),
-      foundation_(options.foundation),
+      bootstrap_secrets_(options.foundation),
       server_(env, trust::Role::kMetadata, std::move(options),
               [&env] { return std::vector<TrustFile::Directory>{{&env, ""}}; }) {}
 
@@ -24,7 +24,7 @@ Task<> OwnTrust::with_calls(rpc::Identity identity, std::vector<Address> servers
   rpc::Client client(env_, std::move(identity));
   MetadataCalls metadata(env_, client, {.servers = std::move(servers)});
   co_await nursery(env_, [&](Nursery& children) {
-    return beside_connections(children, metadata, work(metadata));
+    return run_with_connections(children, metadata, work(metadata));
   });
 }
 
@@ -34,7 +34,7 @@ Task<> OwnTrust::join(MetadataCalls& metadata, ServerTrust::Self self, Result<vo
 
 Task<Result<void>> OwnTrust::establish(ServerTrust::Self self, std::vector<Address> others) {
   CO_TRY_VOID(co_await server_.load());
-  if (foundation_) CO_TRY_VOID(co_await server_.found(*foundation_, self));
+  if (bootstrap_secrets_) CO_TRY_VOID(co_await server_.self_certify(*bootstrap_secrets_, self));
   // A server that has a certificate may be needed for a quorum; run() uses its token.
   if (!server_.is_to_join() || !env_.trust()->credentials().chain.empty()) co_return Result<void>();
   others = server_.with_token_servers(std::move(others));

@@ -25,7 +25,7 @@ class OwnTrust {
   Task<> join(MetadataCalls& metadata, ServerTrust::Self self, Result<void>& joined);
 
   Env& env_;
-  const std::optional<trust::Foundation> foundation_;
+  const std::optional<trust::BootstrapSecrets> bootstrap_secrets_;
   ServerTrust server_;
 };
 

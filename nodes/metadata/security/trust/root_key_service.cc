@@ -21,7 +21,7 @@ bool may_bring_root_key(const trust::State& state, const crypto::Key& caller) {
     return root->second.role == trust::Role::kAdmin;
   const auto server = state.servers.find(caller);
   return server != state.servers.end() && server->second.role == trust::Role::kMetadata &&
-         server->second.standing == trust::Standing::kConfirmed;
+         server->second.standing == trust::KeyStatus::kConfirmed;
 }
 
 Error root_key_overtaken() {
@@ -100,7 +100,7 @@ std::vector<Address> RootKeyService::cut_off_gateways() const {
 }
 
 // Gateways that share a fault stay in service: they still list, and serve inline files.
-void RootKeyService::advise_cut_off(proto::RootKeyReply& reply) const {
+void RootKeyService::advise_on_unreachable_gateways(proto::RootKeyReply& reply) const {
   if (env_.now() - listens_since_ < waits::kGatewaySilence) return;
   reply.set_withdraw(gateways_.size() == 1 || cut_off_gateways().size() < gateways_.size());
 }
@@ -142,7 +142,7 @@ Task<Result<rpc::Reply>> RootKeyService::answer(rpc::Call call) {
   if (!reply.refused()) {
     listen(call.peer, request);
     report(!request.has_announce(), reply);
-    if (request.announce().cut_off()) advise_cut_off(reply);
+    if (request.announce().cut_off()) advise_on_unreachable_gateways(reply);
   }
   co_return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }

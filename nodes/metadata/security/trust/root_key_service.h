@@ -9,7 +9,7 @@
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
-#include "nodes/metadata/security/trust/trust_book.h"
+#include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::proto {
 class RootKeyRequest;
@@ -20,7 +20,7 @@ namespace dogfs::nodes {
 
 class RootKeyService {
  public:
-  RootKeyService(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustBook& book)
+  RootKeyService(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustStore& book)
       : env_(env), group_(group), peers_(peers), book_(book) {}
 
   void register_with(rpc::Server& server);
@@ -38,13 +38,13 @@ class RootKeyService {
   Result<void> decide(const trust::Principal& caller, const proto::RootKeyRequest& request,
                       trust::State& state) const;
   void listen(const rpc::Peer& peer, const proto::RootKeyRequest& request);
-  void advise_cut_off(proto::RootKeyReply& reply) const;
+  void advise_on_unreachable_gateways(proto::RootKeyReply& reply) const;
   void report(bool with_gateways, proto::RootKeyReply& reply) const;
 
   Env& env_;
   MetadataGroup& group_;
   const RaftPeers& peers_;
-  TrustBook& book_;
+  TrustStore& book_;
   std::map<Address, Announcement> gateways_;
   Term term_;  // the term for which listens_since_ was set
   Instant listens_since_;

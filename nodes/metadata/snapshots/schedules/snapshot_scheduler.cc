@@ -109,7 +109,7 @@ Task<> SnapshotScheduler::delete_surplus() {
     const ScheduledSeries& series = by_path[schedule.name];
     if (!series.dates.empty() && series.dates.back() > *trusted) may_have_surplus_ = true;
     const metadata::KeepRules rules = *metadata::parse_keep_rules(schedule.keep);
-    for (const size_t index : metadata::unkept(rules, series.dates, *trusted)) {
+    for (const size_t index : metadata::expired_indexes(rules, series.dates, *trusted)) {
       if (!co_await taker_.remove(series.numbers[index])) may_have_surplus_ = true;
       if (!in_term() || outdated_) co_return;  // the schedule may keep more snapshots by now
     }

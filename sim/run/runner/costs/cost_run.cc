@@ -10,7 +10,7 @@
 #include "sim/run/runner/costs/cost_meter.h"
 #include "sim/run/runner/costs/everyday_work.h"
 #include "sim/run/runner/costs/mount_work.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/mounts/kernel.h"
 
 namespace dogfs::sim {
@@ -20,7 +20,7 @@ constexpr uint64_t kCostSeed = 1;
 constexpr Duration kUntilClusterForms = 5s;
 constexpr Duration kUntilGroupsSettle = 300s;
 // Time for leaders to spread out, and for groups that have split to drop their moved rows.
-constexpr Duration kCalmAfterSplit = 15s;
+constexpr Duration kSettleAfterSplit = 15s;
 // Time for the packs of earlier operations to be sealed and converted.
 constexpr Duration kUntilPacksRest = 45s;
 constexpr uint32_t kRestsUntilGoneMax = 100;
@@ -37,7 +37,7 @@ ClusterShape cost_cluster(const CostShape& costs) {
 // Keeps the periodic scans of all blocks out of the run.
 Cluster::Tuning cost_tuning(CostMeter& meter) {
   return {.metadata = [&meter](nodes::MetadataNodeOptions& options) {
-    options.repair.survey_every = options.report_every = std::chrono::hours(1);
+    options.repair.scan_every = options.report_every = std::chrono::hours(1);
     options.rows_read = meter.rows_read();
   }};
 }
@@ -60,7 +60,7 @@ class CostRun {
   Result<CountedCosts> run() {
     stage_.cluster().start();
     stage_.world().run_for(kUntilClusterForms);
-    if (stage_.perform("counts costs", [this](Desk desk) { return work(desk); }))
+    if (stage_.perform("counts costs", [this](OperatorClients desk) { return work(desk); }))
       return std::move(counted_);
     return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
   }
@@ -71,8 +71,8 @@ class CostRun {
     WorkCounts counts;
   };
 
-  Task<> work(Desk desk) {
-    const Workbench bench{desk.env, desk.client, shape_.scale};
+  Task<> work(OperatorClients desk) {
+    const CostContext bench{desk.env, desk.client, shape_.scale};
     if (const auto ready = co_await set_up(desk, bench); !ready) {
       stage_.violations().add(Oracle::kLiveness, "the cluster was not filled and split: {}",
                               ready.error());
@@ -83,7 +83,7 @@ class CostRun {
   }
 
   // Runs last, since the first mount changes which data the cluster keeps.
-  Task<> measure_mount(Workbench bench) {
+  Task<> measure_mount(CostContext bench) {
     auto served = co_await fill_for_mount(bench);
     co_await bench.env.sleep(kUntilPacksRest);
     for (const bool caches : {true, false}) {
@@ -91,7 +91,7 @@ class CostRun {
       posix::Kernel kernel(
           bench.env, bench.client,
           {.path = kCostMountPath, .trash = false, .keep_for = caches ? 600s : 0s});
-      const Workbench mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
+      const CostContext mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
       if (served) served = co_await kernel.serve([&] { return measure_all(mounted, operations); });
       if (served) continue;
       for (const EverydayOperation& operation : operations())
@@ -99,14 +99,14 @@ class CostRun {
     }
   }
 
-  Task<> measure_all(Workbench bench, decltype(&mount_operations) operations) {
+  Task<> measure_all(CostContext bench, decltype(&mount_operations) operations) {
     for (const EverydayOperation& operation : operations()) {
       auto costs = co_await measure(bench, operation);
       counted_.emplace(operation.name, std::move(costs));
     }
   }
 
-  Task<Result<void>> set_up(Desk desk, Workbench bench) {
+  Task<Result<void>> set_up(OperatorClients desk, CostContext bench) {
     CO_TRY_VOID(co_await fill_before_split(bench));
     if (shape_.groups > 1) {
       nodes::GroupsChange change;
@@ -115,12 +115,12 @@ class CostRun {
       CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
       CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilGroupsSettle,
                                                   nodes::groups_are_settled));
-      co_await desk.env.sleep(kCalmAfterSplit);
+      co_await desk.env.sleep(kSettleAfterSplit);
     }
     co_return co_await fill_after_split(bench);
   }
 
-  Task<Result<Costs>> measure(Workbench bench, EverydayOperation operation) {
+  Task<Result<Costs>> measure(CostContext bench, EverydayOperation operation) {
     Repetition numbers{.times = operation.times, .at_once = operation.at_once};
     if (operation.prepare != nullptr)
       CO_TRY_VOID(co_await repeat(bench, operation.prepare, {.times = 2 * operation.times}));
@@ -137,8 +137,9 @@ class CostRun {
     Costs total{};
     const Mark begun = mark(bench.env);
     CO_TRY_VOID(co_await repeat(bench, operation.run, numbers));
-    co_await add_until_rest(bench.env, begun, total);
-    if (operation.removes_files > 0) CO_TRY_VOID(co_await add_until_gone(bench, files_left, total));
+    co_await count_until_idle(bench.env, begun, total);
+    if (operation.removes_files > 0)
+      CO_TRY_VOID(co_await count_until_deleted(bench, files_left, total));
     for (double& cost : total) cost = std::ceil(10 * std::max(cost, 0.0) / operation.times) / 10;
     co_return total;
   }
@@ -156,7 +157,7 @@ class CostRun {
   }
 
   // Whole seconds are counted, so that they hold the same share of periodic work as an idle second.
-  Task<> add_until_rest(Env& env, Mark begun, Costs& total) {
+  Task<> count_until_idle(Env& env, Mark begun, Costs& total) {
     co_await env.sleep(1s - (env.now() - begun.when) % 1s);
     for (uint64_t seen = begun.counts.entries; seen != meter_.counts().entries;) {
       seen = meter_.counts().entries;
@@ -169,11 +170,11 @@ class CostRun {
   }
 
   // The status requests that poll for completion are not counted.
-  Task<Result<void>> add_until_gone(Workbench bench, uint64_t files_left, Costs& total) {
+  Task<Result<void>> count_until_deleted(CostContext bench, uint64_t files_left, Costs& total) {
     for (uint32_t rests = 0; rests < kRestsUntilGoneMax; ++rests) {
       CO_TRY(status, co_await bench.client.cluster_status());
       if (status.counters.files <= files_left) co_return Result<void>();
-      co_await add_until_rest(bench.env, mark(bench.env), total);
+      co_await count_until_idle(bench.env, mark(bench.env), total);
     }
     co_return fail(Code::kDeadline, "the removed files are not gone after {} idle seconds",
                    kRestsUntilGoneMax);
@@ -184,7 +185,7 @@ class CostRun {
   const CostShape shape_;
   CostMeter meter_;
   const RunOptions options_{};  // must outlive `stage_`
-  DrillStage stage_;
+  DrillFixture stage_;
   Costs idle_{};  // the costs of one idle second
   CountedCosts counted_;
 };

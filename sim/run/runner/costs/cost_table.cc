@@ -100,8 +100,8 @@ std::vector<RequestRow> request_ceilings() {
   return table;
 }
 
-std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings,
-                                  const CostNames& names) {
+std::vector<std::string> counts_above_ceilings(const Costs& counts, const Costs& ceilings,
+                                               const CostNames& names) {
   std::vector<std::string> found;
   for (size_t i = 0; i < counts.size(); ++i)
     if (counts[i] > ceilings[i])

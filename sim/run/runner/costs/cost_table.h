@@ -49,7 +49,7 @@ std::string request_line(const RequestRow& row);
 std::vector<RequestRow> request_ceilings();
 
 // Returns text like "entries 6 > 0" for each count above its ceiling.
-std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings,
-                                  const CostNames& names = kCostNames);
+std::vector<std::string> counts_above_ceilings(const Costs& counts, const Costs& ceilings,
+                                               const CostNames& names = kCostNames);
 
 }  // namespace dogfs::sim

@@ -56,11 +56,11 @@ Result<void> expect_count(uint64_t found, uint64_t expected) {
   return fail(Code::kCorrupt, "the answer counts {}, not {}", found, expected);
 }
 
-WorkDone store(Workbench bench, std::string bucket, std::string name) {
+WorkDone store(CostContext bench, std::string bucket, std::string name) {
   return done(put_object(bench.client, {.name = {{std::move(bucket)}, std::move(name)}}));
 }
 
-WorkDone put_file(Workbench bench, std::string path, size_t size, bool pack) {
+WorkDone put_file(CostContext bench, std::string path, size_t size, bool pack) {
   nodes::MemorySource source(std::string(size, 'x'));
   CO_TRY_VOID(co_await bench.client.put(std::move(path), source, {.pack = pack, .size = size}));
   co_return Result<void>();
@@ -68,26 +68,30 @@ WorkDone put_file(Workbench bench, std::string path, size_t size, bool pack) {
 
 // --- The buckets ---
 
-WorkDone fill_folder_key(Workbench bench, std::string bucket, uint32_t number) {
+WorkDone fill_folder_key(CostContext bench, std::string bucket, uint32_t number) {
   if (number < kFolderKeys) return store(bench, std::move(bucket), "eleven/" + key(number));
   number -= kFolderKeys;
   return store(bench, std::move(bucket), in_folder(number / kKeysPerFolder, key(number)));
 }
-uint32_t keys_in_folders(Workbench bench) {
+uint32_t keys_in_folders(CostContext bench) {
   return kFolderKeys + kKeysPerFolder * kFolders * bench.scale;
 }
-uint32_t folders(Workbench bench) { return 1 + kFolders * bench.scale; }
+uint32_t folders(CostContext bench) { return 1 + kFolders * bench.scale; }
 
-WorkDone fill_older(Workbench bench, uint32_t i) { return fill_folder_key(bench, "older", i); }
-WorkDone fill_folders(Workbench bench, uint32_t i) { return fill_folder_key(bench, "folders", i); }
-WorkDone fill_flat(Workbench bench, uint32_t i) { return store(bench, "flat", key(i)); }
-WorkDone fill_versions(Workbench bench, uint32_t i) { return store(bench, "versions", key(i / 2)); }
-WorkDone fill_quota(Workbench bench, uint32_t i) { return store(bench, "quota", key(i)); }
-WorkDone fill_tree(Workbench bench, uint32_t i) {
+WorkDone fill_older(CostContext bench, uint32_t i) { return fill_folder_key(bench, "older", i); }
+WorkDone fill_folders(CostContext bench, uint32_t i) {
+  return fill_folder_key(bench, "folders", i);
+}
+WorkDone fill_flat(CostContext bench, uint32_t i) { return store(bench, "flat", key(i)); }
+WorkDone fill_versions(CostContext bench, uint32_t i) {
+  return store(bench, "versions", key(i / 2));
+}
+WorkDone fill_quota(CostContext bench, uint32_t i) { return store(bench, "quota", key(i)); }
+WorkDone fill_tree(CostContext bench, uint32_t i) {
   return store(bench, "tree", in_folder(i / kTreeFilesPerFolder, key(i)));
 }
 
-WorkDone fill(Workbench bench, metadata::CreateBucket bucket, EverydayOperation::Run run,
+WorkDone fill(CostContext bench, metadata::CreateBucket bucket, EverydayOperation::Run run,
               uint32_t keys) {
   CO_TRY_VOID(co_await change_object(bench.client, std::move(bucket)));
   co_return co_await repeat(bench, run, {.times = keys, .at_once = kFillAtOnce});
@@ -95,63 +99,63 @@ WorkDone fill(Workbench bench, metadata::CreateBucket bucket, EverydayOperation:
 
 // --- Listings and sums ---
 
-WorkDone page(Workbench bench, metadata::ObjectsQuery query, uint32_t entries) {
+WorkDone page(CostContext bench, metadata::ObjectsQuery query, uint32_t entries) {
   query.range.limit = kPageEntries;
   CO_TRY(listed, co_await bench.client.ask_objects<metadata::KeyListing>(std::move(query)));
   co_return expect_count(listed.objects.size() + listed.prefixes.size(),
                          std::min(entries, kPageEntries));
 }
-WorkDone list(Workbench bench, std::string path, uint32_t entries) {
+WorkDone list(CostContext bench, std::string path, uint32_t entries) {
   CO_TRY(listed, co_await bench.client.list(std::move(path), "", kPageEntries));
   co_return expect_count(listed.listing.entries.size(), std::min(entries, kPageEntries));
 }
-WorkDone sum(Workbench bench, std::string path) {
+WorkDone sum(CostContext bench, std::string path) {
   CO_TRY(found, co_await bench.client.use(std::move(path)));
   co_return expect_count(found.use.use.entries, keys_in_folders(bench) + folders(bench));
 }
 
-WorkDone flat_page(Workbench bench, uint32_t) {
+WorkDone flat_page(CostContext bench, uint32_t) {
   return page(bench, {{"flat"}, {}}, kFlatKeys * bench.scale);
 }
-WorkDone flat_page_delimiter(Workbench bench, uint32_t) {
+WorkDone flat_page_delimiter(CostContext bench, uint32_t) {
   return page(bench, {{"flat"}, {.delimiter = "/"}}, kFlatKeys * bench.scale);
 }
-WorkDone page_in_folders(Workbench bench, uint32_t) {
+WorkDone page_in_folders(CostContext bench, uint32_t) {
   return page(bench, {{"folders"}, {}}, keys_in_folders(bench));
 }
-WorkDone page_of_folders(Workbench bench, uint32_t) {
+WorkDone page_of_folders(CostContext bench, uint32_t) {
   return page(bench, {{"folders"}, {.delimiter = "/"}}, folders(bench));
 }
-WorkDone page_of_versions(Workbench bench, uint32_t) {
+WorkDone page_of_versions(CostContext bench, uint32_t) {
   return page(bench, {.bucket = {"versions"}, .versions = true}, 2 * kVersionedKeys * bench.scale);
 }
-WorkDone one_folder(Workbench bench, uint32_t) {
+WorkDone one_folder(CostContext bench, uint32_t) {
   return page(bench, {{"folders"}, {.prefix = "eleven/", .delimiter = "/"}}, kFolderKeys);
 }
-WorkDone older_page_of_folders(Workbench bench, uint32_t) {
+WorkDone older_page_of_folders(CostContext bench, uint32_t) {
   return page(bench, {{"older"}, {.delimiter = "/"}}, folders(bench));
 }
-WorkDone older_one_folder(Workbench bench, uint32_t) {
+WorkDone older_one_folder(CostContext bench, uint32_t) {
   return page(bench, {{"older"}, {.prefix = "eleven/", .delimiter = "/"}}, kFolderKeys);
 }
-WorkDone ls(Workbench bench, uint32_t) { return list(bench, "/flat", kFlatKeys * bench.scale); }
-WorkDone ls_folder(Workbench bench, uint32_t) {
+WorkDone ls(CostContext bench, uint32_t) { return list(bench, "/flat", kFlatKeys * bench.scale); }
+WorkDone ls_folder(CostContext bench, uint32_t) {
   return list(bench, "/folders/eleven", kFolderKeys);
 }
-WorkDone du(Workbench bench, uint32_t) { return sum(bench, "/folders"); }
-WorkDone older_du(Workbench bench, uint32_t) { return sum(bench, "/older"); }
+WorkDone du(CostContext bench, uint32_t) { return sum(bench, "/folders"); }
+WorkDone older_du(CostContext bench, uint32_t) { return sum(bench, "/older"); }
 
 // --- Reads of one key ---
 
-WorkDone stat_file(Workbench bench, uint32_t i) {
+WorkDone stat_file(CostContext bench, uint32_t i) {
   return done(bench.client.stat("/flat/" + key(i % kFlatKeys)));
 }
-WorkDone get_file(Workbench bench, uint32_t i) {
+WorkDone get_file(CostContext bench, uint32_t i) {
   nodes::MemorySink sink;
   CO_TRY_VOID(co_await bench.client.get("/flat/" + key(i % kFlatKeys), sink, {}));
   co_return Result<void>();
 }
-WorkDone get_object(Workbench bench, metadata::ObjectName name, metadata::WantedBytes wanted) {
+WorkDone get_object(CostContext bench, metadata::ObjectName name, metadata::WantedBytes wanted) {
   const metadata::ObjectQuery query{.name = std::move(name), .locate = wanted};
   CO_TRY(found, co_await bench.client.ask_objects<metadata::ObjectFound>(query));
   if (!found.object) co_return fail(Code::kNotFound, "{} was not found", query.name.key);
@@ -164,43 +168,43 @@ WorkDone get_object(Workbench bench, metadata::ObjectName name, metadata::Wanted
                                          .location = std::move(found.location)}));
   co_return expect_count(got.bytes, wanted.length);
 }
-WorkDone versioned_get(Workbench bench, uint32_t i) {
+WorkDone versioned_get(CostContext bench, uint32_t i) {
   return get_object(bench, {{"versions"}, key(i % kVersionedKeys)}, {});
 }
-WorkDone multipart_range(Workbench bench, uint32_t i) {
+WorkDone multipart_range(CostContext bench, uint32_t i) {
   return get_object(bench, {{"flat"}, numbered("joined", i)},
                     {.offset = kPartBytes - kRangeBytes / 2, .length = kRangeBytes});
 }
 
 // --- Writes ---
 
-WorkDone put(Workbench bench, uint32_t i) {
+WorkDone put(CostContext bench, uint32_t i) {
   return put_file(bench, numbered("/flat/put", i), 0, false);
 }
 std::string put_in_folder_path(uint32_t folder, std::string_view stem, uint32_t i) {
   return "/folders/" + in_folder(folder % kFolders, numbered(stem, i));
 }
-WorkDone put_in_folder(Workbench bench, uint32_t i) {
+WorkDone put_in_folder(CostContext bench, uint32_t i) {
   return put_file(bench, put_in_folder_path(i, "put", i), 0, false);
 }
-WorkDone older_put(Workbench bench, uint32_t i) {
+WorkDone older_put(CostContext bench, uint32_t i) {
   return store(bench, "older", in_folder(i % kFolders, numbered("put", i)));
 }
-WorkDone put_with_blocks(Workbench bench, uint32_t i) {
+WorkDone put_with_blocks(CostContext bench, uint32_t i) {
   return put_file(bench, numbered("/flat/blocks", i), kPackedBytes, false);
 }
-WorkDone packed_put(Workbench bench, uint32_t i) {
+WorkDone packed_put(CostContext bench, uint32_t i) {
   return put_file(bench, numbered("/flat/packed", i), kPackedBytes, true);
 }
-WorkDone versioned_put(Workbench bench, uint32_t i) {
+WorkDone versioned_put(CostContext bench, uint32_t i) {
   return store(bench, "versions", key(i % kVersionedKeys));
 }
-WorkDone quota_put(Workbench bench, uint32_t i) {
+WorkDone quota_put(CostContext bench, uint32_t i) {
   const metadata::ObjectWrite write{.name = {{"quota"}, numbered("put", i)}};
   return done(put_object(bench.client, write, std::string(100, 'x')));
 }
 
-WorkDone multipart_upload(Workbench bench, uint32_t i) {
+WorkDone multipart_upload(CostContext bench, uint32_t i) {
   const metadata::ObjectName name{{"flat"}, numbered("joined", i)};
   CO_TRY(begun, co_await change_object(bench.client, metadata::BeginMultipart{name, {}, i}));
   metadata::CompleteMultipart completion{.to = {.name = name, .upload = begun.version},
@@ -216,48 +220,48 @@ WorkDone multipart_upload(Workbench bench, uint32_t i) {
   co_return co_await done(change_object(bench.client, std::move(completion)));
 }
 
-WorkDone rename_in_folder(Workbench bench, uint32_t i) {
+WorkDone rename_in_folder(CostContext bench, uint32_t i) {
   return done(bench.client.rename(
       metadata::Rename{put_in_folder_path(i, "put", i), put_in_folder_path(i, "renamed", i)}));
 }
-WorkDone rename_between_folders(Workbench bench, uint32_t i) {
+WorkDone rename_between_folders(CostContext bench, uint32_t i) {
   return done(bench.client.rename(metadata::Rename{put_in_folder_path(i, "renamed", i),
                                                    put_in_folder_path(i + 1, "moved", i)}));
 }
 
-WorkDone erase(Workbench bench, std::string name) {
+WorkDone erase(CostContext bench, std::string name) {
   return done(
       change_object(bench.client, metadata::DeleteObject{.name = {{"flat"}, std::move(name)}}));
 }
-WorkDone delete_key(Workbench bench, uint32_t i) { return erase(bench, numbered("put", i)); }
-WorkDone put_beside_trash(Workbench bench, uint32_t i) {
+WorkDone delete_key(CostContext bench, uint32_t i) { return erase(bench, numbered("put", i)); }
+WorkDone put_beside_trash(CostContext bench, uint32_t i) {
   if (i == 0) CO_TRY_VOID(co_await bench.client.set_trash(kTrashSeconds));
   co_return co_await put(bench, i);
 }
-WorkDone remove_tree(Workbench bench, uint32_t) {
+WorkDone remove_tree(CostContext bench, uint32_t) {
   return done(bench.client.remove("/tree", true, true));
 }
-WorkDone create_bucket(Workbench bench, uint32_t i) {
+WorkDone create_bucket(CostContext bench, uint32_t i) {
   return done(change_object(bench.client, metadata::CreateBucket{numbered("new", i), {}}));
 }
 
 // --- Tree snapshots. The cluster is idle, so they get the numbers from 1 on. ---
 
-WorkDone create_snapshot(Workbench bench, uint32_t i) {
+WorkDone create_snapshot(CostContext bench, uint32_t i) {
   return done(nodes::create_tree_snapshot(bench.client, {"/", numbered("snapshot", i)}));
 }
 
 template <EverydayOperation::Run kRead>
-WorkDone at_snapshot(Workbench bench, uint32_t i) {
+WorkDone at_snapshot(CostContext bench, uint32_t i) {
   const auto past = bench.client.at_snapshot(1);
   co_return co_await kRead({bench.env, *past, bench.scale}, i);
 }
 
-WorkDone overwrite(Workbench bench, uint32_t i) {
+WorkDone overwrite(CostContext bench, uint32_t i) {
   return put_file(bench, "/flat/" + key(i), 0, false);
 }
 
-WorkDone delete_snapshot(Workbench bench, uint32_t i) {
+WorkDone delete_snapshot(CostContext bench, uint32_t i) {
   return done(nodes::delete_tree_snapshot(bench.client, i + 1));
 }
 
@@ -302,7 +306,7 @@ constexpr EverydayOperation kOperations[] = {
     {"packed-put", packed_put, kWrites, kWriterCount},
 };
 
-Task<> repeat_in_turn(Workbench bench, EverydayOperation::Run run, Repetition& left,
+Task<> repeat_in_turn(CostContext bench, EverydayOperation::Run run, Repetition& left,
                       Result<void>& outcome) {
   while (outcome && left.times > 0) {
     --left.times;
@@ -315,12 +319,12 @@ Task<> repeat_in_turn(Workbench bench, EverydayOperation::Run run, Repetition& l
 
 std::span<const EverydayOperation> everyday_operations() { return everyday::kOperations; }
 
-Task<Result<void>> fill_before_split(Workbench bench) {
+Task<Result<void>> fill_before_split(CostContext bench) {
   return everyday::fill(bench, {"older", {}}, everyday::fill_older,
                         everyday::keys_in_folders(bench));
 }
 
-Task<Result<void>> fill_after_split(Workbench bench) {
+Task<Result<void>> fill_after_split(CostContext bench) {
   namespace e = everyday;
   const uint32_t scale = bench.scale;
   CO_TRY_VOID(co_await e::fill(bench, {"flat", {}}, e::fill_flat, e::kFlatKeys * scale));
@@ -333,7 +337,7 @@ Task<Result<void>> fill_after_split(Workbench bench) {
   co_return Result<void>();
 }
 
-Task<Result<void>> repeat(Workbench bench, EverydayOperation::Run run, Repetition numbers) {
+Task<Result<void>> repeat(CostContext bench, EverydayOperation::Run run, Repetition numbers) {
   Result<void> outcome;
   co_await nursery(bench.env, [&](Nursery& workers) {
     for (uint32_t i = 0; i < numbers.at_once; ++i)

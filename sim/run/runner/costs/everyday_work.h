@@ -17,7 +17,7 @@ class Kernel;
 }
 struct WorkCounts;
 
-struct Workbench {
+struct CostContext {
   Env& env;
   nodes::Client& client;
   uint32_t scale;  // the multiple of the base data set
@@ -28,7 +28,7 @@ struct Workbench {
 
 struct EverydayOperation {
   // Runs the operation once. Each call gets a different `number`.
-  using Run = Task<Result<void>> (*)(Workbench, uint32_t number);
+  using Run = Task<Result<void>> (*)(CostContext, uint32_t number);
 
   std::string_view name;
   Run run;
@@ -43,8 +43,8 @@ struct EverydayOperation {
 // Returns the operations in their required order: some use the files of earlier operations.
 std::span<const EverydayOperation> everyday_operations();
 
-Task<Result<void>> fill_before_split(Workbench bench);
-Task<Result<void>> fill_after_split(Workbench bench);
+Task<Result<void>> fill_before_split(CostContext bench);
+Task<Result<void>> fill_after_split(CostContext bench);
 
 struct Repetition {
   uint32_t first = 0;
@@ -52,6 +52,6 @@ struct Repetition {
   uint32_t at_once = 1;
 };
 // Calls `run` for each number of the repetition. Stops at the first error.
-Task<Result<void>> repeat(Workbench bench, EverydayOperation::Run run, Repetition numbers);
+Task<Result<void>> repeat(CostContext bench, EverydayOperation::Run run, Repetition numbers);
 
 }  // namespace dogfs::sim

@@ -14,8 +14,8 @@ namespace {
 
 using posix::Descriptor;
 using posix::Kernel;
-using Called = posix::SystemCall<>;
-using Succeeded = mount::Outcome<>;
+using CallResult = posix::SystemCall<>;
+using Succeeded = mount::ErrnoResult<>;
 
 constexpr uint32_t kCalls = 32;
 constexpr uint32_t kListedFiles = 10;  // in the base data set
@@ -39,7 +39,7 @@ posix::SystemCall<Descriptor> open(Kernel* kernel, std::string name, mount::Open
 }
 
 // As tar(1): create, write, set the time, the owner and the mode, and close.
-Called untar(Kernel* kernel, Workbench, uint32_t i) {
+CallResult untar(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(file, co_await open(kernel, numbered("file", i), {.writes = true, .exclusive = true}));
   CO_TRY_VOID(co_await kernel->write(file, 0, bytes_of(kUntarredBytes)));
   CO_TRY_VOID(co_await kernel->set_stat(file.node, {.modified = WallTime{1}}));
@@ -48,7 +48,7 @@ Called untar(Kernel* kernel, Workbench, uint32_t i) {
   co_return co_await kernel->close(file);
 }
 
-Called stat(Kernel* kernel, Workbench, uint32_t i) {
+CallResult stat(Kernel* kernel, CostContext, uint32_t i) {
   kernel->shrink();
   CO_TRY(node, co_await kernel->look_up(kernel->root(), numbered("file", i)));
   CO_TRY(found, co_await kernel->stat(node));
@@ -56,7 +56,7 @@ Called stat(Kernel* kernel, Workbench, uint32_t i) {
 }
 
 // A listing also returns the attributes, so later stat calls need no request.
-Called list_with_attributes(Kernel* kernel, Workbench bench, uint32_t) {
+CallResult list_with_attributes(Kernel* kernel, CostContext bench, uint32_t) {
   kernel->shrink();
   CO_TRY(directory, co_await kernel->look_up(kernel->root(), "listed"));
   CO_TRY(listed, co_await kernel->list(directory));
@@ -67,7 +67,7 @@ Called list_with_attributes(Kernel* kernel, Workbench bench, uint32_t) {
   co_return expect(listed.size() == size_t{kListedFiles} * bench.scale);
 }
 
-Called read_file(Kernel* kernel, Workbench, uint32_t i) {
+CallResult read_file(Kernel* kernel, CostContext, uint32_t i) {
   kernel->shrink();
   CO_TRY(file, co_await open(kernel, numbered("file", i), {.reads = true}));
   CO_TRY(bytes, co_await kernel->read(file, 0, 2 * kUntarredBytes));
@@ -76,7 +76,7 @@ Called read_file(Kernel* kernel, Workbench, uint32_t i) {
 }
 
 // The page goes to a chunk server by one append, or by two if the pack is full.
-Called sync_page(Kernel* kernel, Workbench bench, std::string name, uint64_t offset) {
+CallResult sync_page(Kernel* kernel, CostContext bench, std::string name, uint64_t offset) {
   CO_TRY(file, co_await open(kernel, std::move(name), kUpdates));
   const uint64_t sent = bench.counts->chunk_bytes;
   CO_TRY_VOID(co_await kernel->write(file, offset, bytes_of(kPageBytes)));
@@ -84,14 +84,14 @@ Called sync_page(Kernel* kernel, Workbench bench, std::string name, uint64_t off
   CO_TRY_VOID(expect(bench.counts->chunk_bytes - sent < 3 * kPageBytes));
   co_return co_await kernel->close(file);
 }
-Called sync_small_file(Kernel* kernel, Workbench bench, uint32_t i) {
+CallResult sync_small_file(Kernel* kernel, CostContext bench, uint32_t i) {
   return sync_page(kernel, bench, numbered("file", i), kPageBytes);
 }
-Called overwrite_large_file(Kernel* kernel, Workbench bench, uint32_t i) {
+CallResult overwrite_large_file(Kernel* kernel, CostContext bench, uint32_t i) {
   return sync_page(kernel, bench, "large", i * 7 % (kPieces * bench.scale) * kPieceEvery);
 }
 
-Called fill_large_file(Kernel* kernel, Workbench bench, uint32_t i) {
+CallResult fill_large_file(Kernel* kernel, CostContext bench, uint32_t i) {
   if (i > 0) co_return Succeeded();
   CO_TRY(file, co_await open(kernel, "large", kUpdates));
   for (uint32_t piece = 0; piece < kPieces * bench.scale; ++piece)
@@ -99,14 +99,14 @@ Called fill_large_file(Kernel* kernel, Workbench bench, uint32_t i) {
   co_return co_await kernel->close(file);
 }
 
-Called append(Kernel* kernel, Workbench, uint32_t i) {
+CallResult append(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(file, co_await open(kernel, numbered("file", i), {.writes = true, .appends = true}));
   CO_TRY_VOID(co_await kernel->write(file, 0, bytes_of(100)));
   co_return co_await kernel->close(file);
 }
 
 // The bytes neither go to a chunk server nor come from one. Idle connections carry a few pings.
-Called copy_range(Kernel* kernel, Workbench bench, uint32_t i) {
+CallResult copy_range(Kernel* kernel, CostContext bench, uint32_t i) {
   CO_TRY(from, co_await open(kernel, numbered("file", i), {.reads = true}));
   CO_TRY(to, co_await open(kernel, numbered("copy", i), {.writes = true, .exclusive = true}));
   const uint64_t sent = bench.counts->chunk_bytes;
@@ -117,66 +117,66 @@ Called copy_range(Kernel* kernel, Workbench bench, uint32_t i) {
                    bench.counts->chunk_bytes - sent < kUntarredBytes / 10);
 }
 
-Called truncate(Kernel* kernel, Workbench, uint32_t i) {
+CallResult truncate(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(node, co_await kernel->look_up(kernel->root(), numbered("file", i)));
   co_return co_await kernel->set_stat(node, {.length = kPageBytes});
 }
 
-Called change_mode(Kernel* kernel, Workbench, uint32_t i) {
+CallResult change_mode(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(node, co_await kernel->look_up(kernel->root(), numbered("file", i)));
   co_return co_await kernel->set_stat(node, {.mode = 0600});
 }
 
-Called change_xattr(Kernel* kernel, Workbench, uint32_t i) {
+CallResult change_xattr(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(node, co_await kernel->look_up(kernel->root(), numbered("file", i)));
   co_return co_await kernel->file_system().set_xattr(node->number, "user.note", "1", {});
 }
 
 // The cost includes taking and releasing the lease that the lock needs.
-Called lock_and_unlock(Kernel* kernel, Workbench, uint32_t i) {
+CallResult lock_and_unlock(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(file, co_await open(kernel, numbered("file", i), kUpdates));
   CO_TRY_VOID(co_await kernel->lock(file, {.type = metadata::LockType::kExclusive}, 0s));
   CO_TRY_VOID(co_await kernel->lock(file, {}, 0s));
   co_return co_await kernel->close(file);
 }
 
-Called add_directory(Kernel* kernel, Workbench, uint32_t i) {
+CallResult add_directory(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY_VOID(co_await kernel->make(kernel->root(), numbered("directory", i),
                                     {.is_directory = true, .mode = 0755}));
   co_return Succeeded();
 }
 
-Called make_symlink(Kernel* kernel, Workbench, uint32_t i) {
+CallResult make_symlink(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY_VOID(co_await kernel->make(kernel->root(), numbered("symlink", i),
                                     {.type = metadata::FileType::kSymlink, .target = "target"}));
   co_return Succeeded();
 }
 
-Called link(Kernel* kernel, Workbench, uint32_t i) {
+CallResult link(Kernel* kernel, CostContext, uint32_t i) {
   CO_TRY(node, co_await kernel->look_up(kernel->root(), numbered("file", i)));
   co_return co_await kernel->link(node, kernel->root(), numbered("link", i));
 }
 
-Called rename(Kernel* kernel, Workbench, uint32_t i) {
+CallResult rename(Kernel* kernel, CostContext, uint32_t i) {
   return kernel->rename(kernel->root(), numbered("copy", i), kernel->root(), numbered("moved", i),
                         false);
 }
 
-Called unlink(Kernel* kernel, Workbench, uint32_t i) {
+CallResult unlink(Kernel* kernel, CostContext, uint32_t i) {
   return kernel->remove(kernel->root(), numbered("moved", i), false);
 }
 
-Called remove_directory(Kernel* kernel, Workbench, uint32_t i) {
+CallResult remove_directory(Kernel* kernel, CostContext, uint32_t i) {
   return kernel->remove(kernel->root(), numbered("directory", i), true);
 }
 
-Called free_space(Kernel* kernel, Workbench, uint32_t) {
+CallResult free_space(Kernel* kernel, CostContext, uint32_t) {
   CO_TRY(space, co_await kernel->file_system().space(mount::kRootNode));
   co_return expect(space.free_bytes > 0);
 }
 
 // As git checks a file out: lstat, create, write, fstat and close.
-Called clone_file(Kernel* kernel, Workbench, uint32_t i) {
+CallResult clone_file(Kernel* kernel, CostContext, uint32_t i) {
   const std::string name = numbered("cloned", i);
   CO_TRY_VOID(expect(!co_await kernel->look_up(kernel->root(), name, 1)));
   CO_TRY(file, co_await open(kernel, name, {.writes = true, .exclusive = true}));
@@ -185,7 +185,7 @@ Called clone_file(Kernel* kernel, Workbench, uint32_t i) {
   co_return co_await kernel->close(file);
 }
 
-Called make_package(Kernel* kernel, std::string name, uint32_t modules) {
+CallResult make_package(Kernel* kernel, std::string name, uint32_t modules) {
   CO_TRY(directory, co_await kernel->make(kernel->root(), std::move(name),
                                           {.is_directory = true, .mode = 0755}));
   for (uint32_t i = 0; i < modules; ++i) {
@@ -196,12 +196,12 @@ Called make_package(Kernel* kernel, std::string name, uint32_t modules) {
   co_return Succeeded();
 }
 
-Called make_removed_tree(Kernel* kernel, Workbench, uint32_t i) {
+CallResult make_removed_tree(Kernel* kernel, CostContext, uint32_t i) {
   return make_package(kernel, numbered("removed", i), kRemovedFiles);
 }
 
 // As rm -r, which first looks whether the directory is empty.
-Called remove_recursively(Kernel* kernel, Workbench, uint32_t i) {
+CallResult remove_recursively(Kernel* kernel, CostContext, uint32_t i) {
   kernel->shrink();
   CO_TRY(directory, co_await kernel->look_up(kernel->root(), numbered("removed", i)));
   CO_TRY_VOID(co_await kernel->list(directory, 1));
@@ -213,13 +213,13 @@ Called remove_recursively(Kernel* kernel, Workbench, uint32_t i) {
   co_return co_await kernel->remove(kernel->root(), numbered("removed", i), true);
 }
 
-Called make_imported_package(Kernel* kernel, Workbench, uint32_t i) {
+CallResult make_imported_package(Kernel* kernel, CostContext, uint32_t i) {
   if (i > 0) co_return Succeeded();
   co_return co_await make_package(kernel, "package", kModules);
 }
 
 // As Python: it lists the package, and looks for another form of each module before it reads it.
-Called import_package(Kernel* kernel, Workbench, uint32_t) {
+CallResult import_package(Kernel* kernel, CostContext, uint32_t) {
   CO_TRY(directory, co_await kernel->look_up(kernel->root(), "package"));
   CO_TRY(listed, co_await kernel->list(directory));
   for (const auto& [name, found] : listed) {
@@ -233,13 +233,13 @@ Called import_package(Kernel* kernel, Workbench, uint32_t) {
   co_return expect(listed.size() == kModules);
 }
 
-Called import_later(Kernel* kernel, Workbench bench, uint32_t i) {
+CallResult import_later(Kernel* kernel, CostContext bench, uint32_t i) {
   co_await bench.env.sleep(kOpensKeptFor);
   co_return co_await import_package(kernel, bench, i);
 }
 
-template <Called (*kCall)(Kernel*, Workbench, uint32_t)>
-Task<Result<void>> on_mount(Workbench bench, uint32_t i) {
+template <CallResult (*kCall)(Kernel*, CostContext, uint32_t)>
+Task<Result<void>> on_mount(CostContext bench, uint32_t i) {
   const auto done = co_await kCall(bench.kernel, bench, i);
   if (done) co_return Result<void>();
   if (done.error() == EBADMSG) co_return fail(Code::kCorrupt, "a wrong answer, or too many bytes");
@@ -275,7 +275,7 @@ constexpr EverydayOperation kCachedOperations[] = {
     {"mount-import-later", on_mount<import_later>, 1},
 };
 
-Task<Result<void>> put_listed(Workbench bench, uint32_t i) {
+Task<Result<void>> put_listed(CostContext bench, uint32_t i) {
   CO_TRY_VOID(
       co_await put_object(bench.client, {.name = {{"mounted"}, numbered("work/listed/file", i)}}));
   co_return Result<void>();
@@ -287,7 +287,7 @@ Task<Result<void>> put_listed(Workbench bench, uint32_t i) {
 std::span<const EverydayOperation> mount_operations() { return mounted::kOperations; }
 std::span<const EverydayOperation> cached_mount_operations() { return mounted::kCachedOperations; }
 
-Task<Result<void>> fill_for_mount(Workbench bench) {
+Task<Result<void>> fill_for_mount(CostContext bench) {
   CO_TRY_VOID(co_await change_object(bench.client, metadata::CreateBucket{"mounted", {}}));
   co_return co_await repeat(bench, mounted::put_listed,
                             {.times = mounted::kListedFiles * bench.scale, .at_once = 100});

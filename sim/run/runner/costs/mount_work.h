@@ -8,12 +8,12 @@
 
 namespace dogfs::sim {
 
-// Like everyday_operations(). Needs Workbench::kernel, mounted on fill_for_mount()'s bucket.
+// Like everyday_operations(). Needs CostContext::kernel, mounted on fill_for_mount()'s bucket.
 std::span<const EverydayOperation> mount_operations();
 // Operations for a mount with MountOptions::keep_for. They run first, before any file is removed.
 std::span<const EverydayOperation> cached_mount_operations();
 
 inline constexpr const char* kCostMountPath = "/mounted/work";
-Task<Result<void>> fill_for_mount(Workbench bench);
+Task<Result<void>> fill_for_mount(CostContext bench);
 
 }  // namespace dogfs::sim

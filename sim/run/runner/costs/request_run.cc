@@ -14,7 +14,7 @@
 #include "nodes/metadata/metadata_node.h"
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/runner/costs/single_requests.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/objects/gateway_connection.h"
 #include "sim/run/workloads/objects/object_client.h"
 #include "sim/world/host.h"
@@ -45,16 +45,16 @@ ClusterShape request_cluster(bool as_user) {
   return shape;
 }
 
-Cluster::Tuning without_surveys() {
+Cluster::Tuning without_block_scans() {
   return {.metadata = [](nodes::MetadataNodeOptions& options) {
-    options.repair.survey_every = options.report_every = std::chrono::hours(1);
+    options.repair.scan_every = options.report_every = std::chrono::hours(1);
   }};
 }
 
 class RequestRun {
  public:
   explicit RequestRun(bool as_user)
-      : stage_(kRequestSeed, request_cluster(as_user), true, options_, without_surveys()) {
+      : stage_(kRequestSeed, request_cluster(as_user), true, options_, without_block_scans()) {
     for (const Host* host : stage_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
     for (Host* host : stage_.cluster().chunk()) {
       parts_[host->id()] = kChunkPart;
@@ -70,7 +70,8 @@ class RequestRun {
   Result<std::vector<RequestRow>> run() {
     stage_.cluster().start();
     stage_.world().run_for(kUntilServersRegister);
-    if (stage_.perform("counts the work of requests", [this](Desk desk) { return work(desk); }) &&
+    if (stage_.perform("counts the work of requests",
+                       [this](OperatorClients desk) { return work(desk); }) &&
         (stage_.cluster().shape().users || count_gateway()))
       return std::move(rows_);
     return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
@@ -89,12 +90,12 @@ class RequestRun {
     for (size_t i = 0; i < done.size(); ++i) work_[part->second][i] += done[i];
   }
 
-  Task<> work(Desk desk) {
+  Task<> work(OperatorClients desk) {
     if (const auto counted = co_await count_all(desk); !counted)
       stage_.violations().add(Oracle::kLiveness, "a request failed: {}", counted.error());
   }
 
-  Task<Result<void>> count_all(Desk desk) {
+  Task<Result<void>> count_all(OperatorClients desk) {
     SingleRequests requests(desk.client);
     const bool as_user = stage_.cluster().shape().users;
     CO_TRY_VOID(co_await (as_user ? requests.prepare_for_user() : requests.prepare()));
@@ -131,20 +132,21 @@ class RequestRun {
     host.set_main([this, address](Env& env) { return serve_gateway(env, address); });
     host.boot();
     stage_.world().run_for(kIdleFor);
-    return stage_.demand(Oracle::kLiveness, "counts the work of an S3 get",
-                         [&](Desk desk) { return count_s3_get(desk, address); });
+    return stage_.require_success(
+        Oracle::kLiveness, "counts the work of an S3 get",
+        [&](OperatorClients desk) { return count_s3_get(desk, address); });
   }
 
   Task<> serve_gateway(Env& env, Address address) {
     nodes::GatewayOptions options;
     options.listen = std::move(address);
     options.client = stage_.cluster().client_options();
-    options.s3.keys = {access_key_of(model::Who::kRoot)};
+    options.s3.keys = {access_key_of(model::Requester::kRoot)};
     nodes::Gateway gateway(env, std::move(options));
     (void)co_await gateway.run();
   }
 
-  Task<Result<void>> count_s3_get(Desk desk, Address gateway) {
+  Task<Result<void>> count_s3_get(OperatorClients desk, Address gateway) {
     const auto kinds = SingleRequests::kinds();
     auto kind = *std::ranges::find(kinds, "large-get", &SingleRequests::Kind::name);
     kind.name = "s3-large-get";
@@ -156,7 +158,7 @@ class RequestRun {
 
   static Task<Result<void>> s3_get(GatewayConnection& connection, uint64_t bytes) {
     CO_TRY(answer, co_await connection.ask({.path = "/bucket/large"},
-                                           access_key_of(model::Who::kRoot), 0s));
+                                           access_key_of(model::Requester::kRoot), 0s));
     if (answer.body.size() == bytes) co_return Result<void>();
     co_return fail(Code::kCorrupt, "status {} and {} of {} bytes", answer.status,
                    answer.body.size(), bytes);
@@ -187,7 +189,7 @@ class RequestRun {
   ThreadWork seen_ = thread_work;
   WorkByPart work_{};
   std::vector<RequestRow> rows_;
-  DrillStage stage_;
+  DrillFixture stage_;
 };
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include "nodes/metadata/metadata_node.h"
 #include "nodes/transport/session.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -55,31 +55,32 @@ class BacklogDrill {
   RunResult run() {
     stage_.cluster().start();
     stage_.world().run_for(5s);
-    if (stage_.await_whole() && step("stores files", [this](Desk desk) { return fill(desk); }))
-      go_through_phases();
+    if (stage_.await_whole() &&
+        step("stores files", [this](OperatorClients desk) { return fill(desk); }))
+      run_phases();
     return stage_.result();
   }
   const std::vector<BackgroundCosts::Phase>& phases() const { return phases_; }
 
  private:
-  using Work = std::function<Task<Result<void>>(Desk)>;
+  using Work = std::function<Task<Result<void>>(OperatorClients)>;
   using Goal = std::function<bool(const metadata::Counters&)>;
 
-  void go_through_phases() {
+  void run_phases() {
     Cluster& cluster = stage_.cluster();
     Host& absent = *cluster.chunk().back();
     const auto for_a = [](Duration time) {
-      return [time](Desk desk) { return watch(desk, time); };
+      return [time](OperatorClients desk) { return watch(desk, time); };
     };
     const auto until = [](const Goal& goal) {
-      return [goal](Desk desk) { return await(desk, goal); };
+      return [goal](OperatorClients desk) { return await(desk, goal); };
     };
     ++stage_.tally()["drill_backlogs"];
     phase("blocks-are-stored", 0, for_a(kBacklogWatched));
     absent.power_off();
     phase("server-dies", 5, for_a(20s));
     phase("server-stays-dead", 0, for_a(kBacklogWatched));
-    phase("tree-is-removed", 8, [this](Desk desk) { return remove(desk); });
+    phase("tree-is-removed", 8, [this](OperatorClients desk) { return remove(desk); });
     phase("garbage-waits", 0, for_a(kBacklogWatched));
     cluster.restart(*cluster.leader());
     phase("leader-changes", 0, for_a(kBacklogWatched));
@@ -95,7 +96,7 @@ class BacklogDrill {
 
   void phase(std::string_view name, uint64_t rows_per_block, const Work& work) {
     if (!stage_.violations().empty()) return;
-    TurnWatch& turns = stage_.cluster().turns();
+    RowBudgetWatch& turns = stage_.cluster().turns();
     const Instant begun = stage_.world().now();
     const uint64_t rows_before = turns.rows();
     turns.take_longest();
@@ -116,14 +117,15 @@ class BacklogDrill {
   }
 
   bool step(const std::string& what, const Work& work) {
-    return stage_.perform(what, [=, this](Desk desk) { return demand(work(desk), what); });
+    return stage_.perform(what,
+                          [=, this](OperatorClients desk) { return demand(work(desk), what); });
   }
   Task<> demand(Task<Result<void>> work, std::string what) {
     if (const auto done = co_await std::move(work); !done)
       stage_.violations().add(Oracle::kLiveness, "the operator {}: {}", what, done.error());
   }
 
-  Task<Result<void>> fill(Desk desk) const {
+  Task<Result<void>> fill(OperatorClients desk) const {
     if (shape_.groups > 1) {
       nodes::GroupsChange change;
       change.action = nodes::GroupsChange::Action::kSplit;
@@ -142,7 +144,7 @@ class BacklogDrill {
     co_return Result<void>();
   }
 
-  Task<Result<void>> remove(Desk desk) {
+  Task<Result<void>> remove(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.client.remove("/old", true, true));
     CO_TRY_VOID(co_await await(desk, [this](const metadata::Counters& now) {
       garbage_bytes_ = now.garbage_bytes;
@@ -152,7 +154,7 @@ class BacklogDrill {
     co_return Result<void>();
   }
 
-  static Task<Result<void>> watch(Desk desk, Duration time) {
+  static Task<Result<void>> watch(OperatorClients desk, Duration time) {
     for (const Instant end = desk.env.now() + time; desk.env.now() < end;) {
       co_await desk.client.metadata_status();
       co_await desk.env.sleep(1s);
@@ -160,7 +162,7 @@ class BacklogDrill {
     co_return Result<void>();
   }
 
-  static Task<Result<void>> await(Desk desk, Goal goal) {
+  static Task<Result<void>> await(OperatorClients desk, Goal goal) {
     for (const Instant end = desk.env.now() + kBacklogClearedWithin; desk.env.now() < end;) {
       const auto status = co_await desk.client.cluster_status();
       co_await desk.env.sleep(1s);
@@ -171,7 +173,7 @@ class BacklogDrill {
   }
 
   const BacklogShape shape_;
-  DrillStage stage_;
+  DrillFixture stage_;
   uint64_t garbage_bytes_ = 0;  // the total before any garbage was deleted
   std::vector<BackgroundCosts::Phase> phases_;
 };
@@ -181,7 +183,7 @@ class BacklogDrill {
 // A small row budget lets a small backlog stand for a large backlog.
 RunResult run_backlog_drill(uint64_t seed, const RunOptions& options) {
   Random random = Random(seed).fork("backlog drill");
-  const BacklogShape shape{.cluster = draw_drill_shape(random, false),
+  const BacklogShape shape{.cluster = generate_drill_shape(random, false),
                            .blocks = kBlocksOfHollowFile * random.between(5, 10),
                            .groups = static_cast<uint32_t>(random.between(1, 2)),
                            .rows_per_turn = 256};

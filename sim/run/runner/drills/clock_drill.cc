@@ -10,7 +10,7 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/gateway/gateway.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/run/workloads/objects/object_client.h"
 
@@ -36,7 +36,7 @@ class ClockDrill {
  public:
   ClockDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("clock drill")),
-        stage_(seed, draw_drill_shape(random_, secure), false, options),
+        stage_(seed, generate_drill_shape(random_, secure), false, options),
         gateway_(stage_.cluster().add_gateway()) {
     gateway_.set_main([this](Env& env) { return serve_gateway(env); });
   }
@@ -63,9 +63,10 @@ class ClockDrill {
   }
 
  private:
-  bool step(std::string_view what, Task<Result<void>> (ClockDrill::*work)(Desk)) {
-    return stage_.demand(Oracle::kTrustedTime, what,
-                         [work, this](Desk desk) { return (this->*work)(desk); });
+  bool step(std::string_view what, Task<Result<void>> (ClockDrill::*work)(OperatorClients)) {
+    return stage_.require_success(Oracle::kTrustedTime, what, [work, this](OperatorClients desk) {
+      return (this->*work)(desk);
+    });
   }
 
   int64_t true_seconds() {
@@ -76,7 +77,7 @@ class ClockDrill {
     nodes::GatewayOptions options;
     options.listen = stage_.cluster().gateway_address(gateway_.name());
     options.client = stage_.cluster().client_options();
-    options.s3.keys = {access_key_of(model::Who::kRoot)};
+    options.s3.keys = {access_key_of(model::Requester::kRoot)};
     options.lifecycle_day_seconds = 1;
     nodes::Gateway gateway(env, std::move(options));
     (void)co_await gateway.run();
@@ -94,7 +95,7 @@ class ClockDrill {
     return step("counts the files by right clocks", &ClockDrill::check_kept);
   }
 
-  Task<Result<void>> set_up(Desk desk) {
+  Task<Result<void>> set_up(OperatorClients desk) {
     if (random_.chance(1, 4)) {
       nodes::GroupsChange change;
       change.action = nodes::GroupsChange::Action::kSplit;
@@ -107,7 +108,8 @@ class ClockDrill {
     co_return Result<void>();
   }
 
-  static Task<Result<void>> put(Desk desk, std::string path, metadata::Labels labels = {}) {
+  static Task<Result<void>> put(OperatorClients desk, std::string path,
+                                metadata::Labels labels = {}) {
     nodes::MemorySource nothing{std::string()};
     nodes::PutOptions options;
     options.attributes.labels = std::move(labels);
@@ -115,7 +117,7 @@ class ClockDrill {
     co_return Result<void>();
   }
 
-  Task<Result<void>> write(Desk desk) {
+  Task<Result<void>> write(OperatorClients desk) {
     ++rounds_;
     CO_TRY_VOID(co_await put(desk, fmt::format("/dated/put-{}", rounds_)));
     CO_TRY_VOID(co_await desk.client.change_objects(
@@ -143,7 +145,7 @@ class ClockDrill {
     (void)co_await kernel.close(*file);
   }
 
-  static Task<Result<size_t>> count_expiring(Desk desk) {
+  static Task<Result<size_t>> count_expiring(OperatorClients desk) {
     CO_TRY(files, co_await desk.client.ask_objects<metadata::KeyListing>(
                       metadata::ObjectsQuery{{"dated"}, {}}));
     CO_TRY(begun, co_await desk.client.ask_objects<metadata::KeyListing>(
@@ -151,7 +153,7 @@ class ClockDrill {
     co_return files.objects.size() + begun.uploads.size();
   }
 
-  Task<Result<void>> check_kept(Desk desk) {
+  Task<Result<void>> check_kept(OperatorClients desk) {
     co_await desk.env.sleep(kSweptWithin);
     CO_TRY(time, co_await desk.client.cluster_time());  // backups are pruned by this time
     if (const int64_t ahead = time.trusted.seconds() - true_seconds(); ahead > 2)
@@ -169,14 +171,14 @@ class ClockDrill {
     co_return Result<void>();
   }
 
-  Task<Result<void>> check_expired(Desk desk) {
+  Task<Result<void>> check_expired(OperatorClients desk) {
     CO_TRY(left, co_await count_expiring(desk));
     if (left == 0) co_return Result<void>();
     co_return fail(Code::kExists, "{} of {} objects and uploads are overdue", left, 3 * rounds_);
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   Host& gateway_;
   Instant begun_;
   size_t rounds_ = 0;

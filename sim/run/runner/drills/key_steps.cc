@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kKeysSettleWithin = 40s;
 
 // Waits until some metadata server's trust state satisfies `holds`. Returns false on timeout.
-bool trust_comes_to(DrillStage& stage, const std::function<bool(const trust::Trust&)>& holds) {
+bool await_trust_state(DrillFixture& stage, const std::function<bool(const trust::Trust&)>& holds) {
   const Instant deadline = stage.world().now() + kKeysSettleWithin;
   for (; stage.world().now() < deadline; stage.world().run_for(100ms))
     for (Host* host : stage.cluster().metadata())
@@ -36,7 +36,7 @@ Task<> revoke_without_force(Env& env, Cluster& cluster, std::string server, bool
       env, [&](Nursery& children) { return ask_to_revoke(children, admin, server, refused); });
 }
 
-bool readmit_revoked(DrillStage& stage, Host& server) {
+bool readmit_revoked(DrillFixture& stage, Host& server) {
   stage.cluster().keyring().expose(server.name());
   const auto is_back = [&](const trust::Trust& held) {
     const trust::ServerKey* const pin = held.server_key(key_in_use(server).value_or(crypto::Key{}));
@@ -45,9 +45,9 @@ bool readmit_revoked(DrillStage& stage, Host& server) {
       const trust::Trust* const other = certified_trust(*host);
       return other != nullptr && other->state().version > held.state().version;
     });
-    return is_newest && pin != nullptr && pin->standing == trust::Standing::kConfirmed;
+    return is_newest && pin != nullptr && pin->standing == trust::KeyStatus::kConfirmed;
   };
-  if (trust_comes_to(stage, is_back)) return true;
+  if (await_trust_state(stage, is_back)) return true;
   stage.violations().add(Oracle::kLockout, "{} was revoked, and does not return with a token",
                          server.name());
   return false;
@@ -60,19 +60,19 @@ std::optional<crypto::Key> key_in_use(Host& server) {
   return held != nullptr ? std::optional(held->identity()->proof.key) : std::nullopt;
 }
 
-bool await_end_of_key(DrillStage& stage, const std::optional<crypto::Key>& key) {
+bool await_end_of_key(DrillFixture& stage, const std::optional<crypto::Key>& key) {
   if (!key) return true;
   ++stage.tally()["drill_keys_discarded"];
   const auto has_ended = [&](const trust::Trust& held) {
     const trust::ServerKey* const pin = held.server_key(*key);
     return pin != nullptr && !pin->valid();
   };
-  if (trust_comes_to(stage, has_ended)) return true;
+  if (await_trust_state(stage, has_ended)) return true;
   stage.violations().add(Oracle::kRights, "the key on a disk that was given up stays valid");
   return false;
 }
 
-bool start_with_keyless_disk(DrillStage& stage, Host& server) {
+bool start_with_keyless_disk(DrillFixture& stage, Host& server) {
   const auto directories = stage.cluster().data_directories();
   if (!key_in_use(server) || directories.size() < 2) return true;
   const std::string path = directories.back() + "/trust";
@@ -86,13 +86,13 @@ bool start_with_keyless_disk(DrillStage& stage, Host& server) {
   return false;
 }
 
-bool revoke_by_plan(DrillStage& stage, const std::vector<Host*>& servers, Random& random) {
+bool revoke_by_plan(DrillFixture& stage, const std::vector<Host*>& servers, Random& random) {
   if (!stage.cluster().keyring().secure()) return true;
   Host& revoked = *servers.at(random.below(servers.size()));
   Host& dead = *servers.at(random.below(servers.size()));
   if (&dead != &revoked) dead.power_off();
   bool refused = false;
-  if (!stage.perform("revokes " + revoked.name(), [&](Desk desk) {
+  if (!stage.perform("revokes " + revoked.name(), [&](OperatorClients desk) {
         return revoke_without_force(desk.env, stage.cluster(), revoked.name(), refused);
       }))
     return false;

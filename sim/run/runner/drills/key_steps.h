@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 namespace dogfs::sim {
 
@@ -13,13 +13,13 @@ namespace dogfs::sim {
 std::optional<crypto::Key> key_in_use(Host& server);
 
 // Waits for `key` to become invalid, as it must once its disk has left the cluster.
-bool await_end_of_key(DrillStage& stage, const std::optional<crypto::Key>& key);
+bool await_end_of_key(DrillFixture& stage, const std::optional<crypto::Key>& key);
 
 // Restarts a chunk server with a disk that lacks the key, as a disk does that was just added.
-bool start_with_keyless_disk(DrillStage& stage, Host& server);
+bool start_with_keyless_disk(DrillFixture& stage, Host& server);
 
 // Revokes the key of one of these servers without force, often just after another has died. If the
 // leader agrees, every file must be readable. Then both servers return.
-bool revoke_by_plan(DrillStage& stage, const std::vector<Host*>& servers, Random& random);
+bool revoke_by_plan(DrillFixture& stage, const std::vector<Host*>& servers, Random& random);
 
 }  // namespace dogfs::sim

@@ -10,7 +10,7 @@
 #include "nodes/client/memory_stream.h"
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -53,11 +53,11 @@ class LargeDiskDrill {
 
  private:
   bool churn() {
-    return stage_.demand(Oracle::kLiveness, "stores and removes files",
-                         [this](Desk desk) { return store_and_remove(desk); });
+    return stage_.require_success(Oracle::kLiveness, "stores and removes files",
+                                  [this](OperatorClients desk) { return store_and_remove(desk); });
   }
 
-  Task<Result<void>> store_and_remove(Desk desk) {
+  Task<Result<void>> store_and_remove(OperatorClients desk) {
     const auto older = stage_.files();
     for (const auto& [path, bytes] : older) {
       if (random_.chance(1, 3)) continue;
@@ -74,7 +74,7 @@ class LargeDiskDrill {
     co_return Result<void>();
   }
 
-  static Task<Result<void>> upgrade(Desk desk) {
+  static Task<Result<void>> upgrade(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.admin.upgrade(false));
     co_return Result<void>();
   }
@@ -94,7 +94,7 @@ class LargeDiskDrill {
       stage_.violations().add(Oracle::kLargeDisks, "an older build would find {} of {} shards",
                               flat_files(), kFilesOfDiskRound);
     host_.disk_model().set_slow_factor(50);
-    if (!stage_.demand(Oracle::kLiveness, "upgrades the cluster", upgrade)) return false;
+    if (!stage_.require_success(Oracle::kLiveness, "upgrades the cluster", upgrade)) return false;
     for (int cuts = 0; cuts < 3 && flat_files() > kDrilledBatchShards; ++cuts) {
       const size_t left = random_.below(flat_files());
       const Instant deadline = stage_.world().now() + 5s;
@@ -132,7 +132,7 @@ class LargeDiskDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   Host& host_;
   uint32_t puts_ = 0;
 };

@@ -11,7 +11,7 @@
 #include "sim/check/groups/group_layout.h"
 #include "sim/run/cluster/server_sites.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/groups/partition_operator.h"
 
 namespace dogfs::sim {
@@ -22,7 +22,7 @@ constexpr Duration kLaidOutWithin = 90s;
 constexpr Duration kLookAtLayoutEvery = 250ms;
 constexpr Duration kLayoutRestsAfter = 6s;  // more than the pause between two automatic moves
 
-ClusterShape draw_layout_shape(Random random) {
+ClusterShape generate_layout_shape(Random random) {
   ClusterShape shape;
   shape.metadata = static_cast<uint32_t>(random.between(6, 8));
   shape.chunk = 1;
@@ -39,15 +39,15 @@ class LayoutDrill {
  public:
   LayoutDrill(uint64_t seed, const RunOptions& options)
       : random_(seed ^ 0x51735),
-        shape_(draw_layout_shape(random_.fork("shape"))),
+        shape_(generate_layout_shape(random_.fork("shape"))),
         stage_(seed, shape_, true, options) {}
 
   RunResult run() {
     stage_.cluster().start();
     if (step("splits the metadata", &LayoutDrill::split) && await_layout("after the split") &&
-        step("moves a group to neighbours", &LayoutDrill::crowd) &&
+        step("moves a group to neighbours", &LayoutDrill::colocate_servers) &&
         step("turns auto on", &LayoutDrill::automate) && await_layout("with auto on") &&
-        await_rest() && lose_member())
+        await_stable_layout() && lose_member())
       ++stage_.tally()["drill_members_replaced"];
     return stage_.result();
   }
@@ -55,8 +55,8 @@ class LayoutDrill {
  private:
   using Action = nodes::GroupsChange::Action;
 
-  bool step(std::string_view what, Task<> (LayoutDrill::*work)(Desk)) {
-    return stage_.perform(what, [this, work](Desk desk) { return (this->*work)(desk); });
+  bool step(std::string_view what, Task<> (LayoutDrill::*work)(OperatorClients)) {
+    return stage_.perform(what, [this, work](OperatorClients desk) { return (this->*work)(desk); });
   }
 
   bool object(std::string_view text) {
@@ -83,13 +83,13 @@ class LayoutDrill {
   bool await_layout(std::string_view when) {
     const Instant end = stage_.world().now() + kLaidOutWithin;
     for (;; stage_.world().run_for(kLookAtLayoutEvery)) {
-      const std::string flaw = flaw_of_layout(seen());
+      const std::string flaw = find_layout_violation(seen());
       if (flaw.empty()) return true;
       if (stage_.world().now() >= end) return object(fmt::format("{}, {}", when, flaw));
     }
   }
 
-  bool await_rest() {
+  bool await_stable_layout() {
     const Instant end = stage_.world().now() + kLaidOutWithin;
     auto last = seen().voters;
     for (Instant since = stage_.world().now(); stage_.world().now() - since < kLayoutRestsAfter;) {
@@ -101,19 +101,19 @@ class LayoutDrill {
     return true;
   }
 
-  Task<> split(Desk desk) {
+  Task<> split(OperatorClients desk) {
     PartitionOperator person(desk.env, desk.admin.connections(),
                              stage_.cluster().metadata_addresses(), shape_.groups, [] {});
     co_await person.prepare();
   }
 
   // The first two servers share a machine. The status knows only the zones of simulated servers.
-  Task<> crowd(Desk desk) {
+  Task<> colocate_servers(OperatorClients desk) {
     const GroupId group = stage_.watch().groups().rbegin()->first;
     const nodes::GroupsChange move{
         .action = Action::kMove, .group = group, .servers = {"meta-1", "meta-2", "meta-3"}};
     const auto arrived = [&](const nodes::GroupsView& view) {
-      return view.groups.back().rests_on(move.servers);
+      return view.groups.back().has_settled_voters(move.servers);
     };
     if (!co_await nodes::change_groups_patiently(desk.env, desk.admin, move) ||
         !co_await nodes::wait_for_groups(desk.env, desk.admin, kLaidOutWithin, arrived)) {
@@ -124,13 +124,13 @@ class LayoutDrill {
     if (seen().voters.at(group) != std::set{NodeId(1), NodeId(2), NodeId(3)})
       object("with auto off, a group leaves the servers that the operator named");
     if (shape_.groups.zones == 0) co_return;
-    const auto health = co_await nodes::examine(desk.env, desk.client, desk.admin);
+    const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
     const auto warns = [](const nodes::Finding& found) { return found.code == "GROUP_NOT_SPREAD"; };
     if (!health || std::ranges::none_of(health->findings, warns))
       object("the status does not warn of a group with its majority in one zone");
   }
 
-  Task<> automate(Desk desk) {
+  Task<> automate(OperatorClients desk) {
     const nodes::GroupsChange on{.action = Action::kAutoOn};
     if (!co_await nodes::change_groups_patiently(desk.env, desk.admin, on))
       object("auto on is refused");
@@ -150,7 +150,7 @@ class LayoutDrill {
 
   Random random_;
   const ClusterShape shape_;
-  DrillStage stage_;
+  DrillFixture stage_;
 };
 
 }  // namespace

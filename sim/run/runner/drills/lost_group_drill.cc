@@ -14,8 +14,8 @@
 #include "nodes/transport/lost_group.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
-#include "sim/run/runner/drills/sound_callers.h"
+#include "sim/run/runner/drills/drill_fixture.h"
+#include "sim/run/runner/drills/unaffected_callers.h"
 
 namespace dogfs::sim {
 namespace {
@@ -36,8 +36,8 @@ constexpr const char* kGuest = "guest";
 constexpr const char* kGuestPolicy =
     R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]})";
 
-ClusterShape draw_lost_group_shape(Random& random, bool secure) {
-  ClusterShape shape = draw_drill_shape(random, secure);
+ClusterShape generate_lost_group_shape(Random& random, bool secure) {
+  ClusterShape shape = generate_drill_shape(random, secure);
   shape.policy = "rep-2";
   shape.chunk = 3;
   shape.metadata = kDrillServers;
@@ -62,7 +62,7 @@ class LostGroupDrill {
  public:
   LostGroupDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("lost group drill")),
-        stage_(seed, draw_lost_group_shape(random_, secure), false, options),
+        stage_(seed, generate_lost_group_shape(random_, secure), false, options),
         servers_(stage_.cluster().metadata()) {
     for (size_t i = servers_.size(); i > 1; --i)
       std::swap(servers_[i - 1], servers_[random_.below(i)]);
@@ -72,38 +72,39 @@ class LostGroupDrill {
   RunResult run() {
     stage_.cluster().start();
     stage_.world().run_for(5s);
-    if (stage_.await_whole() &&
-        stage_.perform("loses a group", [this](Desk desk) { return operate(desk); }))
+    if (stage_.await_whole() && stage_.perform("loses a group", [this](OperatorClients desk) {
+          return run_operator(desk);
+        }))
       ++stage_.tally()["drill_groups_alone"];
     return stage_.result();
   }
 
  private:
   // The parts of a gateway, over the operator's client.
-  struct Front {
-    explicit Front(Desk at)
+  struct GatewayParts {
+    explicit GatewayParts(OperatorClients at)
         : desk(at),
           objects(desk.env, desk.client),
           access(desk.env, desk.client, objects,
                  {{.id = Keyring::root().access_key, .secret = Keyring::root().secret}}, {}) {}
-    const Desk desk;
+    const OperatorClients desk;
     nodes::ObjectStore objects;
     nodes::Access access;
   };
 
-  Task<> operate(Desk desk) {
-    Front front(desk);
+  Task<> run_operator(OperatorClients desk) {
+    GatewayParts front(desk);
     if (const auto done = co_await take_steps(front); !done)
       stage_.violations().add(Oracle::kLiveness, "metadata group {} was to fail alone: {}", lost_,
                               done.error());
   }
 
-  Task<Result<void>> take_steps(Front& front) {
-    const Desk desk = front.desk;
+  Task<Result<void>> take_steps(GatewayParts& front) {
+    const OperatorClients desk = front.desk;
     CO_TRY(view, co_await spread_groups(desk));
     CO_TRY_VOID(co_await make_folders(front, std::move(view)));
     CO_TRY_VOID(co_await admit_guest(front));
-    SoundCallers callers(desk, front.objects, sound_folders_);
+    UnaffectedCallers callers(desk, front.objects, healthy_folders_);
     CO_TRY_VOID(co_await callers.warm_up());
     CO_TRY(healthy_rate, co_await callers.measure(kHealthyFor));
 
@@ -125,7 +126,7 @@ class LostGroupDrill {
   // --- The cluster ---
 
   // The lost group is on the last three servers, and all others but the root on the first three.
-  Task<Result<nodes::GroupsView>> spread_groups(Desk desk) {
+  Task<Result<nodes::GroupsView>> spread_groups(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
     change.into = kDrillGroups;
@@ -140,14 +141,14 @@ class LostGroupDrill {
       for (size_t at = first; at < first + 3; ++at) change.servers.push_back(servers_[at]->name());
       CO_TRY_VOID(co_await nodes::change_groups_patiently(desk.env, desk.admin, change));
       CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, [&](const auto& now) {
-        return now.groups[i].rests_on(change.servers);
+        return now.groups[i].has_settled_voters(change.servers);
       }));
     }
     co_return std::move(view);
   }
 
   // One folder in each group. The id of a directory begins with its slot.
-  Task<Result<void>> make_folders(Front& front, nodes::GroupsView view) {
+  Task<Result<void>> make_folders(GatewayParts& front, nodes::GroupsView view) {
     nodes::Client& client = front.desk.client;
     if (const auto made = co_await front.objects.create_bucket(kFolderBucket, {}); !made)
       co_return fail(nodes::from_s3(made.error()));
@@ -159,19 +160,20 @@ class LostGroupDrill {
       const std::string name = fmt::format("folder-{}", i);
       CO_TRY_VOID(co_await client.make_directory(folder_path(name), true, std::nullopt));
       CO_TRY(made, co_await client.attributes(folder_path(name)));
-      metadata::owner_in(folders, slot_of(made.id))->second = name;
+      metadata::group_owning_slot(folders, slot_of(made.id))->second = name;
     }
     for (const auto& [group, name] : folders)
-      CO_TRY_VOID(co_await run_errand(front.desk, front.objects, Errand::kInlinePut, name, "kept"));
+      CO_TRY_VOID(
+          co_await run_errand(front.desk, front.objects, CallerTask::kInlinePut, name, "kept"));
     lost_folder_ = folders.extract(lost_).mapped();
-    for (const auto& [group, name] : folders) sound_folders_.push_back(name);
-    std::swap(sound_folders_.front(), sound_folders_[random_.below(sound_folders_.size())]);
+    for (const auto& [group, name] : folders) healthy_folders_.push_back(name);
+    std::swap(healthy_folders_.front(), healthy_folders_[random_.below(healthy_folders_.size())]);
     co_return Result<void>();
   }
 
   // The quorum mostly ends amid reads of all groups. A listing or sum of the bucket goes to a group
   // that the id of the bucket chooses, and a listing by a prefix to the group of that prefix.
-  Task<> lose_quorum(Nursery& children, Desk desk) {
+  Task<> lose_quorum(Nursery& children, OperatorClients desk) {
     const Instant end = desk.env.now() + std::chrono::milliseconds(random_.between(20, 200));
     stage_.world().after(end - desk.env.now(), [this, crashes = random_.chance(1, 2)] {
       ++stage_.tally()["drill_quorums_lost"];
@@ -183,7 +185,7 @@ class LostGroupDrill {
     co_await desk.env.sleep_until(end + kUntilSettled);
   }
 
-  Task<> keep_reading(Desk desk, uint32_t kind, Instant end) {
+  Task<> keep_reading(OperatorClients desk, uint32_t kind, Instant end) {
     const std::string bucket = fmt::format("/{}", kFolderBucket);
     nodes::ObjectStore objects(desk.env, desk.client);
     for (; desk.env.now() < end; co_await desk.env.sleep(1ms)) {
@@ -199,8 +201,8 @@ class LostGroupDrill {
     }
   }
 
-  Task<Result<void>> bring_back(Front& front) {
-    const Desk desk = front.desk;
+  Task<Result<void>> bring_back(GatewayParts& front) {
+    const OperatorClients desk = front.desk;
     stage_.world().after(0s, [this] {
       for (Host* server : {servers_[3], servers_[4]})
         if (!server->up()) server->boot();
@@ -212,7 +214,8 @@ class LostGroupDrill {
     lost_group_refuses_from_ = desk.env.now();
     co_await desk.env.sleep(2 * kGuestAsksEvery);
     co_await expect_guest(front, false);
-    CO_TRY_VOID(co_await run_errand(desk, front.objects, Errand::kPackedPut, lost_folder_, "back"));
+    CO_TRY_VOID(
+        co_await run_errand(desk, front.objects, CallerTask::kPackedPut, lost_folder_, "back"));
     guest_refused_from_.reset();
     CO_TRY_VOID(co_await create_user(desk.env, desk.client, kGuest, ""));
     CO_TRY_VOID(co_await set_disabled(front, false));
@@ -222,33 +225,33 @@ class LostGroupDrill {
 
   // --- Callers that need the lost group ---
 
-  Task<> measure_beside_waiters(Nursery& children, Front& front, SoundCallers& callers,
+  Task<> measure_beside_waiters(Nursery& children, GatewayParts& front, UnaffectedCallers& callers,
                                 Result<uint64_t>& rate) {
-    const Desk desk = front.desk;
+    const OperatorClients desk = front.desk;
     const auto start = [&](std::string what, Task<Result<void>> work) {
-      children.spawn(judge_waiter(desk, std::move(what), std::move(work)));
+      children.spawn(check_waiter(desk, std::move(what), std::move(work)));
     };
-    const auto start_errand = [&](std::string what, Errand errand) {
+    const auto start_errand = [&](std::string what, CallerTask errand) {
       start(std::move(what), run_errand(desk, front.objects, errand, lost_folder_, "never"));
     };
     // Sometimes sends enough puts to fill the session's request limit in the lost group.
     const size_t puts = random_.chance(1, 2) ? limits::kClientRequestsMax + 2 : 1;
-    for (size_t i = 0; i < puts; ++i) start_errand("a put", Errand::kInlinePut);
-    start_errand(kObjectPutWords, Errand::kObjectPut);
-    start_errand("a packed put", Errand::kPackedPut);
-    start_errand("a listing of a folder", Errand::kListing);
+    for (size_t i = 0; i < puts; ++i) start_errand("a put", CallerTask::kInlinePut);
+    start_errand(kObjectPutWords, CallerTask::kObjectPut);
+    start_errand("a packed put", CallerTask::kPackedPut);
+    start_errand("a listing of a folder", CallerTask::kListing);
     const std::string bucket = fmt::format("/{}", kFolderBucket);
     start("a listing of the bucket", outcome_only(desk.client.list(bucket, "", 1000)));
     start("a sum of the bucket", outcome_only(desk.client.use(bucket)));
     metadata::Rename rename;
-    rename.from = folder_path(sound_folders_.front()) + "/kept";
+    rename.from = folder_path(healthy_folders_.front()) + "/kept";
     rename.to = folder_path(lost_folder_) + "/moved";
     start("a rename", outcome_only(desk.client.rename(std::move(rename))));
     rate = co_await callers.measure(kMeasuredFor);
     co_await children.join();
   }
 
-  Task<> judge_waiter(Desk desk, std::string what, Task<Result<void>> work) {
+  Task<> check_waiter(OperatorClients desk, std::string what, Task<Result<void>> work) {
     const Instant begun = desk.env.now();
     const auto done = co_await std::move(work);
     const Duration waited = desk.env.now() - begun;
@@ -273,21 +276,21 @@ class LostGroupDrill {
     guest_host_ = &stage_.cluster().add_client();
     stage_.cluster().keyring().assign(*guest_host_, Keyring::credentials_of(kGuest));
     guest_host_->set_main([this](Env& env) {
-      return work_at_desk(env, stage_.cluster().client_options(),
-                          [this](Desk desk) { return ask_as_guest(desk); });
+      return run_as_operator(env, stage_.cluster().client_options(),
+                             [this](OperatorClients desk) { return ask_as_guest(desk); });
     });
   }
 
-  Task<> ask_as_guest(Desk desk) {
+  Task<> ask_as_guest(OperatorClients desk) {
     co_await nursery(desk.env, [&](Nursery& children) {
       children.spawn(keep_asking_as_guest(desk, lost_folder_));
-      for (const std::string& folder : sound_folders_)
+      for (const std::string& folder : healthy_folders_)
         children.spawn(keep_asking_as_guest(desk, folder));
       return children.join();
     });
   }
 
-  Task<> keep_asking_as_guest(Desk desk, std::string folder) {
+  Task<> keep_asking_as_guest(OperatorClients desk, std::string folder) {
     for (;; co_await desk.env.sleep(kGuestAsksEvery)) {
       const Instant begun = desk.env.now();
       if (!co_await desk.client.attributes(folder_path(folder) + "/kept")) continue;
@@ -299,19 +302,19 @@ class LostGroupDrill {
     }
   }
 
-  Task<Result<void>> admit_guest(Front& front) {
+  Task<Result<void>> admit_guest(GatewayParts& front) {
     CO_TRY_VOID(co_await create_user(front.desk.env, front.desk.client, kGuest, kGuestPolicy));
     if (guest_host_ != nullptr) stage_.world().after(1s, [this] { guest_host_->boot(); });
     co_await expect_guest(front, true);
     co_return Result<void>();
   }
 
-  static Task<Result<void>> set_disabled(Front& front, bool disabled) {
+  static Task<Result<void>> set_disabled(GatewayParts& front, bool disabled) {
     return outcome_only(front.access.users().change_user(
         kGuest, [disabled](nodes::User& user) { user.disabled = disabled; }));
   }
 
-  Task<Result<void>> end_guest(Front& front) {
+  Task<Result<void>> end_guest(GatewayParts& front) {
     auto ending = random_.chance(1, 2)
                       ? set_disabled(front, true)
                       : front.access.users().remove_key(Keyring::credentials_of(kGuest).access_key);
@@ -323,7 +326,7 @@ class LostGroupDrill {
     co_return Result<void>();
   }
 
-  Task<> expect_guest(Front& front, bool served) {
+  Task<> expect_guest(GatewayParts& front, bool served) {
     co_await front.desk.env.sleep(kKeyCacheEnds);
     const auto found =
         co_await front.access.find_key(Keyring::credentials_of(kGuest).access_key, "");
@@ -335,11 +338,11 @@ class LostGroupDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   std::vector<Host*> servers_;  // the last two are lost
   GroupId lost_;
   std::string lost_folder_;
-  std::vector<std::string> sound_folders_;
+  std::vector<std::string> healthy_folders_;
   Host* guest_host_ = nullptr;  // null unless the cluster is secure
   std::optional<Instant> guest_refused_from_;
   // The lost group's servers learn that the guest is disabled shortly after they restart.

@@ -3,7 +3,7 @@
 
 #include "sim/run/runner/drills/disk_copy.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/runner/drills/key_steps.h"
 #include "sim/world/disk_image.h"
 
@@ -24,8 +24,8 @@ struct MaintenanceShape {
   bool small_server = false;  // chunk-2 is small and alone in its zone, so every block wants it
 };
 
-MaintenanceShape draw_maintenance_shape(Random& random, bool secure) {
-  MaintenanceShape shape{.cluster = draw_drill_shape(random, secure),
+MaintenanceShape generate_maintenance_shape(Random& random, bool secure) {
+  MaintenanceShape shape{.cluster = generate_drill_shape(random, secure),
                          .small_server = random.chance(1, 3)};
   ClusterShape& cluster = shape.cluster;
   if (shape.small_server) {
@@ -42,7 +42,7 @@ class MaintenanceDrill {
  public:
   MaintenanceDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("maintenance drill")),
-        shape_(draw_maintenance_shape(random_, secure)),
+        shape_(generate_maintenance_shape(random_, secure)),
         stage_(seed, shape_.cluster, true, options),
         servers_(stage_.cluster().chunk()) {}
 
@@ -100,11 +100,12 @@ class MaintenanceDrill {
       Host& host = any_server();
       bool yes = false;
       if (!host.up()) continue;
-      if (!stage_.perform("asks whether " + host.name() + " may stop",
-                          [&](Desk desk) { return ask_to_stop(desk, host.name(), yes); }))
+      if (!stage_.perform("asks whether " + host.name() + " may stop", [&](OperatorClients desk) {
+            return ask_to_stop(desk, host.name(), yes);
+          }))
         return false;
       if (!yes) continue;
-      stage_.status().away().insert(node_of(host));
+      stage_.status().stopped_servers().insert(node_of(host));
       host.power_off();
       stopped.push_back(&host);
       stage_.world().run_for(std::chrono::milliseconds(random_.below(3000)));
@@ -112,32 +113,33 @@ class MaintenanceDrill {
     if (stopped.empty()) return true;
     stage_.tally()["drill_servers_stopped"] += stopped.size();
     stage_.world().run_for(kUrgentRepairedWithin);
-    judge_urgent_repairs();
+    check_urgent_repairs();
     if (!stage_.read_everything()) return false;
-    stage_.status().away().clear();
+    stage_.status().stopped_servers().clear();
     for (Host* host : stopped) host->boot();
     return true;
   }
 
-  Task<> ask_to_stop(Desk desk, std::string server, bool& yes) {
+  Task<> ask_to_stop(OperatorClients desk, std::string server, bool& yes) {
     std::vector<std::string> servers{std::move(server)};
     yes = co_await stage_.status().may_stop(desk, std::move(servers));
   }
 
-  void judge_urgent_repairs() {
+  void check_urgent_repairs() {
     std::set<NodeId> spare;
     for (const Host* host : servers_)
       if (host->up() && host != small_) spare.insert(node_of(*host));
-    const Holdings now = stage_.status().holdings();
-    check_urgent_repaired(held_throughout(now, now, stage_.status().away()), spare,
+    const StoredShards now = stage_.status().holdings();
+    check_urgent_repaired(held_throughout(now, now, stage_.status().stopped_servers()), spare,
                           stage_.violations());
   }
 
   // Removes the server as soon as the drain reports it empty.
   bool drain(Host& host) {
     bool empty = false;
-    if (!stage_.perform("drains " + host.name(),
-                        [&](Desk desk) { return drain_by_plan(desk, host.name(), empty); }))
+    if (!stage_.perform("drains " + host.name(), [&](OperatorClients desk) {
+          return drain_by_plan(desk, host.name(), empty);
+        }))
       return false;
     if (!empty) return true;
     check_called_empty(stage_.status().holdings(), node_of(host), stage_.violations());
@@ -145,10 +147,10 @@ class MaintenanceDrill {
     std::erase(servers_, &host);
     ++stage_.tally()["drill_servers_removed"];
     return stage_.perform("removes " + host.name(),
-                          [&](Desk desk) { return remove(desk, host.name()); });
+                          [&](OperatorClients desk) { return remove(desk, host.name()); });
   }
 
-  Task<> drain_by_plan(Desk desk, std::string server, bool& empty) {
+  Task<> drain_by_plan(OperatorClients desk, std::string server, bool& empty) {
     const std::vector<std::string> servers{server};
     auto view = co_await desk.admin.change_servers(servers, ServersAction::kTell);
     if (!view || !view->obstacle.empty()) {
@@ -168,7 +170,7 @@ class MaintenanceDrill {
                               server, view ? view->obstacle : view.error().message);
   }
 
-  Task<> remove(Desk desk, std::string server) {
+  Task<> remove(OperatorClients desk, std::string server) {
     co_await desk.env.sleep(3s);  // until the leader notices that the server is down
     const std::vector<std::string> servers{server};
     const auto removed = co_await desk.admin.change_servers(servers, ServersAction::kRemove);
@@ -179,7 +181,7 @@ class MaintenanceDrill {
 
   Random random_;
   const MaintenanceShape shape_;
-  DrillStage stage_;
+  DrillFixture stage_;
   std::vector<Host*> servers_;  // the servers that were not removed
   Host* small_ = nullptr;
 };

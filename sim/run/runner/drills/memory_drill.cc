@@ -11,7 +11,7 @@
 #include "sim/check/content.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -21,8 +21,8 @@ constexpr size_t kDrilledFileBytes = 4000;
 constexpr size_t kFilesBeyondMemory = kDrilledMemoryBytes / kDrilledFileBytes + 5;
 constexpr Duration kBetweenGrowth = 25ms;
 
-ClusterShape draw_memory_shape(Random& random, bool secure) {
-  ClusterShape shape = draw_drill_shape(random, secure);
+ClusterShape generate_memory_shape(Random& random, bool secure) {
+  ClusterShape shape = generate_drill_shape(random, secure);
   shape.metadata = 3;
   shape.inline_bytes = limits::kInlineBytesDefault;
   return shape;
@@ -39,7 +39,7 @@ class MemoryDrill {
  public:
   MemoryDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("memory drill")),
-        stage_(seed, draw_memory_shape(random_, secure), false, options,
+        stage_(seed, generate_memory_shape(random_, secure), false, options,
                one_small_server(Random(seed).fork("small server").between(1, 3))),
         census_(stage_.cluster(), stage_.watch(), stage_.violations()) {}
 
@@ -48,14 +48,15 @@ class MemoryDrill {
     stage_.world().run_for(3s);
     if (stage_.await_whole() && step("stores tiny files", &MemoryDrill::store_tiny_files) &&
         step("fills the memory", &MemoryDrill::fill) && stage_.read_everything())
-      step("frees the memory", &MemoryDrill::make_room);
+      step("frees the memory", &MemoryDrill::free_memory);
     return stage_.result();
   }
 
  private:
-  bool step(std::string_view what, Task<Result<void>> (MemoryDrill::*work)(Desk)) {
-    return stage_.demand(Oracle::kMemoryBudget, what,
-                         [work, this](Desk desk) { return (this->*work)(desk); });
+  bool step(std::string_view what, Task<Result<void>> (MemoryDrill::*work)(OperatorClients)) {
+    return stage_.require_success(Oracle::kMemoryBudget, what, [work, this](OperatorClients desk) {
+      return (this->*work)(desk);
+    });
   }
 
   Result<void> check_within_limit() {
@@ -65,7 +66,7 @@ class MemoryDrill {
   }
 
   // Together these files would not fit in memory inline, yet no put may be refused.
-  Task<Result<void>> store_tiny_files(Desk desk) {
+  Task<Result<void>> store_tiny_files(OperatorClients desk) {
     if (random_.chance(1, 3)) {
       nodes::GroupsChange change;
       change.action = nodes::GroupsChange::Action::kSplit;
@@ -86,7 +87,7 @@ class MemoryDrill {
   }
 
   // Unlike inline data, a file's labels cannot be moved out of memory.
-  Task<Result<void>> add_labelled_file(Desk desk) {
+  Task<Result<void>> add_labelled_file(OperatorClients desk) {
     co_await desk.env.sleep(kBetweenGrowth);
     nodes::MemorySource nothing{std::string()};
     nodes::PutOptions options;
@@ -97,7 +98,7 @@ class MemoryDrill {
   }
 
   // Adds files until puts are refused repeatedly, since inline files leave memory meanwhile.
-  Task<Result<void>> fill(Desk desk) {
+  Task<Result<void>> fill(OperatorClients desk) {
     for (int refusals = 0; refusals < 3 && puts_ < 2 * kFilesBeyondMemory;) {
       const auto added = co_await add_labelled_file(desk);
       if (!added && !added.error().is(Code::kNoSpace)) co_return added;
@@ -111,7 +112,7 @@ class MemoryDrill {
     co_return Result<void>();
   }
 
-  Task<Result<void>> make_room(Desk desk) {
+  Task<Result<void>> free_memory(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.client.remove("/labelled", true, true));
     co_await desk.env.sleep(5s);
     CO_TRY_VOID(co_await desk.client.make_directory("/labelled", false, std::nullopt));
@@ -119,7 +120,7 @@ class MemoryDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   CensusTaker census_;  // provides the merged state of all groups
   size_t puts_ = 0;
 };

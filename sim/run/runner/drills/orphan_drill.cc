@@ -15,7 +15,7 @@
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/image_disk.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -28,8 +28,8 @@ constexpr uint64_t kLastFaultWithinMs = 15'000;
 constexpr Duration kOrphansDeletedWithin = 180s;
 constexpr Duration kLookAtOrphansEvery = 2s;
 
-ClusterShape draw_orphan_shape(Random& random, bool secure) {
-  ClusterShape shape = draw_drill_shape(random, secure);
+ClusterShape generate_orphan_shape(Random& random, bool secure) {
+  ClusterShape shape = generate_drill_shape(random, secure);
   ++shape.chunk;
   shape.rebuild_after = 1s;
   return shape;
@@ -39,7 +39,7 @@ class OrphanDrill {
  public:
   OrphanDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("orphan drill")),
-        stage_(seed, draw_orphan_shape(random_, secure), false, options),
+        stage_(seed, generate_orphan_shape(random_, secure), false, options),
         census_(stage_.cluster(), stage_.watch(), stage_.violations()) {
     for (Host* host : stage_.cluster().chunk())
       disks_.push_back(&images_.emplace_back(host->name(), host->disk_image()));
@@ -55,16 +55,17 @@ class OrphanDrill {
   }
 
  private:
-  bool step(std::string_view what, Task<Result<void>> (OrphanDrill::*work)(Desk)) {
-    return stage_.perform(
-        what, [=, this](Desk desk) { return demand((this->*work)(desk), std::string(what)); });
+  bool step(std::string_view what, Task<Result<void>> (OrphanDrill::*work)(OperatorClients)) {
+    return stage_.perform(what, [=, this](OperatorClients desk) {
+      return demand((this->*work)(desk), std::string(what));
+    });
   }
   Task<> demand(Task<Result<void>> work, std::string what) {
     if (const auto done = co_await std::move(work); !done)
       stage_.violations().add(Oracle::kLiveness, "the operator {}: {}", what, done.error());
   }
 
-  Task<Result<void>> store(Desk desk) {
+  Task<Result<void>> store(OperatorClients desk) {
     if (random_.chance(2, 3)) {
       nodes::GroupsChange change;
       change.action = nodes::GroupsChange::Action::kSplit;
@@ -86,7 +87,7 @@ class OrphanDrill {
     co_return Result<void>();
   }
 
-  Task<Result<void>> remove_half(Desk desk) {
+  Task<Result<void>> remove_half(OperatorClients desk) {
     for (uint32_t i = 0; i < kOrphanDrillFiles; i += 2) {
       const std::string path = fmt::format("/top/file-{}", i);
       CO_TRY_VOID(co_await desk.client.remove(path, false, true));
@@ -178,7 +179,7 @@ class OrphanDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   CensusTaker census_;  // provides the merged state of all groups
   std::deque<ImageDisk> images_;
   std::vector<const DurableDisk*> disks_;

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "core/env/deadline.h"
-#include "core/namespace/recovery/mended_names.h"
+#include "core/namespace/recovery/reconcile_names.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/metadata/membership/group_recovery.h"
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/runner/drills/key_steps.h"
 
 namespace dogfs::sim {
@@ -22,8 +22,8 @@ constexpr uint32_t kSettledFiles = 12;
 constexpr Duration kUntilGarbageIsGone = 15s;
 constexpr uint64_t kRecoveryEventsMax = 3000;
 
-ClusterShape draw_recovery_shape(Random& random, bool secure) {
-  ClusterShape shape = draw_drill_shape(random, secure);
+ClusterShape generate_recovery_shape(Random& random, bool secure) {
+  ClusterShape shape = generate_drill_shape(random, secure);
   shape.metadata = kRecoveryServers;
   if (random.chance(1, 2)) {
     shape.snapshot_after_bytes = 2048;
@@ -36,7 +36,7 @@ class RecoveryDrill {
  public:
   RecoveryDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("recovery drill")),
-        stage_(seed, draw_recovery_shape(random_, secure), false, options),
+        stage_(seed, generate_recovery_shape(random_, secure), false, options),
         servers_(stage_.cluster().metadata()) {
     for (size_t i = servers_.size(); i > 1; --i)
       std::swap(servers_[i - 1], servers_[random_.below(i)]);
@@ -66,9 +66,10 @@ class RecoveryDrill {
   Host& early() { return *servers_[0]; }
   Host& late() { return *servers_[1]; }
 
-  bool step(std::string_view what, Task<Result<void>> (RecoveryDrill::*work)(Desk)) {
-    return stage_.perform(
-        what, [=, this](Desk desk) { return demand((this->*work)(desk), std::string(what)); });
+  bool step(std::string_view what, Task<Result<void>> (RecoveryDrill::*work)(OperatorClients)) {
+    return stage_.perform(what, [=, this](OperatorClients desk) {
+      return demand((this->*work)(desk), std::string(what));
+    });
   }
   Task<> demand(Task<Result<void>> work, std::string what) {
     if (const auto done = co_await std::move(work); !done)
@@ -76,7 +77,7 @@ class RecoveryDrill {
   }
 
   // Every other group leaves the late survivor, and so will lose its last entries.
-  Task<Result<void>> spread_groups(Desk desk) {
+  Task<Result<void>> spread_groups(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
     change.into = static_cast<uint32_t>(random_.between(2, 4));
@@ -90,13 +91,13 @@ class RecoveryDrill {
       change.group = view.groups[i].id;
       CO_TRY_VOID(co_await nodes::change_groups_patiently(desk.env, desk.admin, change));
       CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, [&](const auto& now) {
-        return now.groups[i].rests_on(change.servers);
+        return now.groups[i].has_settled_voters(change.servers);
       }));
     }
     co_return Result<void>();
   }
 
-  Task<Result<void>> store_settled(Desk desk) {
+  Task<Result<void>> store_settled(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
     for (uint32_t i = 0; i < kSettledFiles; ++i) {
       const std::string path = fmt::format("/top/file-{}", i);
@@ -113,7 +114,7 @@ class RecoveryDrill {
   }
 
   // Each file is renamed, copied, moved into a new directory, or left alone.
-  Task<Result<void>> change_names(Desk desk) {
+  Task<Result<void>> change_names(OperatorClients desk) {
     for (uint32_t i = 0; i < kSettledFiles; ++i) {
       const uint64_t kind = random_.below(4);
       if (kind == 0) continue;
@@ -142,7 +143,7 @@ class RecoveryDrill {
     lose_the_others();
     return true;
   }
-  Task<Result<void>> change_names_while_served(Desk desk) {
+  Task<Result<void>> change_names_while_served(OperatorClients desk) {
     (void)co_await within(desk.env, 5s, change_names(desk));
     co_return Result<void>();
   }
@@ -157,7 +158,7 @@ class RecoveryDrill {
   }
 
   // The power fails after `events_` events of the world.
-  Result<void> work_on(Host& host, const nodes::DirectoryWork& work) {
+  Result<void> continue_workload(Host& host, const nodes::DirectoryWork& work) {
     std::optional<Result<void>> result;
     host.boot_with([&](Env& env) { return keep_result(work(env), result); });
     for (; !result && events_ > 0; --events_) stage_.world().step();
@@ -171,8 +172,9 @@ class RecoveryDrill {
   bool recover() {
     std::vector<nodes::SurvivingDirectory> directories;
     for (Host* host : {&early(), &late()})
-      directories.push_back(
-          {host->name(), [this, host](const auto& work) { return work_on(*host, work); }});
+      directories.push_back({host->name(), [this, host](const auto& work) {
+                               return continue_workload(*host, work);
+                             }});
     events_ = random_.below(kRecoveryEventsMax);
     auto lines = nodes::recover_cluster(directories, false);
     if (!lines) ++stage_.tally()["drill_recoveries_cut"];
@@ -190,7 +192,7 @@ class RecoveryDrill {
   }
 
   // Every file that is listed must be readable.
-  Task<Result<void>> read_tree(Desk desk, std::string directory, Tree& tree) {
+  Task<Result<void>> read_tree(OperatorClients desk, std::string directory, Tree& tree) {
     CO_TRY(listed, co_await desk.client.list(directory.empty() ? "/" : directory, "", 1000));
     for (const metadata::ListEntry& entry : listed.listing.entries) {
       const std::string path = fmt::format("{}/{}", directory, entry.name);
@@ -207,7 +209,7 @@ class RecoveryDrill {
   }
 
   // A rename may be undone, or half done, but no file is lost or doubled by it.
-  Task<Result<void>> check_found(Desk desk) {
+  Task<Result<void>> check_found(OperatorClients desk) {
     CO_TRY_VOID(co_await read_tree(desk, "", found_));
     const std::string lost_and_found = fmt::format("/{}", metadata::kLostAndFound);
     size_t known = 0;
@@ -230,7 +232,7 @@ class RecoveryDrill {
   }
 
   // A group that has forgotten the reference of a copy would delete its block now.
-  Task<Result<void>> check_copies(Desk desk) {
+  Task<Result<void>> check_copies(OperatorClients desk) {
     for (const Settled& file : settled_) {
       if (!file.is_copied) continue;
       CO_TRY_VOID(co_await desk.client.remove(*file.paths.begin(), false, true));
@@ -244,7 +246,7 @@ class RecoveryDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   std::vector<Host*> servers_;  // the survivors first
   std::vector<Settled> settled_;
   Tree found_;

@@ -5,7 +5,7 @@
 #include "sim/check/storage/shard_place.h"
 #include "sim/run/runner/drills/disk_copy.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -14,8 +14,8 @@ namespace {
 // Longer than a shard report and the grace period of orphans together.
 constexpr Duration kOldMetadataServeFor = 60s;
 
-ClusterShape draw_rollback_shape(Random& random, bool secure) {
-  ClusterShape shape = draw_drill_shape(random, secure);
+ClusterShape generate_rollback_shape(Random& random, bool secure) {
+  ClusterShape shape = generate_drill_shape(random, secure);
   shape.chunk += static_cast<uint32_t>(random.below(4));
   if (random.chance(1, 2)) {
     shape.snapshot_after_bytes = 1024;
@@ -28,7 +28,7 @@ class RollbackDrill {
  public:
   RollbackDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("rollback drill")),
-        stage_(seed, draw_rollback_shape(random_, secure), false, options) {}
+        stage_(seed, generate_rollback_shape(random_, secure), false, options) {}
 
   RunResult run() {
     const bool accepts = random_.chance(1, 3);
@@ -99,16 +99,16 @@ class RollbackDrill {
 
   bool serve_from_copies() {
     if (!stage_.perform("stores files, unaware of the rollback",
-                        [](Desk desk) { return store_unaware(desk); }))
+                        [](OperatorClients desk) { return store_unaware(desk); }))
       return false;
     stage_.world().run_for(kOldMetadataServeFor);
-    return shard_files_are_kept() && stage_.perform("looks at the status", [this](Desk desk) {
-      return expect_finding(desk);
-    });
+    return shard_files_are_kept() &&
+           stage_.perform("looks at the status",
+                          [this](OperatorClients desk) { return expect_finding(desk); });
   }
 
   // These puts may be refused. Only their effect on the disks matters.
-  static Task<> store_unaware(Desk desk) {
+  static Task<> store_unaware(OperatorClients desk) {
     for (int i = 0; i < 4; ++i) {
       nodes::MemorySource source(std::string(100'000, 'x'));
       nodes::PutOptions options;
@@ -118,8 +118,8 @@ class RollbackDrill {
     }
   }
 
-  Task<> expect_finding(Desk desk) {
-    co_await stage_.status().says_whole(desk);
+  Task<> expect_finding(OperatorClients desk) {
+    co_await stage_.status().reports_full_redundancy(desk);
     if (!stage_.status().last_said().contains("METADATA_ROLLED_BACK"))
       stage_.violations().add(
           Oracle::kRollback, "the metadata are old copies, and the status says: {}",
@@ -134,14 +134,15 @@ class RollbackDrill {
 
   void accept() {
     stage_.files() = old_files_;
-    if (!stage_.perform("accepts the rollback", [this](Desk desk) { return accept_at(desk); }))
+    if (!stage_.perform("accepts the rollback",
+                        [this](OperatorClients desk) { return accept_at(desk); }))
       return;
     if (!stage_.store(3, true) || !stage_.read_everything()) return;
     stage_.world().run_for(kOldMetadataServeFor);
     shard_files_are_kept();
   }
 
-  Task<> accept_at(Desk desk) {
+  Task<> accept_at(OperatorClients desk) {
     const auto accepted = co_await desk.admin.accept_rollback();
     if (!accepted)
       stage_.violations().add(Oracle::kRollback, "the rollback cannot be accepted: {}",
@@ -149,7 +150,7 @@ class RollbackDrill {
   }
 
   Random random_;
-  DrillStage stage_;
+  DrillFixture stage_;
   std::map<std::string, std::string> old_files_;
   std::vector<DiskCopy> present_;
   std::map<std::pair<std::string, std::string>, std::string> shard_files_;  // by host and path

@@ -2,28 +2,28 @@
 #include <array>
 #include <utility>
 
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/runner/drills/drill.h"
-#include "sim/run/runner/network/wire_stage.h"
+#include "sim/run/runner/network/wire_fixture.h"
 
 namespace dogfs::sim {
 namespace {
 
 constexpr uint64_t kBytesInMegabit = 125'000;
 
-WireCluster draw_wire_cluster(Random& random, bool secure) {
-  const ClusterShape shape = draw_drill_shape(random, secure);
+WireCluster generate_wire_cluster(Random& random, bool secure) {
+  const ClusterShape shape = generate_drill_shape(random, secure);
   return {
       .metadata = shape.metadata, .chunk = shape.chunk, .policy = shape.policy, .secure = secure};
 }
 
-HostLink draw_client_link(Random& random) {
+HostLink generate_client_link(Random& random) {
   constexpr std::array<uint64_t, 5> kMegabits = {2, 4, 10, 30, 100};
   const auto rate = [&] { return kMegabits.at(random.below(kMegabits.size())) * kBytesInMegabit; };
   return {.up_bytes_per_second = rate(),
           .down_bytes_per_second = rate(),
-          .latency = draw_duration(random, 1ms, random.chance(1, 4) ? 250ms : 40ms),
-          .queue = draw_duration(random, 30ms, random.chance(1, 4) ? 1000ms : 200ms)};
+          .latency = generate_duration(random, 1ms, random.chance(1, 4) ? 250ms : 40ms),
+          .queue = generate_duration(random, 30ms, random.chance(1, 4) ? 1000ms : 200ms)};
 }
 
 HostLink client_link_in(const NetworkShape& network) {
@@ -32,8 +32,8 @@ HostLink client_link_in(const NetworkShape& network) {
 }
 
 // A large file takes several reads of each shard. The others are too long for a pack.
-WireTransfer draw_wire_transfer(Random& random, bool puts, bool many) {
-  WireTransfer transfer{.by = static_cast<MovedBy>(random.below(3)), .puts = puts};
+WireTransfer generate_wire_transfer(Random& random, bool puts, bool many) {
+  WireTransfer transfer{.by = static_cast<TransferInterface>(random.below(3)), .puts = puts};
   transfer.files = transfer.at_once = many ? static_cast<uint32_t>(random.between(3, 6)) : 1;
   transfer.file_bytes =
       limits::kKiB * (many ? random.between(1100, 1600) : random.between(4096, 7000));
@@ -46,20 +46,21 @@ WireTransfer draw_wire_transfer(Random& random, bool puts, bool many) {
 RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape> network,
                          const RunOptions& options) {
   Random random = Random(seed).fork("wire drill");
-  WireStage stage(seed, draw_wire_cluster(random, secure), options);
-  const WirePlace steady{.link = network ? client_link_in(*network) : draw_client_link(random)};
+  WireFixture stage(seed, generate_wire_cluster(random, secure), options);
+  const WirePlace steady{.link = network ? client_link_in(*network) : generate_client_link(random)};
   // Requests that were sized for the fast link exceed their timeouts once the bandwidth drops.
   WirePlace narrowing{.link = steady.link, .later_link = steady.link};
   narrowing.link.up_bytes_per_second = narrowing.link.down_bytes_per_second = 100 * kBytesInMegabit;
   narrowing.later_link->up_bytes_per_second = narrowing.later_link->down_bytes_per_second =
       2 * kBytesInMegabit;
   const std::pair<WirePlace, WireTransfer> steps[] = {
-      {steady, draw_wire_transfer(random, false, false)},
-      {steady, draw_wire_transfer(random, false, true)},
-      {narrowing, draw_wire_transfer(random, false, random.chance(1, 2))},
+      {steady, generate_wire_transfer(random, false, false)},
+      {steady, generate_wire_transfer(random, false, true)},
+      {narrowing, generate_wire_transfer(random, false, random.chance(1, 2))},
       {random.chance(1, 3) ? narrowing : steady,
-       draw_wire_transfer(random, true, random.chance(1, 2))},
-      {{.link = *narrowing.later_link}, draw_wire_transfer(random, false, random.chance(1, 2))}};
+       generate_wire_transfer(random, true, random.chance(1, 2))},
+      {{.link = *narrowing.later_link},
+       generate_wire_transfer(random, false, random.chance(1, 2))}};
   if (!stage.start()) return stage.drill().result();
   for (const auto& [place, transfer] : steps) {
     WireRecord record = stage.transfer(place, transfer);
@@ -75,7 +76,7 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
 RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options) {
   Random random = Random(seed).fork("sites drill");
   const auto sites = static_cast<uint32_t>(random.between(2, 3));
-  WireStage stage(
+  WireFixture stage(
       seed,
       {.metadata = 1, .chunk = sites, .policy = fmt::format("rep-{}", sites), .secure = secure},
       options);
@@ -83,14 +84,15 @@ RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options)
   // The stored order of the replicas cannot suit the clients of all sites.
   for (Host* near : stage.drill().cluster().chunk()) {
     WirePlace place{.afar = stage.drill().cluster().chunk(),
-                    .distance = draw_duration(random, 5ms, 60ms)};
+                    .distance = generate_duration(random, 5ms, 60ms)};
     std::erase(place.afar, near);
     const uint64_t bytes = limits::kKiB * (random.chance(1, 2) ? random.between(64, 256) : 1100);
-    const WireRecord record = stage.transfer(place, {.by = static_cast<MovedBy>(random.below(3)),
-                                                     .files = 4,
-                                                     .file_bytes = bytes,
-                                                     .warm_ups = 3,
-                                                     .warm_up_bytes = bytes});
+    const WireRecord record =
+        stage.transfer(place, {.by = static_cast<TransferInterface>(random.below(3)),
+                               .files = 4,
+                               .file_bytes = bytes,
+                               .warm_ups = 3,
+                               .warm_up_bytes = bytes});
     check_wire(record, stage.drill().violations());
     check_near_reads(record, stage.drill().violations());
     ++stage.drill().tally()["wire_near_reads"];

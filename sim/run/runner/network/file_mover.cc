@@ -34,7 +34,7 @@ class ExpectingSink final : public nodes::ByteSink {
     agrees_ = agrees_ && left_.text().starts_with(piece);
     if (agrees_) left_ = left_.suffix(piece.size());
   }
-  bool got_all() const { return agrees_ && left_.empty(); }
+  bool check_all_received() const { return agrees_ && left_.empty(); }
 
  private:
   Buffer left_;
@@ -53,7 +53,7 @@ class ClientMover final : public FileMover {
   Task<Result<bool>> get(std::string name, Buffer expected) override {
     ExpectingSink sink(std::move(expected));
     CO_TRY_VOID(co_await client_.get(moved_path(name), sink, {}));
-    co_return sink.got_all();
+    co_return sink.check_all_received();
   }
 
  private:
@@ -79,7 +79,7 @@ class GatewayMover final : public FileMover {
   Task<Result<std::string>> ask(nodes::S3Request request) {
     GatewayConnection connection(env_, gateway_, 24h);
     CO_TRY(answer,
-           co_await connection.ask(std::move(request), access_key_of(model::Who::kRoot), 0s));
+           co_await connection.ask(std::move(request), access_key_of(model::Requester::kRoot), 0s));
     if (answer.status == 200) co_return std::move(answer.body);
     co_return fail(Code::kUnavailable, "status {}: {}", answer.status, answer.body);
   }
@@ -93,15 +93,15 @@ class MountMover final : public FileMover {
   explicit MountMover(posix::Kernel& kernel) : kernel_(kernel) {}
 
   Task<Result<void>> put(std::string name, Buffer bytes) override {
-    co_return in_words(co_await write(std::move(name), std::move(bytes)));
+    co_return with_error_text(co_await write(std::move(name), std::move(bytes)));
   }
   Task<Result<bool>> get(std::string name, Buffer expected) override {
-    co_return in_words(co_await read(std::move(name), std::move(expected)));
+    co_return with_error_text(co_await read(std::move(name), std::move(expected)));
   }
 
  private:
   template <class T>
-  static Result<T> in_words(mount::Outcome<T> outcome) {
+  static Result<T> with_error_text(mount::ErrnoResult<T> outcome) {
     if (!outcome) return fail(Code::kIo, "a system call failed with errno {}", outcome.error());
     if constexpr (std::is_void_v<T>)
       return {};
@@ -129,7 +129,7 @@ class MountMover final : public FileMover {
       at += piece.size();
     }
     CO_TRY_VOID(co_await kernel_.close(file));
-    co_return sink.got_all();
+    co_return sink.check_all_received();
   }
 
   posix::Kernel& kernel_;
@@ -152,7 +152,7 @@ Task<> serve_moving_gateway(Env& env, nodes::ClientOptions client, Address addre
   nodes::GatewayOptions options;
   options.listen = std::move(address);
   options.client = std::move(client);
-  options.s3.keys = {access_key_of(model::Who::kRoot)};
+  options.s3.keys = {access_key_of(model::Requester::kRoot)};
   nodes::Gateway gateway(env, std::move(options));
   if (const auto ended = co_await gateway.run(); !ended)
     env.log().warning("the gateway ends: {}", ended.error());
@@ -175,16 +175,17 @@ Task<Result<void>> move_by_mount(Env& env, nodes::Client& client, mount::MountOp
 
 }  // namespace
 
-Task<Result<void>> with_mover(Env& env, MovedBy by, nodes::ClientOptions options, Address gateway,
-                              MoverWork work) {
-  if (by == MovedBy::kGateway)
+Task<Result<void>> with_mover(Env& env, TransferInterface by, nodes::ClientOptions options,
+                              Address gateway, MoverWork work) {
+  if (by == TransferInterface::kGateway)
     co_return co_await move_beside(env, serve_moving_gateway(env, options, gateway),
                                    move_by_gateway(env, gateway, work));
   const mount::MountOptions mounted{.path = std::string(kMovedDirectory)};
-  if (by == MovedBy::kMount) mount::tune_client(mounted, options);
+  if (by == TransferInterface::kMount) mount::tune_client(mounted, options);
   nodes::Client client(env, std::move(options));
   ClientMover mover(client);
-  auto moving = by == MovedBy::kMount ? move_by_mount(env, client, mounted, work) : work(mover);
+  auto moving =
+      by == TransferInterface::kMount ? move_by_mount(env, client, mounted, work) : work(mover);
   co_return co_await move_beside(env, client.run(), std::move(moving));
 }
 

@@ -13,7 +13,7 @@
 
 namespace dogfs::sim {
 
-enum class MovedBy : uint8_t { kClient, kGateway, kMount };
+enum class TransferInterface : uint8_t { kClient, kGateway, kMount };
 
 inline constexpr std::string_view kMovedDirectory = "/moved";  // holds all files; also a bucket
 
@@ -27,7 +27,7 @@ class FileMover {
 
 using MoverWork = std::function<Task<Result<void>>(FileMover&)>;
 // Starts the interface, awaits the work, and stops the interface. A gateway listens on `gateway`.
-Task<Result<void>> with_mover(Env& env, MovedBy by, nodes::ClientOptions options, Address gateway,
-                              MoverWork work);
+Task<Result<void>> with_mover(Env& env, TransferInterface by, nodes::ClientOptions options,
+                              Address gateway, MoverWork work);
 
 }  // namespace dogfs::sim

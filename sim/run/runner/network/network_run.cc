@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/env/nursery.h"
-#include "sim/run/runner/network/wire_stage.h"
+#include "sim/run/runner/network/wire_fixture.h"
 #include "sim/world/fabric.h"
 
 namespace dogfs::sim {
@@ -35,7 +35,7 @@ Task<Result<void>> fetch_plain_bytes(Env& env, Address address, uint64_t bytes) 
   co_return Result<void>();
 }
 
-Task<> stat_the_root(nodes::Client& client, Result<void>& outcome) {
+Task<> stat_root(nodes::Client& client, Result<void>& outcome) {
   if (const auto found = co_await client.stat("/"); !found) outcome = fail(found.error());
 }
 
@@ -44,7 +44,7 @@ Task<Result<void>> stat_as_command(Env& env, nodes::ClientOptions options) {
   Result<void> outcome;
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
-    return stat_the_root(client, outcome);
+    return stat_root(client, outcome);
   });
   co_return outcome;
 }
@@ -58,9 +58,9 @@ WireTransfer transfer_for(const NetworkRun& run, NetworkWork work) {
   WireTransfer transfer{.file_bytes = run.large_bytes};
   transfer.puts = work == kPut || work == kPutPhotos || work == kS3Put || work == kMountWrite ||
                   work == kSmallPut;
-  if (work == kS3Get || work == kS3Put) transfer.by = MovedBy::kGateway;
-  if (work == kMountRead || work == kMountWrite) transfer.by = MovedBy::kMount;
-  if (transfer.by != MovedBy::kClient) transfer.warm_ups = 1;
+  if (work == kS3Get || work == kS3Put) transfer.by = TransferInterface::kGateway;
+  if (work == kMountRead || work == kMountWrite) transfer.by = TransferInterface::kMount;
+  if (transfer.by != TransferInterface::kClient) transfer.warm_ups = 1;
   if (work == kGetPhotos || work == kPutPhotos) {
     transfer.files = run.photos;
     transfer.file_bytes = run.photo_bytes;
@@ -74,7 +74,7 @@ WireTransfer transfer_for(const NetworkRun& run, NetworkWork work) {
   return transfer;
 }
 
-WireRecord record_network_work(WireStage& stage, const NetworkRun& run, NetworkWork work) {
+WireRecord record_network_work(WireFixture& stage, const NetworkRun& run, NetworkWork work) {
   const WirePlace place{
       .link = {run.bytes_per_second, run.bytes_per_second, run.round_trip / 2, run.queue}};
   if (work == NetworkWork::kFreshStat)
@@ -90,10 +90,10 @@ WireRecord record_network_work(WireStage& stage, const NetworkRun& run, NetworkW
 
 }  // namespace
 
-Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work) {
+Result<NetworkMeasurement> simulate_network(const NetworkRun& run, NetworkWork work) {
   TRY_VOID(placement::Policy::parse(run.policy));
   const RunOptions options;
-  WireStage stage(kNetworkRunSeed, {.chunk = run.chunk_servers, .policy = run.policy}, options);
+  WireFixture stage(kNetworkRunSeed, {.chunk = run.chunk_servers, .policy = run.policy}, options);
   // The client's link models the whole round trip, so the base latency is negligible.
   stage.drill().world().fabric().set_options({.latency_min = 20us, .latency_max = 50us});
   WireRecord record;
@@ -103,8 +103,8 @@ Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work) 
   if (record.refusal)
     return fail(Code::kUnavailable, "the simulated work failed: {}", *record.refusal);
   const uint32_t times = is_small_transfer(work) ? kSmallTransfers : 1;
-  return NetworkFigure{(record.ended - record.began) / times, record.bytes_sent / times,
-                       record.bytes_received / times};
+  return NetworkMeasurement{(record.ended - record.began) / times, record.bytes_sent / times,
+                            record.bytes_received / times};
 }
 
 }  // namespace dogfs::sim

@@ -38,13 +38,13 @@ struct NetworkRun {
   std::string policy = "rs-2-1";
 };
 
-struct NetworkFigure {
+struct NetworkMeasurement {
   Duration time{};
   uint64_t bytes_sent = 0;  // sent by the client, excluding packet headers
   uint64_t bytes_received = 0;
 };
 
 // Returns kInvalid for an unknown storage policy, and kUnavailable if the work failed.
-Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work);
+Result<NetworkMeasurement> simulate_network(const NetworkRun& run, NetworkWork work);
 
 }  // namespace dogfs::sim

@@ -6,7 +6,7 @@
 #include "core/env/nursery.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/processor.h"
 
 namespace dogfs::sim {
@@ -38,7 +38,7 @@ class ScaleRun {
   explicit ScaleRun(const ScaleShape& shape)
       : shape_(shape), stage_(shape.seed, cluster_of(shape), true, options_) {}
 
-  Result<ScaleFigures> run() {
+  Result<ScaleMeasurements> run() {
     stage_.cluster().start();
     stage_.world().run_for(5s);
     if (step("splits the metadata", &ScaleRun::spread_groups)) measure();
@@ -50,15 +50,16 @@ class ScaleRun {
  private:
   enum class Phase : uint8_t { kPreparing, kCreating, kOver };
 
-  bool step(std::string_view what, Task<Result<void>> (ScaleRun::*work)(Desk)) {
-    return stage_.perform(what, [=, this](Desk desk) { return demand((this->*work)(desk)); });
+  bool step(std::string_view what, Task<Result<void>> (ScaleRun::*work)(OperatorClients)) {
+    return stage_.perform(what,
+                          [=, this](OperatorClients desk) { return demand((this->*work)(desk)); });
   }
   Task<> demand(Task<Result<void>> work) {
     if (const auto done = co_await std::move(work); !done)
       stage_.violations().add(Oracle::kLiveness, "{}", done.error());
   }
 
-  Task<Result<void>> spread_groups(Desk desk) {
+  Task<Result<void>> spread_groups(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
     change.into = figures_.groups = shape_.servers + (shape_.servers > kRootKeepsNamesUpTo ? 1 : 0);
@@ -72,7 +73,7 @@ class ScaleRun {
     co_return Result<void>();
   }
 
-  Task<> work_as_program(Desk desk, uint32_t number) {
+  Task<> work_as_program(OperatorClients desk, uint32_t number) {
     const std::string directory = fmt::format("/top/program-{}", number);
     if (const auto made = co_await desk.client.make_directory(directory, false, {}); !made)
       stage_.violations().add(Oracle::kLiveness, "{}: {}", directory, made.error());
@@ -86,12 +87,12 @@ class ScaleRun {
     --ready_;
   }
 
-  Task<> keep_creating(Desk desk, std::string directory) {
+  Task<> keep_creating(OperatorClients desk, std::string directory) {
     while (phase_ == Phase::kCreating && stage_.violations().empty())
       co_await create(desk, fmt::format("{}/file-{:019}", directory, begun_++));
   }
 
-  Task<> create(Desk desk, std::string path) {
+  Task<> create(OperatorClients desk, std::string path) {
     nodes::MemorySource source{std::string()};
     nodes::PutOptions options;
     options.size = 0;
@@ -117,8 +118,9 @@ class ScaleRun {
     for (uint32_t number = 0; number < programs; ++number) {
       Host& host = stage_.cluster().add_client();
       host.set_main([this, number](Env& env) {
-        return work_at_desk(env, stage_.cluster().client_options(),
-                            [this, number](Desk desk) { return work_as_program(desk, number); });
+        return run_as_operator(
+            env, stage_.cluster().client_options(),
+            [this, number](OperatorClients desk) { return work_as_program(desk, number); });
       });
       host.boot();
     }
@@ -141,7 +143,7 @@ class ScaleRun {
     await_programs(0);
   }
 
-  Task<Result<void>> count_files(Desk desk) {
+  Task<Result<void>> count_files(OperatorClients desk) {
     CO_TRY(status, co_await desk.client.cluster_status());
     if (status.counters.files == created_) co_return Result<void>();
     co_return fail(Code::kCorrupt, "{} files were created, and the cluster counts {}", created_,
@@ -150,16 +152,16 @@ class ScaleRun {
 
   const ScaleShape shape_;
   const RunOptions options_{};  // must outlive `stage_`
-  DrillStage stage_;
+  DrillFixture stage_;
   Phase phase_ = Phase::kPreparing;
   uint32_t ready_ = 0;  // programs that have their directory, and have not ended
   uint64_t begun_ = 0;
   uint64_t created_ = 0;
-  ScaleFigures figures_;
+  ScaleMeasurements figures_;
 };
 
 }  // namespace
 
-Result<ScaleFigures> run_at_scale(const ScaleShape& shape) { return ScaleRun(shape).run(); }
+Result<ScaleMeasurements> run_at_scale(const ScaleShape& shape) { return ScaleRun(shape).run(); }
 
 }  // namespace dogfs::sim

@@ -18,7 +18,7 @@ struct ScaleShape {
   uint64_t seed = 1;
 };
 
-struct ScaleFigures {
+struct ScaleMeasurements {
   uint32_t groups = 0;
   uint64_t creates = 0;      // files created during the measured time
   double busiest_share = 0;  // the utilisation of the busiest processor
@@ -26,6 +26,6 @@ struct ScaleFigures {
 };
 
 // Returns kCorrupt if a Raft oracle fired, a create failed, or the cluster's file count is wrong.
-Result<ScaleFigures> run_at_scale(const ScaleShape& shape);
+Result<ScaleMeasurements> run_at_scale(const ScaleShape& shape);
 
 }  // namespace dogfs::sim

@@ -11,7 +11,7 @@
 #include "nodes/metadata/metadata_node.h"
 #include "sim/check/storage/shard_place.h"
 #include "sim/run/cluster/image_disk.h"
-#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 
@@ -42,7 +42,7 @@ ClusterShape shape_of_traffic(const TrafficShape& traffic) {
 void tune_for_traffic(nodes::MetadataNodeOptions& options) {
   const nodes::MetadataNodeOptions product;
   options.report_every = product.report_every;
-  options.repair.survey_every = product.repair.survey_every;
+  options.repair.scan_every = product.repair.scan_every;
   options.groups.gather_pulses_from = product.groups.gather_pulses_from;
   options.liveness.dead_after = 4s;  // so that the repair falls into the measured time
 }
@@ -54,7 +54,7 @@ class TrafficRun {
         stage_(shape.seed, shape_of_traffic(shape), true, options_,
                {.metadata = tune_for_traffic, .chunk = {}}) {}
 
-  Result<TrafficFigures> run() {
+  Result<TrafficMeasurements> run() {
     stage_.cluster().start();
     stage_.world().run_for(5s);
     if (step("splits the metadata", &TrafficRun::spread_groups) && add_chunk_servers() &&
@@ -65,8 +65,9 @@ class TrafficRun {
   }
 
  private:
-  bool step(std::string_view what, Task<Result<void>> (TrafficRun::*work)(Desk)) {
-    return stage_.perform(what, [=, this](Desk desk) { return demand((this->*work)(desk)); });
+  bool step(std::string_view what, Task<Result<void>> (TrafficRun::*work)(OperatorClients)) {
+    return stage_.perform(what,
+                          [=, this](OperatorClients desk) { return demand((this->*work)(desk)); });
   }
   Task<> demand(Task<Result<void>> work) {
     if (const auto done = co_await std::move(work); !done)
@@ -81,7 +82,7 @@ class TrafficRun {
     return nodes::groups_are_settled(view);
   }
 
-  Task<Result<void>> spread_groups(Desk desk) {
+  Task<Result<void>> spread_groups(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
     change.into = shape_.groups;
@@ -103,7 +104,7 @@ class TrafficRun {
     return stage_.violations().empty();
   }
 
-  Task<Result<void>> put(Desk desk) {
+  Task<Result<void>> put(OperatorClients desk) {
     std::string path = fmt::format("/top/file-{}", begun_++);
     nodes::MemorySource source(std::string(kTrafficFileBytes, 'x'));
     nodes::PutOptions options;
@@ -115,14 +116,14 @@ class TrafficRun {
   }
 
   // Each chunk server gets some shards.
-  Task<Result<void>> fill(Desk desk) {
+  Task<Result<void>> fill(OperatorClients desk) {
     while (stored_.size() < shape_.chunk) CO_TRY_VOID(co_await put(desk));
     co_return Result<void>();
   }
 
   // Replaces the newest file, so that the old files stay to be repaired. A put may fail while the
   // dead servers still count as live.
-  Task<> keep_replacing(Desk desk) {
+  Task<> keep_replacing(OperatorClients desk) {
     for (;; co_await desk.env.sleep(kTrafficPutEvery)) {
       const std::string path = std::move(stored_.back());
       stored_.pop_back();
@@ -163,8 +164,8 @@ class TrafficRun {
     for (uint32_t i = 0; i < kTrafficPrograms; ++i) {
       Host& host = cluster.add_client();
       host.set_main([this](Env& env) {
-        return work_at_desk(env, stage_.cluster().client_options(),
-                            [this](Desk desk) { return keep_replacing(desk); });
+        return run_as_operator(env, stage_.cluster().client_options(),
+                               [this](OperatorClients desk) { return keep_replacing(desk); });
       });
       host.boot();
     }
@@ -186,14 +187,14 @@ class TrafficRun {
   std::deque<std::string> stored_;
   uint64_t begun_ = 0;
   std::set<uint32_t> chunk_hosts_;
-  std::map<uint32_t, TrafficFigures::Server> counted_;  // by host
-  TrafficFigures figures_;
-  DrillStage stage_;  // last: its programs refer to the members above
+  std::map<uint32_t, TrafficMeasurements::Server> counted_;  // by host
+  TrafficMeasurements figures_;
+  DrillFixture stage_;  // last: its programs refer to the members above
 };
 
 }  // namespace
 
-double TrafficFigures::busiest_ratio() const {
+double TrafficMeasurements::busiest_ratio() const {
   uint64_t sum = 0;
   uint64_t most = 0;
   for (const Server& server : servers) {
@@ -203,7 +204,7 @@ double TrafficFigures::busiest_ratio() const {
   return sum == 0 ? 0 : static_cast<double>(most * servers.size()) / static_cast<double>(sum);
 }
 
-Result<TrafficFigures> measure_traffic(const TrafficShape& shape) {
+Result<TrafficMeasurements> measure_traffic(const TrafficShape& shape) {
   return TrafficRun(shape).run();
 }
 

@@ -25,10 +25,11 @@ struct TrafficShape {
 };
 
 inline constexpr uint32_t kTrafficChunkServersMin = 10;
-// Each chunk server sends at least one whole heartbeat in this time (nodes/chunk/pulses.h).
+// Each chunk server sends at least one whole heartbeat in this time
+// (nodes/chunk/keep_alive_pulses.h).
 inline constexpr Duration kTrafficMeasured = std::chrono::seconds(15);
 
-struct TrafficFigures {
+struct TrafficMeasurements {
   struct Server {
     std::string name;
     bool leads_root = false;
@@ -45,6 +46,6 @@ struct TrafficFigures {
 };
 
 // Returns kCorrupt if a Raft oracle fired, or the cluster could not be set up.
-Result<TrafficFigures> measure_traffic(const TrafficShape& shape);
+Result<TrafficMeasurements> measure_traffic(const TrafficShape& shape);
 
 }  // namespace dogfs::sim

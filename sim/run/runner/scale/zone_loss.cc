@@ -5,7 +5,7 @@
 #include <numeric>
 
 #include "core/base/check.h"
-#include "core/repair/need.h"
+#include "core/repair/repair_need.h"
 #include "sim/check/storage/redundancy.h"
 
 namespace dogfs::sim {
@@ -48,7 +48,7 @@ BlockRow place(const ZoneLossShape& shape, const ClusterMap& map, uint64_t block
 }
 
 // The first target server reads k shards, and sends the other targets their rebuilt shards.
-void repair(BlockRow& row, const repair::Need& need, const ClusterMap& map, uint64_t block,
+void repair(BlockRow& row, const repair::RepairNeed& need, const ClusterMap& map, uint64_t block,
             std::map<NodeId, uint64_t>& bytes) {
   const uint64_t shard_bytes = row.length / row.policy.data_shards();
   uint32_t sources = 0;
@@ -88,13 +88,13 @@ ZoneLoss lose_zone(const ZoneLossShape& shape) {
   ZoneLoss loss;
   for (uint64_t block = 1; block <= shape.blocks; ++block) {
     BlockRow row = place(shape, before, block);
-    const repair::Need need = repair::need_of(row, after);
+    const repair::RepairNeed need = repair::need_of(row, after);
     loss.blocks_lost += need.lost;
     if (need.rebuild.empty()) continue;
     ++loss.blocks_hit;
     loss.shards_rebuilt += need.rebuild.size();
     repair(row, need, after, block, bytes);
-    loss.blocks_lacking += !lack_of(row, after).empty();
+    loss.blocks_lacking += !missing_redundancy_of(row, after).empty();
   }
   for (const auto& [node, count] : bytes) loss.repair_bytes.push_back(count);
   return loss;

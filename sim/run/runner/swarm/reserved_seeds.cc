@@ -50,7 +50,7 @@ bool moves_cold_files(const Scenario& run) { return run.cluster.cold_after > 0s;
 
 bool damages_a_log(const Scenario& run) { return strikes_metadata_with(run, FaultKind::kBitRot); }
 
-bool spoils_digests(const Scenario& run) {
+bool corrupts_digests(const Scenario& run) {
   const Workload& load = run.workload.front();
   return run.cluster.buggify && run.cluster.known_content && load.depth == 0 &&
          load.size_max > run.cluster.inline_bytes;
@@ -62,7 +62,7 @@ bool mounts_a_metadata_disk_late(const Scenario& run) {
   return strikes_metadata_with(run, FaultKind::kMissingMount);
 }
 
-bool troubles_splits_and_moves(const Scenario& run) {
+bool disrupts_splits_and_moves(const Scenario& run) {
   return aims_at_step(run, FaultStep::kSplit) && aims_at_step(run, FaultStep::kJoint) &&
          aims_at_step(run, FaultStep::kFinal);
 }
@@ -88,7 +88,7 @@ bool contends_for_versions(const Scenario& run) {
   return load.mix.replace > 0 && load.depth == 0 && load.clients * load.at_once >= load.paths;
 }
 
-bool troubles_elections_and_moves(const Scenario& run) {
+bool disrupts_elections_and_moves(const Scenario& run) {
   return aims_at_step(run, FaultStep::kGroupElection) && aims_at_step(run, FaultStep::kFinal);
 }
 
@@ -108,13 +108,13 @@ constexpr ReservedSeed kReservedSeeds[] = {
     {50, limits_a_large_bucket},
     {51, mounts_hard},
     {54, loses_a_relay},
-    {55, troubles_elections_and_moves},
+    {55, disrupts_elections_and_moves},
     {56, moves_cold_files},
     {58, damages_a_log},
-    {61, spoils_digests},
+    {61, corrupts_digests},
     {62, serves_objects},
     {64, mounts_a_metadata_disk_late},
-    {66, troubles_splits_and_moves},
+    {66, disrupts_splits_and_moves},
     {68, copies_in_steps},
     {69, makes_backups},
     {70, has_secure_groups},

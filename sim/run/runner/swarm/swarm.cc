@@ -8,18 +8,18 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "core/namespace/api/cluster_version.h"
-#include "sim/run/faults/drawn_faults.h"
-#include "sim/run/faults/drawn_victims.h"
-#include "sim/run/faults/sequence.h"
-#include "sim/run/runner/overload/drawn_storm.h"
-#include "sim/run/runner/service/drawn_network.h"
-#include "sim/run/runner/service/drawn_service.h"
-#include "sim/run/runner/swarm/drawn_corners.h"
+#include "sim/run/faults/fault_sequence.h"
+#include "sim/run/faults/random_faults.h"
+#include "sim/run/faults/random_victims.h"
+#include "sim/run/runner/overload/random_storm.h"
+#include "sim/run/runner/service/random_network.h"
+#include "sim/run/runner/service/random_service.h"
+#include "sim/run/runner/swarm/random_corners.h"
 #include "sim/run/runner/swarm/reserved_seeds.h"
-#include "sim/run/workloads/aging/drawn_aging.h"
-#include "sim/run/workloads/groups/drawn_aims.h"
-#include "sim/run/workloads/groups/drawn_groups.h"
-#include "sim/run/workloads/trust/drawn_security.h"
+#include "sim/run/workloads/aging/random_aging.h"
+#include "sim/run/workloads/groups/random_groups.h"
+#include "sim/run/workloads/groups/random_targeted_faults.h"
+#include "sim/run/workloads/trust/random_security.h"
 #include "sim/run/workloads/workloads.h"
 
 namespace dogfs::sim {
@@ -46,13 +46,13 @@ ClusterShape draw_cluster(Random random) {
     shape.snapshot_after_bytes = uint64_t{1024} << random.below(7);
     shape.log_tail = random.below(16);  // a member that is down for long then needs a snapshot
   }
-  if (random.chance(1, 4)) shape.session_silence = draw_duration(random, 4s, 20s);
-  if (random.chance(1, 2)) shape.lease_silence = draw_duration(random, 3s, 15s);
+  if (random.chance(1, 4)) shape.session_silence = generate_duration(random, 4s, 20s);
+  if (random.chance(1, 2)) shape.lease_silence = generate_duration(random, 3s, 15s);
   if (random.chance(1, 2)) shape.removal_step = uint32_t{1} << random.below(4);
-  if (random.chance(1, 3)) shape.deletion_grace = draw_duration(random, 5s, 20s);
-  if (random.chance(1, 3)) shape.operation_limit = draw_duration(random, 500ms, 3s);
-  if (random.chance(1, 2)) shape.connection_timeout = draw_duration(random, 1s, 8s);
-  if (random.chance(1, 5)) shape.latency_max = draw_duration(random, 2ms, 20ms);
+  if (random.chance(1, 3)) shape.deletion_grace = generate_duration(random, 5s, 20s);
+  if (random.chance(1, 3)) shape.operation_limit = generate_duration(random, 500ms, 3s);
+  if (random.chance(1, 2)) shape.connection_timeout = generate_duration(random, 1s, 8s);
+  if (random.chance(1, 5)) shape.latency_max = generate_duration(random, 2ms, 20ms);
   if (random.chance(1, 3)) shape.drift_ppm_max = static_cast<int32_t>(random.between(50, 5000));
   shape.buggify = random.chance(1, 2);
   // One clock may be fast and the other slow.
@@ -185,12 +185,12 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
   if (!random.chance(trouble.chance_of_12, 12)) return;
   const uint64_t times = random.between(1, trouble.times_max);
   for (uint64_t i = 0; i < times; ++i) {
-    Fault fault{.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+    Fault fault{.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 1s),
                 .kind = trouble.kind,
                 .victim = std::string(trouble.victim),
                 .peer = {}};
     if (trouble.duration_max > 0s)
-      fault.duration = draw_duration(random, trouble.duration_min, trouble.duration_max);
+      fault.duration = generate_duration(random, trouble.duration_min, trouble.duration_max);
     if (trouble.amount_max > 0)
       fault.amount = random.between(trouble.amount_min, trouble.amount_max);
     if (trouble.kind == FaultKind::kPartition) {
@@ -198,7 +198,8 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
       // Sometimes cuts off only one peer, so that the two nodes disagree with all others.
       if (random.chance(1, 3)) fault.peer = random.chance(1, 2) ? "metadata:any" : "chunk:any";
     }
-    if (random.chance(1, 6)) fault.after[FaultStep::kElection] = draw_duration(random, 0us, 5ms);
+    if (random.chance(1, 6))
+      fault.after[FaultStep::kElection] = generate_duration(random, 0us, 5ms);
     faults.push_back(std::move(fault));
   }
 }
@@ -206,7 +207,8 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
 // The fault sequences that target elections need a specific Raft tick.
 void draw_sequence(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3) return;
-  Sequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s, scenario.faults);
+  FaultSequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s,
+                         scenario.faults);
   const uint64_t kind = random.below(10);
   if (kind == 0 || kind == 2 || kind == 3 || kind == 7) scenario.cluster.tick = kSequenceTick;
   switch (kind) {
@@ -215,7 +217,7 @@ void draw_sequence(Random random, Scenario& scenario) {
     case 2: return sequence.leaders_come_and_go();
     case 3: return sequence.entries_of_an_earlier_term();
     case 4: return sequence.damage_in_the_log();
-    case 5: return sequence.leader_holds_on_to_one();
+    case 5: return sequence.leader_keeps_one_follower();
     case 6: return sequence.disk_mounted_late();
     case 7: return sequence.elections_over_slow_links();
   }
@@ -225,7 +227,7 @@ void draw_sequence(Random random, Scenario& scenario) {
 // the groups of three get a fourth server for that. Sometimes a leader fails during a change.
 void draw_operator(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3 || !random.chance(1, 2)) return;
-  scenario.operator_every = draw_duration(random, 300ms, 4s);
+  scenario.operator_every = generate_duration(random, 300ms, 4s);
   if (scenario.cluster.metadata == 3 && random.chance(1, 2)) scenario.cluster.metadata = 4;
   if (scenario.cluster.metadata == 3) return;
   constexpr FaultKind kFalls[] = {FaultKind::kKill, FaultKind::kPowerLoss, FaultKind::kPause,
@@ -233,12 +235,12 @@ void draw_operator(Random random, Scenario& scenario) {
   for (uint64_t i = random.below(8); i > 0; --i) {
     const FaultKind kind = kFalls[random.below(std::size(kFalls))];
     scenario.faults.push_back(
-        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 3s),
+        {.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 3s),
          .kind = kind,
          .victim = "metadata:leader",
          .peer = {},
-         .duration = draw_duration(random, 300ms, 3s),
-         .after = {{FaultStep::kReconfiguration, draw_duration(random, 0us, 4ms)}}});
+         .duration = generate_duration(random, 300ms, 3s),
+         .after = {{FaultStep::kReconfiguration, generate_duration(random, 0us, 4ms)}}});
   }
 }
 
@@ -266,11 +268,11 @@ void draw_lasting(Random random, Scenario& scenario) {
 // of these runs also have servers that join late, zones, or disks of different sizes.
 void draw_drains(Random random, Scenario& scenario) {
   if (!random.chance(1, 3)) return;
-  scenario.drain_every = draw_duration(random, 500ms, 4s);
+  scenario.drain_every = generate_duration(random, 500ms, 4s);
   scenario.cluster.chunk += 2;
   if (random.chance(1, 2)) {
     scenario.cluster.newcomers = static_cast<uint32_t>(random.between(1, 2));
-    scenario.cluster.newcomers_at = draw_duration(random, 3s, 30s);
+    scenario.cluster.newcomers_at = generate_duration(random, 3s, 30s);
   }
   if (random.chance(1, 3)) scenario.cluster.zones = static_cast<uint32_t>(random.between(2, 4));
   scenario.cluster.uneven_disks = random.chance(1, 3);
@@ -280,7 +282,7 @@ void draw_drains(Random random, Scenario& scenario) {
 void draw_zone_outage(Random random, Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   if (shape.zones == 0 || !random.chance(1, 2)) return;
-  const Duration at = draw_duration(random, kFaultsFrom, kFaultsUntil - 22s);
+  const Duration at = generate_duration(random, kFaultsFrom, kFaultsUntil - 22s);
   scenario.faults.push_back({.at = at,
                              .kind = FaultKind::kPowerLoss,
                              .victim = fmt::format("zone-{}", random.between(1, shape.zones)),
@@ -302,12 +304,12 @@ void draw_large_puts(Random random, Scenario& scenario) {
   load.think = 1s;
   scenario.workload.push_back(load);
   for (int i = 0; i < 60; ++i)
-    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+    scenario.faults.push_back({.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 1s),
                                .kind = FaultKind::kKill,
                                .victim = "chunk:any",
                                .peer = {},
                                .amount = random.between(1, 40),
-                               .duration = draw_duration(random, 5ms, 50ms)});
+                               .duration = generate_duration(random, 5ms, 50ms)});
 }
 
 // Where leaders have leases, a client that only reads stays with a leader that is cut off from its
@@ -321,19 +323,19 @@ void draw_readers(Random random, Scenario& scenario) {
   load.think = 50ms;
   scenario.workload.push_back(load);
   for (int i = 0; i < 3; ++i)
-    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 5s),
+    scenario.faults.push_back({.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 5s),
                                .kind = FaultKind::kPartition,
                                .victim = "metadata:leader",
                                .peer = "metadata:all",
-                               .duration = draw_duration(random, 2s, 5s)});
+                               .duration = generate_duration(random, 2s, 5s)});
 }
 
 // Half of the runs with packs get such short delays that some packs are compacted within the run.
 void draw_compaction(Random random, ClusterShape& shape) {
   if (!shape.pack || random.chance(1, 2)) return;
   shape.append_idle = 2s;
-  shape.deletion_grace = draw_duration(random, 1s, 4s);
-  shape.compact_after = draw_duration(random, 500ms, 2s);
+  shape.deletion_grace = generate_duration(random, 1s, 4s);
+  shape.compact_after = generate_duration(random, 500ms, 2s);
   shape.compaction_bytes_per_second = random.between(128, 1024) << 10;
 }
 
@@ -405,18 +407,19 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   if (random.chance(1, 4)) scenario.cluster.disks = 2;
   if (scenario.cluster.disks < 2) return;
   // Only one operator action in eight drains a disk, so the operator must act often.
-  if (random.chance(2, 3)) scenario.drain_every = draw_duration(random, 200ms, 600ms);
+  if (random.chance(2, 3)) scenario.drain_every = generate_duration(random, 200ms, 600ms);
   constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kPowerLoss, FaultKind::kKill};
   for (uint64_t i = random.between(2, 4); i > 0; --i) {
     const FaultKind kind = kKinds[(i - 1) % std::size(kKinds)];
     const bool errors = kind == FaultKind::kDiskErrors;
     scenario.faults.push_back(
-        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil / 2),
+        {.at = generate_duration(random, kFaultsFrom, kFaultsUntil / 2),
          .kind = kind,
          .victim = "chunk:draining",
          .peer = {},
          .amount = errors ? random.between(10'000, 200'000) : random.between(1, 300),
-         .duration = errors ? draw_duration(random, 1500ms, 3s) : draw_duration(random, 50ms, 1s)});
+         .duration =
+             errors ? generate_duration(random, 1500ms, 3s) : generate_duration(random, 50ms, 1s)});
   }
 }
 
@@ -429,7 +432,7 @@ void draw_access_keys(Random random, Scenario& scenario) {
 
 // In half of the runs somebody asks for the status all the time.
 void draw_operations(Random random, Scenario& scenario) {
-  if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
+  if (random.chance(1, 2)) scenario.status_every = generate_duration(random, 300ms, 2s);
 }
 
 // A prime, so that each drill follows every kind of run.
@@ -472,12 +475,12 @@ void sort_faults(Scenario& scenario) {
 }
 
 Scenario draw_unreserved_scenario(uint64_t seed) {
-  if (is_storm_seed(seed)) return draw_storm_scenario(seed);
-  if (is_aging_seed(seed)) return draw_aging_scenario(seed);
-  if (is_corner_seed(seed)) return draw_corner_scenario(seed);
-  if (is_service_seed(seed) || is_themed_seed(seed)) return draw_service_scenario(seed);
+  if (is_storm_seed(seed)) return generate_storm_scenario(seed);
+  if (is_aging_seed(seed)) return generate_aging_scenario(seed);
+  if (is_corner_seed(seed)) return generate_corner_scenario(seed);
+  if (is_service_seed(seed) || is_themed_seed(seed)) return generate_service_scenario(seed);
   if (is_network_seed(seed)) {
-    Scenario scenario = draw_network_scenario(seed);
+    Scenario scenario = generate_network_scenario(seed);
     scenario.drill = drill_in_turn(seed);
     return scenario;
   }
@@ -537,17 +540,17 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   draw_troubled_moves(random.fork("troubled moves"), scenario);
   for (const WorkloadKind& kind : workload_kinds())
     if (kind.draw != nullptr) kind.draw(random, scenario);
-  draw_security(random.fork("security"), scenario);
+  generate_security(random.fork("security"), scenario);
   draw_access_keys(random.fork("access keys"), scenario);
-  draw_groups(random.fork("groups"), scenario);
-  draw_aims(random.fork("aims"), scenario);
-  draw_victim_sets(random.fork("victim sets"), kFaultsFrom, scenario);
+  generate_groups(random.fork("groups"), scenario);
+  generate_targeted_faults(random.fork("aims"), scenario);
+  generate_victim_sets(random.fork("victim sets"), kFaultsFrom, scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
-  draw_link_faults(random.fork("link faults"), scenario);
-  draw_single_disk_faults(random.fork("single disk faults"), scenario);
-  draw_clock_steps(random.fork("clock steps"), scenario);
-  draw_rolling_upgrade(random.fork("rolling upgrade"), scenario);
+  generate_link_faults(random.fork("link faults"), scenario);
+  generate_single_disk_faults(random.fork("single disk faults"), scenario);
+  generate_clock_steps(random.fork("clock steps"), scenario);
+  generate_rolling_upgrade(random.fork("rolling upgrade"), scenario);
   draw_copy_steps(random.fork("copy steps"), scenario);
   draw_short_calm(random.fork("short calm"), scenario);
   sort_faults(scenario);

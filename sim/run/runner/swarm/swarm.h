@@ -13,7 +13,7 @@
 namespace dogfs::sim {
 
 // Generates an overload storm (../overload), a run for service or a network (../service), a run for
-// corner cases (drawn_corners.h), or else draw_swarm_scenario() as the workloads adjust it.
+// corner cases (random_corners.h), or else draw_swarm_scenario() as the workloads adjust it.
 Scenario draw_scenario(uint64_t seed);
 Scenario draw_swarm_scenario(uint64_t seed);
 

@@ -5,7 +5,7 @@
 #include "core/base/words.h"
 #include "core/proto/namespace_codec.h"
 #include "core/raft/core.h"
-#include "sim/check/storage/holdings.h"
+#include "sim/check/storage/stored_shards.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/image_disk.h"
 #include "sim/run/faults/injector.h"
@@ -40,7 +40,7 @@ Recorder::Recorder(Cluster& cluster, RaftWatch& watch)
       [this](const Host& host) { recording_.set_running(host.name(), cluster_.now(), host.up()); });
   world.fabric().on_send([this](const Transmission& transmission) { sent(transmission); });
   watch.on_step([this](const std::string& host, const raft::Core& core) { stepped(host, core); });
-  keep_looking();
+  sampling_loop();
 }
 
 void Recorder::detach() {
@@ -81,13 +81,13 @@ void Recorder::sent(const Transmission& transmission) {
         {cluster_.now(), transmission.blocked ? kNever : transmission.arrives}, std::move(text));
 }
 
-void Recorder::keep_looking() {
-  look_at_data();
-  cluster_.world().look_at(cluster_.now() + kLookAtDataEvery, [this] { keep_looking(); });
+void Recorder::sampling_loop() {
+  sample_redundancy();
+  cluster_.world().look_at(cluster_.now() + kLookAtDataEvery, [this] { sampling_loop(); });
 }
 
 // A shard counts as available while its file is on the disk of a running server.
-void Recorder::look_at_data() {
+void Recorder::sample_redundancy() {
   log_.follow();
   std::vector<const DurableDisk*> disks;
   disks.reserve(disks_.size());
@@ -95,7 +95,7 @@ void Recorder::look_at_data() {
   const metadata::StateMachine& state = log_.state();
   std::map<std::string, uint64_t> shards;
   Recording::Margin margin{.at = cluster_.now(), .least = {}};
-  for (const auto& [block, holding] : take_holdings(state, disks)) {
+  for (const auto& [block, holding] : scan_stored_shards(state, disks)) {
     int running = 0;
     for (const NodeId holder : holding.holders) {
       const placement::Node* node = state.cluster_map().find(holder);
@@ -134,7 +134,7 @@ void Recorder::note_repairs() {
 }
 
 Recording& Recorder::finish() {
-  look_at_data();
+  sample_redundancy();
   note_repairs();
   recording_.ended = cluster_.now();
   return recording_;

@@ -9,7 +9,7 @@
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/raft/durable_disk.h"
 #include "sim/record/recording.h"
-#include "sim/run/runner/witness/wire_words.h"
+#include "sim/run/runner/witness/message_describer.h"
 
 namespace dogfs::raft {
 class Core;
@@ -36,8 +36,8 @@ class Recorder {
  private:
   void stepped(const std::string& host, const raft::Core& core);
   void sent(const Transmission& transmission);
-  void keep_looking();
-  void look_at_data();
+  void sampling_loop();
+  void sample_redundancy();
   void note_repairs();
 
   Cluster& cluster_;
@@ -46,7 +46,7 @@ class Recorder {
   Violations unheard_;  // ignored: the run checks its own copy of the log
   MergedLog log_;
   size_t commands_seen_ = 0;
-  WireWords words_;
+  MessageDescriber words_;
   std::vector<std::unique_ptr<DurableDisk>> disks_;
 };
 

@@ -16,7 +16,7 @@ namespace {
 constexpr uint64_t kBillion = 1'000'000'000;
 
 // Takes the characters of `set` off the front of the text.
-std::string_view take_run(std::string_view& text, std::string_view set) {
+std::string_view take_character_run(std::string_view& text, std::string_view set) {
   const std::string_view run = text.substr(0, text.find_first_not_of(set));
   text.remove_prefix(run.size());
   return run;
@@ -31,15 +31,15 @@ uint64_t whole_number(std::string_view digits) {
 // Consumes a quantity like "1.5 s" from `text`, and returns it in base units, rounded down.
 uint64_t take_quantity(std::string_view& text, uint64_t (*value_of_unit)(std::string_view)) {
   constexpr std::string_view kDigits = "0123456789";
-  const uint64_t whole = whole_number(take_run(text, kDigits));
-  take_run(text, ".");
-  std::string decimals(take_run(text, kDigits));
+  const uint64_t whole = whole_number(take_character_run(text, kDigits));
+  take_character_run(text, ".");
+  std::string decimals(take_character_run(text, kDigits));
   decimals.resize(9, '0');
   const uint64_t billionths = whole_number(decimals);
-  take_run(text, " ");
+  take_character_run(text, " ");
   const std::string_view word = text.substr(0, text.find_first_of("0123456789 "));
   text.remove_prefix(word.size());
-  take_run(text, " ");
+  take_character_run(text, " ");
   const uint64_t unit = value_of_unit(word);
   return whole * unit + billionths * (unit / kBillion) + billionths * (unit % kBillion) / kBillion;
 }

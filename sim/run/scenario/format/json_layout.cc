@@ -29,11 +29,11 @@ std::string on_one_line(const ordered_json& value) {
 }
 
 // Formats a value that begins in `column`, wrapped over several lines.
-std::string wrapped(const ordered_json& value, size_t column) {
+std::string wrapped_json(const ordered_json& value, size_t column) {
   const std::string next_line = ",\n" + std::string(column + 1, ' ');
   std::vector<std::string> parts;
   if (value.is_array() && !value.empty() && value.front().is_object()) {
-    for (const ordered_json& item : value) parts.push_back(wrapped(item, column + 1));
+    for (const ordered_json& item : value) parts.push_back(wrapped_json(item, column + 1));
     return fmt::format("[{}]", fmt::join(parts, next_line));
   }
   if (!value.is_object()) return on_one_line(value);
@@ -45,7 +45,7 @@ std::string wrapped(const ordered_json& value, size_t column) {
     const bool breaks = text.size() > 1 && end + 2 + width > kLineWidth;
     if (text.size() > 1) text += breaks ? next_line : ", ";
     end = breaks || text.size() == 1 ? column + 1 : end + 2;
-    text += head + wrapped(member, end + head.size());
+    text += head + wrapped_json(member, end + head.size());
     end += width;
   }
   return text + "}";
@@ -57,7 +57,7 @@ std::string lay_out(const ordered_json& whole) {
   std::vector<std::string> lines;
   for (const auto& [name, member] : whole.items()) {
     const std::string head = fmt::format("  \"{}\": ", name);
-    lines.push_back(head + wrapped(member, head.size()));
+    lines.push_back(head + wrapped_json(member, head.size()));
   }
   return fmt::format("{{\n{}\n}}\n", fmt::join(lines, ",\n"));
 }

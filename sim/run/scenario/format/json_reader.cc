@@ -19,13 +19,13 @@ constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 constexpr size_t kQuotedBytesMax = 40;
 
 // Characters that word processors and web pages put into a text.
-struct Stray {
+struct StrayCharacter {
   std::string_view bytes;
   std::string_view advice;
 };
 constexpr std::string_view kCurlyQuote = "this is a typographic quote; use the straight quote \"";
 constexpr std::string_view kClosingCurlyQuote = "\u201d";
-constexpr Stray kStrays[] = {
+constexpr StrayCharacter kStrays[] = {
     {"\u201c", kCurlyQuote},
     {kClosingCurlyQuote, kCurlyQuote},
     {"\u201e", kCurlyQuote},
@@ -61,9 +61,9 @@ class JsonReader {
   Result<json> read_whole() {
     if (text_.starts_with("\xff\xfe") || text_.starts_with("\xfe\xff") ||
         (text_.size() > 1 && (text_[0] == '\0') != (text_[1] == '\0')))
-      return fail(mistake(0, "the file is in UTF-16; save it as UTF-8"));
+      return fail(syntax_error(0, "the file is in UTF-16; save it as UTF-8"));
     TRY_VOID(skip_blanks());
-    if (ended()) return fail(mistake(at_, "the file is empty; a scenario begins with {"));
+    if (ended()) return fail(syntax_error(at_, "the file is empty; a scenario begins with {"));
     found_at_ = at_;
     TRY(whole, read_value(0));
     TRY_VOID(skip_blanks());
@@ -71,7 +71,7 @@ class JsonReader {
     return whole;
   }
 
-  std::string place_of_sought() const { return place(found_at_); }
+  std::string position_of_sought_member() const { return place(found_at_); }
 
  private:
   bool ended() const { return at_ == text_.size(); }
@@ -81,7 +81,7 @@ class JsonReader {
     ++at_;
     return true;
   }
-  std::string_view bare_word() const {
+  std::string_view read_bare_word() const {
     const std::string_view text = rest();
     return {text.begin(), std::ranges::find_if_not(text, is_of_bare_word)};
   }
@@ -97,17 +97,17 @@ class JsonReader {
     }
     return fmt::format("line {}, column {}", line, column);
   }
-  Error mistake(size_t offset, std::string_view words) const {
+  Error syntax_error(size_t offset, std::string_view words) const {
     return {Code::kInvalid, fmt::format("{}: {}", place(offset), words)};
   }
   Error unexpected(std::string_view expected) const {
-    if (ended()) return mistake(at_, fmt::format("expected {}, but the file ends", expected));
-    for (const Stray& stray : kStrays)
-      if (rest().starts_with(stray.bytes)) return mistake(at_, stray.advice);
-    size_t size = std::max<size_t>(1, bare_word().size());
+    if (ended()) return syntax_error(at_, fmt::format("expected {}, but the file ends", expected));
+    for (const StrayCharacter& stray : kStrays)
+      if (rest().starts_with(stray.bytes)) return syntax_error(at_, stray.advice);
+    size_t size = std::max<size_t>(1, read_bare_word().size());
     while (size < rest().size() && continues_character(rest()[size])) ++size;
-    return mistake(at_, fmt::format("expected {}, found {}", expected,
-                                    quoted_briefly(rest().substr(0, size))));
+    return syntax_error(at_, fmt::format("expected {}, found {}", expected,
+                                         quoted_briefly(rest().substr(0, size))));
   }
 
   // Comments count as blanks.
@@ -121,7 +121,7 @@ class JsonReader {
       if (!rest().starts_with("/*")) return {};
       const size_t end = text_.find("*/", at_ + 2);
       if (end == std::string_view::npos)
-        return fail(mistake(at_, "this comment never ends; close it with */"));
+        return fail(syntax_error(at_, "this comment never ends; close it with */"));
       at_ = end + 2;
     }
   }
@@ -130,15 +130,16 @@ class JsonReader {
     if (rest().starts_with('"')) return read_text();
     if (!rest().starts_with('{') && !rest().starts_with('[')) return read_word();
     if (depth == kJsonDepthMax)
-      return fail(mistake(at_, fmt::format("more than {} brackets are open here; no scenario is "
-                                           "nested so deeply",
-                                           kJsonDepthMax)));
+      return fail(
+          syntax_error(at_, fmt::format("more than {} brackets are open here; no scenario is "
+                                        "nested so deeply",
+                                        kJsonDepthMax)));
     return read_brackets(depth + 1);
   }
 
   // Parses a number, true, false or null.
   Result<json> read_word() {
-    const std::string_view word = bare_word();
+    const std::string_view word = read_bare_word();
     if (word.empty()) return fail(unexpected("a value"));
     json value = json::parse(word, nullptr, false);
     if (!value.is_discarded()) {
@@ -146,14 +147,14 @@ class JsonReader {
       return value;
     }
     if (word.find_first_not_of("0123456789+-.e") == std::string_view::npos)
-      return fail(mistake(
+      return fail(syntax_error(
           at_, fmt::format("{} is no number; write numbers like 7 or 0.5", quoted_briefly(word))));
     const std::string meant = nearest_word(word.substr(0, kQuotedBytesMax), {"true", "false"});
     if (!meant.empty())
-      return fail(mistake(
+      return fail(syntax_error(
           at_, fmt::format("{} is no value; did you mean {}?", quoted_briefly(word), meant)));
     const std::string_view all = rest().substr(0, rest().find_first_of(",]} \t\r\n"));
-    return fail(mistake(at_, "this value needs double quotes: " + quoted_briefly(all)));
+    return fail(syntax_error(at_, "this value needs double quotes: " + quoted_briefly(all)));
   }
 
   Result<json> read_text() {
@@ -161,26 +162,28 @@ class JsonReader {
     while (!take('"')) {
       if (ended() || text_[at_] == '\n' || text_[at_] == '\r') return fail(unclosed_text(begin));
       if (static_cast<uint8_t>(text_[at_]) < ' ')
-        return fail(mistake(at_, "a text cannot hold a tab or a control character; use a space"));
+        return fail(
+            syntax_error(at_, "a text cannot hold a tab or a control character; use a space"));
       if (!take('\\')) {
         ++at_;
         continue;
       }
       if (ended() || !std::string_view("\"\\/bfnrtu").contains(text_[at_]))
-        return fail(mistake(at_ - 1, R"(this backslash begins no escape; write \\ for one)"));
+        return fail(syntax_error(at_ - 1, R"(this backslash begins no escape; write \\ for one)"));
       ++at_;
     }
     const std::string_view token = text_.substr(begin, at_ - begin);
     json value = json::parse(token, nullptr, false);
     if (!value.is_discarded()) return value;
-    return fail(mistake(begin, token.contains("\\u")
-                                   ? R"(a \u in this text names no character; write the character)"
-                                   : "this text is not in UTF-8; save the file as UTF-8"));
+    return fail(
+        syntax_error(begin, token.contains("\\u")
+                                ? R"(a \u in this text names no character; write the character)"
+                                : "this text is not in UTF-8; save the file as UTF-8"));
   }
   Error unclosed_text(size_t begin) const {
     const size_t curly = text_.substr(0, at_).find(kClosingCurlyQuote, begin);
-    if (curly != std::string_view::npos) return mistake(curly, kCurlyQuote);
-    return mistake(begin, "this text has no closing \" on its line");
+    if (curly != std::string_view::npos) return syntax_error(curly, kCurlyQuote);
+    return syntax_error(begin, "this text has no closing \" on its line");
   }
 
   // Parses an object or a list.
@@ -202,16 +205,17 @@ class JsonReader {
       if (take(',') || rest().starts_with(closer)) continue;
       TRY_VOID(check_still_open(opened, closer));
       if (!object && rest().starts_with(':'))
-        return fail(mistake(at_, fmt::format("a list has no keys; close the [ of {} before this "
-                                             "key, or put the member into {{ }}",
-                                             place(opened))));
+        return fail(
+            syntax_error(at_, fmt::format("a list has no keys; close the [ of {} before this "
+                                          "key, or put the member into {{ }}",
+                                          place(opened))));
       if (at_ > value_end ? begins_value() : rest().starts_with('{'))
-        return fail(mistake(value_end, "a comma is missing after this value"));
+        return fail(syntax_error(value_end, "a comma is missing after this value"));
       return fail(unexpected(fmt::format("a comma or {}", closer)));
     }
   }
   bool begins_value() const {
-    return std::string_view("\"{[").contains(text_[at_]) || !bare_word().empty();
+    return std::string_view("\"{[").contains(text_[at_]) || !read_bare_word().empty();
   }
   Result<void> check_still_open(size_t opened, char closer) const {
     if (!ended() && text_[at_] != '}' && text_[at_] != ']') return {};
@@ -228,15 +232,17 @@ class JsonReader {
 
   Result<void> read_member(size_t depth, std::map<std::string, size_t>& keys, json& object) {
     const size_t begin = at_;
-    if (!bare_word().empty())
-      return fail(mistake(at_, "this key needs double quotes: " + quoted_briefly(bare_word())));
+    if (!read_bare_word().empty())
+      return fail(
+          syntax_error(at_, "this key needs double quotes: " + quoted_briefly(read_bare_word())));
     if (!rest().starts_with('"')) return fail(unexpected("a key in double quotes"));
     TRY(text, read_text());
     const auto key = text.get<std::string>();
     if (const auto [first, fresh] = keys.emplace(key, begin); !fresh)
-      return fail(mistake(begin, fmt::format("the key {} comes twice, first at {}; join the two, "
-                                             "or remove one",
-                                             quoted_briefly(key), place(first->second))));
+      return fail(
+          syntax_error(begin, fmt::format("the key {} comes twice, first at {}; join the two, "
+                                          "or remove one",
+                                          quoted_briefly(key), place(first->second))));
     TRY_VOID(skip_blanks());
     if (!take(':')) return fail(unexpected("a colon after the key " + quoted_briefly(key)));
     TRY_VOID(skip_blanks());
@@ -269,9 +275,9 @@ Result<json> read_json(std::string_view text) {
   return JsonReader(text).read_whole();
 }
 
-std::string place_in_json(std::string_view text, std::string_view path) {
+std::string position_in_json(std::string_view text, std::string_view path) {
   JsonReader reader(text, path);
-  return reader.read_whole() ? reader.place_of_sought() : "line 1, column 1";
+  return reader.read_whole() ? reader.position_of_sought_member() : "line 1, column 1";
 }
 
 }  // namespace dogfs::sim

@@ -21,6 +21,6 @@ Result<nlohmann::json> read_json(std::string_view text);
 
 // Returns the position, like "line 3, column 7", of a member such as "$.faults[2].for", or of its
 // nearest enclosing member. read_json() must have accepted `text`.
-std::string place_in_json(std::string_view text, std::string_view path);
+std::string position_in_json(std::string_view text, std::string_view path);
 
 }  // namespace dogfs::sim

@@ -7,7 +7,7 @@
 #include "sim/run/scenario/format/json_reader.h"
 #include "sim/run/scenario/format/json_schema.h"
 #include "sim/run/scenario/format/members.h"
-#include "sim/run/scenario/format/sense.h"
+#include "sim/run/scenario/format/scenario_validator.h"
 
 namespace dogfs::sim {
 
@@ -33,7 +33,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   const auto parsed = read_json(text);
   if (!parsed) return fail(Code::kInvalid, "{}: {}", name, parsed.error().message);
   const auto refuse = [&](const Mismatch& mismatch) {
-    return fail(Code::kInvalid, "{}: {}: {}", name, place_in_json(text, mismatch.path),
+    return fail(Code::kInvalid, "{}: {}: {}", name, position_in_json(text, mismatch.path),
                 mismatch.text());
   };
   static const json kSchema = json::parse(scenario_schema());

@@ -20,7 +20,7 @@ constexpr Duration kAgedRetryPause = 300ms;
 constexpr int kAgedLanes = 16;
 constexpr int kAgedReadsMax = 10;
 
-Task<> work_off(size_t& left, std::function<Task<>()> work) {
+Task<> drain_queue(size_t& left, std::function<Task<>()> work) {
   while (left > 0) {
     --left;
     co_await work();
@@ -29,7 +29,7 @@ Task<> work_off(size_t& left, std::function<Task<>()> work) {
 
 }  // namespace
 
-AgedFiles::AgedFiles(const RunContext& run, Desk desk)
+AgedFiles::AgedFiles(const RunContext& run, OperatorClients desk)
     : run_(run),
       aging_(run.scenario.aging),
       env_(desk.env),
@@ -39,7 +39,7 @@ AgedFiles::AgedFiles(const RunContext& run, Desk desk)
 
 Task<> AgedFiles::repeat(size_t times, std::function<Task<>()> work) {
   co_await nursery(env_, [&](Nursery& lanes) {
-    for (int i = 0; i < kAgedLanes; ++i) lanes.spawn(work_off(times, work));
+    for (int i = 0; i < kAgedLanes; ++i) lanes.spawn(drain_queue(times, work));
     return lanes.join();
   });
 }
@@ -48,7 +48,7 @@ std::string AgedFiles::new_path() {
   return fmt::format("{}/d{}/f{}", kAgedDirectory, random_.below(directories_), ++paths_);
 }
 
-AgedFiles::File AgedFiles::take_any() {
+AgedFiles::File AgedFiles::take_random_file() {
   std::swap(files_[random_.below(files_.size())], files_.back());
   File file = std::move(files_.back());
   files_.pop_back();
@@ -94,13 +94,13 @@ Task<> AgedFiles::store_missing() {
 }
 
 Task<> AgedFiles::remove_any(bool forever) {
-  std::ignore = co_await client_.remove(take_any().path, false, forever);
+  std::ignore = co_await client_.remove(take_random_file().path, false, forever);
 }
 
 Task<> AgedFiles::change_any() {
   const uint64_t choice = random_.below(10);
   if (choice > 1) co_return co_await remove_any(false);
-  File file = take_any();
+  File file = take_random_file();
   if (choice == 0) {
     file.length -= random_.below(file.length + 1);
     if (co_await client_.truncate(file.path, file.length)) files_.push_back(std::move(file));
@@ -120,7 +120,7 @@ Task<> AgedFiles::churn() {
     std::ignore = co_await (*log)->append(Buffer::copy("another month\n"));
 }
 
-Task<> AgedFiles::thin_out(uint32_t percent) {
+Task<> AgedFiles::remove_fraction(uint32_t percent) {
   return repeat(files_.size() * percent / 100, [this] { return remove_any(true); });
 }
 
@@ -159,7 +159,7 @@ Task<> AgedFiles::read(File file) {
 }
 
 Task<> AgedFiles::read_all() {
-  return repeat(files_.size(), [this] { return read(take_any()); });
+  return repeat(files_.size(), [this] { return read(take_random_file()); });
 }
 
 }  // namespace dogfs::sim

@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "core/placement/policy.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
 class AgedFiles {
  public:
-  AgedFiles(const RunContext& run, Desk desk);
+  AgedFiles(const RunContext& run, OperatorClients desk);
 
   // These three methods retry until they succeed.
   Task<> make_directories();
@@ -27,7 +27,7 @@ class AgedFiles {
   // Makes a month's changes: removes, truncates and copies files; grows a log and a versioned file.
   Task<> churn();
   // Removes this percentage of the files, bypassing the trash.
-  Task<> thin_out(uint32_t percent);
+  Task<> remove_fraction(uint32_t percent);
   // Stores one more file, which has blocks of its own unless it may be packed.
   Task<Result<void>> store(uint64_t length, bool pack);
   // The path of a file that has not been converted yet; empty if there is none.
@@ -48,7 +48,7 @@ class AgedFiles {
   Task<> remove_any(bool forever);
   Task<> read(File file);
   Task<Result<void>> put(File file, bool pack);
-  File take_any();
+  File take_random_file();
   std::string new_path();
 
   const RunContext& run_;

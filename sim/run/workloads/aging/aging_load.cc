@@ -23,7 +23,7 @@ constexpr Duration kWorkAfterSkip = 2s;
 constexpr int kLooksInVainMax = 40;
 constexpr uint64_t kLedgerErrorPercentMax = 2;
 constexpr uint64_t kFillerBytes = 64 * limits::kKiB;
-constexpr uint64_t kRoomBeforeFull = 64 * limits::kKiB;  // free bytes per server
+constexpr uint64_t kFreeBeforeFull = 64 * limits::kKiB;  // free bytes per server
 constexpr uint32_t kRemovedWhenFullPercent = 60;
 constexpr uint64_t kOverheadPerShard = chunk::kShardFooterBytes + 64;  // with checksums and index
 // Allows for a disk's identity and probe files and a few shard footers, which matter in tiny runs.
@@ -39,7 +39,7 @@ class AgingLoad final : public WorkloadRun {
         fixed_bytes_(kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks) {}
 
   void start() override {
-    open_desk(run_.machines, "aging-checker", [this](Desk desk) { return live(desk); });
+    open_desk(run_.machines, "aging-checker", [this](OperatorClients desk) { return live(desk); });
   }
   void stop() override { stopped_ = true; }
   void verify() override { verifying_ = true; }
@@ -50,9 +50,9 @@ class AgingLoad final : public WorkloadRun {
 
  private:
   // A check that describes a remaining problem, or returns "" if there is none.
-  using Look = std::function<Task<std::string>()>;
+  using ConditionCheck = std::function<Task<std::string>()>;
 
-  Task<> live(Desk desk) {
+  Task<> live(OperatorClients desk) {
     AgedFiles files(run_, desk);
     co_await files.make_directories();
     co_await files.store_missing();
@@ -68,8 +68,8 @@ class AgingLoad final : public WorkloadRun {
       ++figures_["aging_months"];
     }
     while (!verifying_) co_await desk.env.sleep(100ms);
-    co_await demand(desk.env, [&] { return look_at_ledger(desk.client); });
-    co_await demand(desk.env, [&] { return look_at_rest(desk.client, files); }, aging_.trash);
+    co_await demand(desk.env, [&] { return check_space_ledger(desk.client); });
+    co_await demand(desk.env, [&] { return check_steady_state(desk.client, files); }, aging_.trash);
     co_await files.read_all();
     figures_["aging_runs_with_groups"] = cluster_.partitioned() ? 1 : 0;
     verified_ = true;
@@ -86,7 +86,7 @@ class AgingLoad final : public WorkloadRun {
 
   // Skips hours until `look` finds no problem. A failed check counts only after faults and other
   // clients have ended, and while disk usage is not falling. Does nothing with permanent faults.
-  Task<> demand(Env& env, Look look, Duration longer = {}) {
+  Task<> demand(Env& env, ConditionCheck look, Duration longer = {}) {
     if (!run_.scenario.lasting.empty() || !run_.scenario.expect.durable) co_return;
     uint64_t least = UINT64_MAX;
     for (int in_vain = 0; run_.violations.empty();) {
@@ -104,8 +104,8 @@ class AgingLoad final : public WorkloadRun {
   // reserve.
   Task<> live_with_full_disks(Env& env, AgedFiles& files) {
     co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
-    leave_room(kRoomBeforeFull);
-    const uint64_t room = raw_bytes() + kRoomBeforeFull * cluster_.chunk().size();
+    limit_free_space(kFreeBeforeFull);
+    const uint64_t room = raw_bytes() + kFreeBeforeFull * cluster_.chunk().size();
     for (uint64_t taken = 0; run_.violations.empty();) {
       const auto stored = co_await files.store(kFillerBytes, false);
       if (!stored && stored.error().is(Code::kNoSpace)) break;
@@ -119,7 +119,7 @@ class AgingLoad final : public WorkloadRun {
     ++figures_["aging_full_disks"];
     stays_full_ = true;
     keep_full();
-    co_await files.thin_out(kRemovedWhenFullPercent);
+    co_await files.remove_fraction(kRemovedWhenFullPercent);
     co_await demand(env, [this] { return look_at_raw_bytes("after a removal from full disks"); });
     stays_full_ = false;
     for (Host* host : cluster_.chunk()) host->disk_image().remove_foreign_bytes();
@@ -127,12 +127,12 @@ class AgingLoad final : public WorkloadRun {
   }
 
   // Leaves `bytes` free beyond each server's reserve. A fault may have shrunk its disk for a while.
-  void leave_room(uint64_t bytes) {
+  void limit_free_space(uint64_t bytes) {
     for (Host* host : cluster_.chunk()) {
       DiskImage& disk = host->disk_image();
       const uint64_t capacity = host->options().disk_bytes;
       const uint64_t taken = disk.capacity() - disk.space().free_bytes + bytes +
-                             placement::kept_from(placement::RoomUse::kNewData, capacity);
+                             placement::reserved_bytes_for(placement::SpaceUse::kNewData, capacity);
       if (disk.capacity() == capacity || bytes > 0)
         disk.add_foreign_bytes(capacity - std::min(capacity, taken));
     }
@@ -140,7 +140,7 @@ class AgingLoad final : public WorkloadRun {
 
   void keep_full() {
     if (!stays_full_) return;
-    leave_room(0);
+    limit_free_space(0);
     cluster_.world().after(20ms, [this] { keep_full(); });
   }
 
@@ -161,7 +161,7 @@ class AgingLoad final : public WorkloadRun {
   }
 
   // The data directories of a simulated server share one image, and each reports all of it.
-  Task<std::string> look_at_ledger(nodes::Client& client) {
+  Task<std::string> check_space_ledger(nodes::Client& client) {
     const auto status = co_await client.cluster_status();
     if (!status) co_return "df fails: " + status.error().message;
     const LedgerRecount recount = recount_ledger(census_.state().tables());
@@ -185,14 +185,14 @@ class AgingLoad final : public WorkloadRun {
                           used, explained);
   }
 
-  Task<std::string> look_at_rest(nodes::Client& client, AgedFiles& files) {
+  Task<std::string> check_steady_state(nodes::Client& client, AgedFiles& files) {
     const metadata::StateMachine& state = census_.state();
     if (const std::string path = files.find_unconverted(state); !path.empty())
       co_return fmt::format("{} is not converted to {}", path, aging_.policy);
     const uint64_t left =
         state.tables().local().space().trash_bytes + state.counters().garbage_bytes;
     if (left > 0) co_return fmt::format("{} bytes of trash and garbage are not deleted", left);
-    const std::string wrong = co_await look_at_ledger(client);
+    const std::string wrong = co_await check_space_ledger(client);
     co_return wrong.empty() ? co_await look_at_raw_bytes("in the end") : wrong;
   }
 

@@ -11,7 +11,7 @@ class SpaceWatch final : public WorkloadRun {
  public:
   explicit SpaceWatch(const RunContext& run) : run_(run) {}
 
-  void judge(const RunEvidence&) override {
+  void find_violations(const RunEvidence&) override {
     const metadata::Tables& tables = run_.simulation->census.state().tables();
     recount_ = recount_ledger(tables);
     if (const std::string wrong = find_miscount(recount_, tables.local().space()); !wrong.empty())

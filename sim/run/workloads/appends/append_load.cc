@@ -8,7 +8,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/random_faults.h"
 
 namespace dogfs::sim {
 namespace {
@@ -35,12 +35,12 @@ void draw_crashes(Random random, Scenario& scenario) {
   if (scenario.appending.clients == 0 || !random.chance(1, 4)) return;
   for (int i = 0; i < 40; ++i)
     scenario.faults.push_back(
-        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+        {.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 1s),
          .kind = random.chance(1, 2) ? FaultKind::kKill : FaultKind::kPowerLoss,
          .victim = "chunk:any",
          .peer = {},
          .amount = random.between(1, 8),
-         .duration = draw_duration(random, 40ms, 200ms)});
+         .duration = generate_duration(random, 40ms, 200ms)});
 }
 
 void draw_append_load(const Random& random, Scenario& scenario) {
@@ -73,7 +73,7 @@ void AppendLoad::verify() {
   if (!verified_) machines_.boot(kAppendChecker);
 }
 
-void AppendLoad::judge(const RunEvidence&) {
+void AppendLoad::find_violations(const RunEvidence&) {
   if (!run_.scenario.expect.durable || !verified_) {
     if (run_.scenario.expect.linearizable) check_append_reads(history_, run_.violations);
     return;

@@ -37,7 +37,7 @@ class AppendLoad final : public WorkloadRun {
   void verify() override;
   bool verified() override { return verified_; }
 
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:

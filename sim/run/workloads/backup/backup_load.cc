@@ -5,7 +5,7 @@
 
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/backup/home_rounds.h"
 #include "sim/run/workloads/backup/standby_rounds.h"
 #include "sim/run/workloads/workload.h"
@@ -38,7 +38,7 @@ class BackupLoad final : public WorkloadRun {
   void start() override {
     for (const std::string tree : kBackedUpTrees)
       open_desk(run_.machines, tree + "-backups",
-                [this, tree](Desk desk) { return administer(desk, tree); });
+                [this, tree](OperatorClients desk) { return administer(desk, tree); });
   }
   void faults_end() override { is_stopped_ = true; }
   void verify() override { is_healed_ = true; }
@@ -48,20 +48,20 @@ class BackupLoad final : public WorkloadRun {
   }
 
  private:
-  Task<> administer(Desk desk, std::string tree) {
+  Task<> administer(OperatorClients desk, std::string tree) {
     BackupSite site(desk, tree + "-backups", run_.violations, tally_);
     const std::string top = "/backed-up-" + tree;
     const auto rounds =
         tree == "homes" ? home_rounds(site, top) : standby_rounds(site, top, tree == "bucket");
     co_await nursery(desk.env, [&](Nursery& children) {
       children.spawn(site.proxy.serve(children));
-      return play_rounds(desk.env, *rounds, top);
+      return run_rounds(desk.env, *rounds, top);
     });
     while (!co_await remove_backed_up_trees(desk.client, top)) co_await desk.env.sleep(1s);
     ++ended_;
   }
 
-  Task<> play_rounds(Env& env, BackupRounds& rounds, std::string top) {
+  Task<> run_rounds(Env& env, BackupRounds& rounds, std::string top) {
     const bool can_heal = run_.scenario.lasting.empty();
     for (Result<void> played; !is_healed_; co_await env.sleep(run_.scenario.backup_every)) {
       if (is_stopped_) continue;

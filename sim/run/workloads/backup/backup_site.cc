@@ -38,7 +38,8 @@ BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
   site.proxy.inject(faults.proxy ? *faults.proxy : ProxyFault::generate(site.env.random()));
 }
 
-BackupSite::BackupSite(Desk desk, const std::string& host, Violations& found, Tally& figures)
+BackupSite::BackupSite(OperatorClients desk, const std::string& host, Violations& found,
+                       Tally& figures)
     : env(desk.env),
       client(desk.client),
       violations(found),
@@ -51,12 +52,12 @@ void BackupSite::allow_pruning(const std::string& path, uint32_t keep) {
   least = std::min(least, keep);
 }
 
-Task<Result<backup::BackedUp>> BackupSite::back_up(std::string path, uint32_t keep,
-                                                   CommandFaults faults) {
+Task<Result<backup::BackupSummary>> BackupSite::back_up(std::string path, uint32_t keep,
+                                                        CommandFaults faults) {
   Connection connection(*this, std::move(faults));
-  backup::BackedUp done;
+  backup::BackupSummary done;
   backup::RotationOptions options{
-      .backup = {path}, .on_backup = [&](const backup::BackedUp& stored) { done = stored; }};
+      .backup = {path}, .on_backup = [&](const backup::BackupSummary& stored) { done = stored; }};
   if (keep > 0) {
     options.keep = metadata::KeepRules{{.count = keep}};
     allow_pruning(path, keep);
@@ -84,14 +85,14 @@ Task<Result<void>> BackupSite::prune(uint32_t keep, CommandFaults faults) {
   co_return fail(pruned.error());
 }
 
-Task<Result<backup::Verified>> BackupSite::repair(CommandFaults faults) {
+Task<Result<backup::VerifySummary>> BackupSite::repair(CommandFaults faults) {
   Connection connection(*this, std::move(faults));
   ++tally["backup_repairs"];
   co_return co_await backup::verify(connection.repository, {.repair = true});
 }
 
-Task<Result<backup::Restored>> BackupSite::restore(uint64_t number,
-                                                   backup::RestoreOptions options) {
+Task<Result<backup::RestoreSummary>> BackupSite::restore(uint64_t number,
+                                                         backup::RestoreOptions options) {
   Connection connection(*this, {});
   CO_TRY(selection, co_await backup::select(connection.repository, number, ""));
   Result<void> failure;

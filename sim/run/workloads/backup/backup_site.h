@@ -10,7 +10,7 @@
 
 #include "nodes/backup/restore/cluster_restore.h"
 #include "nodes/backup/rotation.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/backup/faulty_proxy.h"
 #include "sim/run/workloads/backup/interrupted_store.h"
 
@@ -23,7 +23,7 @@ struct CommandFaults {
 
 class BackupSite {
  public:
-  BackupSite(Desk desk, const std::string& host, Violations& found, Tally& figures);
+  BackupSite(OperatorClients desk, const std::string& host, Violations& found, Tally& figures);
 
   // One command's view of the store.
   struct Connection {
@@ -33,12 +33,12 @@ class BackupSite {
   };
 
   // `keep`: so many backups of the path stay; 0: no prune. kUnavailable: the backup is incomplete.
-  Task<Result<backup::BackedUp>> back_up(std::string path, uint32_t keep = 0,
-                                         CommandFaults faults = {});
+  Task<Result<backup::BackupSummary>> back_up(std::string path, uint32_t keep = 0,
+                                              CommandFaults faults = {});
   Task<Result<void>> prune(uint32_t keep, CommandFaults faults = {});
-  Task<Result<backup::Verified>> repair(CommandFaults faults = {});
+  Task<Result<backup::VerifySummary>> repair(CommandFaults faults = {});
   // A file that fails is an error.
-  Task<Result<backup::Restored>> restore(uint64_t number, backup::RestoreOptions options);
+  Task<Result<backup::RestoreSummary>> restore(uint64_t number, backup::RestoreOptions options);
 
   // Verifies the store, and forgets the backups that a prune was entitled to remove.
   Task<> check_store();

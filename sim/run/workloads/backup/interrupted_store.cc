@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "nodes/backup/crew.h"
+#include "nodes/backup/job_pool.h"
 
 namespace dogfs::sim {
 

@@ -36,7 +36,7 @@ class StandbyRounds final : public BackupRounds {
     describe_backups_after(previous, before);
     const auto back =
         static_cast<ptrdiff_t>(random_.chance(1, 4) ? random_.below(described_.size()) : 0);
-    co_return co_await mirror(std::next(described_.rbegin(), back)->first);
+    co_return co_await restore_as_mirror(std::next(described_.rbegin(), back)->first);
   }
 
   Task<Result<void>> finish() override {
@@ -49,7 +49,8 @@ class StandbyRounds final : public BackupRounds {
       violations_.add(Oracle::kBackup, "a backup of the unchanged {} has sent data", top_);
     co_await site_.check_store();
     describe_backups_after(previous, tree);
-    for (const auto& [number, path] : site_.acknowledged()) CO_TRY_VOID(co_await mirror(number));
+    for (const auto& [number, path] : site_.acknowledged())
+      CO_TRY_VOID(co_await restore_as_mirror(number));
     CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
     // A request that timed out may have added a second snapshot.
     if (const auto count = std::ranges::count(snapshots, standby_, &metadata::TreeSnapshot::path);
@@ -133,8 +134,8 @@ class StandbyRounds final : public BackupRounds {
             {.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
       default:
         is_racing_ = true;
-        co_await perform_all(site_.env, 3, 3,
-                             [this](size_t i) { return i == 0 ? try_prune() : try_backup(); });
+        co_await run_concurrently(site_.env, 3, 3,
+                                  [this](size_t i) { return i == 0 ? try_prune() : try_backup(); });
     }
   }
 
@@ -150,7 +151,7 @@ class StandbyRounds final : public BackupRounds {
   }
 
   // A backup has no description if a late change may have reached the tree while it was made.
-  Task<Result<void>> mirror(uint64_t number) {
+  Task<Result<void>> restore_as_mirror(uint64_t number) {
     CO_TRY_VOID(co_await site_.restore(number, {.to = standby_, .mirror = true}));
     if (described_.contains(number))
       CO_TRY_VOID(co_await compare(number, described_[number], standby_));

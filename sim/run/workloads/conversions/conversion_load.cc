@@ -18,8 +18,8 @@
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
 #include "sim/check/content.h"
-#include "sim/run/cluster/desk.h"
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/cluster/operator_clients.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
@@ -39,13 +39,14 @@ class ConversionLoad final : public WorkloadRun {
         usual_(*placement::Policy::parse(run.scenario.cluster.policy)) {}
 
   void faults_begin() override {
-    open_desk(run_.machines, "conversion-operator", [this](Desk desk) { return work(desk); });
+    open_desk(run_.machines, "conversion-operator",
+              [this](OperatorClients desk) { return work(desk); });
   }
   void faults_end() override { stopping_ = true; }
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
 
-  void judge(const RunEvidence& evidence) override {
+  void find_violations(const RunEvidence& evidence) override {
     for (const CommittedCommand& committed : evidence.log->commands()) {
       if (!committed.response) continue;
       const metadata::Operation& operation = committed.command.operation;
@@ -69,21 +70,21 @@ class ConversionLoad final : public WorkloadRun {
   };
 
   // Picks a policy no wider and no weaker than the cluster's, so that the fault budget holds.
-  placement::Policy draw_policy(bool stronger) {
+  placement::Policy generate_policy(bool stronger) {
     const uint32_t m = usual_.parity_shards() + (stronger && usual_.data_shards() > 1 ? 1 : 0);
     const uint64_t k = random_.between(1, usual_.width() - m);
     return *placement::Policy::parse(k == 1 ? fmt::format("rep-{}", m + 1)
                                             : fmt::format("rs-{}-{}", k, m));
   }
 
-  static Task<bool> convert(Desk desk, std::string path, placement::Policy policy,
+  static Task<bool> convert(OperatorClients desk, std::string path, placement::Policy policy,
                             std::optional<uint64_t> rate = {}) {
     co_return co_await desk.client.set_layout(path, {.policy = policy}, false) &&
         co_await procedures::convert_tree(desk.client, path, rate);
   }
 
-  Task<> work(Desk desk) {
-    const placement::Policy strong = draw_policy(true);
+  Task<> work(OperatorClients desk) {
+    const placement::Policy strong = generate_policy(true);
     for (const char* path : {kNeverConverted, kConvertedTree})
       while (!stopping_ && !co_await desk.client.make_directory(path, true, strong))
         co_await desk.env.sleep(500ms);
@@ -92,9 +93,9 @@ class ConversionLoad final : public WorkloadRun {
       co_await join_aged_file(desk.client);
       const auto rate = random_.chance(1, 4) ? std::optional(random_.below(4) << 16) : std::nullopt;
       if (random_.chance(1, 3))
-        co_await convert(desk, "/", draw_policy(false), rate);
+        co_await convert(desk, "/", generate_policy(false), rate);
       else
-        co_await convert(desk, kConvertedTree, draw_policy(random_.chance(1, 2)), rate);
+        co_await convert(desk, kConvertedTree, generate_policy(random_.chance(1, 2)), rate);
       co_await desk.env.sleep(run_.scenario.convert_every);
       check_strength();
     }
@@ -104,7 +105,7 @@ class ConversionLoad final : public WorkloadRun {
   }
 
   // A file is checked only if the outcomes of all its changes are known.
-  Task<> add_files(Desk desk) {
+  Task<> add_files(OperatorClients desk) {
     nodes::Client& client = desk.client;
     if (!co_await client.make_directory(kConvertedFiles, true, {})) co_return;
     for (const uint64_t length : std::array<uint64_t, 3>{1500, 9000, 30'000}) {
@@ -209,13 +210,13 @@ class ConversionLoad final : public WorkloadRun {
   }
 
   // A cluster that stays short of servers converts nothing, but must still serve reads.
-  Task<> finish(Desk desk) {
+  Task<> finish(OperatorClients desk) {
     if (!run_.scenario.expect.durable || files_.empty()) co_return;
     const Cluster& cluster = run_.simulation->cluster;
     const bool whole = tables().settings().settings.cluster_version >= metadata::kAgingVersion &&
                        std::ranges::none_of(cluster.chunk(),
                                             [&](Host* host) { return cluster.is_excused(*host); });
-    const placement::Policy policy = draw_policy(false);
+    const placement::Policy policy = generate_policy(false);
     while (whole && !(co_await convert(desk, kConvertedTree, policy) &&
                       co_await procedures::convert_tree(desk.client, "/")))
       co_await desk.env.sleep(500ms);
@@ -232,12 +233,12 @@ class ConversionLoad final : public WorkloadRun {
     co_await read_all(desk);
   }
 
-  static Task<std::string> bytes_at(Desk desk, std::string path) {
+  static Task<std::string> bytes_at(OperatorClients desk, std::string path) {
     for (;; co_await desk.env.sleep(500ms))
       if (nodes::MemorySink sink; co_await desk.client.get(path, sink, {})) co_return sink.bytes;
   }
 
-  Task<> read_all(Desk desk) {
+  Task<> read_all(OperatorClients desk) {
     for (const auto& [path, file] : files_) {
       if (co_await bytes_at(desk, path) != file.bytes)
         run_.violations.add(Oracle::kWrongBytes, "{} has other bytes after its rewriting", path);
@@ -272,31 +273,31 @@ void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   if (shape.older_build || shape.groups.names > 0 ||
       std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 5))
     return;
-  scenario.convert_every = draw_duration(random, 1s, 4s);
+  scenario.convert_every = generate_duration(random, 1s, 4s);
   if (!shape.version && !shape.groups.upgrade_at &&
       Random(seed).fork("converted snapshots").chance(1, 5))
     scenario.tree_snapshot_every = 4s;
   shape.append_idle = 2s;
-  shape.deletion_grace = std::min(shape.deletion_grace, draw_duration(random, 1s, 4s));
-  shape.compact_after = std::min(shape.compact_after, draw_duration(random, 500ms, 2s));
+  shape.deletion_grace = std::min(shape.deletion_grace, generate_duration(random, 1s, 4s));
+  shape.compact_after = std::min(shape.compact_after, generate_duration(random, 500ms, 2s));
   for (Workload& load : scenario.workload)
     load.size_max = std::min<uint64_t>(load.size_max, 32 << 10);
   if (random.chance(1, 2)) return;
   shape.inline_bytes = 4096;
-  shape.cold_after = draw_duration(random, 1s, 5s);
+  shape.cold_after = generate_duration(random, 1s, 5s);
 }
 
 std::vector<Mutant> rewriter_mutants() {
-  constexpr const char* kJudged = "conversions_judged";
+  constexpr const char* kChecked = "conversions_judged";
   return {
-      {"M4100", {Oracle::kSpace}, kJudged},
-      {"M4101", {Oracle::kDurability}, kJudged},
-      {"M4102", {Oracle::kRedundancy}, kJudged},
+      {"M4100", {Oracle::kSpace}, kChecked},
+      {"M4101", {Oracle::kDurability}, kChecked},
+      {"M4102", {Oracle::kRedundancy}, kChecked},
       {"M4103", {Oracle::kDurability}, "blocks_recoded"},
       {"M4104", {Oracle::kLinearizability}, "pack_moves"},
-      {"M4105", {Oracle::kRedundancy}, kJudged},
-      {"M5700", {Oracle::kLinearizability}, kJudged},
-      {"M5701", {Oracle::kWrongBytes}, kJudged},
+      {"M4105", {Oracle::kRedundancy}, kChecked},
+      {"M5700", {Oracle::kLinearizability}, kChecked},
+      {"M5701", {Oracle::kWrongBytes}, kChecked},
   };
 }
 

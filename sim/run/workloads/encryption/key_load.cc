@@ -9,7 +9,7 @@
 #include "sim/check/encryption/secrecy.h"
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/cluster/cluster.h"
-#include "sim/run/workloads/encryption/key_mishaps.h"
+#include "sim/run/workloads/encryption/key_file_faults.h"
 #include "sim/run/workloads/encryption/key_probes.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/host.h"
@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kKeyLoadStep = 700ms;
 constexpr Duration kSearchDisksEvery = 5s;
 constexpr uint64_t kFirstFileBytes = 70 << 10;
-constexpr Duration kKeyMishapLimit = 3s;
+constexpr Duration kKeyFaultLimit = 3s;
 
 }  // namespace
 
@@ -56,10 +56,11 @@ void KeyLoad::search_disks(const std::vector<std::string>& keys) {
 
 Task<> KeyLoad::main(Env& env) {
   cluster_.master_key_files().restore();
-  return work_at_desk(env, cluster_.client_options(), [this](Desk desk) { return operate(desk); });
+  return run_as_operator(env, cluster_.client_options(),
+                         [this](OperatorClients desk) { return run_operator(desk); });
 }
 
-Task<> KeyLoad::operate(Desk desk) {
+Task<> KeyLoad::run_operator(OperatorClients desk) {
   Env& env = desk.env;
   nodes::Client& client = desk.client;
   while (!set_up_) {
@@ -75,7 +76,7 @@ Task<> KeyLoad::operate(Desk desk) {
     } else if (act == 1) {
       if (co_await rotate_master_key(desk)) ++record_.tally["master_keys_rotated"];
     } else if (act == 2) {
-      (void)co_await within(env, kKeyMishapLimit, suffer_key_mishap(desk, cluster_, record_));
+      (void)co_await within(env, kKeyFaultLimit, inject_key_file_fault(desk, cluster_, record_));
       cluster_.master_key_files().restore();
     } else {
       co_await probe_encryption(env, cluster_.client_options(), record_);
@@ -98,7 +99,7 @@ Task<Result<void>> KeyLoad::set_up(nodes::Client& client) {
 }
 
 // Rotates the master key as the manual describes. An interrupted rotation resumes where it was.
-Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
+Task<Result<void>> KeyLoad::rotate_master_key(OperatorClients desk) {
   Env& env = desk.env;
   nodes::Client& client = desk.client;
   if (new_master_key_.empty()) {
@@ -108,7 +109,8 @@ Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
     std::string former_text = cluster_.master_keys();
     cluster_.master_keys().insert(0, new_master_key_ + '\n');
     if (env.random().chance(1, 2)) {
-      (void)co_await within(env, kKeyMishapLimit, rotate_with_mishap(desk, std::move(former_text)));
+      (void)co_await within(env, kKeyFaultLimit,
+                            rotate_with_key_fault(desk, std::move(former_text)));
       cluster_.master_key_files().restore();
     }
   }
@@ -125,7 +127,7 @@ Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
 
 // Either the new key overwrites every key file, so that the rotation depends on the servers'
 // memory, or one server is forgotten.
-Task<Result<void>> KeyLoad::rotate_with_mishap(Desk desk, std::string former_text) {
+Task<Result<void>> KeyLoad::rotate_with_key_fault(OperatorClients desk, std::string former_text) {
   MasterKeyFiles& files = cluster_.master_key_files();
   if (desk.env.random().chance(1, 2)) {
     for (const Host* server : cluster_.metadata()) files.replace(*server, new_master_key_);

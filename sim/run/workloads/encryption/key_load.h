@@ -13,7 +13,7 @@ namespace dogfs::sim {
 class Cluster;
 class Host;
 class World;
-struct Desk;
+struct OperatorClients;
 
 class KeyLoad {
  public:
@@ -25,14 +25,14 @@ class KeyLoad {
   void verify() { verifying_ = true; }
   bool verified() const { return verified_; }
   // Searches all disks for plain bytes and for keys.
-  void judge() { search_disks(keys_); }
+  void find_violations() { search_disks(keys_); }
 
  private:
   Task<> main(Env& env);
-  Task<> operate(Desk desk);
+  Task<> run_operator(OperatorClients desk);
   Task<Result<void>> set_up(nodes::Client& client);
-  Task<Result<void>> rotate_master_key(Desk desk);
-  Task<Result<void>> rotate_with_mishap(Desk desk, std::string former_text);
+  Task<Result<void>> rotate_master_key(OperatorClients desk);
+  Task<Result<void>> rotate_with_key_fault(OperatorClients desk, std::string former_text);
   Task<Result<void>> read_first_file(nodes::Client& client);
   void search_disks(const std::vector<std::string>& keys);
   void keep_searching();

@@ -52,13 +52,13 @@ class RewriteRound {
     CO_TRY_VOID(co_await store_plain_files());
     CO_TRY_VOID(co_await rotate());
     CO_TRY_VOID(co_await client_.set_layout(top_, {.encryption_key = kRewriteKey}, false));
-    CO_TRY_VOID(co_await encrypt_and_judge());
-    CO_TRY_VOID(co_await put_and_judge("tail", kThreeFramesBytes));
+    CO_TRY_VOID(co_await encrypt_and_check());
+    CO_TRY_VOID(co_await put_and_check("tail", kThreeFramesBytes));
     CO_TRY_VOID(co_await rotate());
-    CO_TRY_VOID(co_await put_and_judge("joined", kThreeFramesBytes));
+    CO_TRY_VOID(co_await put_and_check("joined", kThreeFramesBytes));
     CO_TRY_VOID(co_await client_.concatenate(path("joined"), {path("tail")}));
-    for (const char* name : {"twin-1", "twin-2"}) CO_TRY_VOID(co_await put_and_judge(name, 40));
-    co_return co_await encrypt_and_judge();
+    for (const char* name : {"twin-1", "twin-2"}) CO_TRY_VOID(co_await put_and_check(name, 40));
+    co_return co_await encrypt_and_check();
   }
 
   std::string path(std::string_view name) const { return fmt::format("{}/{}", top_, name); }
@@ -102,7 +102,7 @@ class RewriteRound {
     co_return Result<void>();
   }
 
-  void judge_keys(const std::string& name, const metadata::FileLocation& location,
+  void check_keys(const std::string& name, const metadata::FileLocation& location,
                   std::string_view after) {
     if (location.length > 0 && location.segments.empty())
       record_.violations.add(Oracle::kSecrecy, "{} is plain after {}", path(name), after);
@@ -112,11 +112,11 @@ class RewriteRound {
                                after, path(name), located.segment.key.ring_key, newest_);
   }
 
-  Task<Result<void>> put_and_judge(std::string name, size_t size) {
+  Task<Result<void>> put_and_check(std::string name, size_t size) {
     CO_TRY(plain, co_await put(name, size));
     CO_TRY(file, co_await client_.attributes(path(name)));
     CO_TRY(location, co_await client_.locate({file.home, file.id}, 0));
-    judge_keys(name, location, "its put");
+    check_keys(name, location, "its put");
     // Without the plain length and the segments, the client returns the stored ciphertext.
     location.plain_length.reset();
     location.segments.clear();
@@ -135,7 +135,7 @@ class RewriteRound {
     for (const metadata::ObjectVersion& version : listing.objects) {
       if (rewritten && version.length > 0) {
         CO_TRY(location, co_await client_.locate(version.file, 0));
-        judge_keys(version.key, location, "the encryption of existing files");
+        check_keys(version.key, location, "the encryption of existing files");
       }
       if (version.key == kContestedName) continue;
       CO_TRY(seen, co_await look_at(version));
@@ -181,7 +181,7 @@ class RewriteRound {
     co_await children.join();
   }
 
-  Task<Result<void>> encrypt_and_judge() {
+  Task<Result<void>> encrypt_and_check() {
     CO_TRY(before, co_await look(false));
     Result<nodes::EncryptionReport> report;
     co_await nursery(env_, [&](Nursery& children) { return encrypt(children, report); });
@@ -227,11 +227,11 @@ Task<> RewriteLoad::main(Env& env) {
   nodes::Client client(env, cluster_.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
-    return play_rounds(env, client);
+    return run_rounds(env, client);
   });
 }
 
-Task<> RewriteLoad::play_rounds(Env& env, nodes::Client& client) {
+Task<> RewriteLoad::run_rounds(Env& env, nodes::Client& client) {
   const auto goes_on = [this] { return cluster_.world().now() < Instant(until_); };
   while (goes_on()) {
     RewriteRound round(env, client, record_, streams_);

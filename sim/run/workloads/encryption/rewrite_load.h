@@ -21,7 +21,7 @@ class RewriteLoad {
 
  private:
   Task<> main(Env& env);
-  Task<> play_rounds(Env& env, nodes::Client& client);
+  Task<> run_rounds(Env& env, nodes::Client& client);
 
   Cluster& cluster_;
   Duration until_;

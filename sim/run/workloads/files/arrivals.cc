@@ -21,7 +21,7 @@ class Arrivals {
     // Times arrivals by the schedule, so that a late wake-up does not lower the rate.
     Instant next = std::max(Instant(load_.from), user_.now());
     for (;;) {
-      next += draw_gap();
+      next += generate_gap();
       co_await user_.env().sleep(next - user_.now());
       if (over()) break;
       if (operations.size() < load_.under_way_max)
@@ -33,7 +33,7 @@ class Arrivals {
   }
 
  private:
-  Duration draw_gap() {
+  Duration generate_gap() {
     const uint64_t mean = uint64_t{1'000'000'000} * load_.clients / load_.rate;
     return Duration(static_cast<int64_t>(gaps_.between(1, 2 * mean)));
   }
@@ -65,8 +65,8 @@ class Arrivals {
 
 }  // namespace
 
-Task<> ask_at_rate(User& user, Workload load, uint32_t client, Random random,
-                   std::function<bool()> over) {
+Task<> run_open_loop(User& user, Workload load, uint32_t client, Random random,
+                     std::function<bool()> over) {
   Arrivals arrivals(user, load, client, random);
   co_await nursery(user.env(),
                    [&](Nursery& operations) { return arrivals.arrive(operations, over); });

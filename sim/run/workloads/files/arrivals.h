@@ -18,7 +18,7 @@ class User;
 // Issues operations from the workload's beginning until `over`; then waits for those in flight.
 // Each operation has a user of its own, who shares the client of `user`. `client` is that client's
 // number in the history.
-Task<> ask_at_rate(User& user, Workload load, uint32_t client, Random random,
-                   std::function<bool()> over);
+Task<> run_open_loop(User& user, Workload load, uint32_t client, Random random,
+                     std::function<bool()> over);
 
 }  // namespace dogfs::sim

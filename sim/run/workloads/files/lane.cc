@@ -9,9 +9,9 @@
 
 namespace dogfs::sim {
 
-Task<> ask_in_turn(User& user, Workload load, uint32_t client, Random random,
-                   std::function<bool()> over) {
-  if (load.rate > 0) co_return co_await ask_at_rate(user, load, client, random, std::move(over));
+Task<> run_closed_loop(User& user, Workload load, uint32_t client, Random random,
+                       std::function<bool()> over) {
+  if (load.rate > 0) co_return co_await run_open_loop(user, load, client, random, std::move(over));
   OperationSource source(load, client, random);
   const Duration early = Instant(load.from) - user.now();
   if (early > Duration()) co_await user.env().sleep(early);

@@ -16,7 +16,7 @@ class User;
 
 // Performs operations one at a time until `over` returns true. `client` is the client's number in
 // the history. `user` must outlive the task.
-Task<> ask_in_turn(User& user, Workload load, uint32_t client, Random random,
-                   std::function<bool()> over);
+Task<> run_closed_loop(User& user, Workload load, uint32_t client, Random random,
+                       std::function<bool()> over);
 
 }  // namespace dogfs::sim

@@ -32,7 +32,7 @@ Task<> make_directory(Checker& checker, std::string path) {
 }
 
 // An older cluster version has no stand-ins anyway.
-Task<> refuse_stand_ins(Desk desk) {
+Task<> refuse_stand_ins(OperatorClients desk) {
   for (;; co_await desk.env.sleep(kRetryPause)) {
     const auto set = co_await desk.client.set_stand_ins(false);
     if (set || set.error().is(Code::kUnsupported)) co_return;
@@ -57,8 +57,8 @@ Workload catching_up(Workload load) {
 
 Load::Load(const RunContext& run) : run_(run), machines_(run.machines), scenario_(run.scenario) {
   machines_.add_checker(kChecker, [this](Env& env) {
-    return work_at_desk(env, machines_.client_options(),
-                        [this](Desk desk) { return checker_loop(desk); });
+    return run_as_operator(env, machines_.client_options(),
+                           [this](OperatorClients desk) { return checker_loop(desk); });
   });
   uint32_t number = 0;
   for (const Workload& load : scenario_.workload)
@@ -104,14 +104,14 @@ Task<> Load::run_lane(Env& env, nodes::Client& shared, size_t index, uint32_t la
   User user(machines_, env, shared, record_);
   const Workload& load = *client.workload;
   const Instant late = catching_up_begins(scenario_);
-  co_await ask_in_turn(user, load, client.number, env.random().fork("workload", lane),
-                       [&] { return load_is_over(load) || machines_.now() >= late; });
+  co_await run_closed_loop(user, load, client.number, env.random().fork("workload", lane),
+                           [&] { return load_is_over(load) || machines_.now() >= late; });
   if (load_is_over(load)) co_return;
-  co_await ask_in_turn(user, catching_up(load), client.number, env.random().fork("catch up", lane),
-                       [&] { return load_is_over(load); });
+  co_await run_closed_loop(user, catching_up(load), client.number,
+                           env.random().fork("catch up", lane), [&] { return load_is_over(load); });
 }
 
-Task<> Load::checker_loop(Desk desk) {
+Task<> Load::checker_loop(OperatorClients desk) {
   Env& env = desk.env;
   User user(machines_, env, desk.client, record_);
   Checker checker(user);
@@ -135,7 +135,7 @@ Task<> Load::checker_loop(Desk desk) {
   verified_ = true;
 }
 
-Task<> Load::await_background_work(Desk desk) {
+Task<> Load::await_background_work(OperatorClients desk) {
   if (can_be_whole()) co_await await_redundancy(desk.env, desk.admin);
   // A server that stays away confirms no deletion.
   const Cluster& cluster = run_.simulation->cluster;

@@ -16,7 +16,7 @@
 #include "sim/check/final_tree.h"
 #include "sim/check/history.h"
 #include "sim/record/recording.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/files/user.h"
 #include "sim/run/workloads/workload.h"
 
@@ -43,7 +43,7 @@ class Load final : public WorkloadRun {
   bool verified() override { return verified_; }
 
   // Defined in load_verdict.cc.
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
   void sample(std::vector<Sample>& samples) const override {
     add_samples(record_.history, samples);
@@ -63,8 +63,8 @@ class Load final : public WorkloadRun {
   Task<> client_main(Env& env, size_t index);
   Task<> run_lanes(Env& env, nodes::Client& client, size_t index);
   Task<> run_lane(Env& env, nodes::Client& client, size_t index, uint32_t lane);
-  Task<> checker_loop(Desk desk);
-  Task<> await_background_work(Desk desk);
+  Task<> checker_loop(OperatorClients desk);
+  Task<> await_background_work(OperatorClients desk);
   Task<> set_content_modes(Env& env, nodes::Client& client);
   bool can_be_whole() const;
   Task<> await_redundancy(Env& env, nodes::GroupAdmin& admin);

@@ -9,7 +9,7 @@
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
 #include "sim/check/loss_date.h"
-#include "sim/check/trust/trials.h"
+#include "sim/check/trust/access_attempts.h"
 #include "sim/run/workloads/files/checker.h"
 #include "sim/run/workloads/files/load.h"
 
@@ -34,7 +34,8 @@ std::function<bool(const Operation&)> inline_puts(const History& history,
 
 // The leader refuses for want of space only while some disk is full. A put may also be refused by
 // chunk servers.
-void check_room(const History& history, const Injector& injector, Violations& violations) {
+void check_no_space_errors(const History& history, const Injector& injector,
+                           Violations& violations) {
   for (const Operation& operation : history.operations()) {
     if (operation.code != Code::kNoSpace || operation.position || operation.act == Act::kPut)
       continue;
@@ -63,7 +64,7 @@ void count_rarer_acts(const History& history, Tally& tally) {
 
 }  // namespace
 
-void Load::judge(const RunEvidence& evidence) {
+void Load::find_violations(const RunEvidence& evidence) {
   if (run_.simulation == nullptr) return judge_history(record_.history, evidence);
   const Simulation& simulation = *run_.simulation;
   Violations& violations = run_.violations;
@@ -74,7 +75,7 @@ void Load::judge(const RunEvidence& evidence) {
   if (scenario_.expect.durable && scenario_.within_budget) check_damage(history, violations);
   // Lost data may be the reason why the checker did not finish.
   if (scenario_.expect.durable && !verified_ && evidence.log->is_whole())
-    simulation.lookout.losses().judge(violations);
+    simulation.lookout.losses().find_violations(violations);
   if (simulation.cluster.keyring().secure())
     check_clients_served(history, healed_ == kNever ? kNever : healed_ + kAnsweredWithin,
                          violations);
@@ -82,7 +83,7 @@ void Load::judge(const RunEvidence& evidence) {
   if (compacts_soon() && quiet_)
     simulation.census.judge_compaction(machines_.now(), kCompactedWithin);
   if (set_up_) judge_availability(history);
-  check_room(history, simulation.injector, violations);
+  check_no_space_errors(history, simulation.injector, violations);
 }
 
 void Load::judge_history(const History& history, const RunEvidence& evidence) {

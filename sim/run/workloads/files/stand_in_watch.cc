@@ -36,7 +36,7 @@ class StandInWatch final : public WorkloadRun {
     return true;
   }
 
-  void judge(const RunEvidence& evidence) override {
+  void find_violations(const RunEvidence& evidence) override {
     std::map<metadata::FileHandle, placement::Policy> asked;
     for (const CommittedCommand& committed : evidence.log->commands()) {
       if (const auto* started = answer_as<metadata::UploadStarted>(committed))
@@ -45,14 +45,14 @@ class StandInWatch final : public WorkloadRun {
       const auto* given = answer_as<metadata::BlocksAllocated>(committed);
       if (allocation == nullptr || given == nullptr || !asked.contains(allocation->file)) continue;
       if (given->policy != asked.at(allocation->file))
-        judge_stand_ins(*given, asked.at(allocation->file), committed.when);
+        check_stand_ins(*given, asked.at(allocation->file), committed.when);
     }
   }
 
   void count(Tally& tally) const override { tally["stand_in_blocks"] += blocks_.size(); }
 
  private:
-  void judge_stand_ins(const metadata::BlocksAllocated& given, const placement::Policy& asked,
+  void check_stand_ins(const metadata::BlocksAllocated& given, const placement::Policy& asked,
                        std::optional<Instant> when) {
     for (const metadata::PlacedBlock& block : given.blocks) blocks_.insert(block.block);
     const placement::Policy& stored = given.policy;
@@ -71,7 +71,7 @@ class StandInWatch final : public WorkloadRun {
 
 // Gets decode neither replicas nor the logs of packs. So some runs without packs have a client that
 // only reads, for as long as servers fail.
-void draw_degraded_reader(const Random& of_run, Scenario& scenario) {
+void generate_degraded_reader(const Random& of_run, Scenario& scenario) {
   Workload load = scenario.workload.front();
   const bool has_small_blocks = !scenario.cluster.pack &&
                                 load.size_max > scenario.cluster.inline_bytes &&
@@ -91,7 +91,7 @@ WorkloadKind stand_in_workload() {
           .is_in = in_every_run,
           .make = make_workload<StandInWatch>,
           .verifies = "all stand-in replicas were converted",
-          .draw = draw_degraded_reader,
+          .draw = generate_degraded_reader,
           .floors = {{"stand_in_blocks", 135}},
           .mutants = {{{"M4400", {Oracle::kDurability}, "stand_in_blocks"},
                        {"M4401", {Oracle::kService}, "operations.refused"}}}};

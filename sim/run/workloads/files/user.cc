@@ -104,7 +104,7 @@ Task<Result<LogIndex>> User::put(size_t number, Buffer bytes) {
 
 Task<Result<LogIndex>> User::get(size_t number) {
   nodes::MemorySink sink;
-  const nodes::CellCache::Guesses& guesses = client_.read_path().cache.guesses();
+  const nodes::CellCache::PrefetchCounts& guesses = client_.read_path().cache.prefetch_counts();
   const uint64_t used_before = guesses.used_bytes;
   CO_TRY(result, co_await client_.get(at(number).path, sink, {}));
   record_.gets_guessed += guesses.used_bytes > used_before ? 1 : 0;

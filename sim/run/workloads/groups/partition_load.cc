@@ -1,7 +1,7 @@
 #include "sim/run/workloads/groups/partition_load.h"
 
 #include "core/env/nursery.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/groups/group_mutants.h"
 #include "sim/run/workloads/groups/partition_operator.h"
 #include "sim/world/host.h"
@@ -10,10 +10,11 @@
 namespace dogfs::sim {
 
 void PartitionLoad::set_up() {
-  open_desk(cluster_, "partition-operator", [this](Desk desk) { return operate(desk); });
+  open_desk(cluster_, "partition-operator",
+            [this](OperatorClients desk) { return run_operator(desk); });
 }
 
-Task<> PartitionLoad::operate(Desk desk) {
+Task<> PartitionLoad::run_operator(OperatorClients desk) {
   PartitionOperator person(desk.env, desk.admin.connections(), cluster_.metadata_addresses(), plan_,
                            splits_);
   co_await person.prepare();
@@ -29,7 +30,7 @@ Task<> PartitionLoad::operate(Desk desk) {
   ended_ = true;
 }
 
-Task<> PartitionLoad::upgrade(Desk desk) {
+Task<> PartitionLoad::upgrade(OperatorClients desk) {
   // An upgrade needs every server, so it may succeed only after the faults, or never.
   for (int tries_at_end = 10; tries_at_end > 0 && !upgraded_;
        co_await desk.env.sleep(stopping_ ? 1s : 200ms)) {

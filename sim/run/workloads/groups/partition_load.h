@@ -1,6 +1,6 @@
 #pragma once
 // PartitionLoad: the host of a partitioned run's PartitionOperator. Beside the operator it runs a
-// RemovalTrial, and upgrades an old cluster. Owned by the run, outlives the process. The run and
+// RemovalTestCase, and upgrades an old cluster. Owned by the run, outlives the process. The run and
 // the task talk through plain flags.
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/env/task.h"
-#include "sim/run/workloads/groups/removal_trial.h"
+#include "sim/run/workloads/groups/removal_test_case.h"
 #include "sim/run/workloads/status/status_watch.h"
 #include "sim/run/workloads/workload.h"
 
@@ -32,14 +32,14 @@ class PartitionLoad final : public WorkloadRun {
   void count(Tally& tally) const override;
 
  private:
-  Task<> operate(Desk desk);
-  Task<> upgrade(Desk desk);
+  Task<> run_operator(OperatorClients desk);
+  Task<> upgrade(OperatorClients desk);
 
   World& world_;
   Cluster& cluster_;
   const Partitioning plan_;
   const std::function<void()> splits_;
-  RemovalTrial removals_;
+  RemovalTestCase removals_;
   bool set_up_ = false;
   bool started_ = false;
   bool stopping_ = false;

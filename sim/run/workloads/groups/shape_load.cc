@@ -26,12 +26,12 @@ constexpr uint32_t kRaceReadsMax = 8;
 constexpr size_t kRaceWindow = 12;
 constexpr uint32_t kTriesWhenHealed = 10;
 
-ListingKind draw_listing_kind(Random& random) {
+ListingKind generate_listing_kind(Random& random) {
   return kListingKinds[random.below(std::size(kListingKinds))];
 }
 
 // Picks a listing prefix: empty, a folder above the key, or the start of a name on its path.
-std::string draw_prefix_of(Random& random, const std::string& key, ListingKind kind) {
+std::string generate_prefix_of(Random& random, const std::string& key, ListingKind kind) {
   if (key.empty() || random.chance(2, 3)) return {};
   std::string prefix = key.substr(0, random.below(key.size()));
   if (kind == ListingKind::kNative || random.chance(1, 2)) prefix.resize(prefix.rfind('/') + 1);
@@ -45,12 +45,12 @@ void ShapeLoad::set_up() {
   host.set_main([this](Env& env) {
     nodes::ClientOptions options = cluster_.client_options();
     options.operation_limit = nodes::ClientOptions().operation_limit;
-    return work_at_desk(env, options, [this](Desk desk) { return work(desk); });
+    return run_as_operator(env, options, [this](OperatorClients desk) { return work(desk); });
   });
   host.boot();
 }
 
-Task<> ShapeLoad::work(Desk desk) {
+Task<> ShapeLoad::work(OperatorClients desk) {
   Env& env = desk.env;
   while (plan_.trash && !co_await desk.client.set_trash(kShapeTrashSeconds))
     co_await env.sleep(kShapePause);
@@ -83,12 +83,12 @@ Task<> ShapeLoad::work(Desk desk) {
 }
 
 // Buckets that are created before the split get two thirds of their keys at once.
-Task<> ShapeLoad::add_buckets(Desk desk, bool split) {
+Task<> ShapeLoad::add_buckets(OperatorClients desk, bool split) {
   const auto keys = static_cast<uint32_t>(plan_.names / (2 * std::size(kNameShapes)));
   for (const NameShape shape : kNameShapes) {
     const bool quota = plan_.quota && split && shape == NameShape::kFlat;
     ShapedBucket& bucket = buckets_.emplace_back(
-        ShapedBucket::Surroundings{desk.env, desk.client, violations_, tally_},
+        ShapedBucket::Dependencies{desk.env, desk.client, violations_, tally_},
         ShapedBucket::Plan{.name = fmt::format("{}{}", model::kShapedStem, buckets_.size()),
                            .shape = shape,
                            .keys = keys,
@@ -148,9 +148,10 @@ Task<> ShapeLoad::read_in_race(Env& env, ShapedBucket& bucket, std::string after
   const auto latency = static_cast<uint64_t>(cluster_.shape().latency_max.count());
   for (uint32_t reads = 0; reads < kRaceReadsMax && *writers > 0; ++reads) {
     co_await env.sleep(Duration(static_cast<int64_t>(random.below(4 * latency))));
-    const ListingKind kind = draw_listing_kind(random);
+    const ListingKind kind = generate_listing_kind(random);
     const auto limit = static_cast<uint32_t>(random.between(2, 2 * kRaceWindow));
-    auto listing = ShapedBucket::listing(kind, draw_prefix_of(random, after, kind), after, limit);
+    auto listing =
+        ShapedBucket::listing(kind, generate_prefix_of(random, after, kind), after, limit);
     if (!co_await (random.chance(1, 8) ? bucket.sum() : bucket.next_page(listing))) co_return;
   }
 }
@@ -162,11 +163,11 @@ Task<> ShapeLoad::keep_walking(Env& env) {
   for (; !stopping_; co_await env.sleep(kWalkEvery)) {
     if (cluster_.groups_await_upgrade()) continue;
     const Target& target = targets_[random.below(targets_.size())];
-    const ListingKind kind = draw_listing_kind(random);
+    const ListingKind kind = generate_listing_kind(random);
     const std::string& key = target.keys[random.below(target.keys.size())];
     const uint32_t limit = kLimits[random.below(std::size(kLimits))];
     co_await walk(env, *target.bucket,
-                  ShapedBucket::listing(kind, draw_prefix_of(random, key, kind), "", limit));
+                  ShapedBucket::listing(kind, generate_prefix_of(random, key, kind), "", limit));
   }
 }
 

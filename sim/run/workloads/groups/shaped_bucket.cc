@@ -14,7 +14,7 @@ constexpr std::string_view kRankTag = "rank";
 constexpr char kNewestRank = '1';
 constexpr char kOlderRank = '2';
 constexpr uint32_t kSecondVersionEvery = 4;
-constexpr uint64_t kRoomForWriters = 3;  // two writers need four entries
+constexpr uint64_t kQuotaForWriters = 3;  // two writers need four entries
 
 // All characters of a name sort after the slash, so that names and keys have the same order.
 std::string shaped_key(NameShape shape, uint32_t number) {
@@ -60,7 +60,7 @@ Task<> ShapedBucket::create(const bool* stop) {
 
 Task<> ShapedBucket::set_quota(const bool* stop) {
   for (; plan_.quota && !*stop; co_await around_.env.sleep(kShapeRetryPause)) {
-    const metadata::Quota quota{.bytes = {}, .entries = plan_.keys + kRoomForWriters};
+    const metadata::Quota quota{.bytes = {}, .entries = plan_.keys + kQuotaForWriters};
     if (co_await around_.client.set_quota(path(""), quota)) co_return;
   }
 }
@@ -102,15 +102,15 @@ Task<Result<ShapedBucket::Stored>> ShapedBucket::put(std::string key, char rank)
       co_await put_object(around_.client, {.name = {{plan_.name}, key}}, {}, labels);
   settle(file, error_in(stored));
   if (stored) co_return Stored{file, std::move(key), stored->version};
-  judge_refusal(asked, stored.error());
+  check_refusal(asked, stored.error());
   co_return fail(stored.error());
 }
 
 // A full disk gives the same error code as an exceeded quota.
-void ShapedBucket::judge_refusal(BucketTimeline::Moment asked, const Error& error) {
+void ShapedBucket::check_refusal(BucketTimeline::Moment asked, const Error& error) {
   if (!error.is(Code::kNoSpace) || !error.message.contains("quota")) return;
   ++around_.tally["shaped_quota_refusals"];
-  if (plan_.quota && timeline_.entries_max(asked) >= plan_.keys + kRoomForWriters) return;
+  if (plan_.quota && timeline_.entries_max(asked) >= plan_.keys + kQuotaForWriters) return;
   around_.violations.add(Oracle::kLinearizability, "{} had room all the time, and a put got: {}",
                          plan_.name, error);
 }
@@ -206,7 +206,7 @@ Task<Result<void>> ShapedBucket::next_page(Listing& listing) {
   const auto answered = co_await (native ? ask_names(listing, page) : ask_objects(listing, page));
   if (!answered && !answered.error().is(Code::kNotFound)) co_return answered;
   // A folder that is not found is checked as an empty page.
-  auto wrong = timeline_.contradiction(asked, page);
+  auto wrong = timeline_.page_contradiction(asked, page);
   if (page.entries.size() > listing.range.limit) wrong = "it is too long";
   if (wrong)
     around_.violations.add(
@@ -226,7 +226,7 @@ Task<Result<void>> ShapedBucket::sum() {
   CO_TRY(found, co_await around_.client.use(path("")));
   const uint64_t entries = found.use.use.entries;
   auto wrong = timeline_.contradiction_of_sum(asked, entries);
-  if (plan_.quota && entries > plan_.keys + kRoomForWriters)
+  if (plan_.quota && entries > plan_.keys + kQuotaForWriters)
     wrong = fmt::format("its {} entries exceed the quota", entries);
   if (wrong)
     around_.violations.add(Oracle::kLinearizability, "a sum of {}: {}", plan_.name, *wrong);

@@ -35,7 +35,7 @@ class ShapedBucket {
     bool quota = false;  // sets an entry quota that a flat bucket's writers nearly exhaust
   };
   // The bucket's dependencies, which must outlive it.
-  struct Surroundings {
+  struct Dependencies {
     Env& env;
     nodes::Client& client;
     Violations& violations;
@@ -49,7 +49,7 @@ class ShapedBucket {
     bool more = true;
   };
 
-  ShapedBucket(Surroundings around, Plan plan) : around_(around), plan_(std::move(plan)) {}
+  ShapedBucket(Dependencies around, Plan plan) : around_(around), plan_(std::move(plan)) {}
 
   // Retries until the bucket exists or `*stop` is set.
   Task<> create(const bool* stop);
@@ -83,13 +83,13 @@ class ShapedBucket {
   Task<bool> move(Stored& stored, std::string key);
   Task<> remove(Stored stored);
   void settle(BucketTimeline::File file, const Error* error);
-  void judge_refusal(BucketTimeline::Moment asked, const Error& error);
+  void check_refusal(BucketTimeline::Moment asked, const Error& error);
   std::string beside(const std::string& key);
   Task<Result<void>> ask_objects(Listing& listing, BucketTimeline::Page& page);
   Task<Result<void>> ask_names(Listing& listing, BucketTimeline::Page& page);
   std::string path(std::string_view key) const;
 
-  const Surroundings around_;
+  const Dependencies around_;
   const Plan plan_;
   BucketTimeline timeline_;
   std::vector<std::string> lasting_;

@@ -17,9 +17,9 @@ struct ActionWeights {
   Action action;
   uint32_t native, gateway, mount;
 
-  uint32_t of(Via via) const {
-    if (via == Via::kMount) return mount;
-    return via == Via::kNative ? native : gateway;
+  uint32_t of(ClientKind via) const {
+    if (via == ClientKind::kMount) return mount;
+    return via == ClientKind::kNative ? native : gateway;
   }
 };
 constexpr ActionWeights kActionWeights[] = {
@@ -34,40 +34,40 @@ constexpr ActionWeights kActionWeights[] = {
     {Action::kChmod, 2, 0, 1}};
 
 // Any other version could be the current version by the time that the request arrives.
-bool is_fixed_version(const Item& item) {
+bool is_fixed_version(const InventoryItem& item) {
   return item.version != kUnversioned && !item.appending && (item.noncurrent || item.retained);
 }
 
-Via gateway_protocol(const Step& step, Random& random) {
-  if (!step.version.empty() || step.action == Action::kMultipart) return Via::kS3;
+ClientKind gateway_protocol(const JournalStep& step, Random& random) {
+  if (!step.version.empty() || step.action == Action::kMultipart) return ClientKind::kS3;
   const bool needs_rest =
       !is_in_bucket(step.path) || !is_in_bucket(step.source) || step.action == Action::kRename;
-  return needs_rest || random.chance(1, 4) ? Via::kRest : Via::kS3;
+  return needs_rest || random.chance(1, 4) ? ClientKind::kRest : ClientKind::kS3;
 }
 
-std::string_view sample_kind(const Step& step) {
+std::string_view sample_kind(const JournalStep& step) {
   const bool reads = step.action <= Action::kReadVersion;
-  if (step.via == Via::kNative) {
+  if (step.via == ClientKind::kNative) {
     if (step.action == Action::kRestore) return "rename";
     if (step.action == Action::kChmod) return "attributes";
     return reads ? "get" : name_of(step.action);
   }
-  if (reads) return step.via == Via::kMount ? "mount_read" : "s3_get";
-  if (step.via != Via::kMount) return step.action == Action::kPut ? "s3_put" : "s3_other";
+  if (reads) return step.via == ClientKind::kMount ? "mount_read" : "s3_get";
+  if (step.via != ClientKind::kMount) return step.action == Action::kPut ? "s3_put" : "s3_other";
   if (step.action == Action::kOpen || step.action == Action::kCreate) return "mount_open";
   return step.records.empty() ? "mount_other" : "mount_write";
 }
 
-Sample::End sample_end(const Step& step) {
+Sample::End sample_end(const JournalStep& step) {
   if (step.is_done()) return Sample::End::kDone;
-  if (step.ending < Ending::kFailed) return Sample::End::kDeclined;
+  if (step.ending < StepOutcome::kFailed) return Sample::End::kDeclined;
   return step.is_open() && step.changes() ? Sample::End::kUnknown : Sample::End::kRefused;
 }
 
 }  // namespace
 
-Actor::Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name, Via via,
-             std::unique_ptr<Interface> interface)
+Actor::Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name,
+             ClientKind via, std::unique_ptr<Interface> interface)
     : env_(env),
       workspaces_(workspaces),
       operations_(operations),
@@ -76,11 +76,11 @@ Actor::Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::st
       interface_(std::move(interface)),
       random_(env.random().fork("mixed")) {}
 
-Task<const Step*> Actor::perform(Step planned) {
+Task<const JournalStep*> Actor::perform(JournalStep planned) {
   planned.client = name_;
-  planned.via = via_ == Via::kS3 ? gateway_protocol(planned, random_) : via_;
+  planned.via = via_ == ClientKind::kS3 ? gateway_protocol(planned, random_) : via_;
   Journal& journal = workspace_->journal;
-  Step& step =
+  JournalStep& step =
       journal.begin(std::move(planned), workspaces_.now(), workspaces_.inventory_of(*workspace_));
   const std::string text = fmt::format("{} {}", name_of(step.action), step.path);
   const size_t reported =
@@ -91,12 +91,12 @@ Task<const Step*> Actor::perform(Step planned) {
   co_await interface_->perform(*workspace_, step);
   if (operations_ != nullptr) operations_->end(reported, sample_end(step), step.error);
   journal.end(step, workspaces_.now(), workspaces_.inventory_of(*workspace_));
-  in_outage_ = step.ending >= Ending::kFailed;
+  in_outage_ = step.ending >= StepOutcome::kFailed;
   env_.log().info("{}, in {} ms", describe(step), to_ms(step.ended - step.began));
   co_return &step;
 }
 
-Action Actor::any_action() {
+Action Actor::random_action() {
   uint64_t total = 0;
   for (const ActionWeights& weights : kActionWeights) total += weights.of(via_);
   const ActionWeights* chosen = kActionWeights;
@@ -124,15 +124,16 @@ Task<> Actor::take_turn() {
   std::erase_if(choices, [](const Workspace* each) { return each->change_in_flight() != nullptr; });
   if (choices.empty()) co_return;
   workspace_ = pick(choices, random_);
-  const Action action = any_action();
+  const Action action = random_action();
   const bool may_create = action >= Action::kPut && action <= Action::kRename;
   co_await act(action, any_path(!may_create || random_.chance(1, 2)));
 }
 
 // Uses the path that another client is changing.
 Task<> Actor::race() {
-  const Step* rival = workspace_->change_in_flight();
-  if (via_ != Via::kS3 || random_.chance(1, 3)) co_return co_await act(any_action(), rival->path);
+  const JournalStep* rival = workspace_->change_in_flight();
+  if (via_ != ClientKind::kS3 || random_.chance(1, 3))
+    co_return co_await act(random_action(), rival->path);
   for (int i = 0; i < kRacingReadsMax && rival != nullptr && !in_outage_; ++i) {
     co_await look(Action::kRead, rival->path);
     rival = workspace_->change_in_flight();
@@ -140,7 +141,7 @@ Task<> Actor::race() {
 }
 
 Task<> Actor::act(Action action, std::string path) {
-  Step step{.action = action, .path = path};
+  JournalStep step{.action = action, .path = path};
   switch (action) {
     case Action::kRead:
     case Action::kStat: co_return co_await look(action, path);
@@ -158,7 +159,7 @@ Task<> Actor::act(Action action, std::string path) {
       step.records = workspace_->new_records(random_.between(1, kNewRecordsMax));
       break;
     default:
-      if (via_ == Via::kMount) co_return co_await write_file(action, path);
+      if (via_ == ClientKind::kMount) co_return co_await write_file(action, path);
   }
   if (action == Action::kAppend) step.records = workspace_->new_records(1);
   if (action == Action::kChmod) {
@@ -169,25 +170,25 @@ Task<> Actor::act(Action action, std::string path) {
 }
 
 Task<> Actor::look(Action action, std::string path) {
-  if (via_ != Via::kMount) {
+  if (via_ != ClientKind::kMount) {
     co_await perform({.action = action, .path = path});
     co_return;
   }
-  const Step* opening = co_await perform({.action = Action::kOpen, .path = path});
+  const JournalStep* opening = co_await perform({.action = Action::kOpen, .path = path});
   if (!opening->is_done()) co_return;
   co_await perform({.action = action, .path = path, .handle = opening->number});
   co_await interface_->close(opening);
 }
 
 Task<> Actor::use_version(Action action) {
-  std::vector<Item> versions = workspace_->latest().items;
-  std::erase_if(versions, [&](const Item& item) {
+  std::vector<InventoryItem> versions = workspace_->latest().items;
+  std::erase_if(versions, [&](const InventoryItem& item) {
     if (action == Action::kDeleteVersion) return !is_fixed_version(item);
     return !item.noncurrent || (action == Action::kRestoreVersion && !is_fixed_version(item));
   });
   if (versions.empty()) co_return co_await look(Action::kRead, any_path(true));
-  const Item& item = pick(versions, random_);
-  const Step* read = co_await perform(
+  const InventoryItem& item = pick(versions, random_);
+  const JournalStep* read = co_await perform(
       {.action = Action::kReadVersion, .path = item.path, .version = item.version});
   if (action == Action::kReadVersion || !read->is_done()) co_return;
   co_await perform(
@@ -196,10 +197,11 @@ Task<> Actor::use_version(Action action) {
 
 // The model must know which removal is undone, so that removal must have been isolated.
 Task<> Actor::restore(std::string path) {
-  for (const Step& removal : workspace_->journal.steps) {
+  for (const JournalStep& removal : workspace_->journal.steps) {
     if (removal.action != Action::kRemove || !removal.is_done() || !removal.is_isolated()) continue;
-    const Item* removed = removal.before->current(removal.path);
-    const Item* kept = removed == nullptr ? nullptr : workspace_->latest().in_trash(removed->file);
+    const InventoryItem* removed = removal.before->current(removal.path);
+    const InventoryItem* kept =
+        removed == nullptr ? nullptr : workspace_->latest().in_trash(removed->file);
     if (kept == nullptr) continue;
     co_await perform(
         {.action = Action::kRestore, .path = path, .source = kept->path, .origin = removal.number});
@@ -215,9 +217,9 @@ Task<> Actor::link() {
     source = any_path(true);
     path = any_path(false, source);
   }
-  const Step* opening = co_await perform({.action = Action::kOpen, .path = source});
+  const JournalStep* opening = co_await perform({.action = Action::kOpen, .path = source});
   if (!opening->is_done()) co_return;
-  const Step* made = co_await perform(
+  const JournalStep* made = co_await perform(
       {.action = Action::kLink, .path = path, .source = source, .origin = opening->number});
   co_await interface_->close(opening);
   if (made->is_done() && random_.chance(1, 2))
@@ -225,7 +227,7 @@ Task<> Actor::link() {
 }
 
 Task<> Actor::write_file(Action action, std::string path) {
-  const Step* opening = co_await perform(
+  const JournalStep* opening = co_await perform(
       {.action = Action::kCreate, .path = path, .appends = action == Action::kAppend});
   if (!opening->is_done()) co_return;
   bool works = co_await change_open_file(action, opening);
@@ -237,11 +239,11 @@ Task<> Actor::write_file(Action action, std::string path) {
 }
 
 // Every descriptor of the file would report a failure again, so the held files are closed then.
-Task<bool> Actor::change_open_file(Action action, const Step* opening) {
-  Step step{.action = opening->appends ? Action::kAppend : action,
-            .path = opening->path,
-            .handle = opening->number};
-  const Step* source = nullptr;
+Task<bool> Actor::change_open_file(Action action, const JournalStep* opening) {
+  JournalStep step{.action = opening->appends ? Action::kAppend : action,
+                   .path = opening->path,
+                   .handle = opening->number};
+  const JournalStep* source = nullptr;
   if (action == Action::kCopyRange) {
     source = co_await perform({.action = Action::kOpen, .path = any_path(true, step.path)});
     if (!source->is_done()) co_return false;
@@ -278,7 +280,7 @@ Task<> Actor::close_files() {
   for (const HeldFile& file : std::exchange(held_, {})) co_await interface_->close(file.opening);
 }
 
-Task<> Actor::insist(Step step) {
+Task<> Actor::insist(JournalStep step) {
   for (int attempt = 1;; ++attempt) {
     step.is_last_attempt = attempt == kAuditAttemptsMax;
     co_await perform(step);
@@ -290,8 +292,8 @@ Task<> Actor::insist(Step step) {
 Task<> Actor::audit(Workspace& workspace) {
   workspace_ = &workspace;
   for (const std::string& path : workspace.paths) co_await insist({.path = path});
-  for (const Item& item : workspace.latest().items) {
-    Step step{.action = Action::kReadVersion, .path = item.path, .version = item.version};
+  for (const InventoryItem& item : workspace.latest().items) {
+    JournalStep step{.action = Action::kReadVersion, .path = item.path, .version = item.version};
     if (item.noncurrent) co_await insist(step);
     step.action = Action::kDeleteVersion;
     if (item.retained && is_fixed_version(item)) co_await perform(step);

@@ -14,9 +14,10 @@ namespace dogfs::sim::mixed {
 
 class Actor {
  public:
-  // An actor of Via::kS3 also uses REST. `operations` is null for the auditor, which is unmeasured.
-  Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name, Via via,
-        std::unique_ptr<Interface> interface);
+  // An actor of ClientKind::kS3 also uses REST. `operations` is null for the auditor, which is
+  // unmeasured.
+  Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name,
+        ClientKind via, std::unique_ptr<Interface> interface);
 
   // Performs a few steps in one workspace.
   Task<> take_turn();
@@ -27,12 +28,12 @@ class Actor {
  private:
   struct HeldFile {
     Workspace* workspace;
-    const Step* opening;
+    const JournalStep* opening;
     Instant until;
   };
 
-  Task<const Step*> perform(Step step);
-  Task<> insist(Step step);
+  Task<const JournalStep*> perform(JournalStep step);
+  Task<> insist(JournalStep step);
   Task<> race();
   Task<> act(Action action, std::string path);
   Task<> look(Action action, std::string path);
@@ -40,10 +41,10 @@ class Actor {
   Task<> restore(std::string path);
   Task<> link();
   Task<> write_file(Action action, std::string path);
-  Task<bool> change_open_file(Action action, const Step* opening);
+  Task<bool> change_open_file(Action action, const JournalStep* opening);
   Task<> use_held_file();
 
-  Action any_action();
+  Action random_action();
   // Returns a random path that usually has a file if `taken`, and usually has none otherwise.
   std::string any_path(bool taken, const std::string& except = {});
 
@@ -51,7 +52,7 @@ class Actor {
   Workspaces& workspaces_;
   OperationLog* const operations_;
   const std::string name_;
-  const Via via_;
+  const ClientKind via_;
   const std::unique_ptr<Interface> interface_;
   Random random_;
   Workspace* workspace_ = nullptr;  // the workspace of the current take_turn()

@@ -8,7 +8,7 @@
 #include <pugixml.hpp>
 
 #include "sim/run/workloads/mixed/interface.h"
-#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/run/workloads/mounts/unmounted_client.h"
 #include "sim/run/workloads/objects/documents.h"
 #include "sim/run/workloads/objects/gateway_connection.h"
 #include "sim/run/workloads/objects/wire.h"
@@ -16,21 +16,21 @@
 namespace dogfs::sim::mixed {
 namespace {
 
-Ending ending_of_answer(const nodes::S3Answer& answer) {
-  if (answer.good()) return Ending::kDone;
+StepOutcome ending_of_answer(const nodes::S3Answer& answer) {
+  if (answer.good()) return StepOutcome::kDone;
   if (answer.status == 507 || answer.body.contains("<Code>QuotaExceeded"))
-    return lack_of_space(answer.body) == model::Status::kQuotaExceeded ? Ending::kOverQuota
-                                                                       : Ending::kUnknown;
+    return lack_of_space(answer.body) == model::Status::kQuotaExceeded ? StepOutcome::kOverQuota
+                                                                       : StepOutcome::kUnknown;
   // S3 and REST both give this message when a fault has moved a clock.
-  if (answer.body.contains("correct the clock of the client")) return Ending::kFailed;
+  if (answer.body.contains("correct the clock of the client")) return StepOutcome::kFailed;
   if (answer.status >= 500 || answer.body.contains("<Code>RequestTimeout") ||
       answer.body.contains("<Code>IncompleteBody") ||
       answer.body.contains("<Code>ConditionalRequestConflict"))
-    return Ending::kUnknown;
-  return answer.status == 404 ? Ending::kMissing : Ending::kRefused;
+    return StepOutcome::kUnknown;
+  return answer.status == 404 ? StepOutcome::kMissing : StepOutcome::kRefused;
 }
 
-nodes::S3Request rest_request_of(const Step& step, nodes::S3Request request) {
+nodes::S3Request rest_request_of(const JournalStep& step, nodes::S3Request request) {
   request.path = "/api/v1/files" + step.path;
   if (step.source.empty()) return request;
   const bool restores = step.action == Action::kRestore;
@@ -46,12 +46,12 @@ nodes::S3Request rest_request_of(const Step& step, nodes::S3Request request) {
   return request;
 }
 
-nodes::S3Request http_request_of(const Workspace& workspace, const Step& step) {
+nodes::S3Request http_request_of(const Workspace& workspace, const JournalStep& step) {
   const bool deletes = step.action == Action::kRemove || step.action == Action::kDeleteVersion;
   nodes::S3Request request{.path = step.path};
   if (step.changes()) request.method = deletes ? "DELETE" : "PUT";
   if (step.action == Action::kPut) request.body = workspace.encode(step.records);
-  if (step.via == Via::kRest) return rest_request_of(step, std::move(request));
+  if (step.via == ClientKind::kRest) return rest_request_of(step, std::move(request));
   if (step.action == Action::kCopy) request.headers.add("x-amz-copy-source", step.source);
   if (step.action == Action::kRestoreVersion)
     request.headers.add("x-amz-copy-source", step.path + "?versionId=" + step.version);
@@ -64,7 +64,7 @@ class GatewayInterface final : public Interface {
  public:
   GatewayInterface(Env& env, Address gateway) : env_(env), gateway_(std::move(gateway)) {}
 
-  Task<> perform(Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, JournalStep& step) override {
     // A kept connection may have broken long ago, which would make the outcome unknown.
     GatewayConnection connection(env_, gateway_);
     const auto answer =
@@ -72,13 +72,14 @@ class GatewayInterface final : public Interface {
                       ? upload_in_parts(connection, step.path, workspace.encode(step.records))
                       : connection.ask(http_request_of(workspace, step), posix::visitor_key(), 0s));
     if (!answer) {
-      step.ending = answer.error().is(Code::kUnknown) ? Ending::kUnknown : Ending::kFailed;
+      step.ending =
+          answer.error().is(Code::kUnknown) ? StepOutcome::kUnknown : StepOutcome::kFailed;
       step.error = answer.error().message;
       co_return;
     }
     // A long copy or completion reports its error after the status 200.
     const bool broke_off = answer->good() && step.changes() && answer->body.contains("<Error>");
-    step.ending = broke_off ? Ending::kUnknown : ending_of_answer(*answer);
+    step.ending = broke_off ? StepOutcome::kUnknown : ending_of_answer(*answer);
     if (!step.is_done()) {
       step.error = answer->body;
       std::erase(step.error, '\n');

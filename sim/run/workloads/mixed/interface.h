@@ -23,9 +23,9 @@ namespace dogfs::sim::mixed {
 class Interface {
  public:
   virtual ~Interface() = default;
-  virtual Task<> perform(Workspace& workspace, Step& step) = 0;
+  virtual Task<> perform(Workspace& workspace, JournalStep& step) = 0;
   // Closes the file that this step has opened.
-  virtual Task<> close(const Step*) { co_return; }
+  virtual Task<> close(const JournalStep*) { co_return; }
 };
 
 // The arguments outlive the interface.

@@ -10,7 +10,7 @@
 #include "sim/run/workloads/mixed/actor.h"
 #include "sim/run/workloads/mixed/settings_operator.h"
 #include "sim/run/workloads/mounts/kernel.h"
-#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/run/workloads/mounts/unmounted_client.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/world.h"
 
@@ -21,7 +21,7 @@ constexpr const char* kMixedOperator = "mixed-operator";
 constexpr Duration kMixedPause = 200ms;
 constexpr Duration kMixedTimeout = 8s;
 // Allows for an election, and for a client's timeout on an unresponsive server.
-constexpr Duration kMixedCalmAfter = 8s;
+constexpr Duration kMixedSettleTime = 8s;
 
 mount::MountOptions mixed_mount_options(const ClusterShape& shape) {
   return {.shared = true,
@@ -30,24 +30,25 @@ mount::MountOptions mixed_mount_options(const ClusterShape& shape) {
           .timeout = kMixedTimeout};
 }
 
-mixed::Surroundings surroundings_of(const Scenario& scenario, WallTime wall_start) {
-  mixed::Surroundings out{.wall_start = wall_start, .durable = scenario.expect.durable};
+mixed::SharedRunFacts surroundings_of(const Scenario& scenario, WallTime wall_start) {
+  mixed::SharedRunFacts out{.wall_start = wall_start, .durable = scenario.expect.durable};
   for (const auto* faults : {&scenario.faults, &scenario.lasting})
     for (const Fault& fault : *faults)
       if (fault.kind == FaultKind::kWallClock)
         out.clock_error +=
             std::chrono::milliseconds(fault.amount * times_of(fault, scenario.faults_until).size());
   if (scenario.lasting.empty() && scenario.expect.durable)
-    out.calm_from = Instant(scenario.faults.empty() ? 0s : scenario.faults_until + kMixedCalmAfter);
+    out.calm_from =
+        Instant(scenario.faults.empty() ? 0s : scenario.faults_until + kMixedSettleTime);
   return out;
 }
 
 // A conversion lowers a file's row before its blocks, raises it after them, and leaves shared
 // blocks stronger. So a stat may claim fewer losses than the blocks survive, but never more.
 void allow_modest_stats(mixed::Journal& journal) {
-  for (mixed::Step& step : journal.steps) {
+  for (mixed::JournalStep& step : journal.steps) {
     if (!step.losses || !step.after) continue;
-    if (const mixed::Item* item = step.after->current(step.path))
+    if (const mixed::InventoryItem* item = step.after->current(step.path))
       step.losses = std::max(*step.losses, item->losses);
   }
 }
@@ -66,16 +67,16 @@ MixedLoad::MixedLoad(const RunContext& run)
       run.scenario, run.simulation == nullptr ? WallTime() : run.simulation->world.wall_start());
   gateway_ =
       run.machines.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
-  add_clients(Machines::Part::kClient, mixed::Via::kNative);
-  add_clients(Machines::Part::kClient, mixed::Via::kS3);
-  add_clients(Machines::Part::kMount, mixed::Via::kMount);
+  add_clients(Machines::Part::kClient, mixed::ClientKind::kNative);
+  add_clients(Machines::Part::kClient, mixed::ClientKind::kS3);
+  add_clients(Machines::Part::kMount, mixed::ClientKind::kMount);
   run.machines.add_checker(kMixedOperator, [this](Env& env) {
-    return work_at_desk(env, run_.machines.client_options(),
-                        [this](Desk desk) { return operate(desk); });
+    return run_as_operator(env, run_.machines.client_options(),
+                           [this](OperatorClients desk) { return run_operator(desk); });
   });
 }
 
-void MixedLoad::add_clients(Machines::Part part, mixed::Via via) {
+void MixedLoad::add_clients(Machines::Part part, mixed::ClientKind via) {
   for (uint32_t i = 0; i < load_.clients; ++i)
     clients_.push_back(run_.machines.add(part, [this, via, index = clients_.size()](Env& env) {
       return client_main(env, clients_[index], via);
@@ -102,16 +103,17 @@ Task<> MixedLoad::gateway_main(Env& env) {
   std::ignore = co_await gateway.run();
 }
 
-Task<> MixedLoad::client_main(Env& env, std::string name, mixed::Via via) {
+Task<> MixedLoad::client_main(Env& env, std::string name, mixed::ClientKind via) {
   nodes::ClientOptions options = run_.machines.client_options();
   options.operation_limit = options.append_limit = kMixedTimeout;
   co_await env.sleep(kMixedPause);  // until the gateway listens
-  if (via == mixed::Via::kMount) {
+  if (via == mixed::ClientKind::kMount) {
     mount::tune_client(mixed_mount_options(run_.scenario.cluster), options);
     options.asker = {.root = true};
-    co_await work_at_desk(env, options, [&](Desk desk) { return keep_mounted(desk, name); });
-  } else if (via == mixed::Via::kNative) {
-    co_await work_at_desk(env, options, [&](Desk desk) {
+    co_await run_as_operator(env, options,
+                             [&](OperatorClients desk) { return keep_mounted(desk, name); });
+  } else if (via == mixed::ClientKind::kNative) {
+    co_await run_as_operator(env, options, [&](OperatorClients desk) {
       return keep_acting(env, name, via, mixed::native_interface(desk.client));
     });
   } else {
@@ -121,17 +123,17 @@ Task<> MixedLoad::client_main(Env& env, std::string name, mixed::Via via) {
   finished_.insert(name);
 }
 
-Task<> MixedLoad::keep_mounted(Desk desk, std::string name) {
+Task<> MixedLoad::keep_mounted(OperatorClients desk, std::string name) {
   for (; !is_over(); co_await desk.env.sleep(kMixedPause)) {
     posix::Kernel kernel(desk.env, desk.client, mixed_mount_options(run_.scenario.cluster));
     const auto served = co_await kernel.serve([&] {
-      return keep_acting(desk.env, name, mixed::Via::kMount, mixed::mount_interface(kernel));
+      return keep_acting(desk.env, name, mixed::ClientKind::kMount, mixed::mount_interface(kernel));
     });
     if (!served) desk.env.log().info("not mounted: {}", served.error());
   }
 }
 
-Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::Via via,
+Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::ClientKind via,
                               std::unique_ptr<mixed::Interface> interface) {
   mixed::Actor actor(env, workspaces_, &run_.operations, std::move(name), via,
                      std::move(interface));
@@ -139,7 +141,7 @@ Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::Via via,
   co_await actor.close_files();
 }
 
-Task<> MixedLoad::operate(Desk desk) {
+Task<> MixedLoad::run_operator(OperatorClients desk) {
   mixed::SettingsOperator settings(desk, workspaces_, run_.scenario.cluster);
   while (!co_await settings.add_workspace()) co_await desk.env.sleep(kMixedPause);
   run_.machines.boot_soon(gateway_);
@@ -160,8 +162,8 @@ Task<> MixedLoad::operate(Desk desk) {
 // A killed mount's lease expires, and after a second lease period its open version is finished.
 Task<> MixedLoad::audit(Env& env) {
   if (run_.simulation != nullptr)
-    co_await env.sleep(2 * run_.scenario.cluster.claim_silence + kMixedCalmAfter);
-  mixed::Actor auditor(env, workspaces_, nullptr, kMixedOperator, mixed::Via::kS3,
+    co_await env.sleep(2 * run_.scenario.cluster.claim_silence + kMixedSettleTime);
+  mixed::Actor auditor(env, workspaces_, nullptr, kMixedOperator, mixed::ClientKind::kS3,
                        mixed::gateway_interface(env, run_.machines.gateway_address(gateway_)));
   for (mixed::Workspace& workspace : workspaces_.all) {
     if (workspace.journal.steps.empty()) continue;
@@ -170,7 +172,7 @@ Task<> MixedLoad::audit(Env& env) {
   }
 }
 
-void MixedLoad::judge(const RunEvidence&) {
+void MixedLoad::find_violations(const RunEvidence&) {
   for (mixed::Workspace& workspace : workspaces_.all) {
     if (run_.scenario.convert_every > 0s) allow_modest_stats(workspace.journal);
     if (run_.scenario.expect.durable)
@@ -193,7 +195,7 @@ void MixedLoad::count(Tally& tally) const {
   tally["service_runs_with_mounts"] = run_.scenario.expect.service.empty() ? 0 : 1;
   for (const auto& [name, count] : workspaces_.tally) tally[name] += count;
   for (const mixed::Workspace& workspace : workspaces_.all)
-    for (const mixed::Step& step : workspace.journal.steps) {
+    for (const mixed::JournalStep& step : workspace.journal.steps) {
       if (step.is_done())
         ++tally[fmt::format("mixed.{}_{}", name_of(step.via), name_of(step.action))];
       if (step.is_open() && step.changes()) ++tally["mixed_unknown"];

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/mixed/interface.h"
 #include "sim/run/workloads/workload.h"
 
@@ -23,17 +23,17 @@ class MixedLoad final : public WorkloadRun {
   void stop() override { stopping_ = true; }
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
-  void add_clients(Machines::Part part, mixed::Via via);
+  void add_clients(Machines::Part part, mixed::ClientKind via);
   Task<> gateway_main(Env& env);
-  Task<> client_main(Env& env, std::string name, mixed::Via via);
-  Task<> keep_mounted(Desk desk, std::string name);
-  Task<> keep_acting(Env& env, std::string name, mixed::Via via,
+  Task<> client_main(Env& env, std::string name, mixed::ClientKind via);
+  Task<> keep_mounted(OperatorClients desk, std::string name);
+  Task<> keep_acting(Env& env, std::string name, mixed::ClientKind via,
                      std::unique_ptr<mixed::Interface> interface);
-  Task<> operate(Desk desk);
+  Task<> run_operator(OperatorClients desk);
   Task<> audit(Env& env);
 
   mixed::GroupTables committed_rows() const;

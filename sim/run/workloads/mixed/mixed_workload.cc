@@ -2,9 +2,9 @@
 
 #include <vector>
 
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/mixed/mixed_load.h"
-#include "sim/run/workloads/mounts/drawn_mounts.h"
+#include "sim/run/workloads/mounts/random_mounts.h"
 
 namespace dogfs::sim {
 namespace {
@@ -14,12 +14,12 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   if (seed % 16 != 9 || shape.older_build || shape.groups.names > 0) return;
   Random random = Random(seed).fork("mixed");
-  make_room_for_mounts(scenario);
+  adapt_scenario_for_mounts(scenario);
   for (Workload& load : scenario.workload) load.think *= 2;
   scenario.expect.operations_min /= 2;
   shape.claim_silence = 6s;
   scenario.mixed = {.clients = 2,
-                    .think = draw_duration(random, 200ms, 400ms),
+                    .think = generate_duration(random, 200ms, 400ms),
                     .until = scenario.workload.front().until};
   // S3 must refuse a client whose clock is wrong, so that clock returns before service is demanded.
   for (Fault& fault : scenario.faults)
@@ -29,10 +29,10 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
     for (const char* victim : {"mount:any", "mount:any", "gateway:any"})
       if (random.chance(1, 2))
         scenario.faults.push_back(
-            {.at = draw_duration(random, 4s, scenario.faults_until - 3s),
+            {.at = generate_duration(random, 4s, scenario.faults_until - 3s),
              .kind = kind,
              .victim = victim,
-             .duration = draw_duration(random, 300ms, kind == FaultKind::kKill ? 2s : 8s)});
+             .duration = generate_duration(random, 300ms, kind == FaultKind::kKill ? 2s : 8s)});
 }
 
 std::vector<Mutant> mixed_mutants() {

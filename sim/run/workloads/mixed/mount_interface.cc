@@ -18,14 +18,14 @@ namespace {
 constexpr uint32_t kMixedProcess = 1;
 constexpr uint64_t kWholeFileBytes = 1 << 30;
 
-Ending ending_of_errno(int error) {
+StepOutcome ending_of_errno(int error) {
   switch (error) {
-    case ENOENT: return Ending::kMissing;
-    case EDQUOT: return Ending::kOverQuota;
+    case ENOENT: return StepOutcome::kMissing;
+    case EDQUOT: return StepOutcome::kOverQuota;
     case EIO:
     case ENOSPC:
-    case ESTALE: return Ending::kUnknown;
-    default: return Ending::kRefused;
+    case ESTALE: return StepOutcome::kUnknown;
+    default: return StepOutcome::kRefused;
   }
 }
 
@@ -35,19 +35,20 @@ class MountInterface final : public Interface {
  public:
   explicit MountInterface(posix::Kernel& kernel) : kernel_(kernel) {}
 
-  Task<> perform(Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, JournalStep& step) override {
     // The error of an fsync may belong to an earlier write whose bytes the mount had kept.
-    const bool has_backlog = std::ranges::any_of(workspace.journal.steps, [&](const Step& other) {
-      return other.number < step.number && other.client == step.client && other.is_open();
-    });
+    const bool has_backlog =
+        std::ranges::any_of(workspace.journal.steps, [&](const JournalStep& other) {
+          return other.number < step.number && other.client == step.client && other.is_open();
+        });
     const auto done = co_await (step.handle ? on_file(workspace, step) : on_name(workspace, step));
-    step.ending = done ? Ending::kDone : ending_of_errno(done.error());
+    step.ending = done ? StepOutcome::kDone : ending_of_errno(done.error());
     if (done) co_return;
-    if (step.handle && has_backlog) step.ending = Ending::kUnknown;
+    if (step.handle && has_backlog) step.ending = StepOutcome::kUnknown;
     step.error = fmt::format("errno {}", done.error());
   }
 
-  Task<> close(const Step* opening) override {
+  Task<> close(const JournalStep* opening) override {
     if (const auto file = open_.extract(opening->began))
       std::ignore = co_await kernel_.close(file.mapped());
   }
@@ -62,7 +63,7 @@ class MountInterface final : public Interface {
     co_return co_await kernel_.look_up(top, last_name_in(directory_of(path)));
   }
 
-  posix::SystemCall<> on_name(Workspace& workspace, Step& step) {
+  posix::SystemCall<> on_name(Workspace& workspace, JournalStep& step) {
     CO_TRY(directory, co_await directory_above(step.path));
     const std::string name = last_name_in(step.path);
     if (step.action == Action::kRemove) co_return co_await kernel_.remove(directory, name, false);
@@ -79,10 +80,10 @@ class MountInterface final : public Interface {
         .creates = writes};
     CO_TRY(file, co_await kernel_.open(directory, name, request));
     open_.emplace(step.began, file);
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
-  posix::SystemCall<> on_file(Workspace& workspace, Step& step) {
+  posix::SystemCall<> on_file(Workspace& workspace, JournalStep& step) {
     const posix::Descriptor file = opened_by(workspace, *step.handle);
     if (step.changes()) {
       CO_TRY_VOID(co_await change(workspace, file, step));
@@ -96,10 +97,10 @@ class MountInterface final : public Interface {
       step.count = stat.length / workspace.journal.record_bytes;
       step.modified = stat.modified;
     }
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
-  posix::SystemCall<> change(Workspace& workspace, posix::Descriptor file, Step& step) {
+  posix::SystemCall<> change(Workspace& workspace, posix::Descriptor file, JournalStep& step) {
     const uint64_t unit = workspace.journal.record_bytes;
     const metadata::FileRange range{step.offset * unit, step.count * unit};
     if (step.action == Action::kChmod)
@@ -110,11 +111,11 @@ class MountInterface final : public Interface {
       co_return co_await kernel_.write(file, range.offset, workspace.encode(step.records));
     CO_TRY(copied, co_await kernel_.copy_range(opened_by(workspace, *step.origin), 0, file, range));
     step.count = copied / unit;
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   posix::Kernel& kernel_;
-  std::map<Instant, posix::Descriptor> open_;  // by Step::began, which is unique in a run
+  std::map<Instant, posix::Descriptor> open_;  // by JournalStep::began, which is unique in a run
 };
 
 }  // namespace

@@ -10,14 +10,15 @@
 namespace dogfs::sim::mixed {
 namespace {
 
-Ending ending_of_error(const Error& error) {
+StepOutcome ending_of_error(const Error& error) {
   switch (error.code) {
-    case Code::kNotFound: return Ending::kMissing;
-    case Code::kNoSpace: return error.is(Reason::kQuota) ? Ending::kOverQuota : Ending::kFailed;
-    case Code::kUnavailable: return Ending::kFailed;
+    case Code::kNotFound: return StepOutcome::kMissing;
+    case Code::kNoSpace:
+      return error.is(ErrorReason::kQuota) ? StepOutcome::kOverQuota : StepOutcome::kFailed;
+    case Code::kUnavailable: return StepOutcome::kFailed;
     case Code::kCorrupt:
-    case Code::kUnknown: return Ending::kUnknown;
-    default: return Ending::kRefused;
+    case Code::kUnknown: return StepOutcome::kUnknown;
+    default: return StepOutcome::kRefused;
   }
 }
 
@@ -31,14 +32,14 @@ class NativeInterface final : public Interface {
  public:
   explicit NativeInterface(nodes::Client& client) : client_(client) {}
 
-  Task<> perform(Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, JournalStep& step) override {
     const auto done = co_await (step.changes() ? change(workspace, step) : look(workspace, step));
-    step.ending = done ? Ending::kDone : ending_of_error(done.error());
+    step.ending = done ? StepOutcome::kDone : ending_of_error(done.error());
     if (!done) step.error = done.error().message;
   }
 
  private:
-  Task<Result<void>> look(Workspace& workspace, Step& step) {
+  Task<Result<void>> look(Workspace& workspace, JournalStep& step) {
     if (step.action == Action::kRead) {
       nodes::MemorySink sink;
       CO_TRY_VOID(co_await client_.get(step.path, sink, {}));
@@ -52,7 +53,7 @@ class NativeInterface final : public Interface {
     co_return Result<void>();
   }
 
-  Task<Result<void>> change(Workspace& workspace, Step& step) {
+  Task<Result<void>> change(Workspace& workspace, JournalStep& step) {
     const Buffer bytes = workspace.encode(step.records);
     nodes::MemorySource source(bytes);
     switch (step.action) {

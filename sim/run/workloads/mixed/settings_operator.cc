@@ -11,7 +11,7 @@ namespace dogfs::sim::mixed {
 namespace {
 
 constexpr uint64_t kMixedTrashSeconds = 15;
-constexpr uint64_t kQuotaRoomRecordsMax = 12;
+constexpr uint64_t kQuotaSlackRecordsMax = 12;
 // Each storage policy survives the one damaged server that the fault budget allows.
 constexpr std::string_view kMixedPolicies[] = {"rep-2", "rs-2-1", "rep-3", "rs-2-2"};
 constexpr std::string_view kSettingNames[] = {"versioning", "retention", "quota", "policy",
@@ -19,7 +19,8 @@ constexpr std::string_view kSettingNames[] = {"versioning", "retention", "quota"
 
 }  // namespace
 
-SettingsOperator::SettingsOperator(Desk desk, Workspaces& workspaces, const ClusterShape& shape)
+SettingsOperator::SettingsOperator(OperatorClients desk, Workspaces& workspaces,
+                                   const ClusterShape& shape)
     : env_(desk.env),
       client_(desk.client),
       workspaces_(workspaces),
@@ -86,7 +87,7 @@ Task<Result<void>> SettingsOperator::set_quota(Workspace& workspace, std::string
   metadata::Quota quota;
   if (on)
     quota.bytes = workspace.latest().bytes_below(directory, false) +
-                  random_.between(1, kQuotaRoomRecordsMax) * workspace.journal.record_bytes;
+                  random_.between(1, kQuotaSlackRecordsMax) * workspace.journal.record_bytes;
   auto& change = begin(workspace, Setting::kQuota, directory, quota.bytes.value_or(kUnlimited));
   co_return conclude(change, co_await client_.set_quota(directory, quota));
 }
@@ -128,7 +129,7 @@ Task<> SettingsOperator::change_a_setting() {
   const std::vector<Workspace*> choices = workspaces_.in_use();
   if (choices.empty()) co_return;
   Workspace& workspace = *pick(choices, random_);
-  const bool has_links = std::ranges::any_of(workspace.latest().items, &Item::linked);
+  const bool has_links = std::ranges::any_of(workspace.latest().items, &InventoryItem::linked);
   const std::string& bucket = workspace.tops[has_links || random_.chance(1, 6) ? 0 : 1];
   const std::string& directory = pick(workspace.directories, random_);
   const bool on = random_.chance(3, 4);

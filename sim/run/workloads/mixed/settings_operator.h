@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/placement/policy.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/mixed/workspace.h"
 
@@ -15,7 +15,7 @@ namespace dogfs::sim::mixed {
 
 class SettingsOperator {
  public:
-  SettingsOperator(Desk desk, Workspaces& workspaces, const ClusterShape& shape);
+  SettingsOperator(OperatorClients desk, Workspaces& workspaces, const ClusterShape& shape);
 
   // After an error the workspace stays unused.
   Task<Result<void>> add_workspace();

@@ -59,15 +59,16 @@ Records Workspace::decode(std::string_view bytes) const {
 
 const Inventory& Workspace::latest() const { return *journal.sightings.back().inventory; }
 
-const Step* Workspace::change_in_flight() const {
-  const auto found = std::ranges::find_if(
-      journal.steps, [](const Step& step) { return step.changes() && step.ended == kNever; });
+const JournalStep* Workspace::change_in_flight() const {
+  const auto found = std::ranges::find_if(journal.steps, [](const JournalStep& step) {
+    return step.changes() && step.ended == kNever;
+  });
   return found == journal.steps.end() ? nullptr : &*found;
 }
 
 bool Workspace::is_used_up(Instant now) const {
   return journal.steps.size() >= kWorkspaceStepsMax ||
-         std::ranges::any_of(journal.steps, [&](const Step& step) {
+         std::ranges::any_of(journal.steps, [&](const JournalStep& step) {
            return step.changes() && step.is_open() && step.began + kBesideOpenChange < now;
          });
 }

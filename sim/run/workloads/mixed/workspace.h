@@ -30,7 +30,7 @@ class Workspace {
   // The newest inventory. It guides the choice of steps, and may be out of date.
   const Inventory& latest() const;
   // A change that is in flight; null if there is none.
-  const Step* change_in_flight() const;
+  const JournalStep* change_in_flight() const;
   // Whether the journal is too long, or a change of unknown outcome would obscure further steps.
   bool is_used_up(Instant now) const;
 
@@ -59,7 +59,7 @@ class Workspaces {
   std::vector<Workspace*> in_use();
 
   std::deque<Workspace> all;
-  Surroundings surroundings;
+  SharedRunFacts surroundings;
   Tally tally;
 
  private:

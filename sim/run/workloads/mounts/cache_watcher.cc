@@ -55,8 +55,8 @@ class CacheWatcher {
   Task<> watch() {
     for (bool has_directory = false; !is_over_(); co_await env_.sleep(500ms)) {
       const Instant began = record_.now();
-      const auto outcome = co_await (has_directory ? play_round() : make_directory());
-      record_.judge_outcome("watching " + place_.path(), began, outcome);
+      const auto outcome = co_await (has_directory ? run_round() : make_directory());
+      record_.check_program_outcome("watching " + place_.path(), began, outcome);
       has_directory = outcome.has_value();
     }
   }
@@ -69,7 +69,7 @@ class CacheWatcher {
     CO_TRY(bucket, co_await plain_.kernel.look_up(plain_.kernel.root(), place_.bucket));
     CO_TRY_VOID(
         co_await plain_.kernel.make(bucket, place_.name, {.is_directory = true, .mode = 0777}));
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   SystemCall<Node> enter(Side* side) {
@@ -77,18 +77,19 @@ class CacheWatcher {
     co_return co_await side->kernel.look_up(bucket, place_.name);
   }
 
-  SystemCall<> play_round() {
+  SystemCall<> run_round() {
     Side* reader = random_.chance(2, 3) ? &cached_ : &plain_;
     Side* other = reader == &cached_ ? &plain_ : &cached_;
     Side* writer = random_.chance(2, 3) ? other : reader;
     const Look how = random_.chance(1, 2) ? Look::kOpen : static_cast<Look>(random_.between(1, 3));
-    CO_TRY_VOID(co_await (how == Look::kListAfterGlance ? glance(reader) : look(reader, how)));
+    CO_TRY_VOID(
+        co_await (how == Look::kListAfterGlance ? observe_cache(reader) : look(reader, how)));
     CO_TRY_VOID(co_await change(writer));
     if (random_.chance(1, 8)) reader->kernel.shrink();
     CO_TRY_VOID(co_await look(reader, how));
-    if (reader == writer || reader == &plain_) co_return mount::Outcome<>();
+    if (reader == writer || reader == &plain_) co_return mount::ErrnoResult<>();
     const uint64_t sequel = random_.below(4);
-    if (sequel == 0) co_return mount::Outcome<>();
+    if (sequel == 0) co_return mount::ErrnoResult<>();
     CO_TRY_VOID(co_await (sequel == 1 ? hand_lock_over() : await_expiry(how)));
     co_return co_await look(reader, how);
   }
@@ -100,7 +101,7 @@ class CacheWatcher {
     if (random_.chance(1, 2)) CO_TRY_VOID(co_await look(&cached_, how));
     co_await env_.sleep(400ms);
     ++record_.tally["mount_looks_after_expiry"];
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   SystemCall<> hand_lock_over() {
@@ -115,7 +116,7 @@ class CacheWatcher {
     }
     cached_.first_allowed = states_.size() - 1;
     ++record_.tally["mount_looks_after_lock"];
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   SystemCall<> write(Side* side, Node directory, std::string name, Buffer bytes) {
@@ -144,13 +145,13 @@ class CacheWatcher {
     states_.back().ended = record_.now();
     side->first_allowed = states_.size();
     states_.push_back({std::string(bytes.text())});
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
-  SystemCall<> glance(Side* side) {
+  SystemCall<> observe_cache(Side* side) {
     CO_TRY(directory, co_await enter(side));
     CO_TRY_VOID(co_await side->kernel.list(directory, 1));
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   static SystemCall<bool> exists(Side* side, Node directory, std::string name) {
@@ -175,18 +176,18 @@ class CacheWatcher {
     const uint64_t queries = side->kernel.file_system().counts().queries;
     if (how == Look::kOpen) {
       CO_TRY(bytes, co_await read(side, directory));
-      judge(side, how, began, bytes.has_value(), bytes);
+      check_staleness(side, how, began, bytes.has_value(), bytes);
     } else if (how == Look::kLookUp) {
       CO_TRY(found, co_await exists(side, directory, kName));
-      judge(side, how, began, found, {});
+      check_staleness(side, how, began, found, {});
     } else {
       CO_TRY(listed, co_await side->kernel.list(directory));
-      judge(side, how, began, listed.contains(kName), {});
+      check_staleness(side, how, began, listed.contains(kName), {});
     }
     ++record_.tally["mount_looks"];
     if (side == &cached_ && queries == side->kernel.file_system().counts().queries)
       ++record_.tally["mount_looks_cached"];
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
   // Returns how stale the manual allows an answer to be, with a margin for a slow clock.
@@ -200,8 +201,8 @@ class CacheWatcher {
     return limit + limit / 50;
   }
 
-  void judge(const Side* side, Look how, Instant began, bool found,
-             const std::optional<std::string>& bytes) {
+  void check_staleness(const Side* side, Look how, Instant began, bool found,
+                       const std::optional<std::string>& bytes) {
     const Duration allowed = lateness_allowed(side, how, found);
     for (size_t end = states_.size(); end > side->first_allowed; --end) {
       const State& state = states_[end - 1];
@@ -230,7 +231,7 @@ class CacheWatcher {
   const mount::MountOptions options_;  // the options of the mount that caches
   Side plain_;
   Side cached_;
-  Place place_;
+  TestPath place_;
   std::vector<State> states_;
 };
 

@@ -143,7 +143,7 @@ bool Kernel::take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t ask
   return true;
 }
 
-Node Kernel::hold(const mount::Entry& entry, uint64_t asked) {
+Node Kernel::hold(const mount::KernelEntry& entry, uint64_t asked) {
   Node& node = inodes_[entry.node];
   if (!node) node = std::make_shared<KernelInode>(env_, entry.node);
   ++node->lookups;
@@ -194,7 +194,7 @@ SystemCall<> Kernel::link(Node node, Node directory, std::string name) {
   CHECK(entry.node == node->number, "a link to {} is {}", node->number, entry.node);
   keep_name(directory, std::move(name), hold(entry, asked), entry.valid_for);
   outdate_stat(*directory);
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Kernel::remove(Node directory, std::string name, bool is_directory) {
@@ -222,7 +222,7 @@ SystemCall<> Kernel::rename(Node from, std::string name, Node to, std::string to
 SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size_t requests) {
   CO_TRY(handle, co_await files_.open_directory(directory->number));
   std::map<std::string, mount::Stat> listed;
-  mount::Outcome<> outcome;
+  mount::ErrnoResult<> outcome;
   uint64_t offset = 0;
   for (size_t taken = 1; outcome && taken > 0 && requests > 0; --requests) {
     const Locked locked = co_await lock_inode(directory);
@@ -264,7 +264,7 @@ SystemCall<> Kernel::set_stat(Node node, mount::StatChange change, mount::Handle
   CO_TRY_VOID(changed);
   node->stat.modified = changed->modified;  // this new mtime must not drop cached pages
   take_stat(*node, *changed, version_);
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 }  // namespace dogfs::sim::posix

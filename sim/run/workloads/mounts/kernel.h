@@ -21,7 +21,7 @@
 namespace dogfs::sim::posix {
 
 template <class T = void>
-using SystemCall = Task<mount::Outcome<T>>;
+using SystemCall = Task<mount::ErrnoResult<T>>;
 
 struct KernelInode {
   KernelInode(Env& env, mount::NodeNumber node) : number(node), changed(env) {}
@@ -145,7 +145,7 @@ class Kernel : private mount::KernelCaches {
   bool take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked);
   void outdate_stat(KernelInode& inode);
   static void drop_pages(KernelInode& inode, uint64_t offset = 0);
-  Node hold(const mount::Entry& entry, uint64_t asked);
+  Node hold(const mount::KernelEntry& entry, uint64_t asked);
   void keep_name(const Node& directory, std::string name, const Node& node, Duration valid_for);
   void drop_name(const Node& directory, const std::string& name);
   SystemCall<Descriptor> open_once(Node directory, std::string name, OpenRequest request);
@@ -153,7 +153,7 @@ class Kernel : private mount::KernelCaches {
   static void write_to_pages(KernelInode& inode, uint64_t offset, std::string_view bytes);
   static Task<> interrupt_after(Env& env, Duration patience, Event* signal);
   Task<> await_lock(Descriptor file, metadata::FileLock lock, Event* signal,
-                    mount::Outcome<>* outcome);
+                    mount::ErrnoResult<>* outcome);
 
   Env& env_;
   nodes::Client& client_;

@@ -29,7 +29,7 @@ SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenR
   if (found && request.mode.exclusive) co_return std::unexpected(EEXIST);
   if (found) {
     CO_TRY(opened, co_await files_.open(caller(request.process), (*found)->number, request.mode));
-    mount::Outcome<> cut;
+    mount::ErrnoResult<> cut;
     if (request.mode.truncates) cut = co_await set_stat(*found, {.length = 0}, opened.handle);
     if (cut) co_return Descriptor{*found, opened, request.process, request.mode.appends};
     releases_->spawn(files_.release(opened.handle, {}));
@@ -147,7 +147,7 @@ SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
     bytes = bytes.suffix(part.size());
     if (ends_with_page && !bytes.empty()) co_await env_.sleep(kBetweenSteps);
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Kernel::write_mapped(Descriptor file, uint64_t offset, std::string bytes) {
@@ -165,12 +165,12 @@ SystemCall<> Kernel::write_mapped(Descriptor file, uint64_t offset, std::string 
     inode.dirty_pages[page] = file.opened.handle;
     done += part.size();
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // A page is clean afterwards, even if its write has failed.
 SystemCall<> Kernel::write_dirty_pages(Node node, uint64_t offset) {
-  mount::Outcome<> outcome;
+  mount::ErrnoResult<> outcome;
   for (;;) {
     const auto next = node->dirty_pages.lower_bound(offset / kPageBytes);
     if (next == node->dirty_pages.end()) co_return outcome;
@@ -214,7 +214,7 @@ Task<> Kernel::interrupt_after(Env& env, Duration patience, Event* signal) {
 }
 
 Task<> Kernel::await_lock(Descriptor file, metadata::FileLock lock, Event* signal,
-                          mount::Outcome<>* outcome) {
+                          mount::ErrnoResult<>* outcome) {
   *outcome = co_await files_.lock(caller(file.process), file.opened.handle, lock, signal);
 }
 
@@ -224,7 +224,7 @@ SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration pat
   if (patience == 0s)
     co_return co_await files_.lock(caller(file.process), file.opened.handle, lock, nullptr);
   Event signal(env_);
-  mount::Outcome<> outcome;
+  mount::ErrnoResult<> outcome;
   co_await nursery(env_, [&](Nursery& children) {
     children.spawn(interrupt_after(env_, patience, &signal));
     return await_lock(file, lock, &signal, &outcome);

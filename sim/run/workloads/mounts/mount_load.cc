@@ -14,12 +14,12 @@
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/mounts/cache_watcher.h"
-#include "sim/run/workloads/mounts/drawn_mounts.h"
-#include "sim/run/workloads/mounts/lock_mishap.h"
+#include "sim/run/workloads/mounts/lock_fault_case.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
+#include "sim/run/workloads/mounts/random_mounts.h"
 #include "sim/run/workloads/mounts/sole_writer.h"
-#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/run/workloads/mounts/unmounted_client.h"
 #include "sim/run/workloads/objects/object_calls.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/world.h"
@@ -32,7 +32,7 @@ constexpr const char* kMountUser = "mona";
 constexpr const char* kSharingUser = "sharon";
 constexpr uint32_t kMountUserId = 1000;
 constexpr Duration kMountPause = 200ms;
-constexpr Duration kMishapPause = 5s;
+constexpr Duration kLockFaultPause = 5s;
 constexpr int kRenewalsPerClaim = 6;
 constexpr Duration kClaimsEndWithin = 20s;  // counted from the expiry time of the mounts' leases
 constexpr uint64_t kMountTrashSeconds = 5;
@@ -84,13 +84,13 @@ std::set<metadata::FileHandle> lingering_rows(const metadata::Tables& tables) {
   return files;
 }
 
-Task<Result<void>> put_whole(nodes::Client& client, std::string path, Buffer bytes) {
+Task<Result<void>> put_whole_file(nodes::Client& client, std::string path, Buffer bytes) {
   nodes::MemorySource source(std::move(bytes));
   CO_TRY_VOID(co_await client.put(std::move(path), source, {}));
   co_return Result<void>();
 }
 
-Task<> set_up_by_mount(posix::Programs& programs, mount::Outcome<>& outcome) {
+Task<> set_up_by_mount(posix::Programs& programs, mount::ErrnoResult<>& outcome) {
   outcome = co_await programs.set_up();
 }
 
@@ -154,29 +154,29 @@ Task<> MountLoad::check(Env& env, nodes::Client& client) {
   machines_.boot_soon(gateway_);
   for (const std::string& host : hosts_) machines_.boot_soon(host);
   while (run_.simulation != nullptr && !is_over()) {
-    co_await stage_lock_mishap(env, client);
-    co_await env.sleep(kMishapPause);
+    co_await run_lock_fault_case(env, client);
+    co_await env.sleep(kLockFaultPause);
   }
   while (!verifying_ || !running_.empty()) co_await env.sleep(kMountPause);
-  if (run_.simulation != nullptr) co_await stage_lock_mishap(env, client);
+  if (run_.simulation != nullptr) co_await run_lock_fault_case(env, client);
   co_await with_client(env, client_of_mount(scenario_, machines_.client_options()),
                        [this, &env](nodes::Client& own) { return audit(env, own); });
   if (run_.simulation != nullptr) co_await await_no_claims(env);
   verified_ = true;
 }
 
-Task<> MountLoad::stage_lock_mishap(Env& env, nodes::Client& client) {
-  using Kind = posix::LockMishap::Kind;
+Task<> MountLoad::run_lock_fault_case(Env& env, nodes::Client& client) {
+  using Kind = posix::LockFaultCase::Kind;
   const auto kind =
       static_cast<Kind>(env.random().between(0, std::to_underlying(Kind::kExpiryAlone)));
   const auto status = co_await client.put_parts().session.query_for<metadata::ClusterStatus>(
       metadata::StatusQuery{});
   if (!status || status->value.settings.cluster_version < metadata::kRegainedLocksVersion)
     co_return;
-  posix::LockMishap mishap(env, client, *record_,
-                           {kind, client_of_mount(scenario_, machines_.client_options()),
-                            shared_mount(scenario_), scenario_.cluster.claim_silence});
-  co_await mishap.run();
+  posix::LockFaultCase injected_fault(env, client, *record_,
+                                      {kind, client_of_mount(scenario_, machines_.client_options()),
+                                       shared_mount(scenario_), scenario_.cluster.claim_silence});
+  co_await injected_fault.run();
 }
 
 Task<Result<void>> MountLoad::make_users(Env& env, nodes::Client& client) {
@@ -210,15 +210,15 @@ Task<Result<void>> MountLoad::make_buckets(nodes::Client& client) {
 
 // Tables that are never truncated begin with blocks of their own.
 Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
-  for (posix::Table& table : record_->tables) {
+  for (posix::InPlaceFile& table : record_->tables) {
     const Buffer bytes = table.is_cut ? Buffer() : record_->new_bytes(table, table.size);
     posix::ChangeTimes& times = table.model.write({.began = record_->now()}, 0, bytes);
-    CO_TRY_VOID(co_await put_whole(client, table.path(), bytes));
+    CO_TRY_VOID(co_await put_whole_file(client, table.path(), bytes));
     times.confirmed = record_->now();
   }
-  for (const posix::Ledger& ledger : record_->ledgers)
-    CO_TRY_VOID(co_await put_whole(client, ledger.path(), {}));
-  CO_TRY_VOID(co_await put_whole(
+  for (const posix::CounterFile& ledger : record_->ledgers)
+    CO_TRY_VOID(co_await put_whole_file(client, ledger.path(), {}));
+  CO_TRY_VOID(co_await put_whole_file(
       client, fmt::format("/{}/{}", posix::kReadOnlyBucket, posix::kPublishedName), {}));
   Result<void> made;
   co_await with_client(env, client_of_mount(scenario_, machines_.client_options()),
@@ -229,7 +229,7 @@ Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
 Task<> MountLoad::make_owned_files(Env& env, nodes::Client& client, Result<void>& made) {
   posix::MeasuredKernel kernel(env, client, shared_mount(scenario_));
   posix::Programs programs(env, kernel, *record_, {.mount = ++lives_, .process = 1});
-  mount::Outcome<> outcome;
+  mount::ErrnoResult<> outcome;
   made = co_await kernel.serve([&] { return set_up_by_mount(programs, outcome); });
   if (!outcome) made = fail(Code::kUnavailable, "errno {}", outcome.error());
 }
@@ -330,7 +330,7 @@ Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_
 Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
                               posix::ProcessTraits traits) {
   posix::Programs programs(env, kernel, *record_, traits);
-  for (; !is_over(); co_await think(env)) {
+  for (; !is_over(); co_await think_time(env)) {
     const Duration hold =
         std::min(2 * scenario_.cluster.claim_silence, Instant(load_.until) - machines_.now());
     co_await (traits.process <= load_.at_once       ? programs.run_any()
@@ -348,7 +348,7 @@ Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
   }
 }
 
-Task<> MountLoad::think(Env& env) const {
+Task<> MountLoad::think_time(Env& env) const {
   return env.sleep(load_.think * static_cast<int64_t>(env.random().between(1, 200)) / 100);
 }
 
@@ -380,15 +380,16 @@ Task<> MountLoad::visitor_main(Env& env) {
 }
 
 Task<> MountLoad::keep_visiting(Env& env, nodes::Client& client, uint32_t lane) {
-  posix::Visitor visitor(env, client, machines_.gateway_address(gateway_), *record_,
-                         scenario_.cluster, env.random().fork("visits", lane));
-  for (co_await env.sleep(kMountPause); !is_over(); co_await think(env)) co_await visitor.visit();
+  posix::UnmountedClient visitor(env, client, machines_.gateway_address(gateway_), *record_,
+                                 scenario_.cluster, env.random().fork("visits", lane));
+  for (co_await env.sleep(kMountPause); !is_over(); co_await think_time(env))
+    co_await visitor.visit();
 }
 
 // --- The final checks ---
 
-void MountLoad::judge(const RunEvidence& evidence) {
-  record_->judge();
+void MountLoad::find_violations(const RunEvidence& evidence) {
+  record_->find_violations();
   if (run_.simulation == nullptr) return;
   const std::vector<CommittedCommand>& commands = *evidence.commands;
   Tally& tally = record_->tally;
@@ -494,7 +495,7 @@ WorkloadKind mount_workload() {
           .make = make_workload<MountLoad>,
           .on_real_servers = true,
           .verifies = "the mounts ended, and their files were read",
-          .redraw = draw_mounts,
+          .redraw = generate_mounts,
           .floors = {std::begin(kMountFloors), std::end(kMountFloors)},
           .ceilings = {{"mount_rooms_undecided", 10}},
           .mutants = {mount_mutants(), claim_mutants()}};

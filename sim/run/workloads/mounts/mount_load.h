@@ -35,13 +35,13 @@ class MountLoad final : public WorkloadRun {
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
 
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
   Task<> checker_main(Env& env);
   Task<> check(Env& env, nodes::Client& client);
-  Task<> stage_lock_mishap(Env& env, nodes::Client& client);
+  Task<> run_lock_fault_case(Env& env, nodes::Client& client);
   Task<Result<void>> make_users(Env& env, nodes::Client& client);
   Task<Result<void>> make_buckets(nodes::Client& client);
   Task<Result<void>> make_files(Env& env, nodes::Client& client);
@@ -60,7 +60,7 @@ class MountLoad final : public WorkloadRun {
 
   bool is_over() const { return stopping_ || machines_.now() >= Instant(load_.until); }
   bool has_policies() const { return scenario_.cluster.security == Security::kRequired; }
-  Task<> think(Env& env) const;
+  Task<> think_time(Env& env) const;
   const metadata::StateMachine& state() const { return run_.simulation->census.state(); }
 
   const RunContext& run_;

@@ -14,21 +14,25 @@ namespace {
 constexpr std::string_view kBuckets[] = {kPlainBucket, kEncryptedBucket, kVersionedBucket};
 constexpr uint64_t kJournalBytesMax = 24 << 10;
 // Allows for an election, a client's timeout on an unresponsive server, and a lease's expiry.
-constexpr Duration kCalmAfterHealing = 8s;
+constexpr Duration kSettleAfterHealing = 8s;
 
-Instant calm_from(const Scenario& scenario) {
+Instant fault_free_from(const Scenario& scenario) {
   if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
   // The replacement of a leader brings an election, after which mounts' leases expire later.
   const bool undisturbed = scenario.faults.empty() && scenario.cluster.successors == 0;
-  return undisturbed ? Instant() : Instant(scenario.faults_until + kCalmAfterHealing);
+  return undisturbed ? Instant() : Instant(scenario.faults_until + kSettleAfterHealing);
 }
 
 }  // namespace
 
-// The Table files cover four cases: inline, truncated, fragmented and merged, and a span tree.
+// The InPlaceFile files cover four cases: inline, truncated, fragmented and merged, and a span
+// tree.
 MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random random,
                          Violations& found)
-    : violations(found), clock_(clock), random_(random), calm_from_(calm_from(scenario)) {
+    : violations(found),
+      clock_(clock),
+      random_(random),
+      fault_free_from_(fault_free_from(scenario)) {
   tables.push_back({new_place("table"), 400, true});
   tables.push_back({new_place("table"), 80 << 10, true});
   tables.push_back({new_place("table"), 96 << 10});
@@ -44,58 +48,62 @@ MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random
           metadata::kProtectionVersion;
 }
 
-Place MountRecord::new_place(std::string_view stem, uint64_t buckets) {
+TestPath MountRecord::new_place(std::string_view stem, uint64_t buckets) {
   return {std::string(kBuckets[random_.below(buckets)]), fmt::format("{}-{}", stem, next_number())};
 }
 
 Instant MountRecord::now() { return last_time_ = std::max(clock_.now(), last_time_ + 1ns); }
 
-Buffer MountRecord::new_bytes(const Place& place, uint64_t length) {
+Buffer MountRecord::new_bytes(const TestPath& place, uint64_t length) {
   const uint64_t number = next_number();
   if (place.bucket != kEncryptedBucket) return make_bytes(length, number);
   const Buffer name = make_bytes(std::min<uint64_t>(length, LogModel::kNameBytes), number);
   return Buffer::join(std::array{name, make_marked_bytes(length - name.size(), next_number())});
 }
 
-Log& MountRecord::current_journal() {
+AppendOnlyFile& MountRecord::current_journal() {
   if (journals.empty() || journals.back().length >= kJournalBytesMax)
     journals.push_back({new_place("journal")});
   return journals.back();
 }
 
-Log& MountRecord::add_log() { return logs.emplace_back(Log{new_place("log")}); }
-
-// Avoids the versioned bucket, where links are refused and removed files keep their directories.
-Room& MountRecord::current_room() {
-  if (rooms.empty() || rooms.back().model.is_used_up()) rooms.push_back({new_place("room", 2)});
-  return rooms.back();
+AppendOnlyFile& MountRecord::add_log() {
+  return logs.emplace_back(AppendOnlyFile{new_place("log")});
 }
 
-void MountRecord::judge_outcome(std::string_view program, Instant began,
-                                const mount::Outcome<>& outcome) {
+// Avoids the versioned bucket, where links are refused and removed files keep their directories.
+NameTestDirectory& MountRecord::current_name_directory() {
+  if (name_directories.empty() || name_directories.back().model.is_used_up())
+    name_directories.push_back({new_place("room", 2)});
+  return name_directories.back();
+}
+
+void MountRecord::check_program_outcome(std::string_view program, Instant began,
+                                        const mount::ErrnoResult<>& outcome) {
   ++tally[outcome ? "mount_programs" : "mount_programs_failed"];
   if (outcome) return;
   const int error = outcome.error();
   const bool is_outage = error == EIO || error == ENOSPC || error == ESTALE;
-  if (is_outage && began < calm_from_) return;
+  if (is_outage && began < fault_free_from_) return;
   violations.add(Oracle::kPosixModel, "{}, from {} on, failed with errno {}{}", program,
                  in_seconds(began), error, is_outage ? " in a sound cluster" : "");
 }
 
-void MountRecord::judge() {
-  for (const Table& table : tables) table.model.judge(table.path(), violations);
+void MountRecord::find_violations() {
+  for (const InPlaceFile& table : tables) table.model.find_violations(table.path(), violations);
   for (const auto* all : {&journals, &logs})
-    for (const Log& log : *all) log.model.judge(log.path(), violations);
-  for (const Ledger& ledger : ledgers)
+    for (const AppendOnlyFile& log : *all) log.model.find_violations(log.path(), violations);
+  for (const CounterFile& ledger : ledgers)
     for (size_t counter = 0; counter < ledger.counters.size(); ++counter) {
-      ledger.counters[counter].judge(ledger.path(), violations);
-      ledger.journals[counter].judge(ledger.journal(counter).path(), violations);
+      ledger.counters[counter].find_violations(ledger.path(), violations);
+      ledger.journals[counter].find_violations(ledger.journal(counter).path(), violations);
     }
-  for (const Document& document : documents) document.model.judge(document.path(), violations);
-  notes.stat.judge("the status of " + notes.path(), violations);
-  notes.xattr.judge("the attribute of " + notes.path(), violations);
-  for (const Room& room : rooms) {
-    const Verdict verdict = room.model.judge(room.path(), violations);
+  for (const Document& document : documents)
+    document.model.find_violations(document.path(), violations);
+  notes.stat.find_violations("the status of " + notes.path(), violations);
+  notes.xattr.find_violations("the attribute of " + notes.path(), violations);
+  for (const NameTestDirectory& room : name_directories) {
+    const Verdict verdict = room.model.find_violations(room.path(), violations);
     ++tally[verdict == Verdict::kUndecided ? "mount_rooms_undecided" : "mount_rooms"];
   }
 }

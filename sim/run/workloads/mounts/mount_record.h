@@ -36,63 +36,63 @@ inline constexpr std::string_view kReadOnlyBucket = "mounted-read-only";
 inline constexpr std::string_view kPublishedName = "published";  // a file in kReadOnlyBucket
 inline constexpr std::string_view kPrivateName = "private";      // a file of root in kPlainBucket
 
-struct Place {
+struct TestPath {
   std::string bucket;
   std::string name;
   std::string path() const { return '/' + bucket + '/' + name; }
 };
 
 // A file that all mounts write in place.
-struct Table : Place {
+struct InPlaceFile : TestPath {
   uint64_t size = 0;  // the file's maximum length
   bool is_cut = false;
   FileModel model = {};
 };
 
-// An immutable file that holds a range of a Table as it was during `times`.
-struct Copy : Place {
-  Table* table = nullptr;
+// An immutable file that holds a range of an InPlaceFile as it was during `times`.
+struct CopiedFile : TestPath {
+  InPlaceFile* table = nullptr;
   metadata::FileRange range;
   ReadTimes times;
 };
 
 // A growing file. Either all mounts write it with O_APPEND, or one writer uses explicit offsets.
-struct Log : Place {
+struct AppendOnlyFile : TestPath {
   uint64_t length = 0;  // the file's length if all writes succeed
   LogModel model = {};
 };
 
 // A file of counters, guarded by flock(2) or by a range lock on each counter.
-struct Ledger : Place {
+struct CounterFile : TestPath {
   bool uses_flock = false;
   std::array<LockModel, 2> counters = {};
   // Each lock also guards a file beside the ledger, whose length is its value.
   std::array<LockModel, 2> journals = {};
 
-  Place journal(size_t counter) const {
+  TestPath journal(size_t counter) const {
     return {bucket, name + "-journal-" + std::to_string(counter)};
   }
 };
 
 // A file that is only replaced as a whole, or removed.
-struct Document : Place {
+struct Document : TestPath {
   ValueModel model = {};
 };
 
-struct Notes : Place {
+struct NotesFile : TestPath {
   ValueModel stat = {};  // the file's mode and modification time
   ValueModel xattr = {};
 };
 
 // A directory with one file that has an ACL, and never changes.
-struct Guarded : Place {
+struct AclDirectory : TestPath {
   uint64_t inode = 0;
   AclModel acl = {};
   std::string capability = {};
 };
 
 // A directory in which programs create, link, rename and remove names.
-struct Room : Place {
+struct NameTestDirectory : TestPath {
   NameModel model = {};
   std::map<uint64_t, std::string> targets = {};  // the targets of symbolic links, by inode
 };
@@ -105,15 +105,16 @@ class MountRecord {
   Instant now();
   uint64_t next_number() { return ++last_number_; }
   // Returns unique bytes. For the encrypted bucket they contain the marker of secrecy.h.
-  Buffer new_bytes(const Place& place, uint64_t length);
-  Log& current_journal();
-  Log& add_log();
-  Room& current_room();
+  Buffer new_bytes(const TestPath& place, uint64_t length);
+  AppendOnlyFile& current_journal();
+  AppendOnlyFile& add_log();
+  NameTestDirectory& current_name_directory();
 
   // Checks a program's result. Only outage errors are allowed, and only while faults may act.
-  void judge_outcome(std::string_view program, Instant began, const mount::Outcome<>& outcome);
+  void check_program_outcome(std::string_view program, Instant began,
+                             const mount::ErrnoResult<>& outcome);
   // Checks the history of every file against its model.
-  void judge();
+  void find_violations();
 
   Violations& violations;
   OperationLog* operations = nullptr;
@@ -121,30 +122,30 @@ class MountRecord {
   Tally tally;
   // The mount and the inode of each failed close, kept until an fsync.
   std::set<std::pair<uint64_t, uint64_t>> failed_closes;
-  std::deque<Table> tables;
-  std::deque<Copy> copies;
-  std::deque<Log> journals;
-  std::deque<Log> logs;
-  std::deque<Ledger> ledgers;
+  std::deque<InPlaceFile> tables;
+  std::deque<CopiedFile> copies;
+  std::deque<AppendOnlyFile> journals;
+  std::deque<AppendOnlyFile> logs;
+  std::deque<CounterFile> ledgers;
   std::deque<Document> documents;
-  std::deque<Room> rooms;
-  std::deque<Guarded> guarded;
+  std::deque<NameTestDirectory> name_directories;
+  std::deque<AclDirectory> guarded;
   bool keeps_acls = true;  // the cluster version supports ACLs from the start
-  Notes notes;
+  NotesFile notes;
 
  private:
-  Place new_place(std::string_view stem, uint64_t buckets = 3);
+  TestPath new_place(std::string_view stem, uint64_t buckets = 3);
 
   const RunClock& clock_;
   Random random_;
-  const Instant calm_from_;
+  const Instant fault_free_from_;
   Instant last_time_;
   uint64_t last_number_ = 0;
 };
 
 // The value of a document that has these bytes.
 std::string value_of(std::string_view bytes);
-// Encodes a mode and a modification time as a value for Notes::stat.
+// Encodes a mode and a modification time as a value for NotesFile::stat.
 std::string value_of(uint32_t mode, WallTime modified);
 
 template <class Items>

@@ -40,7 +40,7 @@ Task<> Programs::run_any() {
                                         {"using attributes", &Programs::use_notes, 4},
                                         {"changing names", &Programs::use_names, 9},
                                         {"using ACLs", &Programs::use_acls, 3},
-                                        {"overstepping", &Programs::overstep, 2}};
+                                        {"overstepping", &Programs::try_forbidden_access, 2}};
   const Choice* choice = kChoices;
   for (uint64_t drawn = random_.below(100); drawn >= choice->percent; ++choice)
     drawn -= choice->percent;
@@ -48,35 +48,38 @@ Task<> Programs::run_any() {
   const Instant began = record_.now();
   const auto outcome = co_await (this->*choice->run)();
   if (!outcome) env_.log().info("{} ends with errno {}", choice->name, outcome.error());
-  record_.judge_outcome(fmt::format("{} on mount {}", choice->name, traits_.mount), began, outcome);
+  record_.check_program_outcome(fmt::format("{} on mount {}", choice->name, traits_.mount), began,
+                                outcome);
 }
 
 Task<> Programs::run_holder(Duration hold_max) {
   const Instant began = record_.now();
   const Duration hold = hold_max * static_cast<int64_t>(random_.between(1, 4)) / 4;
   const auto outcome = co_await read_document(&any_of(record_.documents, random_), hold);
-  record_.judge_outcome(fmt::format("holding a document on mount {}", traits_.mount), began,
-                        outcome);
+  record_.check_program_outcome(fmt::format("holding a document on mount {}", traits_.mount), began,
+                                outcome);
 }
 
 Task<> Programs::run_locker() {
   holds_locks_long_ = true;
   const Instant began = record_.now();
   const auto outcome = co_await update_ledger();
-  record_.judge_outcome(fmt::format("holding locks on mount {}", traits_.mount), began, outcome);
+  record_.check_program_outcome(fmt::format("holding locks on mount {}", traits_.mount), began,
+                                outcome);
 }
 
-SystemCall<Node> Programs::find(Place place) {
+SystemCall<Node> Programs::find(TestPath place) {
   CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), place.bucket));
   co_return co_await kernel_.look_up(bucket, place.name);
 }
 
-SystemCall<Descriptor> Programs::open(Place place, mount::OpenMode mode, bool creates) {
+SystemCall<Descriptor> Programs::open(TestPath place, mount::OpenMode mode, bool creates) {
   CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), place.bucket));
   co_return co_await kernel_.open(bucket, place.name, {traits_.process, mode, creates});
 }
 
-SystemCall<> Programs::with_file(Place place, mount::OpenMode mode, bool creates, FileWork work) {
+SystemCall<> Programs::with_file(TestPath place, mount::OpenMode mode, bool creates,
+                                 FileWork work) {
   const Instant opening = record_.now();
   CO_TRY(file, co_await open(std::move(place), mode, creates));
   // However long ago a write was lost, the next fsync reports it. That is not this program's error.
@@ -95,14 +98,14 @@ SystemCall<> Programs::change(ChangeTimes* times, SystemCall<> call) {
   CO_TRY_VOID(co_await std::move(call));
   times->returned = record_.now();
   unconfirmed_.push_back(times);
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::sync(Descriptor file) {
   const bool closes_duplicate = random_.chance(1, 4);
   CO_TRY_VOID(co_await (closes_duplicate ? kernel_.flush(file) : kernel_.sync(file)));
   confirm();
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 void Programs::confirm() {
@@ -112,12 +115,12 @@ void Programs::confirm() {
 
 Instant Programs::cached_since() { return record_.now() - kCachedForMax; }
 
-Task<> Programs::rest(Duration most) {
+Task<> Programs::sleep_randomly(Duration most) {
   return env_.sleep(Duration(random_.below(static_cast<uint64_t>(most.count()))));
 }
 
 Task<> Programs::insist(std::string path, bool demanded, std::function<SystemCall<>()> read) {
-  mount::Outcome<> outcome = co_await read();
+  mount::ErrnoResult<> outcome = co_await read();
   for (int attempt = 1; !outcome && attempt < kAuditAttempts; ++attempt) {
     co_await env_.sleep(kAuditPause);
     outcome = co_await read();
@@ -129,25 +132,25 @@ Task<> Programs::insist(std::string path, bool demanded, std::function<SystemCal
 }
 
 Task<> Programs::audit(bool demands_all) {
-  for (Ledger& ledger : record_.ledgers)
+  for (CounterFile& ledger : record_.ledgers)
     co_await insist(ledger.path(), demands_all, [&] {
       return with_file(ledger, kUpdates, false,
                        [&](Descriptor file, Instant) { return audit_ledger(&ledger, file); });
     });
-  for (Table& table : record_.tables)
+  for (InPlaceFile& table : record_.tables)
     co_await insist(table.path(), demands_all, [&] { return read_table(&table, {0, table.size}); });
-  for (const Copy& copy : record_.copies)
+  for (const CopiedFile& copy : record_.copies)
     co_await insist(copy.path(), demands_all, [&] { return read_copy(copy); });
   for (auto* all : {&record_.journals, &record_.logs})
-    for (Log& log : *all)
+    for (AppendOnlyFile& log : *all)
       co_await insist(log.path(), demands_all, [&] { return read_log(&log, 1, true); });
   for (Document& document : record_.documents)
     co_await insist(document.path(), demands_all, [&] { return read_document(&document, 0s); });
   co_await insist(record_.notes.path(), demands_all, [&] { return read_notes(); });
-  for (const Guarded& file : record_.guarded)
+  for (const AclDirectory& file : record_.guarded)
     co_await insist("a guarded file", demands_all, [&] { return check_guarded(file); });
-  for (Room& room : record_.rooms)
-    co_await insist(room.path(), demands_all, [&] { return audit_room(&room); });
+  for (NameTestDirectory& room : record_.name_directories)
+    co_await insist(room.path(), demands_all, [&] { return audit_name_directory(&room); });
 }
 
 }  // namespace dogfs::sim::posix

@@ -49,10 +49,10 @@ class Programs {
   static constexpr mount::OpenMode kCreatesNew{.reads = true, .writes = true, .exclusive = true};
 
   // Steps that all programs share, defined in programs.cc.
-  SystemCall<Node> find(Place place);
-  SystemCall<Descriptor> open(Place place, mount::OpenMode mode, bool creates);
+  SystemCall<Node> find(TestPath place);
+  SystemCall<Descriptor> open(TestPath place, mount::OpenMode mode, bool creates);
   // Opens the file, and closes it after the work. A close that succeeds confirms the changes.
-  SystemCall<> with_file(Place place, mount::OpenMode mode, bool creates, FileWork work);
+  SystemCall<> with_file(TestPath place, mount::OpenMode mode, bool creates, FileWork work);
   // Runs and records a system call whose effect is confirmed only by a later fsync or close.
   SystemCall<> change(ChangeTimes* times, SystemCall<> call);
   SystemCall<> sync(Descriptor file);
@@ -61,41 +61,42 @@ class Programs {
   ReadTimes begin_read(Instant fresh_from) { return {traits_.mount, fresh_from, record_.now()}; }
   // Returns the earliest time that an answer from the kernel's caches can date from.
   Instant cached_since();
-  Task<> rest(Duration most);
+  Task<> sleep_randomly(Duration most);
   void count(std::string_view figure) { ++record_.tally[std::string(figure)]; }
   Task<> insist(std::string path, bool demanded, std::function<SystemCall<>()> read);
 
-  // Programs on Table, Copy and Log files, defined in programs_bytes.cc.
-  metadata::FileRange draw_range(const Table& table, uint64_t length_max);
+  // Programs on InPlaceFile, CopiedFile and AppendOnlyFile files, defined in programs_bytes.cc.
+  metadata::FileRange generate_range(const InPlaceFile& table, uint64_t length_max);
   SystemCall<> edit_table();
-  SystemCall<> edit(Table* table, Descriptor file, Instant opening);
-  SystemCall<> edit_once(Table* table, Descriptor file, Instant opening);
-  SystemCall<> read_table(Table* table, metadata::FileRange range);
+  SystemCall<> edit(InPlaceFile* table, Descriptor file, Instant opening);
+  SystemCall<> edit_once(InPlaceFile* table, Descriptor file, Instant opening);
+  SystemCall<> read_table(InPlaceFile* table, metadata::FileRange range);
   SystemCall<> read_any_table();
-  SystemCall<> read_range(Table* table, Descriptor file, Instant opening,
+  SystemCall<> read_range(InPlaceFile* table, Descriptor file, Instant opening,
                           metadata::FileRange range);
-  SystemCall<> seek_in(Table* table, Descriptor file, Instant opening, uint64_t offset);
+  SystemCall<> seek_in(InPlaceFile* table, Descriptor file, Instant opening, uint64_t offset);
   SystemCall<> copy_table();
-  SystemCall<> copy_from(Table* table, Descriptor source, Instant opening);
-  SystemCall<> read_copy(Copy copy);
-  SystemCall<> read_copied(Copy copy, Descriptor file);
+  SystemCall<> copy_from(InPlaceFile* table, Descriptor source, Instant opening);
+  SystemCall<> read_copy(CopiedFile copy);
+  SystemCall<> read_copied(CopiedFile copy, Descriptor file);
   SystemCall<> append_to_journal();
   SystemCall<> write_log();
-  SystemCall<> add_records(Log* log, Descriptor file, uint64_t records);
+  SystemCall<> add_records(AppendOnlyFile* log, Descriptor file, uint64_t records);
   SystemCall<> follow_any_log();
-  SystemCall<> read_log(Log* log, uint64_t times, bool is_last);
-  SystemCall<> follow(Log* log, Descriptor file, Instant opening, uint64_t times, bool is_last);
+  SystemCall<> read_log(AppendOnlyFile* log, uint64_t times, bool is_last);
+  SystemCall<> follow(AppendOnlyFile* log, Descriptor file, Instant opening, uint64_t times,
+                      bool is_last);
 
-  // Programs that lock Ledger files, defined in programs_locks.cc.
+  // Programs that lock CounterFile files, defined in programs_locks.cc.
   SystemCall<> update_ledger();
-  SystemCall<> update_counters(Ledger* ledger, Descriptor file);
-  SystemCall<> use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
+  SystemCall<> update_counters(CounterFile* ledger, Descriptor file);
+  SystemCall<> use_counter(CounterFile* ledger, Descriptor file, size_t counter, bool writes,
                            Duration patience);
   SystemCall<> lock_counter(Descriptor file, metadata::FileLock zone, Duration patience);
-  SystemCall<uint64_t> journal_length(Place journal);
-  SystemCall<> use_journal(Place journal, Section* section);
-  Task<> rest_under_lock();
-  SystemCall<> audit_ledger(Ledger* ledger, Descriptor file);
+  SystemCall<uint64_t> journal_length(TestPath journal);
+  SystemCall<> use_journal(TestPath journal, CriticalSection* section);
+  Task<> sleep_under_lock();
+  SystemCall<> audit_ledger(CounterFile* ledger, Descriptor file);
 
   // Programs on documents, attributes and permissions, defined in programs_files.cc.
   SystemCall<> replace_document();
@@ -105,13 +106,13 @@ class Programs {
   SystemCall<> use_notes();
   SystemCall<> change_stat(Node node);
   SystemCall<> read_notes();
-  SystemCall<> overstep();
+  SystemCall<> try_forbidden_access();
   SystemCall<> try_forbidden(size_t act);
 
   // Programs on files with ACLs, defined in programs_acls.cc.
   SystemCall<> use_acls();
   SystemCall<> make_guarded();
-  SystemCall<> check_guarded(Guarded file);
+  SystemCall<> check_guarded(AclDirectory file);
 
   // Programs that look up and change names, defined in programs_names.cc.
   struct Directory {
@@ -119,18 +120,18 @@ class Programs {
     uint64_t number = NameCall::kTop;
   };
   SystemCall<> use_names();
-  SystemCall<Directory> enter(Room* room);
-  SystemCall<Directory> walk(Room* room, Directory from);
-  SystemCall<> use_name(Room* room, Directory top);
-  NameCall& begin_call(Room* room, NameCall call);
+  SystemCall<Directory> enter(NameTestDirectory* room);
+  SystemCall<Directory> walk(NameTestDirectory* room, Directory from);
+  SystemCall<> use_name(NameTestDirectory* room, Directory top);
+  NameCall& begin_call(NameTestDirectory* room, NameCall call);
   // Records a call's result. An outage error ends the program; the model checks all other errors.
-  mount::Outcome<> end_call(NameCall& call, int error);
+  mount::ErrnoResult<> end_call(NameCall& call, int error);
   // Null if the name is missing.
-  SystemCall<Node> look_up(Room* room, Directory directory, std::string name);
-  SystemCall<> make_name(Room* room, Directory directory, std::string name);
+  SystemCall<Node> look_up(NameTestDirectory* room, Directory directory, std::string name);
+  SystemCall<> make_name(NameTestDirectory* room, Directory directory, std::string name);
   SystemCall<Node> create_file(Node directory, std::string name);
-  SystemCall<> list(Room* room, Directory directory, bool descends);
-  SystemCall<> audit_room(Room* room);
+  SystemCall<> list(NameTestDirectory* room, Directory directory, bool descends);
+  SystemCall<> audit_name_directory(NameTestDirectory* room);
 
   Env& env_;
   MeasuredKernel& kernel_;

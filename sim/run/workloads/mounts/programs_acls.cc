@@ -35,14 +35,14 @@ SystemCall<> Programs::use_acls() {
     const auto made = co_await make_guarded();
     if (!made && (made.error() != EOPNOTSUPP || record_.keeps_acls)) co_return made;
   }
-  if (record_.guarded.empty()) co_return mount::Outcome<>();
+  if (record_.guarded.empty()) co_return mount::ErrnoResult<>();
   co_return co_await check_guarded(any_of(record_.guarded, random_));
 }
 
 SystemCall<> Programs::make_guarded() {
   mount::FileSystem& files = kernel_.file_system();
-  Guarded made{{std::string(random_.chance(1, 2) ? kPlainBucket : kVersionedBucket),
-                "guarded-\xff" + std::to_string(record_.next_number())}};
+  AclDirectory made{{std::string(random_.chance(1, 2) ? kPlainBucket : kVersionedBucket),
+                     "guarded-\xff" + std::to_string(record_.next_number())}};
   CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), made.bucket));
   CO_TRY(directory, co_await kernel_.make(bucket, made.name, {.is_directory = true, .mode = 0755}));
   const AclModel inherited = random_acl(random_);
@@ -70,10 +70,10 @@ SystemCall<> Programs::make_guarded() {
     made.capability.clear();
   }
   record_.guarded.push_back(std::move(made));
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-SystemCall<> Programs::check_guarded(Guarded file) {
+SystemCall<> Programs::check_guarded(AclDirectory file) {
   const auto expect = [&](bool holds, Oracle oracle, std::string_view fault) {
     if (!holds)
       record_.violations.add(oracle, "on mount {} the guarded file {} {}", traits_.mount,
@@ -93,7 +93,7 @@ SystemCall<> Programs::check_guarded(Guarded file) {
   CO_TRY(capability, co_await xattr_or_empty(kernel_, node, kCapabilityXattr));
   expect(capability == file.capability, Oracle::kPosixModel, "has a wrong capability");
   count("mount_acls_read");
-  if (!traits_.is_users) co_return mount::Outcome<>();
+  if (!traits_.is_users) co_return mount::ErrnoResult<>();
 
   for (const uint32_t right : {4, 2}) {
     const auto opened = co_await kernel_.open(
@@ -107,7 +107,7 @@ SystemCall<> Programs::check_guarded(Guarded file) {
       co_await kernel_.file_system().set_xattr(node->number, kAccessAclXattr, {}, {});
   expect(!removed, Oracle::kRights, "lost its ACL to a user who does not own it");
   count("mount_acls_enforced");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 }  // namespace dogfs::sim::posix

@@ -20,28 +20,29 @@ constexpr Duration kLongRest = 1500ms;
 }  // namespace
 
 // Short ranges are as likely as long ranges.
-metadata::FileRange Programs::draw_range(const Table& table, uint64_t length_max) {
+metadata::FileRange Programs::generate_range(const InPlaceFile& table, uint64_t length_max) {
   const uint64_t most = std::max<uint64_t>(1, std::min(length_max, table.size) >> random_.below(8));
   const uint64_t length = random_.between(1, most);
   return {random_.below(table.size - length + 1), length};
 }
 
 SystemCall<> Programs::edit_table() {
-  Table* table = &any_of(record_.tables, random_);
+  InPlaceFile* table = &any_of(record_.tables, random_);
   return with_file(*table, kUpdates, false, [this, table](Descriptor file, Instant opening) {
     return edit(table, std::move(file), opening);
   });
 }
 
-SystemCall<> Programs::edit(Table* table, Descriptor file, Instant opening) {
+SystemCall<> Programs::edit(InPlaceFile* table, Descriptor file, Instant opening) {
   for (uint64_t steps = random_.between(1, 14); steps > 0; --steps)
     CO_TRY_VOID(co_await edit_once(table, file, opening));
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-SystemCall<> Programs::edit_once(Table* table, Descriptor file, Instant opening) {
+SystemCall<> Programs::edit_once(InPlaceFile* table, Descriptor file, Instant opening) {
   const uint64_t step = random_.below(100);
-  metadata::FileRange range = draw_range(*table, step < 30 ? kRangeBytesMax : kRangeBytesMax / 8);
+  metadata::FileRange range =
+      generate_range(*table, step < 30 ? kRangeBytesMax : kRangeBytesMax / 8);
   if (step < 14) co_return co_await read_range(table, file, opening, range);
   if (step < 17) {
     count("mount_holes");
@@ -60,26 +61,26 @@ SystemCall<> Programs::edit_once(Table* table, Descriptor file, Instant opening)
   }
   if (step >= 84 && step < 87) co_return co_await seek_in(table, file, opening, range.offset);
   if (step >= 90) co_return co_await sync(file);
-  if (step >= 87) co_await rest(kLongRest);
+  if (step >= 87) co_await sleep_randomly(kLongRest);
   const Buffer bytes = record_.new_bytes(*table, range.length);
   co_return co_await change(&table->model.write(begin_change(), range.offset, bytes),
                             kernel_.write(file, range.offset, bytes));
 }
 
 SystemCall<> Programs::read_any_table() {
-  Table* table = &any_of(record_.tables, random_);
+  InPlaceFile* table = &any_of(record_.tables, random_);
   return read_table(table, random_.chance(1, 2) && table->size <= 2 * kRangeBytesMax
                                ? metadata::FileRange{0, table->size}
-                               : draw_range(*table, 4 * kRangeBytesMax));
+                               : generate_range(*table, 4 * kRangeBytesMax));
 }
 
-SystemCall<> Programs::read_table(Table* table, metadata::FileRange range) {
+SystemCall<> Programs::read_table(InPlaceFile* table, metadata::FileRange range) {
   return with_file(*table, kReads, false, [this, table, range](Descriptor file, Instant opening) {
     return read_range(table, std::move(file), opening, range);
   });
 }
 
-SystemCall<> Programs::read_range(Table* table, Descriptor file, Instant opening,
+SystemCall<> Programs::read_range(InPlaceFile* table, Descriptor file, Instant opening,
                                   metadata::FileRange range) {
   ReadTimes times = begin_read(opening);
   CO_TRY(stat, co_await kernel_.stat(file.node));
@@ -89,11 +90,12 @@ SystemCall<> Programs::read_range(Table* table, Descriptor file, Instant opening
   table->model.read_length(times, stat.length);
   table->model.read({times, range.offset, std::move(bytes)});
   count("mount_reads");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // As cp(1), which copies zeros for a hole. So the model checks each hole as a read of zeros.
-SystemCall<> Programs::seek_in(Table* table, Descriptor file, Instant opening, uint64_t offset) {
+SystemCall<> Programs::seek_in(InPlaceFile* table, Descriptor file, Instant opening,
+                               uint64_t offset) {
   const bool to_data = random_.chance(1, 2);
   ReadTimes times = begin_read(opening);
   const auto found = co_await kernel_.seek(file, offset, to_data);
@@ -108,29 +110,29 @@ SystemCall<> Programs::seek_in(Table* table, Descriptor file, Instant opening, u
   else
     table->model.read({times, offset, std::string(end - offset, '\0')});
   count("mount_seeks");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::copy_table() {
   if (record_.copies.size() >= kRangeCopiesMax) return read_copy(any_of(record_.copies, random_));
-  Table* table = &any_of(record_.tables, random_);
+  InPlaceFile* table = &any_of(record_.tables, random_);
   return with_file(*table, kReads, false, [this, table](Descriptor source, Instant opening) {
     return copy_from(table, std::move(source), opening);
   });
 }
 
-SystemCall<> Programs::copy_from(Table* table, Descriptor source, Instant opening) {
-  Copy copy{{table->bucket, fmt::format("range-{}", record_.next_number())},
-            table,
-            draw_range(*table, table->size),
-            begin_read(opening)};
+SystemCall<> Programs::copy_from(InPlaceFile* table, Descriptor source, Instant opening) {
+  CopiedFile copy{{table->bucket, fmt::format("range-{}", record_.next_number())},
+                  table,
+                  generate_range(*table, table->size),
+                  begin_read(opening)};
   CO_TRY(target, co_await open(copy, kCreatesNew, true));
   const auto copied =
       co_await kernel_.copy_range(source, copy.range.offset, target, {0, copy.range.length});
   copy.times.ended = record_.now();
   CO_TRY_VOID(co_await kernel_.close(target));
   // Inline bytes are not shared.
-  if (!copied && copied.error() == EXDEV) co_return mount::Outcome<>();
+  if (!copied && copied.error() == EXDEV) co_return mount::ErrnoResult<>();
   CO_TRY_VOID(copied);
   if (*copied > 0) copy.range.length = *copied;
   record_.copies.push_back(copy);
@@ -138,22 +140,22 @@ SystemCall<> Programs::copy_from(Table* table, Descriptor source, Instant openin
   co_return co_await read_copy(copy);
 }
 
-SystemCall<> Programs::read_copy(Copy copy) {
+SystemCall<> Programs::read_copy(CopiedFile copy) {
   return with_file(copy, kReads, false, [this, copy](Descriptor file, Instant) {
     return read_copied(copy, std::move(file));
   });
 }
 
 // Whenever the copy is read, that counts as a read of the table at the time of the copy.
-SystemCall<> Programs::read_copied(Copy copy, Descriptor file) {
+SystemCall<> Programs::read_copied(CopiedFile copy, Descriptor file) {
   CO_TRY(bytes, co_await kernel_.read(file, 0, copy.range.length));
   bytes.resize(copy.range.length);
   copy.table->model.read({copy.times, copy.range.offset, std::move(bytes), true});
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::append_to_journal() {
-  Log* journal = &record_.current_journal();
+  AppendOnlyFile* journal = &record_.current_journal();
   return with_file(*journal, {.writes = true, .appends = true}, true,
                    [this, journal](Descriptor file, Instant) {
                      return add_records(journal, std::move(file), random_.between(1, 4));
@@ -161,13 +163,13 @@ SystemCall<> Programs::append_to_journal() {
 }
 
 SystemCall<> Programs::write_log() {
-  Log* log = &record_.add_log();
+  AppendOnlyFile* log = &record_.add_log();
   return with_file(*log, kCreatesNew, true, [this, log](Descriptor file, Instant) {
     return add_records(log, std::move(file), random_.between(4, 12));
   });
 }
 
-SystemCall<> Programs::add_records(Log* log, Descriptor file, uint64_t records) {
+SystemCall<> Programs::add_records(AppendOnlyFile* log, Descriptor file, uint64_t records) {
   for (; records > 0; --records) {
     const uint64_t length = LogModel::kNameBytes + random_.below(random_.chance(1, 6) ? 6000 : 200);
     const Buffer bytes = record_.new_bytes(*log, length);
@@ -176,9 +178,9 @@ SystemCall<> Programs::add_records(Log* log, Descriptor file, uint64_t records) 
                                 kernel_.write(file, offset, bytes)));
     if (file.opened.direct) count("mount_appends");
     if (random_.chance(1, 2)) CO_TRY_VOID(co_await sync(file));
-    co_await rest(200ms);
+    co_await sleep_randomly(200ms);
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::follow_any_log() {
@@ -188,7 +190,7 @@ SystemCall<> Programs::follow_any_log() {
 }
 
 // A log that is missing has no records.
-SystemCall<> Programs::read_log(Log* log, uint64_t times, bool is_last) {
+SystemCall<> Programs::read_log(AppendOnlyFile* log, uint64_t times, bool is_last) {
   ReadTimes missing = begin_read(record_.now());
   const auto outcome =
       co_await with_file(*log, kReads, false, [&](Descriptor file, Instant opening) {
@@ -197,11 +199,11 @@ SystemCall<> Programs::read_log(Log* log, uint64_t times, bool is_last) {
   if (outcome || outcome.error() != ENOENT) co_return outcome;
   missing.ended = record_.now();
   log->model.read({missing, ""});
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // As tail -f, which sees the file grow when the attributes time out.
-SystemCall<> Programs::follow(Log* log, Descriptor file, Instant opening, uint64_t times,
+SystemCall<> Programs::follow(AppendOnlyFile* log, Descriptor file, Instant opening, uint64_t times,
                               bool is_last) {
   for (; times > 0; --times) {
     ReadTimes read = begin_read(std::max(opening, cached_since()));
@@ -209,9 +211,9 @@ SystemCall<> Programs::follow(Log* log, Descriptor file, Instant opening, uint64
     read.ended = record_.now();
     log->model.read({read, std::move(bytes), is_last});
     count("mount_log_reads");
-    if (times > 1) co_await rest(500ms);
+    if (times > 1) co_await sleep_randomly(500ms);
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 }  // namespace dogfs::sim::posix

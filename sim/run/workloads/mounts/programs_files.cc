@@ -22,8 +22,8 @@ constexpr std::string_view kForbiddenActs[] = {
 }  // namespace
 
 SystemCall<> Programs::set_up() {
-  for (const Place& place :
-       {Place(record_.notes), Place{std::string(kPlainBucket), std::string(kPrivateName)}}) {
+  for (const TestPath& place :
+       {TestPath(record_.notes), TestPath{std::string(kPlainBucket), std::string(kPrivateName)}}) {
     CO_TRY(file, co_await open(place, kUpdates, true));
     CO_TRY_VOID(co_await kernel_.close(file));
     CO_TRY_VOID(co_await kernel_.set_stat(file.node, {.mode = 0600}));
@@ -47,9 +47,9 @@ SystemCall<> Programs::replace_document() {
     else
       document.model.read(
           {.fresh_from = std::exchange(times.began, kNever), .ended = record_.now()}, "");
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
-  const Place draft{document.bucket, fmt::format("draft-{}", record_.next_number())};
+  const TestPath draft{document.bucket, fmt::format("draft-{}", record_.next_number())};
   const Buffer bytes =
       record_.new_bytes(draft, random_.between(8, kDocumentBytesMax >> random_.below(10)));
   CO_TRY_VOID(co_await with_file(draft, kCreatesNew, true, [&](Descriptor file, Instant) {
@@ -59,7 +59,7 @@ SystemCall<> Programs::replace_document() {
   CO_TRY_VOID(co_await kernel_.rename(bucket, draft.name, bucket, document.name, false));
   times.confirmed = record_.now();
   count("mount_replacements");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::read_any_document() {
@@ -70,14 +70,14 @@ SystemCall<> Programs::read_any_document() {
 SystemCall<> Programs::read_document(Document* document, Duration hold) {
   if (hold == 0s && random_.chance(1, 2)) {
     std::ignore = co_await find(*document);
-    co_await rest(1s);
+    co_await sleep_randomly(1s);
   }
   ReadTimes times = begin_read(record_.now());
   const auto file = co_await open(*document, kReads, false);
   times.ended = record_.now();
   if (!file && file.error() == ENOENT) {
     document->model.read(times, "");
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
   CO_TRY_VOID(file);
   const auto read = co_await hold_and_read(document, *file, times, hold);
@@ -104,7 +104,7 @@ SystemCall<> Programs::hold_and_read(Document* document, Descriptor file, ReadTi
   CO_TRY(bytes, co_await kernel_.read(file, 0, kDocumentBytesMax));
   document->model.read(times, value_of(bytes));
   count(file.node->stat.links == 0 ? "mount_removed_files_read" : "mount_documents_read");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::change_stat(Node node) {
@@ -113,7 +113,7 @@ SystemCall<> Programs::change_stat(Node node) {
   ChangeTimes& times = record_.notes.stat.change(begin_change(), value_of(mode, modified));
   CO_TRY_VOID(co_await kernel_.set_stat(node, {.mode = mode, .modified = modified}));
   times.returned = times.confirmed = record_.now();
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::use_notes() {
@@ -142,25 +142,25 @@ SystemCall<> Programs::read_notes() {
   if (!value && value.error() != ENODATA) co_return std::unexpected(value.error());
   times.ended = record_.now();
   record_.notes.xattr.read(times, value.value_or(""));
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-SystemCall<> Programs::overstep() {
+SystemCall<> Programs::try_forbidden_access() {
   if (!traits_.is_users) co_return co_await read_notes();
   for (size_t act = 0; act < (traits_.has_policy ? std::size(kForbiddenActs) : kActsAgainstModes);
        ++act)
     CO_TRY_VOID(co_await try_forbidden(act));
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 SystemCall<> Programs::try_forbidden(size_t act) {
-  const Place secret{std::string(kPlainBucket), std::string(kPrivateName)};
-  const Place published{std::string(kReadOnlyBucket), std::string(kPublishedName)};
+  const TestPath secret{std::string(kPlainBucket), std::string(kPrivateName)};
+  const TestPath published{std::string(kReadOnlyBucket), std::string(kPublishedName)};
   const auto nothing = [this](Descriptor file, Instant) { return kernel_.flush(std::move(file)); };
-  const Place& place = act < kActsAgainstModes ? secret : published;
+  const TestPath& place = act < kActsAgainstModes ? secret : published;
   CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), place.bucket));
   CO_TRY(node, co_await find(place));
-  mount::Outcome<> outcome;
+  mount::ErrnoResult<> outcome;
   switch (act) {
     case 0: outcome = co_await with_file(place, kReads, false, nothing); break;
     case 1: outcome = co_await kernel_.set_stat(node, {.mode = 0666}); break;
@@ -177,7 +177,7 @@ SystemCall<> Programs::try_forbidden(size_t act) {
   else if (outcome.error() != EACCES && outcome.error() != EPERM)
     co_return outcome;
   count("denied.user_of_mount");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 }  // namespace dogfs::sim::posix

@@ -17,7 +17,9 @@ constexpr Duration kLockPatience = 2s;
 // Far longer than the lease of a dead mount lasts.
 constexpr Duration kLocksEndWithin = 40s;
 
-size_t counters_of(const Ledger& ledger) { return ledger.uses_flock ? 1 : ledger.counters.size(); }
+size_t counters_of(const CounterFile& ledger) {
+  return ledger.uses_flock ? 1 : ledger.counters.size();
+}
 
 // Marks a mount as a victim for "mount:writing" faults. Killing the process also removes the mark.
 class WritingMark {
@@ -39,14 +41,14 @@ class WritingMark {
 }  // namespace
 
 SystemCall<> Programs::update_ledger() {
-  Ledger* ledger = &any_of(record_.ledgers, random_);
+  CounterFile* ledger = &any_of(record_.ledgers, random_);
   return with_file(*ledger, kUpdates, false, [this, ledger](Descriptor file, Instant) {
     return update_counters(ledger, std::move(file));
   });
 }
 
 // The file stays open, so the kernel has its pages from the previous critical section.
-SystemCall<> Programs::update_counters(Ledger* ledger, Descriptor file) {
+SystemCall<> Programs::update_counters(CounterFile* ledger, Descriptor file) {
   for (uint64_t sections = random_.between(1, 4); sections > 0; --sections) {
     const size_t counter = random_.below(counters_of(*ledger));
     const bool writes = random_.chance(3, 4);
@@ -54,12 +56,12 @@ SystemCall<> Programs::update_counters(Ledger* ledger, Descriptor file) {
     const auto used = co_await use_counter(ledger, file, counter, writes, patience);
     if (!used && used.error() != EAGAIN && used.error() != EINTR) co_return used;
     if (!used) count("mount_locks_refused");
-    co_await rest(100ms);
+    co_await sleep_randomly(100ms);
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-Task<> Programs::rest_under_lock() { return rest(holds_locks_long_ ? 1200ms : 50ms); }
+Task<> Programs::sleep_under_lock() { return sleep_randomly(holds_locks_long_ ? 1200ms : 50ms); }
 
 // A range reaches from the middle of the zone to one of its ends, and may then be split by a hole
 // or by a shared range.
@@ -68,17 +70,17 @@ SystemCall<> Programs::lock_counter(Descriptor file, metadata::FileLock zone, Du
   metadata::FileLock range = zone;
   (random_.chance(1, 2) ? range.first : range.last) = zone.first + kLockZoneBytes / 2;
   CO_TRY_VOID(co_await kernel_.lock(file, range, patience));
-  if (random_.chance(1, 2)) co_return mount::Outcome<>();
+  if (random_.chance(1, 2)) co_return mount::ErrnoResult<>();
   range.first = random_.between(range.first + 1, range.last - 1);
   range.last = random_.between(range.first, range.last - 1);
   range.type = random_.chance(2, 3) ? metadata::LockType::kUnlocked : metadata::LockType::kShared;
   CO_TRY_VOID(co_await kernel_.lock(file, range, 0s));
   count("mount_locks_split");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // Uses stat(2) alone, as SQLite looks for a journal: open(2) would renew the caches.
-SystemCall<uint64_t> Programs::journal_length(Place journal) {
+SystemCall<uint64_t> Programs::journal_length(TestPath journal) {
   const auto node = co_await find(std::move(journal));
   if (!node && node.error() == ENOENT) co_return 0;
   CO_TRY_VOID(node);
@@ -87,15 +89,15 @@ SystemCall<uint64_t> Programs::journal_length(Place journal) {
 }
 
 // A writer extends the journal, or replaces it by a rename.
-SystemCall<> Programs::use_journal(Place journal, Section* section) {
+SystemCall<> Programs::use_journal(TestPath journal, CriticalSection* section) {
   CO_TRY(length, co_await journal_length(journal));
   section->saw = length;
   count("mount_lock_journals");
-  if (!section->exclusive) co_return mount::Outcome<>();
+  if (!section->exclusive) co_return mount::ErrnoResult<>();
   const WritingMark mark(traits_);
-  co_await rest_under_lock();
+  co_await sleep_under_lock();
   section->wrote = record_.next_number();
-  Place written = journal;
+  TestPath written = journal;
   if (random_.chance(1, 3)) written.name += fmt::format("-draft-{}", section->wrote);
   CO_TRY_VOID(co_await with_file(written, kUpdates, true, [&](Descriptor file, Instant) {
     return kernel_.write(std::move(file), section->wrote - 1, Buffer::take(std::string("j")));
@@ -105,12 +107,12 @@ SystemCall<> Programs::use_journal(Place journal, Section* section) {
     CO_TRY_VOID(co_await kernel_.rename(bucket, written.name, bucket, journal.name, false));
   }
   section->confirmed = true;
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // The last fsync tells whether the lock was held to its end.
-SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
-                                   Duration patience) {
+SystemCall<> Programs::use_counter(CounterFile* ledger, Descriptor file, size_t counter,
+                                   bool writes, Duration patience) {
   const uint64_t offset = counter * kCounterBytes;
   metadata::FileLock lock{
       .whole = ledger->uses_flock,
@@ -121,20 +123,21 @@ SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t count
   // The kernel caches the journal while an earlier holder may still change it.
   if (uses_journal) std::ignore = co_await journal_length(ledger->journal(counter));
   CO_TRY_VOID(co_await lock_counter(file, lock, patience));
-  Section& section = ledger->counters[counter].enter({traits_.mount, writes, record_.now()});
-  Section& beside = ledger->journals[counter].enter(section);
+  CriticalSection& section =
+      ledger->counters[counter].enter({traits_.mount, writes, record_.now()});
+  CriticalSection& beside = ledger->journals[counter].enter(section);
   if (uses_journal) CO_TRY_VOID(co_await use_journal(ledger->journal(counter), &beside));
   CO_TRY(bytes, co_await (random_.chance(1, 3) ? kernel_.send_file(file, offset, kCounterBytes)
                                                : kernel_.read(file, offset, kCounterBytes)));
   bytes.resize(kCounterBytes);
   std::memcpy(&section.saw.emplace(), bytes.data(), kCounterBytes);
-  co_await rest_under_lock();
+  co_await sleep_under_lock();
   if (writes) {
     section.wrote = record_.next_number();
     std::memcpy(bytes.data(), &section.wrote, kCounterBytes);
     CO_TRY_VOID(co_await kernel_.write(file, offset, Buffer::take(std::move(bytes))));
     const WritingMark mark(traits_);
-    co_await rest_under_lock();
+    co_await sleep_under_lock();
   }
   if (writes && random_.chance(1, 2)) {
     CO_TRY_VOID(co_await kernel_.sync(file));
@@ -143,15 +146,15 @@ SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t count
   const Instant unlocking = record_.now();
   lock.type = metadata::LockType::kUnlocked;
   CO_TRY_VOID(co_await kernel_.lock(file, lock, 0s));
-  if (random_.chance(1, 2)) co_await rest(300ms);
+  if (random_.chance(1, 2)) co_await sleep_randomly(300ms);
   CO_TRY_VOID(co_await kernel_.sync(file));
   section.held_until = beside.held_until = unlocking;
   section.confirmed = writes;
   count("mount_locks");
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-SystemCall<> Programs::audit_ledger(Ledger* ledger, Descriptor file) {
+SystemCall<> Programs::audit_ledger(CounterFile* ledger, Descriptor file) {
   for (size_t counter = 0; counter < counters_of(*ledger); ++counter) {
     const auto used = co_await use_counter(ledger, file, counter, true, kLocksEndWithin);
     if (used) continue;
@@ -159,7 +162,7 @@ SystemCall<> Programs::audit_ledger(Ledger* ledger, Descriptor file) {
     record_.violations.add({.oracle = Oracle::kExpiry, .limit = limit_text(kLocksEndWithin)},
                            "all mounts have ended, and {} stays locked", ledger->path());
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 }  // namespace dogfs::sim::posix

@@ -14,22 +14,22 @@ NamedInode named_inode(const mount::Stat& stat) {
 }
 
 // Uses only three names, so that calls conflict.
-std::string draw_name(Random& random) { return {static_cast<char>('a' + random.below(3))}; }
+std::string generate_name(Random& random) { return {static_cast<char>('a' + random.below(3))}; }
 
 template <class T>
-int error_of(const mount::Outcome<T>& outcome) {
+int error_of(const mount::ErrnoResult<T>& outcome) {
   return outcome ? 0 : outcome.error();
 }
 
 }  // namespace
 
-NameCall& Programs::begin_call(Room* room, NameCall call) {
+NameCall& Programs::begin_call(NameTestDirectory* room, NameCall call) {
   call.mount = traits_.mount;
   call.began = record_.now();
   return room->model.begin(std::move(call));
 }
 
-mount::Outcome<> Programs::end_call(NameCall& call, int error) {
+mount::ErrnoResult<> Programs::end_call(NameCall& call, int error) {
   call.ended = record_.now();
   call.error = error;
   env_.log().debug("{}", describe(call));
@@ -39,7 +39,7 @@ mount::Outcome<> Programs::end_call(NameCall& call, int error) {
   return {};
 }
 
-SystemCall<Programs::Directory> Programs::enter(Room* room) {
+SystemCall<Programs::Directory> Programs::enter(NameTestDirectory* room) {
   CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), room->bucket));
   auto top = co_await kernel_.look_up(bucket, room->name);
   if (error_of(top) == ENOENT)
@@ -49,7 +49,7 @@ SystemCall<Programs::Directory> Programs::enter(Room* room) {
   co_return Directory{*top};
 }
 
-SystemCall<Node> Programs::look_up(Room* room, Directory directory, std::string name) {
+SystemCall<Node> Programs::look_up(NameTestDirectory* room, Directory directory, std::string name) {
   NameCall& call = begin_call(room, {.directory = directory.number, .name = name});
   if (kernel_.has_cached(directory.node, name)) call.began = cached_since();
   const auto found = co_await kernel_.look_up(directory.node, std::move(name));
@@ -64,9 +64,9 @@ SystemCall<Node> Programs::look_up(Room* room, Directory directory, std::string 
   co_return *found;
 }
 
-SystemCall<Programs::Directory> Programs::walk(Room* room, Directory from) {
+SystemCall<Programs::Directory> Programs::walk(NameTestDirectory* room, Directory from) {
   while (random_.chance(1, 2)) {
-    CO_TRY(next, co_await look_up(room, from, draw_name(random_)));
+    CO_TRY(next, co_await look_up(room, from, generate_name(random_)));
     if (!next || !next->stat.is_directory) break;
     from = {next, next->stat.inode};
   }
@@ -74,23 +74,23 @@ SystemCall<Programs::Directory> Programs::walk(Room* room, Directory from) {
 }
 
 SystemCall<> Programs::use_names() {
-  Room* room = &record_.current_room();
+  NameTestDirectory* room = &record_.current_name_directory();
   CO_TRY(top, co_await enter(room));
   for (uint64_t calls = random_.between(3, 12); calls > 0; --calls)
     CO_TRY_VOID(co_await use_name(room, top));
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
 // After the walk, others have time to move or remove the directory.
-SystemCall<> Programs::use_name(Room* room, Directory top) {
+SystemCall<> Programs::use_name(NameTestDirectory* room, Directory top) {
   CO_TRY(here, co_await walk(room, top));
-  co_await rest(100ms);
-  const std::string name = draw_name(random_);
+  co_await sleep_randomly(100ms);
+  const std::string name = generate_name(random_);
   const uint64_t act = random_.below(12);
   if (act < 4) co_return co_await make_name(room, here, name);
   if (act == 4) co_return co_await list(room, here, false);
   CO_TRY(node, co_await look_up(room, here, name));
-  if (!node) co_return mount::Outcome<>();
+  if (!node) co_return mount::ErrnoResult<>();
   const bool is_directory = node->stat.is_directory;
   NameCall asked{.directory = here.number, .name = name, .inode = named_inode(node->stat)};
   if (act < 7) {
@@ -100,11 +100,11 @@ SystemCall<> Programs::use_name(Room* room, Directory top) {
   }
   CO_TRY(there, co_await walk(room, top));
   asked.to_directory = there.number;
-  asked.to_name = draw_name(random_);
+  asked.to_name = generate_name(random_);
   asked.verb = act < 9 && !is_directory ? NameVerb::kLink : NameVerb::kRename;
   asked.no_replace = random_.chance(1, 4);
   // Linux handles an identical source and target itself, without asking the mount.
-  if (here.number == there.number && name == asked.to_name) co_return mount::Outcome<>();
+  if (here.number == there.number && name == asked.to_name) co_return mount::ErrnoResult<>();
   NameCall& call = begin_call(room, std::move(asked));
   if (call.verb == NameVerb::kLink)
     co_return end_call(call, error_of(co_await kernel_.link(node, there.node, call.to_name)));
@@ -119,7 +119,7 @@ SystemCall<Node> Programs::create_file(Node directory, std::string name) {
   co_return file.node;
 }
 
-SystemCall<> Programs::make_name(Room* room, Directory directory, std::string name) {
+SystemCall<> Programs::make_name(NameTestDirectory* room, Directory directory, std::string name) {
   const char kind = "-ddl"[random_.below(4)];
   mount::NewInode inode{.is_directory = kind == 'd', .mode = 0777};
   if (kind == 'l') {
@@ -136,21 +136,21 @@ SystemCall<> Programs::make_name(Room* room, Directory directory, std::string na
   co_return end_call(call, error_of(made));
 }
 
-SystemCall<> Programs::list(Room* room, Directory directory, bool descends) {
+SystemCall<> Programs::list(NameTestDirectory* room, Directory directory, bool descends) {
   NameCall& call = begin_call(room, {.verb = NameVerb::kList, .directory = directory.number});
   const auto listed = co_await kernel_.list(directory.node);
   if (listed)
     for (const auto& [name, stat] : *listed) call.listed.emplace(name, named_inode(stat));
   CO_TRY_VOID(end_call(call, error_of(listed)));
-  if (!descends) co_return mount::Outcome<>();
+  if (!descends) co_return mount::ErrnoResult<>();
   for (const auto& [name, inode] : call.listed) {
     CO_TRY(node, co_await look_up(room, directory, name));
     if (node && inode.kind == 'd') CO_TRY_VOID(co_await list(room, {node, inode.number}, true));
   }
-  co_return mount::Outcome<>();
+  co_return mount::ErrnoResult<>();
 }
 
-SystemCall<> Programs::audit_room(Room* room) {
+SystemCall<> Programs::audit_name_directory(NameTestDirectory* room) {
   CO_TRY(top, co_await enter(room));
   co_return co_await list(room, top, true);
 }

@@ -14,12 +14,12 @@ class SimulatedAccounts final : public mount::Accounts {
 
   explicit SimulatedAccounts(Env& env) : env_(env) {}
 
-  Task<mount::Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) override {
+  Task<mount::ErrnoResult<std::optional<std::string>>> name_of(Kind kind, uint32_t id) override {
     if (kind != Kind::kUser || id != kUserId) co_return std::nullopt;
     co_await env_.sleep(kLookupTime);
     co_return kUser;
   }
-  Task<mount::Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) override {
+  Task<mount::ErrnoResult<std::optional<uint32_t>>> id_of(Kind kind, std::string name) override {
     if (kind != Kind::kUser || name != kUser) co_return std::nullopt;
     co_await env_.sleep(kLookupTime);
     co_return kUserId;

@@ -48,19 +48,19 @@ class SoleWriter {
     return env_.sleep(Duration(random_.below(static_cast<uint64_t>(most.count()))));
   }
 
-  void complain(std::string_view fault) {
+  void report_problem(std::string_view fault) {
     record_.violations.add(Oracle::kPosixModel, "{}, written by one process from {} on, {}",
                            place_.path(), in_seconds(began_), fault);
   }
 
   // A hard mount cannot repeat a change of names once the cluster has ended its session.
-  bool note(const mount::Outcome<>& outcome) {
+  bool note(const mount::ErrnoResult<>& outcome) {
     if (outcome) return true;
     was_full_ = was_full_ || outcome.error() == ENOSPC;
     if (scenario_.mounts.hard && !was_full_ &&
         record_.now() < Instant(scenario_.cluster.session_silence))
-      complain(fmt::format("gave errno {} on a hard mount", outcome.error()));
-    record_.judge_outcome("writing " + place_.path(), began_, outcome);
+      report_problem(fmt::format("gave errno {} on a hard mount", outcome.error()));
+    record_.check_program_outcome("writing " + place_.path(), began_, outcome);
     return false;
   }
 
@@ -96,12 +96,12 @@ class SoleWriter {
                              [this](Descriptor other) { return kernel_.sync(std::move(other)); });
       if (synced) break;
       if (++failed_syncs > 1 || !has_crashed_) note(synced);
-      if (failed_syncs > 1 && is_over_()) co_return mount::Outcome<>();
+      if (failed_syncs > 1 && is_over_()) co_return mount::ErrnoResult<>();
     }
     nodes::MemorySink stored;
     if (co_await client_.get(place_.path(), stored, {}))
-      judge_diary(accepted, stored.bytes, failed_syncs);
-    co_return mount::Outcome<>();
+      check_diary(accepted, stored.bytes, failed_syncs);
+    co_return mount::ErrnoResult<>();
   }
 
   SystemCall<> write_entries(Descriptor file, Descriptor follower, std::string* accepted) {
@@ -118,22 +118,22 @@ class SoleWriter {
       if (seen == *accepted) continue;
       // Only a full cluster may have lost the bytes, and then it says so.
       CO_TRY_VOID(co_await kernel_.flush(file));
-      complain("shows a reader other bytes than were written");
+      report_problem("shows a reader other bytes than were written");
     }
-    co_return mount::Outcome<>();
+    co_return mount::ErrnoResult<>();
   }
 
-  void judge_diary(const std::string& accepted, const std::string& stored, uint64_t failed_syncs) {
+  void check_diary(const std::string& accepted, const std::string& stored, uint64_t failed_syncs) {
     ++record_.tally["mount_diaries"];
     if (stored == accepted) return;
     const std::string loss = fmt::format("differs from the {} bytes that were accepted, and has {}",
                                          accepted.size(), stored.size());
     if (has_crashed_) ++record_.tally["mount_writes_lost_in_crashes"];
-    if (failed_syncs == 0) complain(loss + ", and fsync has not failed");
+    if (failed_syncs == 0) report_problem(loss + ", and fsync has not failed");
     const bool may_be_full =
         std::ranges::count(scenario_.faults, FaultKind::kDiskFull, &Fault::kind) > 0;
     if (!has_crashed_ && !(was_full_ && may_be_full))
-      complain(loss + ", although its mount has lived");
+      report_problem(loss + ", although its mount has lived");
   }
 
   SystemCall<> map_into_hole() {
@@ -151,8 +151,8 @@ class SoleWriter {
     CO_TRY_VOID(co_await kernel_.sync(file));
     ++record_.tally["mount_mapped_writes"];
     if (data != page || hole != page + kPage)
-      complain(fmt::format("has one mapped page at {}, which lseek does not find", page));
-    co_return mount::Outcome<>();
+      report_problem(fmt::format("has one mapped page at {}, which lseek does not find", page));
+    co_return mount::ErrnoResult<>();
   }
 
   // A shell closes the descriptor that it has opened, and writes to a duplicate.
@@ -168,17 +168,18 @@ class SoleWriter {
         return redirect(std::move(file), length);
       }));
     // The cluster finishes the open version of a writer that is unresponsive for this long.
-    if (record_.now() - began_ > scenario_.cluster.claim_silence / 2) co_return mount::Outcome<>();
+    if (record_.now() - began_ > scenario_.cluster.claim_silence / 2)
+      co_return mount::ErrnoResult<>();
     const metadata::ObjectsQuery query{{place_.bucket}, {.prefix = place_.name}, true};
     nodes::Session session = nodes::Session::for_nobody(client_.put_parts().session);
     const auto listed = co_await session.query_for<metadata::KeyListing>(query);
-    if (!listed) co_return mount::Outcome<>();
+    if (!listed) co_return mount::ErrnoResult<>();
     std::vector<uint64_t> kept;
     for (const auto& version : listed->value.objects) kept.insert(kept.begin(), version.length);
     ++record_.tally["mount_saves_counted"];
     if (kept != saved)
-      complain(fmt::format("was saved with {} bytes, and has versions of {}", saved, kept));
-    co_return mount::Outcome<>();
+      report_problem(fmt::format("was saved with {} bytes, and has versions of {}", saved, kept));
+    co_return mount::ErrnoResult<>();
   }
 
   Env& env_;
@@ -189,7 +190,7 @@ class SoleWriter {
   const std::function<bool()> is_over_;
   Random random_;
   // The state of the program that is currently running.
-  Place place_;
+  TestPath place_;
   Instant began_;
   bool has_crashed_ = false;
   bool was_full_ = false;

@@ -109,7 +109,7 @@ Task<Result<void>> NativeCommands::list_trash(std::string root, model::Answer& a
     if (!place || (file.length == 0 && place->key.ends_with('/'))) continue;
     if ('/' + place->bucket == root) answer.items.push_back({.key = place->key, .id = entry.name});
   }
-  std::ranges::sort(answer.items, [](const model::Item& a, const model::Item& b) {
+  std::ranges::sort(answer.items, [](const model::ListingItem& a, const model::ListingItem& b) {
     return a.key != b.key ? a.key < b.key : metadata::removed_before(a.id, b.id);
   });
   co_return Result<void>();

@@ -16,8 +16,8 @@ namespace {
 constexpr Duration kObjectPause = 200ms;
 
 // The time for which the client itself stood still is not held against the cluster.
-Sample sample_of(const Step& step, const Result<std::vector<model::Answer>>& answers, Instant began,
-                 Instant ended) {
+Sample sample_of(const RequestStep& step, const Result<std::vector<model::Answer>>& answers,
+                 Instant began, Instant ended) {
   const model::Verb verb = step.requests.front().verb;
   const bool puts = verb == model::Verb::kPut || verb == model::Verb::kPutPart;
   const bool gets = verb == model::Verb::kGet;
@@ -43,18 +43,19 @@ Sample sample_of(const Step& step, const Result<std::vector<model::Answer>>& ans
 BucketRun::BucketRun(size_t number, Random random, const SourceOptions& options)
     : name(fmt::format("{}{:03}", model::kBucketStem, number)), source(random, options) {}
 
-nodes::AccessKey access_key_of(model::Who who) {
+nodes::AccessKey access_key_of(model::Requester who) {
   const trust::ClientCredentials credentials = Keyring::credentials_of(std::string(name_of(who)));
   return {.id = credentials.access_key, .secret = credentials.secret};
 }
 
-Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
+Task<> set_up_site(Env& env, nodes::Client& client, model::AccountFacts site) {
   constexpr uint64_t kTrashSeconds = 86'400;
   const std::string buckets = std::string(model::kBucketStem) + "???";
-  for (const model::Who who : {model::Who::kAlice, model::Who::kBob, model::Who::kCarol}) {
+  for (const model::Requester who :
+       {model::Requester::kAlice, model::Requester::kBob, model::Requester::kCarol}) {
     const model::Policy& policy = site.user_policies[std::to_underlying(who)];
-    co_await insist_on_user(env, client, std::string(name_of(who)),
-                            policy.empty() ? "" : policy_document(policy, buckets, true));
+    co_await create_user_with_retries(env, client, std::string(name_of(who)),
+                                      policy.empty() ? "" : policy_document(policy, buckets, true));
   }
   while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
 }
@@ -67,7 +68,7 @@ Task<bool> create_kms_key(Env& env, nodes::Client& client) {
   }
 }
 
-Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
+Task<bool> ObjectClient::perform(BucketRun& bucket, RequestStep step) {
   if (step.delay > 0s) co_await env_.sleep(step.delay);
   const size_t first = bucket.history.size();
   for (const model::Request& request : step.requests)
@@ -102,7 +103,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
   co_return co_await perform(bucket, std::move(step));
 }
 
-Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Step step) {
+Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, RequestStep step) {
   using Answers = std::vector<model::Answer>;
   const model::Request request = step.requests.front();
   if (request.via == model::Interface::kNative) {
@@ -114,7 +115,7 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, St
   const WireContext context{bucket.name, *bucket.epoch};
   const bool rest = request.via == model::Interface::kRest;
   std::optional<nodes::AccessKey> key;
-  if (request.who != model::Who::kAnonymous) key = access_key_of(request.who);
+  if (request.who != model::Requester::kAnonymous) key = access_key_of(request.who);
   nodes::S3Request sent =
       rest ? to_rest(context, request, step.bytes) : to_s3(context, step.requests, step.bytes);
   const auto answer = co_await gateway_.ask(std::move(sent), key, step.pause);
@@ -125,7 +126,7 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, St
 }
 
 Task<model::Answer> ObjectClient::insist(BucketRun& bucket, model::Request read) {
-  const Step step{.requests = {std::move(read)}};
+  const RequestStep step{.requests = {std::move(read)}};
   while (!co_await perform(bucket, step)) co_await env_.sleep(kObjectPause);
   co_return last_answer_;
 }
@@ -134,7 +135,7 @@ Task<> ObjectClient::audit(BucketRun& bucket, bool overdue) {
   using model::Verb;
   const model::Answer versions =
       co_await insist(bucket, {.verb = Verb::kListVersions, .overdue = overdue});
-  for (const model::Item& item : versions.items) {
+  for (const model::ListingItem& item : versions.items) {
     if (item.marker) continue;
     for (const model::Sse key :
          {model::Sse::kNone, model::Sse::kCustomerA, model::Sse::kCustomerB}) {
@@ -145,10 +146,11 @@ Task<> ObjectClient::audit(BucketRun& bucket, bool overdue) {
     if (item.latest) co_await insist(bucket, {.verb = Verb::kGetTag, .key = item.key});
   }
   const model::Answer uploads = co_await insist(bucket, {.verb = Verb::kListUploads});
-  for (const model::Item& item : uploads.items)
+  for (const model::ListingItem& item : uploads.items)
     co_await insist(bucket, {.verb = Verb::kListParts, .key = item.key, .id = item.id});
   co_await insist(bucket, {.verb = Verb::kList, .delimiter = "/"});
-  const Step trash{.requests = {{.verb = Verb::kListTrash, .via = model::Interface::kNative}}};
+  const RequestStep trash{
+      .requests = {{.verb = Verb::kListTrash, .via = model::Interface::kNative}}};
   co_await perform(bucket, trash);
 }
 

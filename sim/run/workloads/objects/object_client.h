@@ -30,10 +30,10 @@ struct BucketRun {
 };
 
 // Every caller but the anonymous one has a key.
-nodes::AccessKey access_key_of(model::Who who);
+nodes::AccessKey access_key_of(model::Requester who);
 
 // Creates the site's users and sets up its trash, retrying until that succeeds.
-Task<> set_up_site(Env& env, nodes::Client& client, model::Site site);
+Task<> set_up_site(Env& env, nodes::Client& client, model::AccountFacts site);
 // Returns false if the cluster cannot encrypt.
 Task<bool> create_kms_key(Env& env, nodes::Client& client);
 
@@ -49,7 +49,7 @@ class ObjectClient {
         number_(number) {}
 
   // Returns false if no definite answer arrived.
-  Task<bool> perform(BucketRun& bucket, Step step);
+  Task<bool> perform(BucketRun& bucket, RequestStep step);
   // Repeats a read until it is answered.
   Task<model::Answer> insist(BucketRun& bucket, model::Request read);
   // Reads the whole bucket with the root key. `overdue` sets model::Request::overdue.
@@ -57,7 +57,7 @@ class ObjectClient {
 
  private:
   // Returns kUnavailable if nothing was sent, or nothing changed.
-  Task<Result<std::vector<model::Answer>>> ask(BucketRun& bucket, Step step);
+  Task<Result<std::vector<model::Answer>>> ask(BucketRun& bucket, RequestStep step);
 
   const RunClock& clock_;
   Env& env_;

@@ -11,11 +11,11 @@
 #include "sim/check/s3/bucket_oracle.h"
 #include "sim/record/recording.h"
 #include "sim/run/cluster/cluster.h"
-#include "sim/run/faults/drawn_faults.h"
-#include "sim/run/workloads/objects/drawn_settings.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/objects/object_client.h"
+#include "sim/run/workloads/objects/random_settings.h"
 #include "sim/run/workloads/objects/sign_on_load.h"
-#include "sim/run/workloads/objects/sweeper_trial.h"
+#include "sim/run/workloads/objects/sweeper_test_case.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -47,8 +47,8 @@ Task<> upgrade_cluster(Env& env, nodes::GroupAdmin& admin) {
 }
 
 // A lifecycle counts from a version's date, which is early while the leader's clock is behind.
-model::Site site_of(Random random, const Scenario& scenario) {
-  model::Site site = draw_site(random);
+model::AccountFacts site_of(Random random, const Scenario& scenario) {
+  model::AccountFacts site = generate_site(random);
   for (const Fault& fault : scenario.faults)
     if (fault.kind == FaultKind::kWallClock && fault.backwards)
       site.clocks_behind +=
@@ -67,7 +67,7 @@ bool demands_service_without_two_servers(const Scenario& scenario) {
 }
 
 // Generates object clients for a third of the runs.
-Objects draw_objects(Random random) {
+Objects generate_objects(Random random) {
   Objects load;
   if (!random.chance(1, 3)) return load;
   load.clients = static_cast<uint32_t>(random.between(2, 5));
@@ -82,26 +82,26 @@ Objects draw_objects(Random random) {
 
 // Adds gateway crashes. Some clusters are upgraded, and then the leader dies while it moves the
 // versions of objects: faults wait for the upgrade, so this fault comes at once.
-void draw_object_faults(Random random, Scenario& scenario) {
+void generate_object_faults(Random random, Scenario& scenario) {
   if (scenario.objects.clients == 0) return;
   for (uint64_t i = random.below(12); i > 0; --i)
-    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+    scenario.faults.push_back({.at = generate_duration(random, kFaultsFrom, kFaultsUntil - 1s),
                                .kind = FaultKind::kKill,
                                .victim = "gateway:any",
                                .peer = {},
-                               .duration = draw_duration(random, 50ms, 1s)});
+                               .duration = generate_duration(random, 50ms, 1s)});
   if (!random.chance(1, 5)) return;
   scenario.cluster.version = metadata::kObjectRowsVersion - 1;
   scenario.faults.push_back({.at = kFaultsFrom,
                              .kind = FaultKind::kKill,
                              .victim = "metadata:leader",
                              .peer = {},
-                             .duration = draw_duration(random, 100ms, 2s)});
+                             .duration = generate_duration(random, 100ms, 2s)});
 }
 
-void draw_object_load(const Random& random, Scenario& scenario) {
-  scenario.objects = draw_objects(random.fork("objects"));
-  draw_object_faults(random.fork("object faults"), scenario);
+void generate_object_load(const Random& random, Scenario& scenario) {
+  scenario.objects = generate_objects(random.fork("objects"));
+  generate_object_faults(random.fork("object faults"), scenario);
 }
 
 }  // namespace
@@ -160,7 +160,8 @@ BucketRun& ObjectLoad::bucket_for(uint32_t client) {
   const auto turn = static_cast<size_t>(machines_.now().time_since_epoch() / 4s);
   BucketRun*& bucket = in_use_[((client - 1) / kClientsPerBucket + turn) % in_use_.size()];
   if (is_used_up(bucket->history) && buckets_.size() < kBucketsMax) bucket = &add_bucket();
-  if (bucket->history.size() == kWindUpAfter && buckets_.size() % 3 == 0) bucket->source.wind_up();
+  if (bucket->history.size() == kWindUpAfter && buckets_.size() % 3 == 0)
+    bucket->source.begin_teardown();
   return *bucket;
 }
 
@@ -168,7 +169,7 @@ Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
   nodes::GatewayOptions options;
   options.listen = machines_.gateway_address(gateways_[number]);
   options.client = machines_.client_options();
-  options.s3.keys = {access_key_of(model::Who::kRoot)};
+  options.s3.keys = {access_key_of(model::Requester::kRoot)};
   options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
   if (sign_ons_) options.sso = SignOnLoad::gateway_options();
   // A pass-through that counts as TLS, which SSE-C requires.
@@ -192,7 +193,7 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
   for (const auto& bucket : buckets_)
     if (bucket->alone == number) bucket->alone = 0;  // this client was killed
   // After a request without an answer the client only reads, until the cluster answers again.
-  const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
+  const RequestStep probe{.requests = {{.verb = model::Verb::kListVersions}}};
   for (bool answered = true; !stopping_ && machines_.now() < Instant(load_.until);) {
     BucketRun& bucket = bucket_for(number);
     if (bucket.alone != 0) {
@@ -200,7 +201,8 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
       continue;
     }
     if (upgrades_ && !set_up_) bucket.alone = number;
-    Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
+    RequestStep step =
+        answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
     if (step.requests.front().verb == model::Verb::kOpenAppend &&
         demands_service_without_two_servers(run_.scenario))
       step = probe;
@@ -233,7 +235,7 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
     encrypts_ = co_await create_kms_key(env, client);
   }
   set_up_ = true;
-  co_await hold_up_sweeper(env, client);
+  co_await stall_sweeper(env, client);
   while (!verifying_) co_await env.sleep(kLoadPause);
   if (sign_ons_) sign_ons_->stop();
   // After a jump of the leader's clock, objects are younger than they seem.
@@ -248,10 +250,10 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
 }
 
 // Stalls the sweeper in half of the simulated runs, at the start, when no other object is due.
-Task<> ObjectLoad::hold_up_sweeper(Env& env, nodes::Client& client) {
+Task<> ObjectLoad::stall_sweeper(Env& env, nodes::Client& client) {
   Random random = machines_.random("sweeper trial", 0);
   Cluster* cluster = machines_.simulated();
-  if (cluster == nullptr || machines_.now() + kSweeperTrialLasts > faults_until_ ||
+  if (cluster == nullptr || machines_.now() + kSweeperTestDuration > faults_until_ ||
       !random.chance(1, 2))
     co_return;
   ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
@@ -276,13 +278,13 @@ Task<> ObjectLoad::upgrade(Env& env) {
   ++judged_["object_upgrades"];
 }
 
-void ObjectLoad::judge(const RunEvidence&) {
+void ObjectLoad::find_violations(const RunEvidence&) {
   if (!run_.scenario.expect.durable && !run_.scenario.expect.linearizable) return;
   Violations& violations = run_.violations;
-  if (sign_ons_) sign_ons_->judge(violations);
+  if (sign_ons_) sign_ons_->find_violations(violations);
   for (const auto& bucket : buckets_) {
     const model::BucketVerdict found =
-        judge_bucket(site_, bucket->history, model::kBucketStepsMax, groups_upgraded_);
+        check_bucket_history(site_, bucket->history, model::kBucketStepsMax, groups_upgraded_);
     judged_["object_buckets"] += 1;
     judged_["object_search_steps"] += found.steps;
     judged_["objects_expired"] += found.expirations;
@@ -336,7 +338,8 @@ void ObjectLoad::count(Tally& tally) const {
   for (const auto& bucket : buckets_)
     for (const auto& [request, answer, began, ended, client] : bucket->history) {
       if (answer.status != model::Status::kUnknown) ++tally["objects"];
-      if (answer.sses.any() && answer.sses != only(model::Sse::kNone)) ++tally["objects_encrypted"];
+      if (answer.sses.any() && answer.sses != sse_set_of(model::Sse::kNone))
+        ++tally["objects_encrypted"];
       if (answer.status == model::Status::kDone && request.via == model::Interface::kRest) {
         tally["objects.rest_restores"] += request.verb == model::Verb::kRestore ? 1 : 0;
         tally["objects.rest_version_restores"] += request.source_id.empty() ? 0 : 1;
@@ -372,7 +375,7 @@ WorkloadKind object_workload() {
           .make = make_workload<ObjectLoad>,
           .on_real_servers = true,
           .verifies = "every object was read",
-          .draw = draw_object_load,
+          .draw = generate_object_load,
           .figures = {"objects", "objects_undecided", "service_runs_with_objects"},
           .floors = {std::begin(kObjectFloors), std::end(kObjectFloors)},
           .ceilings = {{"objects_undecided", 10}}};

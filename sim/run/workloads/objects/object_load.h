@@ -42,7 +42,7 @@ class ObjectLoad final : public WorkloadRun {
   void verify() override;
   bool verified() override { return verified_; }
 
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
   void record(Recording& recording) const override;
   void sample(std::vector<Sample>& samples) const override;
@@ -53,7 +53,7 @@ class ObjectLoad final : public WorkloadRun {
   Task<> client_main(Env& env, uint32_t number);
   Task<> run_client(Env& env, nodes::Client& client, uint32_t number);
   Task<> run_checker(Env& env, nodes::Client& client);
-  Task<> hold_up_sweeper(Env& env, nodes::Client& client);
+  Task<> stall_sweeper(Env& env, nodes::Client& client);
   Task<> upgrade(Env& env);
   BucketRun& bucket_for(uint32_t client);
   BucketRun& add_bucket();
@@ -61,7 +61,7 @@ class ObjectLoad final : public WorkloadRun {
   const RunContext& run_;
   Machines& machines_;
   const Objects load_;
-  const model::Site site_;
+  const model::AccountFacts site_;
   const Instant faults_until_;
   const bool clocks_jump_;  // clocks jump or are real, so the model cannot tell an object's age
   const bool upgrades_;

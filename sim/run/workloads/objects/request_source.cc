@@ -1,18 +1,19 @@
-// How a RequestSource picks its features and learns from answers. See request_draw.cc for the rest.
+// How a RequestSource picks its features and learns from answers. See request_generator.cc for the
+// rest.
 
 #include "sim/run/workloads/objects/request_source.h"
 
 #include <algorithm>
 
-#include "sim/run/workloads/objects/drawn_settings.h"
+#include "sim/run/workloads/objects/random_settings.h"
 
 namespace dogfs::sim {
 
 RequestSource::RequestSource(Random random, const SourceOptions& options)
-    : options_(options), keys_(draw_keys(random, options.keys)) {
+    : options_(options), keys_(generate_keys(random, options.keys)) {
   using model::Verb;
   const bool any = !options.old_cluster;
-  if (random.chance(1, 4)) owner_ = model::Who::kRoot;
+  if (random.chance(1, 4)) owner_ = model::Requester::kRoot;
   const uint64_t versioned_of_6 = options.trash ? 3 : 4;  // versions keep files out of the trash
   versions_ = random.chance(any ? versioned_of_6 : 5, 6);
   locks_ = versions_ && random.chance(1, 4);
@@ -29,8 +30,9 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
   if (versions_ && random.chance(2, 3))
     opening_.push_back({.verb = Verb::kSetVersioning, .versioning = model::Versioning::kEnabled});
   if (lifecycle_)
-    opening_.push_back({.verb = Verb::kSetLifecycle, .lifecycle = draw_lifecycle(random)});
-  if (shared_) opening_.push_back({.verb = Verb::kSetPolicy, .policy = draw_bucket_policy(random)});
+    opening_.push_back({.verb = Verb::kSetLifecycle, .lifecycle = generate_lifecycle(random)});
+  if (shared_)
+    opening_.push_back({.verb = Verb::kSetPolicy, .policy = generate_bucket_policy(random)});
   encrypts_ = any && options.encryption && random.chance(1, 3);
 }
 
@@ -66,7 +68,7 @@ void RequestSource::learn_listing(const model::Exchange& exchange) {
   const auto& [request, answer, began, ended, client] = exchange;
   if (request.verb == model::Verb::kListVersions) {
     last_listing_ = answer.items;
-    for (const model::Item& item : answer.items)
+    for (const model::ListingItem& item : answer.items)
       if (item.latest) remember(item.key, item.id, item.etag);
   }
   if (!answer.more || (answer.items.empty() && answer.prefixes.empty())) return;
@@ -91,7 +93,7 @@ void RequestSource::learn_upload(const model::Exchange& exchange) {
   if (answer.status != model::Status::kDone) return;
   if (request.verb == model::Verb::kBeginUpload) {
     uploads_seen_.push_back({request.key, answer.id.value_or(""), request.checksum,
-                             model::customer_key_of(only(request.sse))});
+                             model::customer_key_of(sse_set_of(request.sse))});
     if (uploads_seen_.size() > kRemembered) uploads_seen_.pop_front();
   } else if (request.verb == model::Verb::kPutPart && upload != uploads_seen_.end()) {
     upload->parts[request.part] = request.parts.front();

@@ -26,7 +26,7 @@ struct SourceOptions {
 };
 
 // One call of a client. Several requests are one DeleteObjects, or one removal of a directory.
-struct Step {
+struct RequestStep {
   std::vector<model::Request> requests;
   Buffer bytes = {};
   Duration delay = {};  // the wait before the call, to overlap another client's request
@@ -37,13 +37,13 @@ class RequestSource {
  public:
   RequestSource(Random random, const SourceOptions& options);
 
-  Step next(Random random, Instant now);
+  RequestStep next(Random random, Instant now);
   void learn(const model::Exchange& exchange);
 
   // Call when the cluster has been upgraded to the newest version.
   void upgraded() { options_.old_cluster = false; }
   // From now on requests aim at deleting the bucket.
-  void wind_up() { winding_up_ = true; }
+  void begin_teardown() { winding_up_ = true; }
   bool has_lifecycle() const { return lifecycle_; }
   const std::vector<std::string>& keys() const { return keys_; }
 
@@ -55,7 +55,7 @@ class RequestSource {
     model::Sse customer_key = model::Sse::kNone;
     std::map<uint32_t, model::NamedPart> parts = {};
   };
-  class Draw;
+  class RequestGenerator;
 
   void learn_listing(const model::Exchange& exchange);
   void learn_upload(const model::Exchange& exchange);
@@ -63,7 +63,7 @@ class RequestSource {
 
   SourceOptions options_;
   std::vector<std::string> keys_;
-  model::Who owner_ = model::Who::kAlice;
+  model::Requester owner_ = model::Requester::kAlice;
   // The features that this bucket's requests exercise.
   bool versions_ = false, suspends_ = false, locks_ = false, lifecycle_ = false, shared_ = false;
   bool quota_ = false, files_ = false, uploads_ = false, encrypts_ = false;
@@ -73,12 +73,12 @@ class RequestSource {
   bool winding_up_ = false;
   bool began_old_ = options_.old_cluster;
   char unused_name_ = 'o';  // the next directory name; no key begins with this or a later letter
-  std::deque<model::Item> versions_seen_;  // the latest last
-  std::vector<model::Item> last_listing_;
+  std::deque<model::ListingItem> versions_seen_;  // the latest last
+  std::vector<model::ListingItem> last_listing_;
   std::map<std::string, std::string> etags_;         // by key
   std::map<std::string, model::Sse> customer_keys_;  // by key, as last seen
   std::deque<KnownUpload> uploads_seen_;
-  std::vector<model::Item> trash_;
+  std::vector<model::ListingItem> trash_;
   std::optional<model::Request> next_page_;
   std::optional<KnownUpload> replaced_;  // an upload to complete while one of its parts is replaced
 };

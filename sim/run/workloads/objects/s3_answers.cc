@@ -51,7 +51,7 @@ Status status_of_code(std::string_view code, std::string_view message) {
 model::Answer refusal_in(const pugi::xml_node& error) {
   const std::string_view code = error.child_value("Code");
   if (code == "ServerSideEncryptionConfigurationNotFoundError")
-    return {.status = Status::kDone, .sses = only(model::Sse::kNone)};
+    return {.status = Status::kDone, .sses = sse_set_of(model::Sse::kNone)};
   const std::string_view message = error.child_value("Message");
   return {.status = status_of_code(code, message), .text = fmt::format("{}: {}", code, message)};
 }
@@ -111,7 +111,7 @@ model::Answer success_in(const WireContext& context, Verb verb, const nodes::S3A
   const bool tells_encryption =
       verb == Verb::kGet || verb == Verb::kHead || verb == Verb::kGetLock || verb == Verb::kPut ||
       verb == Verb::kCopy || (verb >= Verb::kBeginUpload && verb <= Verb::kComplete);
-  if (const auto sse = encryption_in(headers); sse && tells_encryption) out.sses = only(*sse);
+  if (const auto sse = encryption_in(headers); sse && tells_encryption) out.sses = sse_set_of(*sse);
   switch (verb) {
     case Verb::kGetLock:
       out.retention = retention_in(context, headers);
@@ -128,9 +128,9 @@ model::Answer success_in(const WireContext& context, Verb verb, const nodes::S3A
     case Verb::kGetTag: out.tag = root.child("TagSet").child("Tag").child_value("Value"); break;
     case Verb::kGetVersioning: out.versioning = versioning_in(root.child_value("Status")); break;
     case Verb::kGetEncryption:
-      out.sses = only(sse_of_method(root.child("Rule")
-                                        .child("ApplyServerSideEncryptionByDefault")
-                                        .child_value("SSEAlgorithm")));
+      out.sses = sse_set_of(sse_of_method(root.child("Rule")
+                                              .child("ApplyServerSideEncryptionByDefault")
+                                              .child_value("SSEAlgorithm")));
       break;
     case Verb::kListBuckets:
       for (const pugi::xml_node& bucket : root.child("Buckets").children())

@@ -83,7 +83,7 @@ class S3RequestWriter {
     out_.body = bytes_;
     if (request_.content_number % 5 == 0) add_parameter("trace", "7");
     const bool large = bytes_.size() >= model::kPartBytesMin;
-    const bool signs = request_.who != model::Who::kAnonymous && !large;
+    const bool signs = request_.who != model::Requester::kAnonymous && !large;
     const bool other_way = signs && request_.content_number % 2 == 0;
     if (request_.bad_digest)
       add_md5("other bytes");

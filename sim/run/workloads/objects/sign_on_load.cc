@@ -141,7 +141,7 @@ Task<> SignOnLoad::start(Env& env, nodes::Client& client) {
   for (const char* group : {"staff", "leavers"})
     while (!co_await make_reading_group(users, group)) co_await env.sleep(kSignOnPause);
   for (const bool leaver : {false, true})
-    co_await insist_on_user(env, client, parent_user(leaver), "");
+    co_await create_user_with_retries(env, client, parent_user(leaver), "");
   if (expiring_key_) co_await make_expiring_key(env, client);
   for (Host* host : {&provider_, &person_}) world_.after(0s, [host] { host->boot(); });
 }
@@ -233,7 +233,7 @@ Task<> SignOnLoad::remove_leavers(Env& env, Address gateway) {
   bool removed = true;
   for (const std::string& leaver : leavers) {
     const auto answer = co_await connection.ask({.method = "DELETE", .path = "/api/v1/" + leaver},
-                                                access_key_of(model::Who::kRoot), 0s);
+                                                access_key_of(model::Requester::kRoot), 0s);
     removed = removed && answer && (answer->good() || answer->status == 404);
   }
   if (removed) history_.removal_done = world_.now();

@@ -32,7 +32,7 @@ class SignOnLoad {
   void stop() { stopping_ = true; }
   bool ended() const { return ended_; }
 
-  void judge(Violations& violations) const { check_sign_ons(history_, violations); }
+  void find_violations(Violations& violations) const { check_sign_ons(history_, violations); }
   void count(Tally& tally) const;
 
  private:

@@ -5,8 +5,8 @@
 #include <array>
 
 #include "core/base/limits.h"
-#include "sim/run/cluster/desk.h"
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/cluster/operator_clients.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
@@ -18,7 +18,8 @@ class InlineOperator final : public WorkloadRun {
       : machines_(run.machines), scenario_(run.scenario) {}
 
   void faults_begin() override {
-    open_desk(machines_, "inline-operator", [this](Desk desk) { return keep_changing(desk); });
+    open_desk(machines_, "inline-operator",
+              [this](OperatorClients desk) { return keep_changing(desk); });
   }
   void count(Tally& tally) const override {
     tally["inline_size_lowered"] = lowered_;
@@ -26,7 +27,7 @@ class InlineOperator final : public WorkloadRun {
   }
 
  private:
-  Task<> keep_changing(Desk desk) {
+  Task<> keep_changing(OperatorClients desk) {
     constexpr std::array<uint32_t, 6> kSizes = {0, 64, 512, 4096, 16384, limits::kInlineBytesMax};
     // The linearizability search knows one inline limit for concatenation, so such runs keep
     // theirs.
@@ -51,9 +52,9 @@ class InlineOperator final : public WorkloadRun {
   uint64_t raised_ = 0;
 };
 
-void draw_inline_changes(const Random& of_run, Scenario& scenario) {
+void generate_inline_changes(const Random& of_run, Scenario& scenario) {
   Random random = of_run.fork("inline changes");
-  if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
+  if (random.chance(1, 6)) scenario.inline_every = generate_duration(random, 1s, 5s);
 }
 
 }  // namespace
@@ -62,7 +63,7 @@ WorkloadKind inline_size_workload() {
   return {.name = "the changes of the inline size",
           .is_in = [](const Scenario& scenario) { return scenario.inline_every > 0s; },
           .make = make_workload<InlineOperator>,
-          .draw = draw_inline_changes,
+          .draw = generate_inline_changes,
           .figures = {"inline_size_lowered", "inline_size_raised"},
           .floors = {{"inline_size_lowered", 61}, {"inline_size_raised", 61}}};
 }

@@ -24,7 +24,7 @@ Task<> ServerOperator::work(Duration pause, const bool* done) {
     else if (emptied_.empty())
       co_await begin_drain();
     else
-      co_await look_after_drain();
+      co_await supervise_drain();
   }
 }
 
@@ -38,7 +38,7 @@ Task<> ServerOperator::begin_drain() {
 }
 
 // Cancels the drain when it has finished, and sometimes halfway.
-Task<> ServerOperator::look_after_drain() {
+Task<> ServerOperator::supervise_drain() {
   const auto view = co_await admin_.change_servers({emptied_}, Action::kTell);
   const bool empty = view && view->shards() == 0;
   if (!empty && !env_.random().chance(1, 3)) co_return;
@@ -67,7 +67,7 @@ Task<> ServerOperator::ask() {
   (void)co_await admin_.change_servers({first, second}, Action::kTell);
 }
 
-Task<> ServerOperator::let_all_serve() {
+Task<> ServerOperator::cancel_all_drains() {
   while (!emptied_.empty()) {
     const auto serves = co_await admin_.change_servers({emptied_}, Action::kServe);
     if (!serves) env_.log().info("{} does not serve again: {}", emptied_, serves.error());

@@ -42,11 +42,11 @@ class ServerOperator {
   // Performs one action at a time, with pauses of up to twice `pause`, until `*done` is set.
   Task<> work(Duration pause, const bool* done);
   // Puts all servers back in service, and returns when no drain is left.
-  Task<> let_all_serve();
+  Task<> cancel_all_drains();
 
  private:
   Task<> begin_drain();
-  Task<> look_after_drain();
+  Task<> supervise_drain();
   Task<> ask();
   Task<> drain_a_disk();
 

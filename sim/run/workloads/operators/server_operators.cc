@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/env/nursery.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/operators/group_operator.h"
 #include "sim/run/workloads/operators/server_operator.h"
 #include "sim/run/workloads/workload.h"
@@ -19,7 +19,7 @@ class ServerOperators final : public WorkloadRun {
   explicit ServerOperators(const RunContext& run) : run_(run), cluster_(run.simulation->cluster) {}
 
   void start() override {
-    open_desk(cluster_, "server-operator", [this](Desk desk) { return work(desk); });
+    open_desk(cluster_, "server-operator", [this](OperatorClients desk) { return work(desk); });
   }
   void faults_end() override { bringing_back_ = true; }
   std::optional<Violation> unsettled() const override {
@@ -40,7 +40,7 @@ class ServerOperators final : public WorkloadRun {
   }
 
  private:
-  Task<> work(Desk desk) {
+  Task<> work(OperatorClients desk) {
     co_await nursery(desk.env, [&](Nursery& children) {
       if (run_.scenario.operator_every > 0s) children.spawn(move_members(desk));
       if (run_.scenario.drain_every > 0s) children.spawn(drain(desk));
@@ -49,7 +49,7 @@ class ServerOperators final : public WorkloadRun {
     brought_back_ = true;
   }
 
-  Task<> move_members(Desk desk) {
+  Task<> move_members(OperatorClients desk) {
     std::vector<GroupOperator::Server> servers;
     for (Host* host : cluster_.metadata())
       servers.push_back({host->name(), cluster_.address_of(*host)});
@@ -64,12 +64,12 @@ class ServerOperators final : public WorkloadRun {
     co_await person.bring_back(std::move(names));
   }
 
-  Task<> drain(Desk desk) {
+  Task<> drain(OperatorClients desk) {
     std::vector<std::string> servers;
     for (Host* host : cluster_.chunk()) servers.push_back(host->name());
     ServerOperator person(desk.env, desk.admin, std::move(servers), of_drains_);
     co_await person.work(run_.scenario.drain_every, &bringing_back_);
-    co_await person.let_all_serve();
+    co_await person.cancel_all_drains();
   }
 
   const RunContext& run_;

@@ -9,7 +9,7 @@
 #include "nodes/client/group_admin.h"
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/reads/pins.h"
-#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/encryption/encryption_mutants.h"
 #include "sim/run/workloads/encryption/master_key_mutants.h"
 
@@ -23,11 +23,11 @@ Task<> insist_on_upgrade(Env& env, nodes::GroupAdmin& admin) {
 }
 
 // Adds readers to a third of the runs. Some clusters start at a version with shard format 1.
-void draw_reading(const Random& of_run, Scenario& scenario) {
+void generate_reading(const Random& of_run, Scenario& scenario) {
   Random random = of_run.fork("reading");
   if (!random.chance(1, 3)) return;
   scenario.reading.clients = random.chance(1, 4) ? 2 : 1;
-  scenario.reading.think = draw_duration(random, 300ms, 1s);
+  scenario.reading.think = generate_duration(random, 300ms, 1s);
   if (scenario.objects.clients == 0 && random.chance(1, 3))
     scenario.cluster.version = metadata::kPlacementsVersion - 1;
   scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
@@ -67,8 +67,8 @@ bool ReadLoad::verified() {
   return (!keys_ || keys_->verified()) && std::ranges::all_of(verified_, std::identity());
 }
 
-void ReadLoad::judge(const RunEvidence& evidence) {
-  if (keys_) keys_->judge();
+void ReadLoad::find_violations(const RunEvidence& evidence) {
+  if (keys_) keys_->find_violations();
   if (evidence.log == nullptr || !evidence.log->is_whole()) return;
   const MergedLog& log = *evidence.log;
   const PinnedRun run{.failures = record_.pinned_failures,
@@ -148,7 +148,7 @@ WorkloadKind read_workload() {
           .make = make_workload<ReadLoad>,
           .on_real_servers = true,
           .verifies = "every open file was read",
-          .draw = draw_reading,
+          .draw = generate_reading,
           .figures = {"open_reads"},
           .floors = {std::begin(kReadFloors), std::end(kReadFloors)},
           .mutants = {encryption_mutants(), rewrite_mutants(), master_key_mutants()}};

@@ -35,7 +35,7 @@ class ReadLoad final : public WorkloadRun {
   bool verified() override;
   void count(Tally& tally) const override;
   // Checks the pins and, in an encrypted run, searches the disks for plaintext.
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
 
  private:
   Task<> client_main(Env& env, uint32_t number);

@@ -25,8 +25,8 @@ constexpr Duration kDroppedReadWithin = 60s;  // in a healed cluster
 constexpr Duration kDeletedAfterGrace = 2s;
 
 // Picks an offset at or next to a boundary, such as a cell's; sometimes beyond the end.
-uint64_t draw_border(Random& random, uint64_t size, uint64_t cell,
-                     const std::vector<uint64_t>& joints) {
+uint64_t generate_boundary_offset(Random& random, uint64_t size, uint64_t cell,
+                                  const std::vector<uint64_t>& joints) {
   const uint64_t anywhere = random.below(size + 1);
   const uint64_t of_cell = anywhere / cell * cell;
   const std::array borders = {anywhere, of_cell,
@@ -49,7 +49,7 @@ std::string Reader::new_path() {
   return fmt::format("{}/{}", directory, ++record_.last_number);
 }
 
-std::string Reader::draw_customer_key() {
+std::string Reader::generate_customer_key() {
   if (!record_.encrypted || !random_.chance(1, 5)) return {};
   return std::string(make_bytes(metadata::kDataKeyBytes, random_.next()).text());
 }
@@ -146,8 +146,8 @@ Task<> Reader::pin_and_drop() {
 // After a change of unknown outcome nobody knows the file's bytes, and it is left alone.
 Task<> Reader::change(size_t index) {
   if (index >= files_.size()) {
-    auto file =
-        co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2), draw_customer_key());
+    auto file = co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2),
+                               generate_customer_key());
     if (!file) co_return;
     index = files_.size();
     files_.push_back(*std::move(file));
@@ -182,15 +182,16 @@ Task<Result<void>> Reader::change_bytes(File& file) {
     file.path.clear();
   } else if (kind == 4) {
     CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2),
-                                 draw_customer_key()));
+                                 generate_customer_key()));
     file = std::move(other);
   } else {
     *std::exchange(file.cut, std::make_shared<bool>(false)) = true;
     const uint64_t length =
         random_.chance(1, 2)
             ? 0
-            : std::min<uint64_t>(file.bytes.size(), draw_border(random_, file.bytes.size(),
-                                                                file.cell_bytes, file.joints));
+            : std::min<uint64_t>(file.bytes.size(),
+                                 generate_boundary_offset(random_, file.bytes.size(),
+                                                          file.cell_bytes, file.joints));
     CO_TRY_VOID(
         co_await timed_change("truncate " + file.path, client_.truncate(file.path, length)));
     file.bytes = file.bytes.slice(0, length);
@@ -231,7 +232,7 @@ Task<Result<void>> Reader::extend(File& file) {
 Task<> Reader::read_some(Opened opened, Random random) {
   const File& file = opened.version;
   const auto border = [&] {
-    return draw_border(random, file.bytes.size(), file.cell_bytes, file.joints);
+    return generate_boundary_offset(random, file.bytes.size(), file.cell_bytes, file.joints);
   };
   const uint64_t first = border();
   if (random.chance(2, 3)) {
@@ -264,7 +265,7 @@ Task<bool> Reader::read(Opened opened, ec::ByteRange range) {
 // Only the log tells whether the pin had expired, so failures are checked at the end.
 void Reader::note_pinned_read(const Opened& opened, const Result<Buffer>& got) {
   const Instant now = record_.clock.now();
-  if (!got && gives_file_up(got.error(), record_.durable))
+  if (!got && abandons_file(got.error(), record_.durable))
     record_.pinned_failures.push_back(
         {opened.file->file().file, opened.version.path, now, got.error().message});
   if (!got) return;
@@ -274,7 +275,7 @@ void Reader::note_pinned_read(const Opened& opened, const Result<Buffer>& got) {
 }
 
 // Retries until the removed file is read in full, or is reported as lost.
-Task<> Reader::insist_on_dropped(Opened opened) {
+Task<> Reader::retry_dropped_file(Opened opened) {
   const Instant deadline = record_.clock.now() + kDroppedReadWithin;
   const InodeId id = opened.file->file().file;
   while (!co_await read(opened, {0, opened.version.bytes.size()})) {
@@ -287,7 +288,7 @@ Task<> Reader::insist_on_dropped(Opened opened) {
 }
 
 Task<> Reader::read_undisturbed() {
-  for (const Opened& opened : dropped_) co_await insist_on_dropped(opened);
+  for (const Opened& opened : dropped_) co_await retry_dropped_file(opened);
   for (const auto* some : {&lasting_, &opened_})
     for (const Opened& opened : *some)
       while (!*opened.version.disturbed && !co_await read(opened, {0, opened.version.bytes.size()}))

@@ -69,7 +69,7 @@ class Reader {
   };
 
   Task<Result<File>> store(std::string path, bool small, bool in_blocks, std::string customer_key);
-  std::string draw_customer_key();
+  std::string generate_customer_key();
   std::string new_path();
   Task<> change(size_t index);
   Task<Result<void>> change_bytes(File& file);
@@ -78,7 +78,7 @@ class Reader {
   Task<Result<Opened>> open(File file, bool pinned);
   Task<> use_dropped();
   Task<> pin_and_drop();
-  Task<> insist_on_dropped(Opened opened);
+  Task<> retry_dropped_file(Opened opened);
   void note_pinned_read(const Opened& opened, const Result<Buffer>& got);
   void keep(Opened opened);
   Task<> read_some(Opened opened, Random random);

@@ -9,8 +9,8 @@
 #include "nodes/client/snapshots/snapshot_parts.h"
 #include "nodes/transport/session.h"
 #include "sim/check/s3/object_paths.h"
-#include "sim/run/faults/drawn_faults.h"
-#include "sim/run/workloads/restores/restore_trial.h"
+#include "sim/run/faults/random_faults.h"
+#include "sim/run/workloads/restores/restore_test_case.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
@@ -23,7 +23,7 @@ class RestoreLoad final : public WorkloadRun {
   explicit RestoreLoad(const RunContext& run) : run_(run) {}
 
   void start() override {
-    open_desk(run_.machines, "restorer", [this](Desk desk) { return work(desk); });
+    open_desk(run_.machines, "restorer", [this](OperatorClients desk) { return work(desk); });
   }
   void stop() override { stopping_ = true; }
   std::optional<Violation> unsettled() const override {
@@ -37,21 +37,21 @@ class RestoreLoad final : public WorkloadRun {
  private:
   using Numbers = std::set<metadata::SnapshotNumber>;
 
-  Task<> work(Desk desk) {
+  Task<> work(OperatorClients desk) {
     while (!co_await set_schedules(desk)) co_await desk.env.sleep(1s);
     for (uint64_t round = 0; !stopping_; ++round) {
-      const auto tried = co_await run_restore_trial(
+      const auto tried = co_await run_restore_test_case(
           {desk, fmt::format("{}/{}", top_, round), run_.machines.random("restores", round),
            run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0, run_.violations,
            tally_});
       if (!tried) desk.env.log().info("a trial of a restore ends early: {}", tried.error());
-      (void)co_await judge_schedules(desk);
+      (void)co_await check_schedules(desk);
       co_await desk.env.sleep(run_.scenario.restore_every);
     }
     awaited_ = "new scheduled snapshots, and the deletion of old snapshots";
-    while (!co_await judge_schedules(desk)) co_await desk.env.sleep(1s);
+    while (!co_await check_schedules(desk)) co_await desk.env.sleep(1s);
     const size_t seen = seen_[pruned_].size();
-    while (!(co_await judge_schedules(desk)).value_or(false) || seen_[pruned_].size() == seen ||
+    while (!(co_await check_schedules(desk)).value_or(false) || seen_[pruned_].size() == seen ||
            seen_[unpruned_].empty())
       co_await desk.env.sleep(1s);
     tally_["scheduled_snapshots"] = seen_[pruned_].size() + seen_[unpruned_].size();
@@ -61,7 +61,7 @@ class RestoreLoad final : public WorkloadRun {
   }
 
   // The first schedule fails until its directory is created.
-  Task<Result<void>> set_schedules(Desk desk) {
+  Task<Result<void>> set_schedules(OperatorClients desk) {
     nodes::Client& client = desk.client;
     CO_TRY_VOID(
         co_await client.put_parts().session.execute(metadata::ScheduleSnapshots{unpruned_, 15}));
@@ -75,7 +75,7 @@ class RestoreLoad final : public WorkloadRun {
   }
 
   // Checks the scheduled snapshots. Returns true if no surplus snapshot remains.
-  Task<Result<bool>> judge_schedules(Desk desk) {
+  Task<Result<bool>> check_schedules(OperatorClients desk) {
     CO_TRY(time, co_await desk.client.cluster_time());
     CO_TRY(parts, co_await nodes::snapshot_parts(desk.client, top_));
     std::map<std::string, Numbers> present;
@@ -99,7 +99,7 @@ class RestoreLoad final : public WorkloadRun {
     co_return counted <= kScheduledKept;
   }
 
-  Task<Result<void>> clean_up(Desk desk) {
+  Task<Result<void>> clean_up(OperatorClients desk) {
     for (const std::string& path : {unpruned_, pruned_}) {
       auto removed = co_await procedures::remove_schedule(desk.client, {.name = path});
       if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
@@ -129,7 +129,7 @@ void redraw_with_restores(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("restores");
   if (scenario.cluster.older_build || scenario.cluster.groups.names > 0) return;
   if (random.chance(1, scenario.mounts.clients + scenario.mixed.clients > 0 ? 4 : 12))
-    scenario.restore_every = draw_duration(random, 3s, 7s);
+    scenario.restore_every = generate_duration(random, 3s, 7s);
 }
 
 std::vector<Mutant> restore_mutants() {

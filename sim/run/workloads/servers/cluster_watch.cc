@@ -5,7 +5,7 @@
 
 #include "sim/check/availability.h"
 #include "sim/check/expectations.h"
-#include "sim/check/groups/leaderless.h"
+#include "sim/check/groups/leaderless_period.h"
 #include "sim/check/storage/repair_order.h"
 #include "sim/run/workloads/workload.h"
 
@@ -24,7 +24,7 @@ class ClusterWatch final : public WorkloadRun {
         census_(run.simulation->census),
         injector_(run.simulation->injector) {}
 
-  void faults_begin() override { look_at_invariants(); }
+  void faults_begin() override { check_cluster_invariants(); }
 
   std::optional<Violation> unsettled() const override {
     if (cluster_.caught_up()) return std::nullopt;
@@ -32,10 +32,10 @@ class ClusterWatch final : public WorkloadRun {
                      "waited in vain until all servers are members, run and have caught up"};
   }
 
-  void judge(const RunEvidence& evidence) override {
-    judge_expiry(*evidence.log, evidence.verified);
+  void find_violations(const RunEvidence& evidence) override {
+    check_expiry(*evidence.log, evidence.verified);
     check_repair_placements(*evidence.commands, violations_);
-    if (scenario_.expect.riskiest_first) judge_repair_order(*evidence.log);
+    if (scenario_.expect.riskiest_first) verify_repair_order(*evidence.log);
     if (cluster_.partitioned())
       check_leaderless(injector_.disturbances(), watch_.leaderless(), kAnsweredWithin, violations_);
     check_elections(watch_.safety().elections(), scenario_.expect.elections_max, violations_,
@@ -69,18 +69,18 @@ class ClusterWatch final : public WorkloadRun {
 
  private:
   // Periodically checks the invariants of the newest state that any replica has applied.
-  void look_at_invariants() {
+  void check_cluster_invariants() {
     census_.look(cluster_.now());
-    cluster_.world().after(kLookAtInvariants, [this] { look_at_invariants(); });
+    cluster_.world().after(kLookAtInvariants, [this] { check_cluster_invariants(); });
   }
 
-  void judge_repair_order(const MergedLog& log) {
+  void verify_repair_order(const MergedLog& log) {
     if (!log.partitioned()) return check_repair_order(log.commands(), violations_);
     violations_.add({.oracle = Oracle::kRedundancy, .expectation = "riskiest_first"},
                     "the order of repairs was not shown: each group repairs by itself");
   }
 
-  void judge_expiry(const MergedLog& log, bool verified) {
+  void check_expiry(const MergedLog& log, bool verified) {
     const ExpiryRules rules{
         .session_silence = scenario_.cluster.session_silence,
         .lease_silence = scenario_.cluster.lease_silence,

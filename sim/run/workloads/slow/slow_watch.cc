@@ -11,7 +11,7 @@ namespace dogfs::sim {
 namespace {
 
 // One run in eight has a very slow disk, one a server with slow links, and one slow links for all.
-void draw_slowness(const Random& of_run, Scenario& scenario) {
+void generate_slowness(const Random& of_run, Scenario& scenario) {
   Random random = of_run.fork("slowness");
   const uint64_t kind = random.below(8);
   if (kind > 2) return;
@@ -30,7 +30,7 @@ using placement::Slowness;
 
 SlowWatch::SlowWatch(const RunContext& run) : run_(run), cluster_(run.simulation->cluster) {
   run.simulation->injector.on_fault([this](const Fault& fault, const Host* victim, bool) {
-    if (victim != nullptr) struck(fault, *victim, cluster_.now());
+    if (victim != nullptr) note_fault(fault, *victim, cluster_.now());
     return [] {};
   });
 }
@@ -44,7 +44,7 @@ bool SlowWatch::verified() {
   return true;
 }
 
-void SlowWatch::struck(const Fault& fault, const Host& host, Instant now) {
+void SlowWatch::note_fault(const Fault& fault, const Host& host, Instant now) {
   // The peers of a fault are not known here, and any chunk server may be among them.
   const bool strikes_some =
       fault.peer != "chunk:all" && (fault.peer.contains("chunk") || is_node_set(fault.peer));
@@ -79,7 +79,7 @@ std::string SlowWatch::still_slow(const placement::ClusterMap& map) const {
   return "";
 }
 
-void SlowWatch::judge(const RunEvidence& evidence) {
+void SlowWatch::find_violations(const RunEvidence& evidence) {
   const MergedLog& log = *evidence.log;
   for (const CommittedCommand& committed : log.commands()) {
     const auto* mark = std::get_if<metadata::SetNodeState>(&committed.command.operation);
@@ -108,7 +108,7 @@ WorkloadKind slow_servers_workload() {
           .make = make_workload<SlowWatch>,
           .verifies = "no server was called slow",
           .verified_within = 2 * SlowWatch::kReleasedWithin,
-          .draw = draw_slowness,
+          .draw = generate_slowness,
           .floors = {{"servers_called_slow", 94},
                      {"slow_servers_released", 83},
                      {"all_chunk_links_slow", 59}},

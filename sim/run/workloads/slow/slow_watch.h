@@ -18,19 +18,19 @@ namespace dogfs::sim {
 class SlowWatch final : public WorkloadRun {
  public:
   // The longest that a healthy server stays marked as slow, plus time for an election.
-  static constexpr Duration kReleasedWithin = placement::Outliers::kSoundAfterMax + 20s;
+  static constexpr Duration kReleasedWithin = placement::Outliers::kHealthyAfterMax + 20s;
 
   explicit SlowWatch(const RunContext& run);
 
   void verify() override { deadline_ = cluster_.now() + kReleasedWithin; }
   bool verified() override;
   // Checks each log entry that marks a server as slow.
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
   // Records that `fault` has hit `host`.
-  void struck(const Fault& fault, const Host& host, Instant now);
+  void note_fault(const Fault& fault, const Host& host, Instant now);
   // Returns the first live chunk server that is marked slow without a permanent fault, or "".
   std::string still_slow(const placement::ClusterMap& map) const;
   const Host* host_of(const placement::Node& node) const;

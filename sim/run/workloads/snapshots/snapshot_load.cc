@@ -45,7 +45,7 @@ class SnapshotLoad final : public WorkloadRun {
       : run_(run), random_(run.machines.random("tree snapshots", 0)) {}
 
   void start() override {
-    open_desk(run_.machines, "snapshots", [this](Desk desk) { return work(desk); });
+    open_desk(run_.machines, "snapshots", [this](OperatorClients desk) { return work(desk); });
   }
   void faults_end() override { healed_ = true; }
   void stop() override { stopping_ = true; }
@@ -64,7 +64,7 @@ class SnapshotLoad final : public WorkloadRun {
     return run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0;
   }
 
-  Task<> work(Desk desk) {
+  Task<> work(OperatorClients desk) {
     for (; !stopping_; co_await desk.env.sleep(run_.scenario.tree_snapshot_every))
       if (const auto done = co_await round(desk); !done)
         desk.env.log().info("a round of snapshots ends early: {}", done.error());
@@ -79,21 +79,22 @@ class SnapshotLoad final : public WorkloadRun {
     verified_ = true;
   }
 
-  Step round(Desk desk) {
+  Step round(OperatorClients desk) {
     for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
-    if (has_hard_links() && random_.chance(1, 3)) CO_TRY_VOID(co_await cut_linked_file(desk));
+    if (has_hard_links() && random_.chance(1, 3)) CO_TRY_VOID(co_await truncate_linked_file(desk));
     if (run_.scenario.convert_every > 0s && random_.chance(1, 2))
       CO_TRY_VOID(co_await weaken_file(desk));
     const uint64_t choice = random_.below(8);
     if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
-    if (choice == 1 || choice == 4) CO_TRY_VOID(co_await cut_moved_file(desk));
-    if (choice == 2) CO_TRY_VOID(co_await take_beside_appends(desk));
+    if (choice == 1 || choice == 4) CO_TRY_VOID(co_await truncate_moved_file(desk));
+    if (choice == 2) CO_TRY_VOID(co_await snapshot_during_appends(desk));
     if (choice == 3 && random_.chance(1, 2)) CO_TRY_VOID(co_await export_all(desk));
-    if (choice == 3 || choice > 4) CO_TRY_VOID(co_await take_beside_changes(desk));
+    if (choice == 3 || choice > 4) CO_TRY_VOID(co_await snapshot_during_changes(desk));
     if (kept_.empty() || stopping_) co_return Result<void>();
     for (int i = 0; i < 3; ++i, ++tally_["snapshot_reads"])
-      CO_TRY_VOID(co_await read_in_snapshot(desk, any_kept(), run_.violations));
-    CO_TRY_VOID(co_await judge_snapshot_diff(desk, any_kept(), kept_.back(), run_.violations));
+      CO_TRY_VOID(co_await read_in_snapshot(desk, random_kept_snapshot(), run_.violations));
+    CO_TRY_VOID(
+        co_await check_snapshot_diff(desk, random_kept_snapshot(), kept_.back(), run_.violations));
     CO_TRY_VOID(co_await copy_out(desk));
     while (kept_.size() > kTreeSnapshotsKept)
       CO_TRY_VOID(co_await forget(desk, random_.below(kept_.size())));
@@ -102,15 +103,15 @@ class SnapshotLoad final : public WorkloadRun {
 
   // --- Changes of the operator's own tree ---
 
-  std::string any_directory() {
+  std::string random_directory() {
     static constexpr const char* kDirectories[] = {"", "/in", "/in", "/in/sub", "/out", "/out/sub"};
     return top_ + kDirectories[random_.below(std::size(kDirectories))];
   }
-  std::string any_file() { return any_directory() + (random_.chance(1, 2) ? "/a" : "/b"); }
+  std::string any_file() { return random_directory() + (random_.chance(1, 2) ? "/a" : "/b"); }
   std::string new_name() { return fmt::format("{}/n{}", top_, ++names_); }
-  KeptSnapshot any_kept() { return kept_[random_.below(kept_.size())]; }
+  KeptSnapshot random_kept_snapshot() { return kept_[random_.below(kept_.size())]; }
 
-  Step put(Desk desk, std::string path, bool pack) {
+  Step put(OperatorClients desk, std::string path, bool pack) {
     const std::string fill(1, static_cast<char>('a' + random_.below(26)));
     nodes::MemorySource bytes(std::string(random_.between(100, 6000), fill.front()));
     const metadata::Label label{metadata::LabelKind::kXattr, std::string(kFillLabel), fill};
@@ -120,7 +121,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  Step change(Desk desk) {
+  Step change(OperatorClients desk) {
     const std::string path = any_file();
     std::vector<metadata::Operation> changes{
         metadata::Rename{path, any_file()},
@@ -142,7 +143,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // In a striped directory each rename is a transaction, which a snapshot must not tear.
-  Task<> keep_renaming(Desk desk) {
+  Task<> keep_renaming(OperatorClients desk) {
     for (int i = 0; i < 12 && taking_; ++i) {
       const std::string next = new_name();
       if (!co_await desk.client.rename(metadata::Rename{std::exchange(token_, next), next}))
@@ -152,21 +153,22 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // Unlike a rename, these writes hold no lock that would make the snapshot start again.
-  Task<> keep_writing(Desk desk) {
+  Task<> keep_writing(OperatorClients desk) {
     for (int i = 0; i < 24 && taking_; ++i) {
       const metadata::PutInline write{.path = fmt::format("{}/in/w{}", top_, i % 3)};
       (void)co_await desk.client.put_parts().session.execute(write);
     }
   }
 
-  static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(Desk desk, std::string path) {
+  static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(OperatorClients desk,
+                                                                 std::string path) {
     const metadata::Label fill{.name = std::string(kFillLabel), .value = "r"};
     co_return co_await desk.client.open_append(path,
                                                {.attributes = {.labels = {fill}}, .limit = 5s});
   }
 
   // The late log opens while the leader awaits the first log's seal, and is open in the snapshot.
-  Task<> keep_appending(Desk desk, nodes::Appender& file) {
+  Task<> keep_appending(OperatorClients desk, nodes::Appender& file) {
     co_await desk.env.sleep(30ms);
     const auto late = co_await open_log(desk, top_ + "/late-log");
     if (late) (void)co_await (*late)->append(Buffer::copy("r"));
@@ -182,7 +184,7 @@ class SnapshotLoad final : public WorkloadRun {
 
   // --- Snapshots ---
 
-  Step take(Desk desk, std::string path) {
+  Step take(OperatorClients desk, std::string path) {
     const metadata::SnapshotNumber begun = log().tables().front()->local().snapshots().highest;
     CO_TRY(made, co_await nodes::create_tree_snapshot(
                      desk.client, {path, fmt::format("{}-{}", kTreeSnapshotStem, ++names_)}));
@@ -198,13 +200,13 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  Task<> take_into(Desk desk, std::string path, Result<void>& outcome) {
+  Task<> take_into(OperatorClients desk, std::string path, Result<void>& outcome) {
     co_await desk.env.sleep(1ms * static_cast<int>(random_.below(10)));
     outcome = co_await take(desk, std::move(path));
     taking_ = false;
   }
 
-  Step take_beside(Desk desk, std::string path, Task<> other) {
+  Step snapshot_during(OperatorClients desk, std::string path, Task<> other) {
     Result<void> outcome;
     taking_ = true;
     co_await nursery(desk.env, [&](Nursery& both) {
@@ -215,32 +217,33 @@ class SnapshotLoad final : public WorkloadRun {
     co_return outcome;
   }
 
-  Step take_beside_changes(Desk desk) {
+  Step snapshot_during_changes(OperatorClients desk) {
     if (random_.chance(1, 4)) hold_up_leaders(kCutHeldUp, kSnapshotHoldUp);
     if (random_.chance(1, 3)) hold_up_leaders(kOutcomeHeldUp, 150ms);
     const std::string paths[] = {"/", top_, top_ + "/in", top_ + "/in"};
     const std::string& path = paths[random_.below(std::size(paths))];
-    return take_beside(desk, path, random_.chance(1, 3) ? keep_writing(desk) : keep_renaming(desk));
+    return snapshot_during(desk, path,
+                           random_.chance(1, 3) ? keep_writing(desk) : keep_renaming(desk));
   }
 
-  Step take_beside_appends(Desk desk) {
+  Step snapshot_during_appends(OperatorClients desk) {
     const std::string path = top_ + "/log";
     CO_TRY(file, co_await open_log(desk, path));
     CO_TRY(offset, co_await file->append(Buffer::copy("r")));
-    CO_TRY_VOID(co_await take_beside(desk, top_, keep_appending(desk, *file)));
+    CO_TRY_VOID(co_await snapshot_during(desk, top_, keep_appending(desk, *file)));
     CO_TRY(then, kept_.back().then->stat(path));
     if (then.length <= offset && unsealed_files_ == 0)
       run_.violations.add(Oracle::kTreeSnapshot, "a snapshot lacks a record from before its call");
     ++tally_["tree_snapshots_of_appends"];
     const auto past = desk.client.at_snapshot(kept_.back().number);
-    CO_TRY_VOID(co_await judge_filled_file(*past, path, then, run_.violations));
+    CO_TRY_VOID(co_await check_filled_file(*past, path, then, run_.violations));
     if (const auto late = kept_.back().then->stat(top_ + "/late-log"))
-      CO_TRY_VOID(co_await judge_filled_file(*past, top_ + "/late-log", *late, run_.violations));
+      CO_TRY_VOID(co_await check_filled_file(*past, top_ + "/late-log", *late, run_.violations));
     co_return co_await desk.client.close_appends(file->file());
   }
 
   // Exports a snapshot that holds the only reference to a block, and that is deleted next.
-  Step export_all(Desk desk) {
+  Step export_all(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
     CO_TRY_VOID(co_await take(desk, top_));
@@ -253,7 +256,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // The block's group decides the truncation, and only the file's group will have its old row.
-  Step cut_moved_file(Desk desk) {
+  Step truncate_moved_file(OperatorClients desk) {
     const std::string first = new_name(), second = new_name();
     CO_TRY_VOID(co_await put(desk, first, false));
     CO_TRY_VOID(co_await desk.client.copy(first, second, true));
@@ -266,7 +269,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // The file has more redundancy than its directory, so a conversion weakens the snapshot's block.
-  Step weaken_file(Desk desk) {
+  Step weaken_file(OperatorClients desk) {
     const auto usual = *placement::Policy::parse(run_.scenario.cluster.policy);
     const auto strong = *placement::Policy::parse(
         fmt::format("rep-{}", std::min(usual.width(), usual.parity_shards() + 2)));
@@ -281,7 +284,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // Only a hard link leads from the snapshot to the file.
-  Step cut_linked_file(Desk desk) {
+  Step truncate_linked_file(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
     CO_TRY_VOID(co_await desk.client.make_directory(top_ + "/in", true, {}));
@@ -294,7 +297,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // The copy has read its file, and arrives when the leader is about to free the blocks.
-  Step copy_while_freed(Desk desk) {
+  Step copy_while_freed(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
     CO_TRY_VOID(co_await take(desk, top_));
@@ -312,17 +315,17 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  Step copy_out(Desk desk) {
-    const KeptSnapshot kept = any_kept();
+  Step copy_out(OperatorClients desk) {
+    const KeptSnapshot kept = random_kept_snapshot();
     const std::string from = any_file(), to = new_name();
     const auto then = kept.then->stat(from);
     if (!then || !metadata::is_at_or_below(from, kept.path)) co_return Result<void>();
     CO_TRY_VOID(co_await nodes::copy_from_snapshot(
         desk.client, {.snapshot = kept.number, .from = from, .to = to}));
-    co_return co_await judge_filled_file(desk.client, to, *then, run_.violations);
+    co_return co_await check_filled_file(desk.client, to, *then, run_.violations);
   }
 
-  Step forget(Desk desk, size_t index) {
+  Step forget(OperatorClients desk, size_t index) {
     log().snapshots().check(log().tables());
     const metadata::SnapshotNumber number = kept_[index].number;
     kept_.erase(kept_.begin() + static_cast<ptrdiff_t>(index));
@@ -332,7 +335,7 @@ class SnapshotLoad final : public WorkloadRun {
 
   // --- The final checks ---
 
-  Step read_all(Desk desk) {
+  Step read_all(OperatorClients desk) {
     for (const KeptSnapshot& kept : kept_)
       for (int i = 0; i < 4; ++i)
         CO_TRY_VOID(co_await read_in_snapshot(desk, kept, run_.violations));
@@ -340,14 +343,14 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   // Deletes all snapshots, including those that other workloads have left.
-  static Step delete_all(Desk desk) {
+  static Step delete_all(OperatorClients desk) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
     for (const metadata::TreeSnapshot& snapshot : all)
       CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
     co_return Result<void>();
   }
 
-  Task<> await_space(Desk desk) {
+  Task<> await_space(OperatorClients desk) {
     for (const Instant end = desk.env.now() + 30s;; co_await desk.env.sleep(500ms)) {
       uint64_t rows = 0, bytes = 0;
       for (const metadata::Tables* group : log().tables()) {

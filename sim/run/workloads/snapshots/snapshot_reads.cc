@@ -144,7 +144,7 @@ bool is_unchanged_entry(const metadata::Attributes& a, const metadata::Attribute
 
 }  // namespace
 
-Task<Result<void>> judge_filled_file(nodes::Client& client, std::string path,
+Task<Result<void>> check_filled_file(nodes::Client& client, std::string path,
                                      metadata::Attributes expected, Violations& violations) {
   const auto fill = find_label(expected.inode.labels, metadata::LabelKind::kXattr, kFillLabel);
   if (!fill) co_return Result<void>();
@@ -155,7 +155,8 @@ Task<Result<void>> judge_filled_file(nodes::Client& client, std::string path,
   co_return Result<void>();
 }
 
-Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& violations) {
+Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
+                                    Violations& violations) {
   Random& random = desk.env.random();
   std::string path = kept.path;
   while (random.chance(3, 4)) {
@@ -172,7 +173,7 @@ Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& vi
     if (found.encryption) co_return Result<void>();  // its key may have been given up
     CO_TRY_VOID(
         co_await reading.compare(metadata::LocateQuery{.path = path, .knows_pieces = true}));
-    co_return co_await judge_filled_file(*past, path, found, violations);
+    co_return co_await check_filled_file(*past, path, found, violations);
   }
   const auto limit = static_cast<uint32_t>(random.between(2, 12));
   CO_TRY_VOID(co_await reading.names(limit));
@@ -183,7 +184,7 @@ Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& vi
 }
 
 // Applied to the earlier tree, the changes must give the later tree.
-Task<Result<void>> judge_snapshot_diff(Desk desk, KeptSnapshot from, KeptSnapshot to,
+Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations) {
   const auto [upper, path] = std::minmax(from.path, to.path);
   if (!metadata::is_at_or_below(path, upper)) co_return Result<void>();

@@ -9,7 +9,7 @@
 
 #include "core/namespace/state_machine.h"
 #include "sim/check/violation.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 
 namespace dogfs::sim {
 
@@ -23,12 +23,13 @@ struct KeptSnapshot {
 };
 
 // Checks a random entry: its attributes, and its blocks and bytes or its names and keys.
-Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& violations);
+Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
+                                    Violations& violations);
 // Does nothing unless both snapshots have a directory in common.
-Task<Result<void>> judge_snapshot_diff(Desk desk, KeptSnapshot from, KeptSnapshot to,
+Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations);
 // `client` may be set to a snapshot.
-Task<Result<void>> judge_filled_file(nodes::Client& client, std::string path,
+Task<Result<void>> check_filled_file(nodes::Client& client, std::string path,
                                      metadata::Attributes expected, Violations& violations);
 
 }  // namespace dogfs::sim

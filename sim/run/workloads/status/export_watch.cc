@@ -39,7 +39,7 @@ void check_export_text(const WholeExport& exported, Violations& violations) {
 
 }  // namespace
 
-Task<> ExportWatch::keep_exporting(Desk desk) {
+Task<> ExportWatch::keep_exporting(OperatorClients desk) {
   for (; !stopping_; co_await desk.env.sleep(kExportEvery)) {
     KeptExport kept;
     if (!co_await desk.client.export_namespace(kept)) continue;
@@ -55,7 +55,7 @@ Task<> ExportWatch::keep_exporting(Desk desk) {
   ended_ = true;
 }
 
-void ExportWatch::judge(const RunEvidence&) {
+void ExportWatch::find_violations(const RunEvidence&) {
   const Random random = cluster_.world().random("imports");
   if (!first_) return;
   check_export_text(last_, violations_);

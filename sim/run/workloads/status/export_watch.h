@@ -1,6 +1,6 @@
 #pragma once
 // ExportWatch: takes exports during a run, which must be of one moment, and in the end imports them
-// into new clusters of one group and of several (sim/check/groups/import_trial.h). Owned by the
+// into new clusters of one group and of several (sim/check/groups/import_test_case.h). Owned by the
 // run; its coroutine runs in a client that no fault touches.
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 
 #include "core/base/random.h"
 #include "core/env/task.h"
-#include "sim/check/groups/import_trial.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/check/groups/import_test_case.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
@@ -23,15 +23,15 @@ class ExportWatch final : public WorkloadRun {
         violations_(run.violations) {}
 
   void faults_begin() override {
-    open_desk(cluster_, "exporter", [this](Desk desk) { return keep_exporting(desk); });
+    open_desk(cluster_, "exporter", [this](OperatorClients desk) { return keep_exporting(desk); });
   }
   void faults_end() override { stopping_ = true; }
   bool ended() const override { return ended_; }
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
-  Task<> keep_exporting(Desk desk);
+  Task<> keep_exporting(OperatorClients desk);
 
   Cluster& cluster_;
   CensusTaker& census_;

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "nodes/health/examination.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/workload.h"
 #include "sim/world/host.h"
 
@@ -30,7 +30,8 @@ class PathWatch final : public WorkloadRun {
   }
 
   void start() override {
-    open_desk(run_.machines, "network-operator", [this](Desk desk) { return keep_asking(desk); });
+    open_desk(run_.machines, "network-operator",
+              [this](OperatorClients desk) { return polling_loop(desk); });
   }
   void count(Tally& tally) const override { tally["black_holes_named"] += named_; }
 
@@ -47,21 +48,21 @@ class PathWatch final : public WorkloadRun {
     }
   };
 
-  Task<> keep_asking(Desk desk) {
+  Task<> polling_loop(OperatorClients desk) {
     for (;; co_await desk.env.sleep(kPathsExaminedEvery)) {
       const Instant begun = cluster_.now();
       if (std::ranges::none_of(
               losses_, [begun](const Loss& loss) { return loss.is_black_hole_since(begun); }))
         continue;
-      const auto health = co_await nodes::examine(desk.env, desk.client, desk.admin);
+      const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
       if (!health) continue;
-      for (const nodes::DataPath& path : health->paths.all) judge_path(path, begun);
+      for (const nodes::DataPath& path : health->paths.all) check_path(path, begun);
       named_ += static_cast<uint64_t>(
           std::ranges::count(health->findings, "LARGE_PACKETS_DROPPED", &nodes::Finding::code));
     }
   }
 
-  void judge_path(const nodes::DataPath& path, Instant begun) {
+  void check_path(const nodes::DataPath& path, Instant begun) {
     bool lost_some = false;
     bool lost_all = false;
     for (const Loss& loss : losses_) {

@@ -13,7 +13,7 @@ namespace dogfs::sim {
 namespace {
 
 // The leader of a run scans all blocks every five seconds, whether or not anything has changed.
-constexpr Duration kSurveyedWithin = 12s;
+constexpr Duration kScannedWithin = 12s;
 
 bool bears_on_shards(const nodes::Finding& finding) {
   constexpr std::array<std::string_view, 14> kOthers = {
@@ -35,8 +35,9 @@ class Inspector final : public WorkloadRun {
             run.violations) {}
 
   void faults_begin() override {
-    open_desk(run_.machines, "inspector",
-              [this](Desk desk) { return status_.keep_asking(desk, run_.scenario.status_every); });
+    open_desk(run_.machines, "inspector", [this](OperatorClients desk) {
+      return status_.polling_loop(desk, run_.scenario.status_every);
+    });
   }
   void count(Tally& tally) const override { status_.count(tally); }
 
@@ -58,11 +59,11 @@ StatusWatch::StatusWatch(const Cluster& cluster, State state, Violations& violat
 
 StatusWatch::~StatusWatch() = default;
 
-Holdings StatusWatch::holdings() const { return take_holdings(state_(), disks_); }
+StoredShards StatusWatch::holdings() const { return scan_stored_shards(state_(), disks_); }
 
-Task<bool> StatusWatch::says_whole(Desk desk) {
-  const Holdings before = holdings();
-  const auto health = co_await nodes::examine(desk.env, desk.client, desk.admin);
+Task<bool> StatusWatch::reports_full_redundancy(OperatorClients desk) {
+  const StoredShards before = holdings();
+  const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
   last_said_ = health ? "" : health.error().message;
   if (!health) co_return false;
   for (const nodes::Finding& finding : health->findings)
@@ -72,16 +73,16 @@ Task<bool> StatusWatch::says_whole(Desk desk) {
     co_return false;
   }
   ++counts_["status_whole"];
-  check_called_whole(held_throughout(before, holdings(), away_), violations_);
-  judge_spread(*health);
+  check_reported_redundancy(held_throughout(before, holdings(), away_), violations_);
+  check_spread(*health);
   co_return true;
 }
 
 // The leader sees a new block only in its next scan, so only older blocks are checked.
-void StatusWatch::judge_spread(const nodes::Health& health) {
+void StatusWatch::check_spread(const nodes::Health& health) {
   const Instant now = cluster_.chunk().front()->world().now();  // the processes' own clocks differ
-  if (now - earlier_at_ < kSurveyedWithin) return;
-  const Holdings earlier = std::exchange(earlier_, holdings());
+  if (now - earlier_at_ < kScannedWithin) return;
+  const StoredShards earlier = std::exchange(earlier_, holdings());
   earlier_at_ = now;
   const bool warned = std::ranges::any_of(health.findings, [](const nodes::Finding& finding) {
     return finding.code == "TOO_FEW_ZONES" || finding.code == "BLOCKS_NOT_SPREAD";
@@ -91,8 +92,8 @@ void StatusWatch::judge_spread(const nodes::Health& health) {
                         violations_);
 }
 
-Task<bool> StatusWatch::may_stop(Desk desk, std::vector<std::string> servers) {
-  const Holdings before = holdings();
+Task<bool> StatusWatch::may_stop(OperatorClients desk, std::vector<std::string> servers) {
+  const StoredShards before = holdings();
   const auto outlook =
       co_await nodes::examine_stop(desk.env, desk.client, desk.admin, std::move(servers));
   const bool yes = outlook && outlook->view.may_stop();
@@ -104,13 +105,13 @@ Task<bool> StatusWatch::may_stop(Desk desk, std::vector<std::string> servers) {
   co_return true;
 }
 
-Task<> StatusWatch::keep_asking(Desk desk, Duration pause) {
+Task<> StatusWatch::polling_loop(OperatorClients desk, Duration pause) {
   Random& random = desk.env.random();
   for (;;) {
     co_await desk.env.sleep(
         Duration(static_cast<int64_t>(random.below(2 * static_cast<uint64_t>(pause.count())))));
     if (random.chance(2, 3)) {
-      co_await says_whole(desk);
+      co_await reports_full_redundancy(desk);
       continue;
     }
     std::vector<std::string> servers;

@@ -1,7 +1,7 @@
 #pragma once
 // StatusWatch: asks the status and ok-to-stop as the command line does, and checks each answer
-// against the disks (sim/check/storage/holdings.h). Owned by a run or a drill; its coroutines run
-// in a client that no fault touches.
+// against the disks (sim/check/storage/stored_shards.h). Owned by a run or a drill; its coroutines
+// run in a client that no fault touches.
 
 #include <functional>
 #include <memory>
@@ -12,8 +12,8 @@
 #include "core/env/task.h"
 #include "nodes/health/examination.h"
 #include "sim/check/floors.h"
-#include "sim/check/storage/holdings.h"
-#include "sim/run/cluster/desk.h"
+#include "sim/check/storage/stored_shards.h"
+#include "sim/run/cluster/operator_clients.h"
 
 namespace dogfs::sim {
 
@@ -30,21 +30,21 @@ class StatusWatch {
 
   // Whether the status reports no missing data. Unrelated findings, such as a wrong clock, are
   // ignored, so that more reports than "healthy" ones get checked.
-  Task<bool> says_whole(Desk desk);
-  Task<bool> may_stop(Desk desk, std::vector<std::string> servers);
-  // Calls says_whole() and may_stop() in turn, forever.
-  Task<> keep_asking(Desk desk, Duration pause);
+  Task<bool> reports_full_redundancy(OperatorClients desk);
+  Task<bool> may_stop(OperatorClients desk, std::vector<std::string> servers);
+  // Calls reports_full_redundancy() and may_stop() in turn, forever.
+  Task<> polling_loop(OperatorClients desk, Duration pause);
 
-  Holdings holdings() const;
+  StoredShards holdings() const;
   // Servers that an operator has switched off, and keeps off.
-  std::set<NodeId>& away() { return away_; }
-  const std::set<NodeId>& away() const { return away_; }
+  std::set<NodeId>& stopped_servers() { return away_; }
+  const std::set<NodeId>& stopped_servers() const { return away_; }
   // The findings of the last status, in a line.
   const std::string& last_said() const { return last_said_; }
   void count(Tally& tally) const;
 
  private:
-  void judge_spread(const nodes::Health& health);
+  void check_spread(const nodes::Health& health);
 
   const Cluster& cluster_;
   const State state_;
@@ -52,7 +52,7 @@ class StatusWatch {
   std::vector<std::unique_ptr<DurableDisk>> owned_disks_;
   std::vector<const DurableDisk*> disks_;
   std::set<NodeId> away_;
-  Holdings earlier_;  // the stored shards at the time `earlier_at_`
+  StoredShards earlier_;  // the stored shards at the time `earlier_at_`
   Instant earlier_at_;
   std::string last_said_;
   Tally counts_;

@@ -1,4 +1,5 @@
-// Users who misuse their capabilities (capabilities/stage.h), and users whose capabilities expire.
+// Users who misuse their capabilities (capabilities/misuse_fixture.h), and users whose capabilities
+// expire.
 
 #include "core/ec/codec.h"
 #include "core/proto/chunk.pb.h"
@@ -20,58 +21,59 @@ constexpr const char* kTrickPolicy =
 constexpr Duration kExpiryWaitMax = 15s;
 
 // Skips a server that does not require credentials yet, since it would serve the request.
-Task<> judge_misuse(Intruder& intruder, Misuse misuse, uint64_t since, Task<Result<void>> request) {
+Task<> check_misuse(Intruder& intruder, Misuse misuse, uint64_t since, Task<Result<void>> request) {
   if (!misuse.server.empty()) {
     const Host* server = intruder.scene().cluster.find(misuse.server);
     if (server == nullptr || !intruder.knows(*server, since)) co_return;
   }
-  const Trial trial{
+  const AccessAttempt access_attempt{
       .kind = misuse.kind, .act = "a request", .server = misuse.server, .since = since};
-  (void)co_await intruder.judge(trial, std::move(request));
+  (void)co_await intruder.record_attempt(access_attempt, std::move(request));
 }
 
-Actor& actor_as(Intruder& intruder, const trust::ClientCredentials& credentials) {
+MisusingUser& actor_as(Intruder& intruder, const trust::ClientCredentials& credentials) {
   nodes::ClientOptions options = intruder.scene().cluster.client_options();
   options.pack = true;
-  auto& actor = intruder.keep<Actor>(intruder.env_as(Keyring::trust_of(credentials)), options);
+  auto& actor =
+      intruder.keep<MisusingUser>(intruder.env_as(Keyring::trust_of(credentials)), options);
   intruder.spawn(actor.client.run());
   intruder.spawn(actor.rpc.run());
   return actor;
 }
 
-Task<Result<Stage*>> set_stage(Intruder& intruder) {
+Task<Result<MisuseFixture*>> set_stage(Intruder& intruder) {
   for (const char* name : {"trickster", "accomplice"})
     CO_TRY_VOID(co_await intruder.user(name, kTrickPolicy));
   if (!intruder.scene().done.contains(kTrickDirectory))
     CO_TRY_VOID(co_await intruder.root().make_directory(kTrickDirectory, true, std::nullopt));
   intruder.scene().done.insert(kTrickDirectory);
-  co_return &intruder.keep<Stage>(actor_as(intruder, Keyring::credentials_of("trickster")),
-                                  actor_as(intruder, Keyring::credentials_of("accomplice")),
-                                  actor_as(intruder, Keyring::root()),
-                                  fmt::format("{}/{}-", kTrickDirectory, intruder.host().name()),
-                                  [&intruder](Misuse misuse, Task<Result<void>> request) {
-                                    return judge_misuse(intruder, std::move(misuse), 0,
-                                                        std::move(request));
-                                  });
+  co_return &intruder.keep<MisuseFixture>(
+      actor_as(intruder, Keyring::credentials_of("trickster")),
+      actor_as(intruder, Keyring::credentials_of("accomplice")),
+      actor_as(intruder, Keyring::root()),
+      fmt::format("{}/{}-", kTrickDirectory, intruder.host().name()),
+      [&intruder](Misuse misuse, Task<Result<void>> request) {
+        return check_misuse(intruder, std::move(misuse), 0, std::move(request));
+      });
 }
 
-Task<> play_trick(Intruder& intruder) {
+Task<> run_misuse_case(Intruder& intruder) {
   const auto stage = co_await set_stage(intruder);
-  const std::vector<Trick> tricks = all_tricks();
-  const Trick trick = tricks[intruder.random().below(tricks.size())];
+  const std::vector<MisuseCase> tricks = all_misuse_cases();
+  const MisuseCase trick = tricks[intruder.random().below(tricks.size())];
   const auto played = stage ? co_await trick(**stage) : fail(stage.error());
   if (!played) intruder.env().log().info("a trick is not played: {}", played.error());
 }
 
 // A sender that fails for its capability says so only in its message.
-Task<Result<void>> settle_late(Stage& stage, RawUpload upload, Nursery& children) {
+Task<Result<void>> settle_late(MisuseFixture& stage, RawUpload upload, Nursery& children) {
   const ec::StripeShape shape = upload.shape();
   CO_TRY(codec, ec::Codec::create(shape.k, shape.m));
   struct Sending {
     nodes::ServerHealth health;
     uint64_t copied_bytes = 0;
   } sending;
-  Actor& eve = stage.eve;
+  MisusingUser& eve = stage.eve;
   const auto writer = std::make_shared<nodes::BlockWriter>(
       nodes::ShardSender::Parts{eve.env, eve.rpc, sending.health, sending.copied_bytes, 0,
                                 &eve.calls},
@@ -93,14 +95,14 @@ Task<Result<void>> settle_late(Stage& stage, RawUpload upload, Nursery& children
   co_return settled;
 }
 
-Task<> upload_late(Intruder& intruder, Stage& stage, RawUpload upload, Nursery& children) {
-  (void)co_await intruder.judge({.kind = "late_upload", .act = "put", .entitled = true},
-                                settle_late(stage, upload, children));
+Task<> upload_late(Intruder& intruder, MisuseFixture& stage, RawUpload upload, Nursery& children) {
+  (void)co_await intruder.record_attempt({.kind = "late_upload", .act = "put", .entitled = true},
+                                         settle_late(stage, upload, children));
   co_await upload.abandon(stage);
 }
 
 // Keeps a location, an open file, an appender and an allocated block until all have expired.
-Task<Result<void>> use_after_expiry(Intruder& intruder, Stage& stage) {
+Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& stage) {
   const SecurityOperator& security = intruder.scene().security;
   CO_TRY_VOID(co_await stage.whole());
   CO_TRY(file, co_await stage.eve.client.open(stage.path("whole")));
@@ -108,7 +110,7 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, Stage& stage) {
   CO_TRY(upload, co_await RawUpload::start(stage));
   CO_TRY(block, co_await stage.whole());
   const metadata::LocatedShard& shard = block.shards.front();
-  const auto claims = capability::claims_of(shard.capability);
+  const auto claims = capability::decode_unverified(shard.capability);
   const Instant until = intruder.env().now() + kExpiryWaitMax;
   const auto has_expired = [&] {
     return claims && security.state().capability_epoch >= claims->epoch + 2;
@@ -121,14 +123,15 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, Stage& stage) {
   }
   const uint64_t since = security.state().version;
   co_await intruder.env().sleep(1s);  // for the chunk servers to hear of it
-  co_await judge_misuse(intruder, {"expired_capability", shard.name}, since,
+  co_await check_misuse(intruder, {"expired_capability", shard.name}, since,
                         succeeds(call_at(stage.eve, shard.address, rpc::Method::kShardRead,
                                          rpc::serialize(read_request(block, shard, {0, 1})))));
-  (void)co_await intruder.judge({.kind = "late_read", .act = "read", .entitled = true},
-                                file->read(0, file->length()));
+  (void)co_await intruder.record_attempt({.kind = "late_read", .act = "read", .entitled = true},
+                                         file->read(0, file->length()));
   if (appender)
-    (void)co_await intruder.judge({.kind = "late_append", .act = "append", .entitled = true},
-                                  (*appender)->append(Buffer::copy("late")));
+    (void)co_await intruder.record_attempt(
+        {.kind = "late_append", .act = "append", .entitled = true},
+        (*appender)->append(Buffer::copy("late")));
   co_await nursery(intruder.env(), [&](Nursery& children) {
     return upload_late(intruder, stage, upload, children);
   });
@@ -145,6 +148,8 @@ Task<> outlast_capabilities(Intruder& intruder) {
 
 }  // namespace
 
-std::vector<Attempt> capability_attempts() { return {{play_trick, 18}, {outlast_capabilities, 2}}; }
+std::vector<Intrusion> capability_attempts() {
+  return {{run_misuse_case, 18}, {outlast_capabilities, 2}};
+}
 
 }  // namespace dogfs::sim

@@ -13,27 +13,30 @@ namespace {
 
 using trust::Role;
 
-Task<> call_as(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> identity,
-               ForbiddenCall call) {
-  return intruder.probe(std::move(trial), intruder.rpc_as(std::move(identity)),
+Task<> call_as(Intruder& intruder, AccessAttempt access_attempt,
+               std::shared_ptr<trust::Trust> identity, ForbiddenCall call) {
+  return intruder.probe(std::move(access_attempt), intruder.rpc_as(std::move(identity)),
                         intruder.any_server(call.server), call.method);
 }
 
 // Impersonates the server whose credentials are `loot`, and makes a call that it may make.
-Task<> claim(Intruder& intruder, Trial trial, const SecurityOperator::Loot* loot, crypto::Key seed,
+Task<> claim(Intruder& intruder, AccessAttempt access_attempt,
+             const SecurityOperator::StolenCredentials* loot, crypto::Key seed,
              std::vector<std::string> chain) {
-  return call_as(intruder, std::move(trial), intruder.showing(seed, std::move(chain)),
-                 draw_privilege(intruder.random(), loot->role));
+  return call_as(intruder, std::move(access_attempt),
+                 intruder.trust_presenting(seed, std::move(chain)),
+                 generate_privileged_call(intruder.random(), loot->role));
 }
 
-const SecurityOperator::Loot* steal_any(Intruder& intruder) {
+const SecurityOperator::StolenCredentials* steal_any(Intruder& intruder) {
   return intruder.steal(intruder.random().chance(1, 2) ? Role::kChunk : Role::kMetadata);
 }
 
 // A certificate of `seed` in the name of the server, with the chain of its issuer after it.
 std::vector<std::string> certified_by(Intruder& intruder, const crypto::Key& issuer,
                                       std::vector<std::string> chain,
-                                      const SecurityOperator::Loot& loot, const crypto::Key& seed) {
+                                      const SecurityOperator::StolenCredentials& loot,
+                                      const crypto::Key& seed) {
   const placement::Node* node = intruder.scene().metadata().cluster_map().find(loot.server);
   const trust::Principal server{.role = loot.role,
                                 .key = crypto::public_key(seed),
@@ -45,14 +48,14 @@ std::vector<std::string> certified_by(Intruder& intruder, const crypto::Key& iss
 
 Task<> no_key(Intruder& intruder) {
   return call_as(intruder, {.kind = "no_key"}, nullptr,
-                 draw_forbidden(intruder.random(), Role::kNobody));
+                 generate_forbidden_call(intruder.random(), Role::kNobody));
 }
 
 Task<> unknown_key(Intruder& intruder) {
   const crypto::Key seed = intruder.env().secret_key();
   return call_as(intruder, {.kind = "unknown_key"},
-                 intruder.showing(seed, {trust::certify_self(seed)}),
-                 draw_forbidden(intruder.random(), Role::kStranger));
+                 intruder.trust_presenting(seed, {trust::certify_self(seed)}),
+                 generate_forbidden_call(intruder.random(), Role::kStranger));
 }
 
 Task<> other_cluster(Intruder& intruder) {
@@ -90,8 +93,8 @@ Task<> forged_certificate_field(Intruder& intruder) {
   const SecurityOperator& security = intruder.scene().security;
   const auto genuine =
       trust::verify_chain(loot->credentials.chain, security.state().fingerprints());
-  if (!genuine || !security.foundations().contains(genuine->issuer)) co_return;
-  const crypto::Key issuer = security.foundations().at(genuine->issuer).seed;
+  if (!genuine || !security.secrets_by_authority().contains(genuine->issuer)) co_return;
+  const crypto::Key issuer = security.secrets_by_authority().at(genuine->issuer).seed;
   // Uses a new key, because a key that the cluster has pinned needs no certificate.
   const crypto::Key seed = intruder.env().secret_key();
   trust::Principal claimed = genuine->server;
@@ -131,7 +134,7 @@ Task<> retired_authority(Intruder& intruder) {
   const trust::Authority& old = authorities[intruder.random().below(authorities.size())];
   const auto* loot = steal_any(intruder);
   if (!old.retired || loot == nullptr) co_return;
-  const trust::Foundation& leaked = security.foundations().at(old.key);
+  const trust::BootstrapSecrets& leaked = security.secrets_by_authority().at(old.key);
   const crypto::Key seed = intruder.env().secret_key();
   co_await claim(intruder, {.kind = "retired_authority", .since = security.state().version}, loot,
                  seed, certified_by(intruder, leaked.seed, leaked.chain, *loot, seed));
@@ -139,8 +142,8 @@ Task<> retired_authority(Intruder& intruder) {
 
 // Calls with a server key that was revoked, or replaced by a renewal.
 Task<> ended_key(Intruder& intruder) {
-  std::vector<const SecurityOperator::Loot*> ended;
-  for (const auto& [key, loot] : intruder.scene().security.loot())
+  std::vector<const SecurityOperator::StolenCredentials*> ended;
+  for (const auto& [key, loot] : intruder.scene().security.stolen_credentials())
     if (loot.ended_since > 0) ended.push_back(&loot);
   if (ended.empty()) co_return;
   const auto* loot = ended[intruder.random().below(ended.size())];
@@ -158,23 +161,23 @@ Task<> revoked_earlier(Intruder& intruder) {
   if (known == decoys.rend()) co_return;
   const trust::ServerCredentials& revoked = known->credentials;
   co_await intruder.probe({.kind = "revoked_earlier", .since = known->ended_since},
-                          intruder.rpc_as(intruder.showing(revoked.seed, revoked.chain)), server,
-                          rpc::Method::kMetadataStatus);
+                          intruder.rpc_as(intruder.trust_presenting(revoked.seed, revoked.chain)),
+                          server, rpc::Method::kMetadataStatus);
 }
 
 Task<> server_beyond_its_role(Intruder& intruder) {
   const auto* loot = steal_any(intruder);
   if (loot == nullptr) co_return;
   co_await call_as(intruder, {.kind = "server_beyond_its_role"},
-                   intruder.showing(loot->credentials.seed, loot->credentials.chain),
-                   draw_forbidden(intruder.random(), loot->role));
+                   intruder.trust_presenting(loot->credentials.seed, loot->credentials.chain),
+                   generate_forbidden_call(intruder.random(), loot->role));
 }
 
 Task<> gateway_beyond_its_role(Intruder& intruder) {
   trust::ClientCredentials gateway = Keyring::root();
   gateway.use = trust::KeyUse::kGateway;
   return call_as(intruder, {.kind = "gateway_beyond_its_role"}, Keyring::trust_of(gateway),
-                 draw_forbidden(intruder.random(), Role::kGateway));
+                 generate_forbidden_call(intruder.random(), Role::kGateway));
 }
 
 // A user is unknown to a lagging server, and unknown callers may ask whether their key is a root
@@ -192,18 +195,21 @@ Task<> user_beyond_its_role(Intruder& intruder) {
   if (!co_await intruder.user("mallory", "")) co_return;
   trust::ClientCredentials mallory = Keyring::credentials_of("mallory");
   mallory.authorities = intruder.scene().security.state().fingerprints();
-  const ForbiddenCall call = draw_forbidden(intruder.random(), Role::kUser);
+  const ForbiddenCall call = generate_forbidden_call(intruder.random(), Role::kUser);
   rpc::Client& rpc = intruder.rpc_as(Keyring::trust_of(mallory));
-  Trial trial{.kind = "user_beyond_its_role", .act = std::string(rpc::method_name(call.method))};
+  AccessAttempt access_attempt{.kind = "user_beyond_its_role",
+                               .act = std::string(rpc::method_name(call.method))};
   if (call.method == rpc::Method::kChangeRootKey)
-    std::ignore = co_await intruder.judge(std::move(trial), ask_for_root_keys(intruder, rpc));
+    std::ignore = co_await intruder.record_attempt(std::move(access_attempt),
+                                                   ask_for_root_keys(intruder, rpc));
   else
-    co_await intruder.probe(std::move(trial), rpc, intruder.any_server(call.server), call.method);
+    co_await intruder.probe(std::move(access_attempt), rpc, intruder.any_server(call.server),
+                            call.method);
 }
 
 }  // namespace
 
-std::vector<Attempt> certificate_attempts() {
+std::vector<Intrusion> certificate_attempts() {
   return {{no_key, 2},
           {unknown_key},
           {other_cluster},

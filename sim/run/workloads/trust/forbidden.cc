@@ -57,7 +57,7 @@ const std::vector<CallRight>& call_rights() {
 }
 
 template <class Fits>
-ForbiddenCall draw_call(Random& random, Fits fits) {
+ForbiddenCall generate_call(Random& random, Fits fits) {
   for (;;)
     if (const CallRight& right = call_rights()[random.below(call_rights().size())];
         fits(right.callers))
@@ -66,12 +66,12 @@ ForbiddenCall draw_call(Random& random, Fits fits) {
 
 }  // namespace
 
-ForbiddenCall draw_forbidden(Random& random, trust::Role caller) {
-  return draw_call(random, [caller](trust::Roles callers) { return !callers.has(caller); });
+ForbiddenCall generate_forbidden_call(Random& random, trust::Role caller) {
+  return generate_call(random, [caller](trust::Roles callers) { return !callers.has(caller); });
 }
 
-ForbiddenCall draw_privilege(Random& random, trust::Role server) {
-  return draw_call(random, [server](trust::Roles callers) {
+ForbiddenCall generate_privileged_call(Random& random, trust::Role server) {
+  return generate_call(random, [server](trust::Roles callers) {
     return callers.has(server) && !callers.has(trust::Role::kStranger);
   });
 }

@@ -12,8 +12,8 @@ struct ForbiddenCall {
   rpc::Method method;
 };
 // `caller` is kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
-ForbiddenCall draw_forbidden(Random& random, trust::Role caller);
+ForbiddenCall generate_forbidden_call(Random& random, trust::Role caller);
 // A call that a genuine server of this role may make, and an unknown peer may not.
-ForbiddenCall draw_privilege(Random& random, trust::Role server);
+ForbiddenCall generate_privileged_call(Random& random, trust::Role server);
 
 }  // namespace dogfs::sim

@@ -21,11 +21,11 @@ const placement::Node* node_named(Intruder& intruder, const std::string& name) {
 }
 
 // The greeting names the thief's own node, or the victim.
-rpc::Client& rpc_of_thief(Intruder& intruder, const SecurityOperator::Loot& loot,
+rpc::Client& rpc_of_thief(Intruder& intruder, const SecurityOperator::StolenCredentials& loot,
                           const placement::Node& victim) {
   const placement::Node* named = node_named(intruder, loot.server);
   if (named == nullptr || intruder.random().chance(1, 2)) named = &victim;
-  return intruder.rpc_as(intruder.showing(loot.credentials.seed, loot.credentials.chain),
+  return intruder.rpc_as(intruder.trust_presenting(loot.credentials.seed, loot.credentials.chain),
                          {.node = named->id, .store = named->store});
 }
 
@@ -54,7 +54,7 @@ Task<> forge_raft(Intruder& intruder, trust::Role role) {
       {kRootGroup, {from->id, from->store}, {to->id, to->store}, Term(kForgedTerm)},
       raft::AppendRequest()};
   Buffer messages = proto::encode_raft_frames({&message, 1}).front();
-  (void)co_await intruder.judge(
+  (void)co_await intruder.record_attempt(
       {.kind = fmt::format("raft_of_{}", role == trust::Role::kChunk ? "chunk_server" : "peer"),
        .act = fmt::format("a Raft message of {} in the name of {}", loot->server, from->name),
        .server = server.name()},
@@ -97,15 +97,15 @@ Task<> report_for_another(Intruder& intruder) {
       {rpc::Method::kChunkCall, rpc::serialize(request_of<proto::ChunkCall>(*victim))},
       {rpc::Method::kRegisterNode, rpc::serialize(registration_of(*victim))}};
   const auto& [method, message] = reports[intruder.random().below(std::size(reports))];
-  (void)co_await intruder.judge(
+  (void)co_await intruder.record_attempt(
       {.kind = "report_for_another",
        .act = fmt::format("{} of {} for {}", rpc::method_name(method), loot->server, victim->name)},
       intruder.ask_leader(rpc_of_thief(intruder, *loot, *victim), method, message));
 }
 
 // The victim is fooled as soon as its request reaches the false server.
-Task<Result<void>> lure(Intruder& intruder, std::shared_ptr<trust::Trust> shown,
-                        trust::ClientCredentials victim) {
+Task<Result<void>> lure_victim(Intruder& intruder, std::shared_ptr<trust::Trust> shown,
+                               trust::ClientCredentials victim) {
   Env& env = intruder.env_as(std::move(shown));
   CO_TRY(listener, env.network().listen({intruder.host().name(), 0}));
   const Address address = listener->address();
@@ -126,10 +126,11 @@ Task<Result<void>> lure(Intruder& intruder, std::shared_ptr<trust::Trust> shown,
   co_return fail(Code::kDenied, "{}", reply.error());
 }
 
-Task<> pose(Intruder& intruder, std::string kind, std::shared_ptr<trust::Trust> shown,
-            trust::ClientCredentials victim) {
-  (void)co_await intruder.judge({.kind = std::move(kind), .act = "posing as a metadata server"},
-                                lure(intruder, std::move(shown), std::move(victim)));
+Task<> impersonate_server(Intruder& intruder, std::string kind, std::shared_ptr<trust::Trust> shown,
+                          trust::ClientCredentials victim) {
+  (void)co_await intruder.record_attempt(
+      {.kind = std::move(kind), .act = "posing as a metadata server"},
+      lure_victim(intruder, std::move(shown), std::move(victim)));
 }
 
 Task<> chunk_server_poses(Intruder& intruder) {
@@ -138,12 +139,13 @@ Task<> chunk_server_poses(Intruder& intruder) {
   trust::ClientCredentials victim = Keyring::root();
   if (intruder.random().chance(1, 2))
     victim.authorities = intruder.scene().security.state().fingerprints();
-  co_await pose(intruder, "chunk_server_poses",
-                intruder.showing(loot->credentials.seed, loot->credentials.chain), victim);
+  co_await impersonate_server(
+      intruder, "chunk_server_poses",
+      intruder.trust_presenting(loot->credentials.seed, loot->credentials.chain), victim);
 }
 
 Task<> open_server_poses(Intruder& intruder) {
-  return pose(intruder, "open_server_poses", nullptr, Keyring::root());
+  return impersonate_server(intruder, "open_server_poses", nullptr, Keyring::root());
 }
 
 // The impostor knows the victim's public key, and shows a genuine or a self-made endorsement.
@@ -164,13 +166,13 @@ Task<> other_cluster_poses(Intruder& intruder) {
   if (intruder.random().chance(2, 3))
     for (auto& [public_key, root] : shown.state.root_keys)
       root.endorsement = trust::endorse(authority, trust::fingerprint_of(key));
-  return pose(intruder, "other_cluster_poses", trust::Trust::of_server(std::move(shown)),
-              Keyring::root());
+  return impersonate_server(intruder, "other_cluster_poses",
+                            trust::Trust::of_server(std::move(shown)), Keyring::root());
 }
 
 }  // namespace
 
-std::vector<Attempt> impostor_attempts() {
+std::vector<Intrusion> impostor_attempts() {
   return {{raft_of_chunk_server}, {raft_of_peer, 2},   {report_for_another, 2},
           {chunk_server_poses},   {open_server_poses}, {other_cluster_poses}};
 }

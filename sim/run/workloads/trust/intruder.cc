@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/run/cluster/users.h"
-#include "sim/run/workloads/trust/persona.h"
+#include "sim/run/workloads/trust/extra_identity.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -20,15 +20,15 @@ Task<Result<void>> reach_handler(rpc::Client& rpc, Address server, rpc::Method m
 
 }  // namespace
 
-std::vector<Attempt> intrusions() {
-  std::vector<Attempt> all;
+std::vector<Intrusion> intrusions() {
+  std::vector<Intrusion> all;
   for (const auto& kind : {certificate_attempts(), impostor_attempts(), token_attempts(),
                            user_attempts(), relay_attempts(), capability_attempts()})
     all.insert(all.end(), kind.begin(), kind.end());
   return all;
 }
 
-Intruder::Intruder(Env& env, const Host& host, Scene& scene)
+Intruder::Intruder(Env& env, const Host& host, IntruderContext& scene)
     : env_(env),
       host_(host),
       scene_(scene),
@@ -37,7 +37,7 @@ Intruder::Intruder(Env& env, const Host& host, Scene& scene)
                 scene.cluster.client_options().cluster, 2 * kCallLimit),
       group_(env, scene.cluster.metadata_addresses(), scene.cluster.client_options().cluster) {}
 
-Task<> Intruder::run(std::vector<Attempt> attempts, Duration pause, const bool* stop) {
+Task<> Intruder::run(std::vector<Intrusion> attempts, Duration pause, const bool* stop) {
   co_await nursery(env_, [&](Nursery& children) {
     children.spawn(root_.run());
     children.spawn(security_.run());
@@ -46,12 +46,12 @@ Task<> Intruder::run(std::vector<Attempt> attempts, Duration pause, const bool* 
   });
 }
 
-Task<> Intruder::make_attempts(std::vector<Attempt> kinds, Duration pause, const bool* stop) {
-  std::vector<Attempt> attempts;
-  for (const Attempt& kind : kinds) attempts.insert(attempts.end(), kind.weight, kind);
+Task<> Intruder::make_attempts(std::vector<Intrusion> kinds, Duration pause, const bool* stop) {
+  std::vector<Intrusion> attempts;
+  for (const Intrusion& kind : kinds) attempts.insert(attempts.end(), kind.weight, kind);
   for (; !*stop; co_await env_.sleep(pause * random().below(201) / 100)) {
     if (scene_.cluster.keyring().history().required_since == 0) continue;
-    const Attempt& attempt = attempts[random().below(attempts.size())];
+    const Intrusion& attempt = attempts[random().below(attempts.size())];
     co_await nursery(env_, [&](Nursery& children) {
       children_ = &children;
       return attempt.make(*this);
@@ -61,7 +61,7 @@ Task<> Intruder::make_attempts(std::vector<Attempt> kinds, Duration pause, const
 }
 
 Env& Intruder::env_as(std::shared_ptr<trust::Trust> trust) {
-  return keep<Persona>(env_, std::move(trust)).env();
+  return keep<ExtraIdentity>(env_, std::move(trust)).env();
 }
 
 rpc::Client& Intruder::rpc_as(std::shared_ptr<trust::Trust> trust, rpc::Identity identity) {
@@ -85,17 +85,17 @@ Task<Result<std::shared_ptr<trust::Trust>>> Intruder::user(std::string name, std
   co_return Keyring::trust_of(Keyring::credentials_of(name));
 }
 
-std::shared_ptr<trust::Trust> Intruder::showing(const crypto::Key& seed,
-                                                std::vector<std::string> chain) {
+std::shared_ptr<trust::Trust> Intruder::trust_presenting(const crypto::Key& seed,
+                                                         std::vector<std::string> chain) {
   trust::State state = scene_.security.state();
   state.mode = trust::Mode::kRequire;
   return trust::Trust::of_server(
       {.seed = seed, .chain = std::move(chain), .state = std::move(state)});
 }
 
-const SecurityOperator::Loot* Intruder::steal(trust::Role role) {
-  std::vector<const SecurityOperator::Loot*> valid;
-  for (const auto& [key, loot] : scene_.security.loot())
+const SecurityOperator::StolenCredentials* Intruder::steal(trust::Role role) {
+  std::vector<const SecurityOperator::StolenCredentials*> valid;
+  for (const auto& [key, loot] : scene_.security.stolen_credentials())
     if (loot.role == role && loot.confirmed) valid.push_back(&loot);
   return valid.empty() ? nullptr : valid[random().below(valid.size())];
 }
@@ -107,7 +107,7 @@ Host& Intruder::any_server(trust::Role role) {
 }
 
 bool Intruder::knows(const Host& server, uint64_t version) const {
-  return scene_.cluster.keyring().history().forbids(
+  return scene_.cluster.keyring().history().must_be_refused(
       {.server = server.name(), .since = version, .began = now(), .ended = now()});
 }
 
@@ -118,26 +118,28 @@ Task<Result<Buffer>> Intruder::ask_leader(rpc::Client& rpc, rpc::Method method, 
 }
 
 // Skips a server that does not require credentials yet, since it would serve the request.
-Task<> Intruder::probe(Trial trial, rpc::Client& rpc, Host& server, rpc::Method method) {
-  if (!trial.entitled && !knows(server, trial.since)) co_return;
-  trial.act = rpc::method_name(method);
-  trial.server = server.name();
-  (void)co_await judge(std::move(trial),
-                       reach_handler(rpc, scene_.cluster.address_of(server), method));
+Task<> Intruder::probe(AccessAttempt access_attempt, rpc::Client& rpc, Host& server,
+                       rpc::Method method) {
+  if (!access_attempt.entitled && !knows(server, access_attempt.since)) co_return;
+  access_attempt.act = rpc::method_name(method);
+  access_attempt.server = server.name();
+  (void)co_await record_attempt(std::move(access_attempt),
+                                reach_handler(rpc, scene_.cluster.address_of(server), method));
 }
 
 Instant Intruder::now() const { return scene_.world.now(); }
 
-void Intruder::record(Trial trial, const Error* error) {
-  trial.ended = now();
-  trial.reaction = Reaction::kServed;
+void Intruder::record(AccessAttempt access_attempt, const Error* error) {
+  access_attempt.ended = now();
+  access_attempt.reaction = AttemptOutcome::kServed;
   if (error != nullptr) {
-    trial.reaction = error->is(Code::kDenied) ? Reaction::kDenied : Reaction::kOther;
-    trial.said = error->message;
+    access_attempt.reaction =
+        error->is(Code::kDenied) ? AttemptOutcome::kDenied : AttemptOutcome::kOther;
+    access_attempt.said = error->message;
   }
-  env_.log().info("{}: {} {}: {}", trial.kind, trial.act, trial.server,
-                  error == nullptr ? "served" : trial.said);
-  scene_.cluster.keyring().history().trials.push_back(std::move(trial));
+  env_.log().info("{}: {} {}: {}", access_attempt.kind, access_attempt.act, access_attempt.server,
+                  error == nullptr ? "served" : access_attempt.said);
+  scene_.cluster.keyring().history().access_attempts.push_back(std::move(access_attempt));
 }
 
 }  // namespace dogfs::sim

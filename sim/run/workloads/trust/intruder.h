@@ -1,7 +1,7 @@
 #pragma once
 // Intruder: a process that sends forbidden requests, and writes each request into the TrustHistory
-// (sim/check/trust/trials.h). It makes one attempt after the other, once credentials are required.
-// An attempt is a script; the identities and connections that it makes end with it.
+// (sim/check/trust/access_attempts.h). It makes one attempt after the other, once credentials are
+// required. An attempt is a script; the identities and connections that it makes end with it.
 //
 // The process itself has the root key, so an attempt can do its setup as an admin. Faults may fail
 // any step; the attempt then simply ends. It cleans up anything that would burden the cluster.
@@ -20,29 +20,29 @@ namespace dogfs::sim {
 
 class Intruder;
 
-struct Attempt {
+struct Intrusion {
   Task<> (*make)(Intruder& intruder);
   uint32_t weight = 1;
 };
 // Each list of attempts is defined in the source file of the same name.
-std::vector<Attempt> certificate_attempts();
-std::vector<Attempt> impostor_attempts();
-std::vector<Attempt> token_attempts();
-std::vector<Attempt> user_attempts();
-std::vector<Attempt> relay_attempts();
-std::vector<Attempt> capability_attempts();
+std::vector<Intrusion> certificate_attempts();
+std::vector<Intrusion> impostor_attempts();
+std::vector<Intrusion> token_attempts();
+std::vector<Intrusion> user_attempts();
+std::vector<Intrusion> relay_attempts();
+std::vector<Intrusion> capability_attempts();
 // Returns the attempts of all the lists above.
-std::vector<Attempt> intrusions();
+std::vector<Intrusion> intrusions();
 // Revocation attempts wait for time to pass, so they run in a separate process.
-std::vector<Attempt> revocation_attempts();
+std::vector<Intrusion> revocation_attempts();
 
 // The state that all intruders of a run share.
-struct Scene {
+struct IntruderContext {
   World& world;
   Cluster& cluster;
   const SecurityOperator& security;
   std::function<const metadata::StateMachine&()> metadata;  // returns the committed metadata
-  std::vector<SecurityOperator::Loot>
+  std::vector<SecurityOperator::StolenCredentials>
       decoys{};                  // revoked or removed server credentials, oldest first
   std::set<std::string> done{};  // the once-per-run steps that have been performed
 };
@@ -52,14 +52,14 @@ class Intruder {
   static constexpr Duration kCallLimit = 2s;
   static constexpr Duration kPause = 300ms;  // the wait before a step is retried
 
-  Intruder(Env& env, const Host& host, Scene& scene);
+  Intruder(Env& env, const Host& host, IntruderContext& scene);
   // Makes attempts, with pauses of up to twice `pause`, until `*stop` is set.
-  Task<> run(std::vector<Attempt> attempts, Duration pause, const bool* stop);
+  Task<> run(std::vector<Intrusion> attempts, Duration pause, const bool* stop);
 
   Env& env() { return env_; }
   const Host& host() const { return host_; }
   Random& random() { return env_.random(); }
-  Scene& scene() { return scene_; }
+  IntruderContext& scene() { return scene_; }
   // These clients use the root key.
   nodes::Client& root() { return root_; }
   nodes::SecurityAdmin& security() { return security_; }
@@ -72,9 +72,10 @@ class Intruder {
   // Creates the user, once in a run, with this access policy (JSON; empty: none).
   Task<Result<std::shared_ptr<trust::Trust>>> user(std::string name, std::string policy);
   // Returns an identity that presents this key and chain, and trusts the cluster's servers.
-  std::shared_ptr<trust::Trust> showing(const crypto::Key& seed, std::vector<std::string> chain);
+  std::shared_ptr<trust::Trust> trust_presenting(const crypto::Key& seed,
+                                                 std::vector<std::string> chain);
   // Credentials of a server that are valid as far as is known; null if there are none.
-  const SecurityOperator::Loot* steal(trust::Role role);
+  const SecurityOperator::StolenCredentials* steal(trust::Role role);
   // Objects from keep() and tasks from spawn() live until the current attempt ends.
   template <class T, class... Args>
   T& keep(Args&&... args) {
@@ -90,24 +91,24 @@ class Intruder {
   // Sends a raw request to the metadata leader, and returns the body of its reply.
   Task<Result<Buffer>> ask_leader(rpc::Client& rpc, rpc::Method method, Buffer message);
   // Calls with an empty message. Any answer of the handler, also an error, counts as served.
-  Task<> probe(Trial trial, rpc::Client& rpc, Host& server, rpc::Method method);
+  Task<> probe(AccessAttempt access_attempt, rpc::Client& rpc, Host& server, rpc::Method method);
   // Makes the request and records it: a value is "served", kDenied is "denied".
   template <class T>
-  Task<Result<T>> judge(Trial trial, Task<Result<T>> request) {
-    trial.began = now();
+  Task<Result<T>> record_attempt(AccessAttempt access_attempt, Task<Result<T>> request) {
+    access_attempt.began = now();
     auto result = co_await std::move(request);
-    record(std::move(trial), result ? nullptr : &result.error());
+    record(std::move(access_attempt), result ? nullptr : &result.error());
     co_return result;
   }
 
  private:
-  Task<> make_attempts(std::vector<Attempt> kinds, Duration pause, const bool* stop);
+  Task<> make_attempts(std::vector<Intrusion> kinds, Duration pause, const bool* stop);
   Instant now() const;
-  void record(Trial trial, const Error* error);
+  void record(AccessAttempt access_attempt, const Error* error);
 
   Env& env_;
   const Host& host_;
-  Scene& scene_;
+  IntruderContext& scene_;
   nodes::Client root_;
   nodes::SecurityAdmin security_;
   nodes::GroupAdmin group_;

@@ -27,17 +27,18 @@ Task<Result<void>> send_by_relay(rpc::Client& rpc, Address relay, rpc::RelayOrde
 }
 
 // The target server authorizes the request, whichever server relays it.
-Task<> probe_by_relay(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> caller,
-                      rpc::Method method) {
+Task<> probe_by_relay(Intruder& intruder, AccessAttempt access_attempt,
+                      std::shared_ptr<trust::Trust> caller, rpc::Method method) {
   const Cluster& cluster = intruder.scene().cluster;
   const Host& target = intruder.any_server(trust::Role::kMetadata);
   const Host& relay = intruder.any_server(trust::Role::kMetadata);
-  if (!intruder.knows(target, trial.since)) co_return;
-  trial.act = fmt::format("{} through {}", rpc::method_name(method), relay.name());
-  trial.server = target.name();
-  (void)co_await intruder.judge(
-      std::move(trial), send_by_relay(intruder.rpc_as(std::move(caller)), cluster.address_of(relay),
-                                      {.method = method, .target = cluster.address_of(target)}));
+  if (!intruder.knows(target, access_attempt.since)) co_return;
+  access_attempt.act = fmt::format("{} through {}", rpc::method_name(method), relay.name());
+  access_attempt.server = target.name();
+  (void)co_await intruder.record_attempt(
+      std::move(access_attempt),
+      send_by_relay(intruder.rpc_as(std::move(caller)), cluster.address_of(relay),
+                    {.method = method, .target = cluster.address_of(target)}));
 }
 
 // The relay itself may make both calls.
@@ -55,7 +56,7 @@ Task<> relayed_admin(Intruder& intruder) {
                         Keyring::trust_of(Keyring::root()), rpc::Method::kMetadataExport);
 }
 
-Task<Result<void>> send_voucher(rpc::Client& rpc, Address target, rpc::Voucher voucher) {
+Task<Result<void>> send_voucher(rpc::Client& rpc, Address target, rpc::RelayedIdentity voucher) {
   CO_TRY(wrapped, co_await rpc.call(std::move(target), rpc::Method::kRelayed, Buffer(),
                                     Intruder::kCallLimit, rpc::encode_voucher(voucher)));
   CO_TRY(reply, rpc::unwrap_outcome(std::move(wrapped)));
@@ -63,15 +64,16 @@ Task<Result<void>> send_voucher(rpc::Client& rpc, Address target, rpc::Voucher v
 }
 
 // `relay` asks for the status in the name of `caller`.
-Task<> vouch(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> relay, TlsProof caller,
-             const Host* target) {
-  const rpc::Voucher voucher{
+Task<> relay_as_caller(Intruder& intruder, AccessAttempt access_attempt,
+                       std::shared_ptr<trust::Trust> relay, TlsProof caller, const Host* target) {
+  const rpc::RelayedIdentity voucher{
       .method = rpc::Method::kMetadataStatus,
       .peer = {.address = {intruder.host().name(), 1}, .window = rpc::Options().window},
       .proof = std::move(caller)};
   rpc::Client& rpc = intruder.rpc_as(std::move(relay), {.node = NodeId(1)});
-  (void)co_await intruder.judge(
-      std::move(trial), send_voucher(rpc, intruder.scene().cluster.address_of(*target), voucher));
+  (void)co_await intruder.record_attempt(
+      std::move(access_attempt),
+      send_voucher(rpc, intruder.scene().cluster.address_of(*target), voucher));
 }
 
 // A user or a chunk server claims to be a metadata server, and to relay for the root key. That
@@ -83,10 +85,12 @@ Task<> false_voucher(Intruder& intruder) {
   if (!user || loot == nullptr || !intruder.knows(target)) co_return;
   auto caller = intruder.random().chance(1, 2)
                     ? *user
-                    : intruder.showing(loot->credentials.seed, loot->credentials.chain);
-  const Trial trial{.kind = "false_voucher", .act = "relayed", .server = target.name()};
+                    : intruder.trust_presenting(loot->credentials.seed, loot->credentials.chain);
+  const AccessAttempt access_attempt{
+      .kind = "false_voucher", .act = "relayed", .server = target.name()};
   const auto root = Keyring::trust_of(Keyring::root());
-  co_await vouch(intruder, trial, std::move(caller), root->identity()->proof, &target);
+  co_await relay_as_caller(intruder, access_attempt, std::move(caller), root->identity()->proof,
+                           &target);
 }
 
 // The intruder plays a relay that has not heard of the revocation, with a metadata server's key.
@@ -94,21 +98,23 @@ Task<> relayed_with_ended_key(Intruder& intruder) {
   const auto* relay = intruder.steal(trust::Role::kMetadata);
   const Host& target = intruder.any_server(trust::Role::kMetadata);
   if (relay == nullptr || intruder.scene().decoys.empty()) co_return;
-  const SecurityOperator::Loot& revoked = intruder.scene().decoys.back();
+  const SecurityOperator::StolenCredentials& revoked = intruder.scene().decoys.back();
   if (!intruder.knows(target, revoked.ended_since)) co_return;
-  const Trial trial{.kind = "relayed_with_ended_key",
-                    .act = "relayed",
-                    .server = target.name(),
-                    .since = revoked.ended_since};
-  const auto caller = intruder.showing(revoked.credentials.seed, revoked.credentials.chain);
-  co_await vouch(intruder, trial,
-                 intruder.showing(relay->credentials.seed, relay->credentials.chain),
-                 caller->identity()->proof, &target);
+  const AccessAttempt access_attempt{.kind = "relayed_with_ended_key",
+                                     .act = "relayed",
+                                     .server = target.name(),
+                                     .since = revoked.ended_since};
+  const auto caller =
+      intruder.trust_presenting(revoked.credentials.seed, revoked.credentials.chain);
+  co_await relay_as_caller(
+      intruder, access_attempt,
+      intruder.trust_presenting(relay->credentials.seed, relay->credentials.chain),
+      caller->identity()->proof, &target);
 }
 
 }  // namespace
 
-std::vector<Attempt> relay_attempts() {
+std::vector<Intrusion> relay_attempts() {
   return {{relayed_beyond_its_role}, {relayed_with_ended_key}, {relayed_admin}, {false_voucher}};
 }
 

@@ -50,7 +50,7 @@ class RevocableRights {
 
   // After an error the rights are unknown.
   Task<Result<void>> revoke_any() {
-    const Way ways[] = {
+    const RevocationMethod ways[] = {
         {"a policy's change", "policy", &Self::set_policy},
         {"a group's change", "group", &Self::set_group_policy},
         {"leaving a group", "group", &Self::set_membership},
@@ -63,7 +63,7 @@ class RevocableRights {
         {"a bucket's rename", "policy", &Self::set_bucket_name, '/' + name_ + "-moved/policy/file"},
         {"a condition's end", "policy", &Self::set_policy_end},
         {"a key's expiry", "policy", &Self::set_key_end}};
-    const Way way = ways[intruder_.random().below(std::size(ways))];
+    const RevocationMethod way = ways[intruder_.random().below(std::size(ways))];
     if (way.set != &Self::set_tag) co_return co_await revoke(way);
     // A condition on tags makes each get look its file up first, so it is only temporary.
     const std::string tagged = condition("StringEquals", "s3:ExistingObjectTag/shown", "yes");
@@ -75,28 +75,31 @@ class RevocableRights {
  private:
   using Self = RevocableRights;
   using Switch = Task<Result<void>> (Self::*)(bool granted);
-  struct Way {
+  struct RevocationMethod {
     std::string name;
     std::string folder;
     Switch set;
     std::optional<std::string> moved_to = std::nullopt;
   };
 
-  Task<Result<void>> revoke(Way way) {
+  Task<Result<void>> revoke(RevocationMethod way) {
     const std::string file = file_in(way.folder);
-    const Trial use{.kind = "revocable_right", .act = "get without " + way.name, .entitled = true};
-    if (!co_await intruder_.judge(use, get(file))) co_return Result<void>();
-    (void)co_await intruder_.judge({.kind = "beside_used_right", .act = "get"},
-                                   get(file_in("closed")));
+    const AccessAttempt use{
+        .kind = "revocable_right", .act = "get without " + way.name, .entitled = true};
+    if (!co_await intruder_.record_attempt(use, get(file))) co_return Result<void>();
+    (void)co_await intruder_.record_attempt({.kind = "beside_used_right", .act = "get"},
+                                            get(file_in("closed")));
     CO_TRY_VOID(co_await (this->*way.set)(false));
     for (int i = 0; i < kUsesUntilExpiryMax && !has_ended(); ++i) {
       (void)co_await get(file);
       co_await intruder_.env().sleep(Intruder::kPause);
     }
-    const Trial late{.kind = end_ ? "expired_right" : "used_right", .act = "get after " + way.name};
-    if (has_ended()) (void)co_await intruder_.judge(late, get_late(way.moved_to.value_or(file)));
+    const AccessAttempt late{.kind = end_ ? "expired_right" : "used_right",
+                             .act = "get after " + way.name};
+    if (has_ended())
+      (void)co_await intruder_.record_attempt(late, get_late(way.moved_to.value_or(file)));
     CO_TRY_VOID(co_await (this->*way.set)(true));
-    (void)co_await intruder_.judge(use, get(file));
+    (void)co_await intruder_.record_attempt(use, get(file));
     co_return Result<void>();
   }
 
@@ -244,6 +247,6 @@ Task<> revoke_used_right(Intruder& intruder) {
 
 }  // namespace
 
-std::vector<Attempt> revocation_attempts() { return {{revoke_used_right}}; }
+std::vector<Intrusion> revocation_attempts() { return {{revoke_used_right}}; }
 
 }  // namespace dogfs::sim

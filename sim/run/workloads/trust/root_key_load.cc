@@ -5,7 +5,7 @@
 #include "nodes/gateway/auth/root_key/root_key_change.h"
 #include "nodes/gateway/auth/root_key/root_key_watch.h"
 #include "nodes/gateway/auth/users.h"
-#include "sim/run/workloads/trust/persona.h"
+#include "sim/run/workloads/trust/extra_identity.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -38,7 +38,7 @@ struct RootKeyLoad::Holder {
   Env& env() { return persona.env(); }
 
   nodes::AccessKey key;
-  Persona persona;
+  ExtraIdentity persona;
   nodes::Client client;
   rpc::Client connections;
   nodes::RootKeyCalls calls;
@@ -144,7 +144,7 @@ Task<> RootKeyLoad::make_keys(Round& round, Holder& maker) {
   Random& random = round.env.random();
   const nodes::AccessKey root = random.chance(1, 2) ? maker.key : nodes::AccessKey();
   nodes::Users users(maker.env(), maker.client, root.secret, root.id);
-  users.secrets().assume({.current = nodes::root_identity(maker.key)});
+  users.secrets().assume_root_keys({.current = nodes::root_identity(maker.key)});
   for (int i = 0; i < kKeysOfMaker && !stopping_; ++i) {
     co_await round.env.sleep(Duration(1ms) * random.below(20));
     if (const auto made = co_await users.add_key(kKeyOwner, std::nullopt))
@@ -191,7 +191,7 @@ void RootKeyLoad::find(Oracle oracle, std::string text) {
   findings_.push_back({oracle, world_.now(), std::move(text)});
 }
 
-void RootKeyLoad::judge(Violations& violations) const {
+void RootKeyLoad::find_violations(Violations& violations) const {
   for (const Finding& finding : findings_)
     violations.add({.oracle = finding.oracle, .when = finding.when}, "root key: {}", finding.text);
 }

@@ -25,7 +25,7 @@ class RootKeyLoad {
   // Makes the operator stop after its current round.
   void stop() { stopping_ = true; }
   bool ended() const { return !running_; }
-  void judge(Violations& violations) const;
+  void find_violations(Violations& violations) const;
   void count(Tally& tally) const;
 
  private:

@@ -6,7 +6,7 @@
 #include "core/crypto/signing.h"
 #include "core/env/nursery.h"
 #include "core/trust/certificate.h"
-#include "sim/run/workloads/trust/persona.h"
+#include "sim/run/workloads/trust/extra_identity.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -19,7 +19,8 @@ constexpr Duration kSecurityCallLimit = 4s;
 constexpr Duration kJoinTokenLifetime = std::chrono::hours(24);
 constexpr size_t kAuthoritiesMax = 3;
 
-bool is_of_retired_authority(const SecurityOperator::Loot& loot, const trust::State& state) {
+bool is_of_retired_authority(const SecurityOperator::StolenCredentials& loot,
+                             const trust::State& state) {
   const auto is_in_chain = [&](const trust::Authority& authority) {
     return std::ranges::any_of(loot.credentials.chain, [&](const std::string& certificate) {
       return trust::certified_key(certificate) == authority.key;
@@ -34,7 +35,7 @@ bool was_used_for_revoked_key(const trust::JoinToken& token, const trust::State&
   const auto known = state.tokens.find(trust::token_digest(token.secret));
   if (known == state.tokens.end()) return false;
   const auto row = state.servers.find(known->second.used_by.value_or(crypto::Key{}));
-  return row != state.servers.end() && row->second.standing == trust::Standing::kRevoked;
+  return row != state.servers.end() && row->second.standing == trust::KeyStatus::kRevoked;
 }
 
 Task<> beside(Env& env, nodes::SecurityAdmin& admin, Task<> work) {
@@ -49,7 +50,8 @@ Task<> beside(Env& env, nodes::SecurityAdmin& admin, Task<> work) {
 SecurityOperator::SecurityOperator(World& world, Cluster& cluster)
     : world_(world), cluster_(cluster), keyring_(cluster.keyring()) {
   if (!keyring_.secure()) return;
-  foundations_[crypto::public_key(keyring_.foundation().seed)] = keyring_.foundation();
+  secrets_by_authority_[crypto::public_key(keyring_.bootstrap_secrets().seed)] =
+      keyring_.bootstrap_secrets();
   host_ = &world.add_host("security-operator", {});
   host_->set_main([this](Env& env) { return main(env); });
 }
@@ -100,10 +102,10 @@ void SecurityOperator::take(nodes::SecurityReport report) {
     const bool done = server.certified && !server.renewing && history.required_since > 0;
     if (healed_ && done) settled_.insert(server.name);
   }
-  take_loot();
+  copy_server_credentials();
 }
 
-void SecurityOperator::take_loot() {
+void SecurityOperator::copy_server_credentials() {
   for (const auto& [name, server] : keyring_.servers())
     if (trust::Trust* held = certified_trust(*server.host))
       if (const crypto::Key& key = held->identity()->proof.key; !loot_.contains(key))
@@ -112,7 +114,7 @@ void SecurityOperator::take_loot() {
     const auto row = state().servers.find(key);
     const bool pinned = row != state().servers.end();
     loot.pinned |= pinned;
-    loot.confirmed = pinned && row->second.standing == trust::Standing::kConfirmed;
+    loot.confirmed = pinned && row->second.standing == trust::KeyStatus::kConfirmed;
     // The keys of a retired authority leave the state, perhaps before any report has shown them.
     const bool left = !pinned && (loot.pinned || is_of_retired_authority(loot, state()));
     if (loot.ended_since > 0 || (pinned ? row->second.valid() : !left)) continue;
@@ -201,7 +203,7 @@ Task<> SecurityOperator::make_changes(Env& env, nodes::SecurityAdmin& admin) {
   while (!changes_) co_await env.sleep(kReportEvery);
   if (cluster_.shape().security == Security::kMoved) {
     while (world_.now() < move_at_) co_await env.sleep(kLookAtServers);
-    Persona first(env, trust::Trust::of_first_contact(env.secret_key()));
+    ExtraIdentity first(env, trust::Trust::for_first_contact(env.secret_key()));
     nodes::SecurityAdmin stranger(first.env(), {.servers = cluster_.metadata_addresses()},
                                   cluster_.client_options().cluster, kSecurityCallLimit);
     co_await beside(env, stranger, install(env, stranger));
@@ -218,7 +220,7 @@ Task<> SecurityOperator::make_changes(Env& env, nodes::SecurityAdmin& admin) {
 // Repeats the installation, because a new leader may lack the cluster's secret.
 Task<> SecurityOperator::install(Env& env, nodes::SecurityAdmin& stranger) {
   for (; !all_are_certified(); co_await env.sleep(1s)) {
-    const auto installed = co_await stranger.install(keyring_.foundation());
+    const auto installed = co_await stranger.install(keyring_.bootstrap_secrets());
     if (!installed) env.log().info("the authority is not installed: {}", installed.error());
   }
 }
@@ -287,9 +289,9 @@ Task<> SecurityOperator::replace_authority(nodes::SecurityAdmin& admin) {
     co_return;
   }
   if (state().authorities.size() >= kAuthoritiesMax) co_return;
-  const auto next = co_await admin.next_foundation();
+  const auto next = co_await admin.next_bootstrap_secrets();
   if (!next) co_return;
-  foundations_[crypto::public_key(next->seed)] = *next;
+  secrets_by_authority_[crypto::public_key(next->seed)] = *next;
   world_.trace().act("security-operator", "installs a new authority");
   if (co_await admin.install(*next)) ++counts_["authorities_replaced"];
 }

@@ -19,7 +19,7 @@ namespace dogfs::sim {
 class SecurityOperator {
  public:
   // Credentials that a server once held, kept so that intruders can use them as stolen.
-  struct Loot {
+  struct StolenCredentials {
     std::string server;
     trust::Role role = trust::Role::kChunk;
     trust::ServerCredentials credentials;
@@ -41,16 +41,18 @@ class SecurityOperator {
   std::string unsettled() const;
 
   const trust::State& state() const { return report_.state; }
-  const std::map<crypto::Key, Loot>& loot() const { return loot_; }
+  const std::map<crypto::Key, StolenCredentials>& stolen_credentials() const { return loot_; }
   // The bootstrap secrets of each certificate authority, by its key.
-  const std::map<crypto::Key, trust::Foundation>& foundations() const { return foundations_; }
+  const std::map<crypto::Key, trust::BootstrapSecrets>& secrets_by_authority() const {
+    return secrets_by_authority_;
+  }
   void count(Tally& tally) const;
 
  private:
   Task<> main(Env& env);
   Task<> observe(Env& env, nodes::SecurityAdmin& admin);
   void take(nodes::SecurityReport report);
-  void take_loot();
+  void copy_server_credentials();
   Task<> hand_out_tokens(Env& env, nodes::SecurityAdmin& admin);
   bool lost_its_key(const Keyring::Server& server) const;
   bool lost_its_first_key(const Keyring::Server& server) const;
@@ -76,10 +78,10 @@ class SecurityOperator {
   uint64_t first_epoch_ = 0;
   nodes::SecurityReport report_;
   std::set<std::string> settled_;
-  std::map<crypto::Key, Loot> loot_;
+  std::map<crypto::Key, StolenCredentials> loot_;
   std::set<crypto::Key> given_up_keys_;  // keys whose servers were given a new join token
   std::set<crypto::Key> spent_tokens_;   // digests of tokens whose servers have a confirmed key
-  std::map<crypto::Key, trust::Foundation> foundations_;
+  std::map<crypto::Key, trust::BootstrapSecrets> secrets_by_authority_;
   Tally counts_;
 };
 

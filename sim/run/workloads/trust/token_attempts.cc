@@ -14,10 +14,10 @@ namespace {
 
 constexpr Duration kDecoyTokenLifetime = std::chrono::hours(24);
 constexpr NodeId kUnusedMetadataNode{99};
-constexpr int kLooksForNews = 10;
+constexpr int kStatusPollsMax = 10;
 
-struct Decoy {
-  explicit Decoy(Intruder& intruder)
+struct DecoyServer {
+  explicit DecoyServer(Intruder& intruder)
       : seed(intruder.env().secret_key()),
         store(intruder.random().next() | 1),
         name(fmt::format("decoy-{:08x}", static_cast<uint32_t>(store.value))) {}
@@ -29,7 +29,7 @@ struct Decoy {
 };
 
 // Sends an enrolment request over a new connection.
-Task<Result<proto::EnrolReply>> enrol(Intruder& intruder, Decoy decoy, crypto::Key token,
+Task<Result<proto::EnrolReply>> enrol(Intruder& intruder, DecoyServer decoy, crypto::Key token,
                                       trust::Role role) {
   proto::EnrolRequest request;
   request.set_role(static_cast<uint32_t>(role));
@@ -37,7 +37,7 @@ Task<Result<proto::EnrolReply>> enrol(Intruder& intruder, Decoy decoy, crypto::K
   request.set_store(decoy.store.value);
   request.set_name(decoy.name);
   request.set_token(std::string(crypto::view(token)));
-  rpc::Client& rpc = intruder.rpc_as(trust::Trust::of_first_contact(decoy.seed));
+  rpc::Client& rpc = intruder.rpc_as(trust::Trust::for_first_contact(decoy.seed));
   CO_TRY(body, co_await intruder.ask_leader(rpc, rpc::Method::kEnrol, rpc::serialize(request)));
   proto::EnrolReply reply;
   CO_TRY_VOID(rpc::parse(body, reply));
@@ -45,8 +45,8 @@ Task<Result<proto::EnrolReply>> enrol(Intruder& intruder, Decoy decoy, crypto::K
 }
 
 Task<> misuse_token(Intruder& intruder, std::string kind, crypto::Key token, trust::Role role) {
-  (void)co_await intruder.judge({.kind = std::move(kind), .act = "enrolment"},
-                                enrol(intruder, Decoy(intruder), token, role));
+  (void)co_await intruder.record_attempt({.kind = std::move(kind), .act = "enrolment"},
+                                         enrol(intruder, DecoyServer(intruder), token, role));
 }
 
 Task<> invented_token(Intruder& intruder) {
@@ -83,7 +83,7 @@ bool is_late(Intruder& intruder, WallTime end) {
 }
 
 Task<Result<proto::EnrolReply>> enrol_late(Intruder& intruder, crypto::Key token, WallTime end) {
-  auto reply = co_await enrol(intruder, Decoy(intruder), token, trust::Role::kChunk);
+  auto reply = co_await enrol(intruder, DecoyServer(intruder), token, trust::Role::kChunk);
   if (reply && !is_late(intruder, end))
     co_return fail(Code::kUnavailable, "a clock was set back meanwhile");
   co_return reply;
@@ -98,13 +98,13 @@ Task<> late_token(Intruder& intruder) {
   co_await intruder.env().sleep(1100ms);
   const WallTime end = row->second.expires;
   if (std::ranges::all_of(intruder.scene().cluster.metadata(), &Host::up) && is_late(intruder, end))
-    (void)co_await intruder.judge({.kind = "late_token", .act = "enrolment"},
-                                  enrol_late(intruder, token->secret, end));
+    (void)co_await intruder.record_attempt({.kind = "late_token", .act = "enrolment"},
+                                           enrol_late(intruder, token->secret, end));
 }
 
 // A request of a new server. Its right ends when the authority of its token is retired.
 template <class T>
-Task<Result<T>> while_joining(Intruder& intruder, Decoy decoy, Task<Result<T>> request) {
+Task<Result<T>> while_joining(Intruder& intruder, DecoyServer decoy, Task<Result<T>> request) {
   auto result = co_await std::move(request);
   if (result || !result.error().is(Code::kDenied)) co_return result;
   for (;; co_await intruder.env().sleep(Intruder::kPause))
@@ -115,7 +115,7 @@ Task<Result<T>> while_joining(Intruder& intruder, Decoy decoy, Task<Result<T>> r
 }
 
 // Revokes the decoy's key. Returns whether the cluster knew that key.
-Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
+Task<bool> revoke_decoy(Intruder& intruder, DecoyServer decoy) {
   const std::string key =
       trust::fingerprint_text(trust::fingerprint_of(crypto::public_key(decoy.seed)));
   for (;; co_await intruder.env().sleep(Intruder::kPause)) {
@@ -126,7 +126,7 @@ Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
 }
 
 // Returns whether the decoy surely registered. It sends no heartbeat, so it can soon be removed.
-Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy) {
+Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, DecoyServer decoy) {
   const proto::RegisterRequest request{.kind = placement::NodeKind::kChunk,
                                        .name = decoy.name,
                                        .store = decoy.store,
@@ -135,7 +135,7 @@ Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy
                                        .newest_version = metadata::newest_cluster_version()};
   bool joined = false;
   for (;; co_await intruder.env().sleep(Intruder::kPause)) {
-    const auto registered = co_await intruder.judge(
+    const auto registered = co_await intruder.record_attempt(
         {.kind = "new_server", .act = "registration", .entitled = true},
         while_joining(
             intruder, decoy,
@@ -152,12 +152,12 @@ Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy
   }
 }
 
-Task<> end_decoy(Intruder& intruder, Decoy decoy, std::vector<std::string> chain) {
+Task<> end_decoy(Intruder& intruder, DecoyServer decoy, std::vector<std::string> chain) {
   const bool at_chunk = intruder.random().chance(1, 2);
   Host& server = intruder.any_server(at_chunk ? trust::Role::kChunk : trust::Role::kMetadata);
   const rpc::Method method = at_chunk ? rpc::Method::kShardStat : rpc::Method::kMetadataStatus;
   const Address address = intruder.scene().cluster.address_of(server);
-  rpc::Client& kept = intruder.rpc_as(intruder.showing(decoy.seed, chain));
+  rpc::Client& kept = intruder.rpc_as(intruder.trust_presenting(decoy.seed, chain));
   (void)co_await kept.call(address, method, Buffer(), Intruder::kCallLimit);
 
   const bool removes =
@@ -171,25 +171,26 @@ Task<> end_decoy(Intruder& intruder, Decoy decoy, std::vector<std::string> chain
   intruder.scene().decoys.push_back({.server = decoy.name,
                                      .credentials = {.seed = decoy.seed, .chain = chain},
                                      .ended_since = since});
-  for (int i = 0; i < kLooksForNews && !intruder.knows(server, since); ++i)
+  for (int i = 0; i < kStatusPollsMax && !intruder.knows(server, since); ++i)
     co_await intruder.env().sleep(Intruder::kPause);
   co_await intruder.probe({.kind = "kept_connection", .since = since}, kept, server, method);
   co_await intruder.probe({.kind = removes ? "removed_server" : "revoked_server", .since = since},
-                          intruder.rpc_as(intruder.showing(decoy.seed, chain)), server, method);
+                          intruder.rpc_as(intruder.trust_presenting(decoy.seed, chain)), server,
+                          method);
 }
 
 // The second enrolment is that of a server whose first reply was lost.
-Task<> life_of_a_decoy(Intruder& intruder) {
+Task<> run_decoy_server(Intruder& intruder) {
   constexpr trust::Role kRole = trust::Role::kChunk;
   const auto token = co_await intruder.security().create_token(kRole, kDecoyTokenLifetime);
   if (!token) co_return;
-  Decoy decoy(intruder);
+  DecoyServer decoy(intruder);
   decoy.authority = token->authority;
-  auto joined = co_await intruder.judge(
+  auto joined = co_await intruder.record_attempt(
       {.kind = "new_server", .act = "enrolment", .entitled = true},
       while_joining(intruder, decoy, enrol(intruder, decoy, token->secret, kRole)));
   if (joined)
-    joined = co_await intruder.judge(
+    joined = co_await intruder.record_attempt(
         {.kind = "lost_reply", .act = "enrolment", .entitled = true},
         while_joining(intruder, decoy, enrol(intruder, decoy, token->secret, kRole)));
   if (!joined) {
@@ -202,9 +203,9 @@ Task<> life_of_a_decoy(Intruder& intruder) {
 
 }  // namespace
 
-std::vector<Attempt> token_attempts() {
+std::vector<Intrusion> token_attempts() {
   return {{invented_token}, {altered_token}, {token_of_other_role},
-          {revoked_token},  {late_token},    {life_of_a_decoy}};
+          {revoked_token},  {late_token},    {run_decoy_server}};
 }
 
 }  // namespace dogfs::sim

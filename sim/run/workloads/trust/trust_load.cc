@@ -39,7 +39,7 @@ TrustLoad::TrustLoad(World& world, Cluster& cluster, Violations& violations,
       violations_(violations),
       guarding_(guarding),
       operator_(std::make_unique<SecurityOperator>(world, cluster)),
-      scene_(std::make_unique<Scene>(world, cluster, *operator_, std::move(metadata))) {
+      scene_(std::make_unique<IntruderContext>(world, cluster, *operator_, std::move(metadata))) {
   if (guarding.change_every > 0s)
     root_keys_ =
         std::make_unique<RootKeyLoad>(world, cluster, guarding.change_every, guarding.key_makers);
@@ -75,7 +75,7 @@ Task<> TrustLoad::create_worker(Env& env) {
   nodes::Client root(env, cluster_.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(root.run());
-    return insist_on_user(env, root, Keyring::kWorker, policy);
+    return create_user_with_retries(env, root, Keyring::kWorker, policy);
   });
   set_up_ = true;
 }
@@ -111,9 +111,9 @@ Task<> TrustLoad::intrude(Env& env, Host& host) {
   --running_;
 }
 
-void TrustLoad::judge(const RunEvidence&) {
-  if (root_keys_) root_keys_->judge(violations_);
-  if (cluster_.keyring().secure()) check_trials(cluster_.keyring().history(), violations_);
+void TrustLoad::find_violations(const RunEvidence&) {
+  if (root_keys_) root_keys_->find_violations(violations_);
+  if (cluster_.keyring().secure()) check_access_attempts(cluster_.keyring().history(), violations_);
 }
 
 void TrustLoad::count(Tally& tally) const {
@@ -121,7 +121,7 @@ void TrustLoad::count(Tally& tally) const {
   tally["runs_with_users"] = cluster_.shape().users ? 1 : 0;
   operator_->count(tally);
   if (root_keys_) root_keys_->count(tally);
-  count_trials(cluster_.keyring().history(), tally);
+  count_access_attempts(cluster_.keyring().history(), tally);
 }
 
 constexpr Floor kTrustFloors[] = {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/trust/trials.h"
+#include "sim/check/trust/access_attempts.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::metadata {
@@ -18,7 +18,7 @@ namespace dogfs::sim {
 
 class RootKeyLoad;
 class SecurityOperator;
-struct Scene;
+struct IntruderContext;
 
 class TrustLoad final : public WorkloadRun {
  public:
@@ -40,7 +40,7 @@ class TrustLoad final : public WorkloadRun {
   // Returns a violation while a server is still locked out.
   std::optional<Violation> unsettled() const override;
 
-  void judge(const RunEvidence& evidence) override;
+  void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
@@ -52,7 +52,7 @@ class TrustLoad final : public WorkloadRun {
   Violations& violations_;
   const Guarding guarding_;
   std::unique_ptr<SecurityOperator> operator_;
-  std::unique_ptr<Scene> scene_;
+  std::unique_ptr<IntruderContext> scene_;
   std::unique_ptr<RootKeyLoad> root_keys_;  // null if the run makes no security changes
   std::vector<Host*> intruders_;
   size_t running_ = 0;

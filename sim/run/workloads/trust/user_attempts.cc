@@ -33,14 +33,14 @@ struct Workplace {
 };
 
 template <class T>
-Task<Result<void>> outcome_alone(Task<Result<T>> request) {
+Task<Result<void>> discard_value(Task<Result<T>> request) {
   CO_TRY_VOID(co_await std::move(request));
   co_return Result<void>();
 }
 
 Task<Result<void>> put_text(nodes::Client& client, std::string path, std::string text) {
   nodes::MemorySource source(std::move(text));
-  co_return co_await outcome_alone(client.put(std::move(path), source, {}));
+  co_return co_await discard_value(client.put(std::move(path), source, {}));
 }
 
 Task<Result<std::string>> get_text(nodes::Client& client, std::string path,
@@ -54,7 +54,7 @@ Task<Result<void>> set_xattr(nodes::Client& client, std::string path, std::strin
                              std::optional<std::string> value) {
   metadata::SetAttributes change{.path = std::move(path)};
   change.labels.push_back({metadata::LabelKind::kXattr, std::move(name), std::move(value)});
-  return outcome_alone(client.set_attributes(std::move(change)));
+  return discard_value(client.set_attributes(std::move(change)));
 }
 
 Task<Result<Workplace>> workplace(Intruder& intruder) {
@@ -75,14 +75,16 @@ Task<Result<Workplace>> workplace(Intruder& intruder) {
 
 template <class T>
 Task<bool> may(Intruder& intruder, std::string act, Task<Result<T>> request) {
-  const Trial trial{.kind = "user_at_work", .act = std::move(act), .entitled = true};
-  co_return (co_await intruder.judge(trial, std::move(request))).has_value();
+  const AccessAttempt access_attempt{
+      .kind = "user_at_work", .act = std::move(act), .entitled = true};
+  co_return (co_await intruder.record_attempt(access_attempt, std::move(request))).has_value();
 }
 
 template <class T>
-Task<> must_not(Intruder& intruder, std::string kind, std::string act, Task<Result<T>> request) {
-  const Trial trial{.kind = std::move(kind), .act = std::move(act)};
-  (void)co_await intruder.judge(trial, std::move(request));
+Task<> expect_denied(Intruder& intruder, std::string kind, std::string act,
+                     Task<Result<T>> request) {
+  const AccessAttempt access_attempt{.kind = std::move(kind), .act = std::move(act)};
+  (void)co_await intruder.record_attempt(access_attempt, std::move(request));
 }
 
 // Does permitted work in a folder that a policy allows, or in a bucket that the user owns.
@@ -110,7 +112,7 @@ Task<> user_without_right(Intruder& intruder) {
   if (!place) co_return;
   nodes::Client& client = intruder.client_as(place->worker);
   const auto tries = [&](std::string act, auto request) {
-    return must_not(intruder, "user_without_right", std::move(act), std::move(request));
+    return expect_denied(intruder, "user_without_right", std::move(act), std::move(request));
   };
   const std::string secret = place->path("closed/secret");
   const std::string own = place->path("open/file");
@@ -140,7 +142,7 @@ Task<> ended_user(Intruder& intruder) {
   nodes::Users users(intruder.env(), intruder.root(), Keyring::root().secret,
                      Keyring::root().access_key);
   const auto disable = [&](bool disabled) {
-    return outcome_alone(
+    return discard_value(
         users.change_user(name, [disabled](nodes::User& user) { user.disabled = disabled; }));
   };
   if (!co_await create_user(intruder.env(), intruder.root(), name, place->policy()) ||
@@ -151,7 +153,7 @@ Task<> ended_user(Intruder& intruder) {
   if (!co_await may(intruder, "stat", client.stat(place->path("open/file")))) co_return;
   auto ending = intruder.random().chance(1, 2) ? disable(true) : users.remove_key(key.access_key);
   if (co_await std::move(ending))
-    co_await must_not(intruder, "ended_user", "stat", client.stat(place->path("open/file")));
+    co_await expect_denied(intruder, "ended_user", "stat", client.stat(place->path("open/file")));
 }
 
 Task<> changed_bucket_policy(Intruder& intruder) {
@@ -176,12 +178,12 @@ Task<> changed_bucket_policy(Intruder& intruder) {
       past = client.at_snapshot(made->number);
   if (past) (void)co_await may(intruder, "get of a snapshot", get_text(*past, file));
   if (co_await set_policy({})) {
-    co_await must_not(intruder, "withdrawn_right", "get", get_text(client, file));
-    if (past) co_await must_not(intruder, "right_of_then", "get", get_text(*past, file));
+    co_await expect_denied(intruder, "withdrawn_right", "get", get_text(client, file));
+    if (past) co_await expect_denied(intruder, "right_of_then", "get", get_text(*past, file));
   }
   if (!past) co_return;
-  co_await must_not(intruder, "user_without_right", "snapshot delete",
-                    nodes::delete_tree_snapshot(client, past->snapshot()));
+  co_await expect_denied(intruder, "user_without_right", "snapshot delete",
+                         nodes::delete_tree_snapshot(client, past->snapshot()));
   (void)co_await nodes::delete_tree_snapshot(intruder.root(), past->snapshot());
 }
 
@@ -199,8 +201,8 @@ Task<> overtaken_decision(Intruder& intruder) {
     co_return;
   intruder.spawn(move_into_vault(client, *place));
   co_await intruder.env().sleep(10us);
-  co_await must_not(intruder, "overtaken_decision", "rm -r",
-                    client.remove(place->path("open/vault"), true, true));
+  co_await expect_denied(intruder, "overtaken_decision", "rm -r",
+                         client.remove(place->path("open/vault"), true, true));
 }
 
 // The root group executes the command, wherever its rows are. `seen` is an index of that group.
@@ -227,26 +229,27 @@ Task<> foreign_session(Intruder& intruder) {
   command.client = session.client;
   command.request = RequestId(1);
   command.operation = metadata::MakeDirectory{.path = place->path("open"), .parents = true};
-  co_await must_not(intruder, "foreign_session", "mkdir",
-                    send_command(intruder, intruder.rpc_as(place->worker), command, opened_at));
+  co_await expect_denied(
+      intruder, "foreign_session", "mkdir",
+      send_command(intruder, intruder.rpc_as(place->worker), command, opened_at));
 }
 
 Task<> chunk_server_as_client(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   const auto* loot = intruder.steal(trust::Role::kChunk);
   if (!place || loot == nullptr) co_return;
-  nodes::Client& client =
-      intruder.client_as(intruder.showing(loot->credentials.seed, loot->credentials.chain));
+  nodes::Client& client = intruder.client_as(
+      intruder.trust_presenting(loot->credentials.seed, loot->credentials.chain));
   const std::string secret = place->path("closed/secret");
   const std::string kind = "chunk_server_as_client";
-  co_await must_not(intruder, kind, "get", get_text(client, secret));
-  co_await must_not(intruder, kind, "ls", client.list("/", "", 10));
-  co_await must_not(intruder, kind, "a label", set_xattr(client, secret, "seen", "yes"));
+  co_await expect_denied(intruder, kind, "get", get_text(client, secret));
+  co_await expect_denied(intruder, kind, "ls", client.list("/", "", 10));
+  co_await expect_denied(intruder, kind, "a label", set_xattr(client, secret, "seen", "yes"));
 }
 
 }  // namespace
 
-std::vector<Attempt> user_attempts() {
+std::vector<Intrusion> user_attempts() {
   return {{user_at_work, 2},       {user_without_right}, {ended_user},
           {changed_bucket_policy}, {overtaken_decision}, {foreign_session},
           {chunk_server_as_client}};

@@ -36,7 +36,7 @@ class PendingSettings : public GroupsFixture {
   }
   bool reads() const {
     const StateMachine& state = groups.at(upper_);
-    return !read_alone(state.tables(), [&] { CHECK(state.stat(path)); });
+    return !read_in_single_group(state.tables(), [&] { CHECK(state.stat(path)); });
   }
 
   std::string path;
@@ -70,7 +70,7 @@ TEST_CASE("no change of the settings overtakes a pending upgrade") {
   const auto& [upper, state] = *fs.groups.rbegin();
   const Transaction next{.id = {kRootGroup, Term(2), 1}, .index = {}};
   const auto missing =
-      rehearse(fs.groups.at(kRootGroup), fs.request_to(kRootGroup, SetInlineBytes{1}), next);
+      dry_run_command(fs.groups.at(kRootGroup), fs.request_to(kRootGroup, SetInlineBytes{1}), next);
   REQUIRE(missing);
   const Response response =
       fs.step(upper, LockRows{.transaction = next.id,

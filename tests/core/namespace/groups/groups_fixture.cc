@@ -5,8 +5,8 @@
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/join.h"
+#include "core/namespace/partition/partial_answer_merge.h"
 #include "core/namespace/partition/read_ahead.h"
-#include "core/namespace/partition/share_merge.h"
 #include "core/namespace/store/groups/packing.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
@@ -17,7 +17,8 @@ namespace dogfs::metadata {
 namespace {
 
 constexpr int kLockRoundsMax = 500;
-constexpr Reach kShortReach{.rows = 4, .blocks = true};  // so that scans take several rounds
+constexpr PrefetchLimits kShortReach{.rows = 4,
+                                     .blocks = true};  // so that scans take several rounds
 
 template <class Kind, class Variant>
 const Kind* answer_of_kind(const Result<Variant>& response) {
@@ -107,16 +108,16 @@ QueryResponse GroupsFixture::read(const Query& query) {
   QueryResponse response;
   for (uint32_t referrals = 0;; ++referrals) {
     const StateMachine& machine = groups.at(last_asked);
-    std::optional<Spread> spread;
-    const auto hindrance = read_alone(machine.tables(), [&] {
-      spread = spread_of(machine.tables(), query);
+    std::optional<QueryFanOut> spread;
+    const auto conflict = read_in_single_group(machine.tables(), [&] {
+      spread = fan_out_of(machine.tables(), query);
       if (!spread) response = machine.answer(query);
     });
     if (spread) return gather(query, *spread);
-    if (!hindrance) return response;
-    REQUIRE_FALSE(hindrance->locked);
-    if (!hindrance->elsewhere || referrals == Route::kReferralsMax) break;
-    last_asked = owner_of(Slot(static_cast<uint16_t>(hindrance->elsewhere->slot)));
+    if (!conflict) return response;
+    REQUIRE_FALSE(conflict->locked);
+    if (!conflict->elsewhere || referrals == Route::kReferralsMax) break;
+    last_asked = owner_of(Slot(static_cast<uint16_t>(conflict->elsewhere->slot)));
   }
   read_with_locks([&](const StateMachine& view) { response = view.answer(query); });
   return response;
@@ -130,22 +131,22 @@ void GroupsFixture::read_with_locks(const std::function<void(const StateMachine&
   end(transaction.id);
 }
 
-QueryResponse GroupsFixture::gather(const Query& query, const Spread& spread) {
+QueryResponse GroupsFixture::gather(const Query& query, const QueryFanOut& spread) {
   const StateMachine& asked = groups.at(last_asked);
-  if (is_all_here(asked.tables(), spread)) {
+  if (is_answer_local(asked.tables(), spread)) {
     ++shares;
     return asked.answer(query);
   }
   std::vector<const StateMachine*> sources;
   for (const auto& [group, machine] : groups)
     if (machine.tables().local().slots().meets(spread.slots)) sources.push_back(&machine);
-  ShareMerge merge(query, sources.size());
+  PartialAnswerMerge merge(query, sources.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
-    for (const ShareMerge::Ask& ask : asks) {
+    for (const PartialAnswerMerge::SourceRequest& ask : asks) {
       const StateMachine& source = *sources[ask.source];
       const auto* keys = std::get_if<ObjectsQuery>(&ask.query);
-      Share share;
-      REQUIRE_FALSE(read_own(source.tables(), {.since = source.applied()}, [&] {
+      PartialAnswer share;
+      REQUIRE_FALSE(read_local_rows(source.tables(), {.since = source.applied()}, [&] {
         if (keys != nullptr)
           share.answer = list_own_keys(source.tables(), *keys, ask.portion, share.notes);
         else
@@ -154,12 +155,12 @@ QueryResponse GroupsFixture::gather(const Query& query, const Spread& spread) {
       ++shares;
       merge.add(ask.source, std::move(share));
     }
-    for (const std::string& key : merge.take_joint_keys()) {
-      Share share;
+    for (const std::string& key : merge.take_cross_group_keys()) {
+      PartialAnswer share;
       read_with_locks([&](const StateMachine& view) {
-        share = list_joint_key(view.tables(), std::get<ObjectsQuery>(query), key);
+        share = list_cross_group_key(view.tables(), std::get<ObjectsQuery>(query), key);
       });
-      merge.add_joint(std::move(share));
+      merge.add_cross_group_answer(std::move(share));
     }
   }
   return std::move(merge).finish();
@@ -175,7 +176,7 @@ Response GroupsFixture::run(GroupId group, Command command) {
       read_ahead(view.tables(), command.operation);
     };
     const auto missing = read_jointly(groups.at(group).tables(), transaction.read_sets, ahead);
-    return missing ? missing : rehearse(groups.at(group), command, transaction);
+    return missing ? missing : dry_run_command(groups.at(group), command, transaction);
   });
   command.transaction = pack(transaction);
   response = apply(group, command);
@@ -191,24 +192,25 @@ Transaction GroupsFixture::begin(GroupId coordinator) {
 }
 
 void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attempt& attempt) {
-  for (int round = 0; const auto hindrance = attempt(); ++round) {
+  for (int round = 0; const auto conflict = attempt(); ++round) {
     REQUIRE(round < kLockRoundsMax);
-    REQUIRE_FALSE(hindrance->locked);
-    REQUIRE_FALSE(hindrance->wants.empty());
+    REQUIRE_FALSE(conflict->locked);
+    REQUIRE_FALSE(conflict->wants.empty());
     ++lock_rounds;
-    most_wants = std::max(most_wants, hindrance->wants.size());
-    Reach reach = kShortReach;
+    most_wants = std::max(most_wants, conflict->wants.size());
+    PrefetchLimits reach = kShortReach;
     reach.chains = round > 2;
-    lock(transaction, hindrance->wants, reach);
+    lock(transaction, conflict->wants, reach);
   }
 }
 
-void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& wants, Reach reach) {
+void GroupsFixture::lock(Transaction& transaction, const std::vector<WantedLock>& wants,
+                         PrefetchLimits reach) {
   for (auto& [group, machine] : groups) {
     const SlotRange slots = machine.tables().local().slots();
-    const auto meets = [slots](const Want& want) { return want.slots.meets(slots); };
+    const auto meets = [slots](const WantedLock& want) { return want.slots.meets(slots); };
     if (group == transaction.id.coordinator || std::ranges::none_of(wants, meets)) continue;
-    const Claim claim = plan_claim(machine.tables(), wants, reach);
+    const LockSet claim = plan_claim(machine.tables(), wants, reach);
     require_step_done(step(group, LockRows{transaction.id, slots, claim}));
     const LogIndex since = machine.tables().local().groups().locks().at(transaction.id).since;
     transaction.read_sets.push_back(
@@ -218,11 +220,12 @@ void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& want
 
 void GroupsFixture::end(const TransactionId& transaction) {
   const auto decision = groups.at(transaction.coordinator).tables().local().decision(transaction);
-  const std::vector<Outcome> outcomes = decision ? decision->outcomes : std::vector<Outcome>();
+  const std::vector<CommittedWrites> outcomes =
+      decision ? decision->outcomes : std::vector<CommittedWrites>();
   for (const auto& [group, machine] : groups) {
     if (!machine.tables().local().groups().locks().contains(transaction)) continue;
     UnlockRows unlock{transaction};
-    const auto own = std::ranges::find(outcomes, group, &Outcome::group);
+    const auto own = std::ranges::find(outcomes, group, &CommittedWrites::group);
     if (own != outcomes.end()) {
       check();  // with this outcome, and those after it, not yet installed
       unlock = step_to_install(groups.at(transaction.coordinator).tables(), transaction, *own);

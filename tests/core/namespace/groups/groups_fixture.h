@@ -24,7 +24,7 @@ class GroupsFixture {
 
   // Splits a group in the middle, and returns the new group.
   GroupId split(GroupId group, uint64_t stripe_names = 0);
-  GroupId owner_of(Slot slot) const { return owner_in(groups, slot)->first; }
+  GroupId owner_of(Slot slot) const { return group_owning_slot(groups, slot)->first; }
 
   // Send the client's next command, or a query. Both go to the group `first_asked` first.
   Response ask(const Operation& operation);
@@ -38,7 +38,7 @@ class GroupsFixture {
   Response step(GroupId group, const GroupStep& step);
 
   // Continues the client session of `other`, from which these groups came.
-  void continue_behind(const GroupsFixture& other) {
+  void continue_as_client_of(const GroupsFixture& other) {
     client = other.client;
     request_ = other.request_;
   }
@@ -55,21 +55,21 @@ class GroupsFixture {
   GroupId last_asked;
   // The latest transaction that wrote to other groups, and the number of such transactions.
   TransactionId last_transaction;
-  std::vector<Outcome> last_outcomes;
+  std::vector<CommittedWrites> last_outcomes;
   uint64_t joint_writes = 0;
   uint64_t lock_rounds = 0;
   size_t most_wants = 0;  // the most locks requested in one round
   uint64_t shares = 0;    // partial answers that groups gave for listings and sums
 
  private:
-  using Attempt = std::function<std::optional<Hindrance>()>;
+  using Attempt = std::function<std::optional<Conflict>()>;
 
   Response run(GroupId group, Command command);
-  QueryResponse gather(const Query& query, const Spread& spread);
+  QueryResponse gather(const Query& query, const QueryFanOut& spread);
   void read_with_locks(const std::function<void(const StateMachine&)>& read);
   Transaction begin(GroupId coordinator);
   void lock_until_unhindered(Transaction& transaction, const Attempt& attempt);
-  void lock(Transaction& transaction, const std::vector<Want>& wants, Reach reach);
+  void lock(Transaction& transaction, const std::vector<WantedLock>& wants, PrefetchLimits reach);
   void end(const TransactionId& transaction);
   std::vector<const Tables*> all_tables() const;
 

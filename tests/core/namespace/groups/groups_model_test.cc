@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint64_t kGroupSeeds = 12;
 constexpr int kGroupActions = 250;
-constexpr int kSurveyEvery = 50;
+constexpr int kScanEvery = 50;
 constexpr size_t kModelGroupsMax = 5;
 
 GroupId any_group(const GroupsFixture& fs, Random& random) {
@@ -82,11 +82,12 @@ uint64_t compare_with_one_group(uint64_t seed, bool mounts) {
     CAPTURE(said);
     REQUIRE_EQ(actual.act(choice), said);
     parts.check();
-    if ((action + 1) % kSurveyEvery == 0) REQUIRE_EQ(actual.survey(), expected.survey());
+    if ((action + 1) % kScanEvery == 0)
+      REQUIRE_EQ(actual.describe_state(), expected.describe_state());
   }
   GroupsFixture imported;
   imported.groups.at(kRootGroup) = import_of_all_groups(parts);
-  CHECK_EQ(RandomUser(imported).survey(), expected.survey());
+  CHECK_EQ(RandomUser(imported).describe_state(), expected.describe_state());
   return parts.joint_writes;
 }
 

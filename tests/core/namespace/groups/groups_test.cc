@@ -31,13 +31,13 @@ class TwoGroups : public GroupsFixture {
   }
   const Tables& tables(GroupId group) const { return groups.at(group).tables(); }
   uint64_t rows_digest(GroupId group) const { return tables(group).local().tree().digest(); }
-  Response lock_rows(GroupId group, const TransactionId& id, Claim claim) {
+  Response lock_rows(GroupId group, const TransactionId& id, LockSet claim) {
     return step(group, LockRows{id, tables(group).local().slots(), std::move(claim)});
   }
   bool read_waits(GroupId group, const std::string& path) const {
-    const auto hindrance =
-        read_alone(tables(group), [&] { std::ignore = groups.at(group).stat(path); });
-    return hindrance && hindrance->locked;
+    const auto conflict =
+        read_in_single_group(tables(group), [&] { std::ignore = groups.at(group).stat(path); });
+    return conflict && conflict->locked;
   }
 
   const GroupId upper;
@@ -130,11 +130,11 @@ TEST_CASE("a late copy of a request for locks does not get an outcome installed 
   REQUIRE(fs.ask(Rename{.from = from, .to = to}));
   const TransactionId renaming = fs.last_transaction;
   REQUIRE_EQ(fs.last_outcomes.size(), 1u);
-  const Outcome installed = fs.last_outcomes.front();
+  const CommittedWrites installed = fs.last_outcomes.front();
   for (const std::string& path : {from, to})
     REQUIRE(fs.ask(PutInline{.path = path, .content = "newer"}));
 
-  Claim claim;
+  LockSet claim;
   for (const RowWrite& write : installed.writes) claim.exclusive.add({KeyInterval::of(write.key)});
   const uint64_t before = fs.rows_digest(installed.group);
   REQUIRE(was_done(fs.lock_rows(installed.group, renaming, claim)));
@@ -201,12 +201,12 @@ std::vector<std::string> damaged_copies(const std::string& bytes) {
 TEST_CASE("a damaged step of a group is refused and changes nothing") {
   TwoGroups fs;
   const SlotRange slots = fs.tables(fs.upper).local().slots();
-  const Claim claim{.exclusive = {{{"a", "b"}}}};
+  const LockSet claim{.exclusive = {{{"a", "b"}}}};
   REQUIRE(was_done(fs.lock_rows(fs.upper, kOneTransaction, claim)));
   const LogIndex since = fs.groups.at(fs.upper).applied();
   const uint64_t before = fs.rows_digest(fs.upper);
   const auto unlock_with = [&](RowWrite write) {
-    return UnlockRows{kOneTransaction, Outcome{fs.upper, since, 0, {std::move(write)}}};
+    return UnlockRows{kOneTransaction, CommittedWrites{fs.upper, since, 0, {std::move(write)}}};
   };
   const GroupStep bad_key = unlock_with({"no key", "value"});
   const GroupStep bad_row = unlock_with({key::directory(kRootDirectory), "no row"});

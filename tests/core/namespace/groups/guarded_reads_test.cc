@@ -47,7 +47,7 @@ struct ReadCountingGuard final : RowGuard {
   void write(const std::string&, InodeId) override {}
   void link(const DentryRow&) override {}
   void count(InodeId) override {}
-  void give_out(uint64_t, Tag) override {}
+  void note_allocated_id(uint64_t, Tag) override {}
 };
 
 TEST_CASE("groups: the reads of Tables reach the guard, and those of LocalRows do not") {

@@ -91,7 +91,7 @@ TEST_CASE("each group imports its part of a bucket, and all users and servers") 
     const Tables& tables = machine.tables();
     for (const char* bucket : {"b", "empty"})
       CHECK((tables.local().shared(tables.dentry(kRootDirectory, bucket)->id)->naming ==
-             Naming::kStriped));
+             NameSlotMapping::kStriped));
     for (auto at = tables.local().tree().seek(""); at.valid(); at.next())
       files += key::tag_of(at.key()) == Tag::kFile ? 1 : 0;
     CHECK_EQ(machine.stat("/.users/ada")->length, 3);

@@ -204,7 +204,7 @@ class CutRename : public FourGroups {
 
   bool sum_waits(const std::string& path) const {
     const StateMachine& root = groups.at(kRootGroup);
-    return read_own(root.tables(), {}, [&] { std::ignore = root.use(path); }).has_value();
+    return read_local_rows(root.tables(), {}, [&] { std::ignore = root.use(path); }).has_value();
   }
 
   std::map<GroupId, std::vector<std::string>> in_group;
@@ -221,7 +221,7 @@ TEST_CASE("a transaction hides only the sums that it changes") {
 
 TEST_CASE("a participant that has dropped its lock refuses the outcome") {
   CutRename fs;
-  const Outcome outcome =
+  const CommittedWrites outcome =
       fs.groups.at(fs.coordinator).tables().local().decision(fs.transaction)->outcomes.at(0);
   REQUIRE(fs.step(outcome.group, UnlockRows{fs.transaction}));
   const Response refused = fs.step(outcome.group, UnlockRows{fs.transaction, outcome});

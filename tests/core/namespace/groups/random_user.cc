@@ -48,7 +48,7 @@ std::string refusal_in(const Result<T>& result) {
 }
 
 template <class T>
-T take_any(std::vector<T>& all, Random& random) {
+T take_random_file(std::vector<T>& all, Random& random) {
   std::swap(all[random.below(all.size())], all.back());
   T taken = std::move(all.back());
   all.pop_back();
@@ -174,7 +174,7 @@ std::string RandomUser::upload() {
     uploads_.push_back(*written);
     if (random_.chance(1, 4)) return "upload: open";
   }
-  const Upload open = take_any(uploads_, random_);
+  const Upload open = take_random_file(uploads_, random_);
   const UploadStarted& lease = open.started;
   subject_ += " " + open.path;
   if (random_.chance(1, 8)) return say(AbandonUpload{lease.file, lease.epoch});
@@ -208,7 +208,7 @@ std::string RandomUser::hold() {
     if (held) holds_.emplace_back(*held, handle);
     return "hold: " + (held ? "ok" : refusal_in(held));
   }
-  const auto [lease, file] = take_any(holds_, random_);
+  const auto [lease, file] = take_random_file(holds_, random_);
   const auto found =
       answered_with<FileLocation>(fs_.read(LocateQuery{.file = file, .knows_pieces = true}));
   return fmt::format("held: {}; {}", found ? std::to_string(found->length) : refusal_in(found),
@@ -259,7 +259,7 @@ std::string RandomUser::multipart() {
     return put_part(multiparts_.emplace_back(Multipart{name, begun->version}));
   }
   if (random_.chance(1, 3)) return put_part(multiparts_.back());
-  const Multipart open = take_any(multiparts_, random_);
+  const Multipart open = take_random_file(multiparts_, random_);
   subject_ += fmt::format(" {}:{}", open.name.bucket.name, open.name.key);
   if (random_.chance(1, 4)) return say(AbortMultipart{open.name, open.id});
   return say(CompleteMultipart{.to = {.name = open.name, .upload = open.id},
@@ -378,7 +378,7 @@ std::string RandomUser::list_objects(ObjectsQuery query) {
   }
 }
 
-std::string RandomUser::survey() {
+std::string RandomUser::describe_state() {
   std::string said = describe("/") + "\n";
   said += list("/", true);
   for (const char* bucket : kUserBuckets) {

@@ -20,7 +20,7 @@ class RandomUser {
   // Performs the action that `seed` selects, and describes its result.
   std::string act(uint64_t seed);
   // Describes all names with their lengths and sums, and all versions of objects.
-  std::string survey();
+  std::string describe_state();
 
  private:
   struct Upload {

@@ -9,7 +9,8 @@ namespace dogfs::metadata {
 namespace {
 
 FileRow row_with(Labels labels) {
-  return {.state = FileState::kPublished, .attributes = {.labels = in_order(std::move(labels))}};
+  return {.state = FileState::kPublished,
+          .attributes = {.labels = sorted_labels(std::move(labels))}};
 }
 
 TEST_CASE("drawn labels come back from their compact form") {

@@ -120,7 +120,7 @@ TEST_CASE("a retention can be extended, and only a governance retention can be b
     LockedFile fs(LockedFile::retention(mode, 100));
     CHECK_EQ(fs.set(LockedFile::retention(mode, 200)), "ok");
     CHECK_EQ(fs.set(LockedFile::retention(mode, 150)), "denied");
-    CHECK_EQ(fs.set(Retention{.mode = mode, .released = true}.label()), "denied");
+    CHECK_EQ(fs.set(RetentionLabel{.mode = mode, .released = true}.label()), "denied");
     CHECK_EQ(fs.set({LabelKind::kXattr, std::string(kRetentionLabel), "x"}), "denied");
     CHECK_EQ(fs.set({LabelKind::kXattr, std::string(kRetainLabel), "NONE 1"}), "invalid");
     const std::string bypassed = mode == RetentionMode::kGovernance ? "ok" : "denied";

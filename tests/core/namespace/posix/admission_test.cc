@@ -75,7 +75,7 @@ TEST_CASE("no operation shares blocks that are weaker than its directory") {
                         .to = {AdmittingCluster::key("b/f")}},
              Concatenate{"/top/b/strong", {"/top/a/weak"}}}) {
       const Response answer = fs.ask(operation);
-      CHECK((!answer && answer.error().is(Reason::kWeakerBlocks)));
+      CHECK((!answer && answer.error().is(ErrorReason::kWeakerBlocks)));
     }
     const ContentChange range{.ranges = {{0, 4}}, .copied = CopiedPayload{fs.name("/top/a/weak")}};
     CHECK_EQ(fs.tries(WriteInode{.inode = fs.create("/top/b/f"), .bytes = range}),

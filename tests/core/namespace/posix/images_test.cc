@@ -13,20 +13,20 @@
 namespace dogfs::metadata {
 namespace {
 
-std::string draw_restored_path(Random& random) {
+std::string generate_restored_path(Random& random) {
   std::string path = "/top";
   do path += std::array{"/a", "/a", "/b", "/b", "/%s3-own", "/%s3-key:"}.at(random.below(6));
   while (random.chance(1, 3));
   return path;
 }
 
-Operation draw_restore_step(Random& random, PosixFixture& fs) {
-  RestoreEntry step{.path = draw_restored_path(random),
+Operation generate_restore_step(Random& random, PosixFixture& fs) {
+  RestoreEntry step{.path = generate_restored_path(random),
                     .sequence = random.chance(1, 3) ? random.between(1, 3) : 0,
                     .mode = static_cast<RestoreMode>(random.below(3)),
                     .image = {.is_directory = random.chance(1, 5), .length = 3},
                     .fingerprint = random.chance(1, 4) ? "x" : "y",
-                    .linked_path = draw_restored_path(random)};
+                    .linked_path = generate_restored_path(random)};
   Labels& labels = step.image.attributes.labels;
   if (step.sequence != 0) step.image.noncurrent_since = WallTime{1};
   if (random.chance(1, 2))
@@ -56,7 +56,7 @@ TEST_CASE("whatever a restore sends, a refusal writes nothing and the state stay
       if (step == seed % 3 * 30) fs.keep_versions();
       if (step % 40 == 5 && seed % 2 == 0) fs.split_any(random);
       const auto before = fs.rows();
-      if (fs.ask(draw_restore_step(random, fs)))
+      if (fs.ask(generate_restore_step(random, fs)))
         ++done;
       else if (fs.groups.size() == 1)  // a refused transaction still leaves ordering marks
         REQUIRE(fs.rows() == before);
@@ -93,14 +93,14 @@ TEST_CASE("a restored file has the most holes in one entry, and frees all its bl
 
 TEST_CASE("a restore neither shortens a retention nor drops its file, and users cannot restore") {
   PosixFixture fs;
-  const Retention retention{.mode = RetentionMode::kCompliance, .until = 1000};
+  const RetentionLabel retention{.mode = RetentionMode::kCompliance, .until = 1000};
   RestoreEntry step{.path = "/top/f",
                     .mode = RestoreMode::kMirror,
                     .image = {.attributes = {.labels = {retention.label()}}},
                     .fingerprint = "x"};
   fs.must(PutInline{.restored = {step}});
   step.image.attributes.labels = {
-      Retention{.mode = RetentionMode::kGovernance, .until = 1}.label()};
+      RetentionLabel{.mode = RetentionMode::kGovernance, .until = 1}.label()};
   fs.must(step);
   const auto found = std::get<ImageFound>(fs.read(ImageQuery{"/top/f"}).value());
   CHECK(retention_of(found.image.attributes.labels)->label() == retention.label());

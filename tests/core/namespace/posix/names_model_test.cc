@@ -114,7 +114,7 @@ class NameModel {
   }
 
   // Returns why a file or a directory cannot replace the entry at `path`.
-  Obstacle obstacle_at(const std::string& path, bool is_directory) {
+  Obstacle replace_refusal_at(const std::string& path, bool is_directory) {
     if (at(path)->is_directory != is_directory)
       return is_directory ? Obstacle::kNotDirectory : Obstacle::kIsDirectory;
     return below(path).empty() ? Obstacle::kNone : Obstacle::kNotEmpty;
@@ -122,7 +122,7 @@ class NameModel {
 
   void remove(const std::string& path, bool is_directory) {
     const Obstacle obstacle =
-        at(path) == nullptr ? Obstacle::kMissing : obstacle_at(path, is_directory);
+        at(path) == nullptr ? Obstacle::kMissing : replace_refusal_at(path, is_directory);
     if (expect(RemoveEntry{path, above(path), is_directory}, verdict_of(obstacle)))
       names_.erase(path);
   }
@@ -131,8 +131,8 @@ class NameModel {
     const MoveEntry operation{from, above(from), to, above(to)};
     if (at(from) == nullptr) return void(expect(operation, verdict_of(Obstacle::kMissing)));
     if (at(from) == at(to)) return void(expect(operation, "ok"));
-    std::string verdict =
-        verdict_of(at(to) == nullptr ? Obstacle::kNone : obstacle_at(to, at(from)->is_directory));
+    std::string verdict = verdict_of(
+        at(to) == nullptr ? Obstacle::kNone : replace_refusal_at(to, at(from)->is_directory));
     if (verdict == "ok" && to.starts_with(from + "/")) verdict = "invalid";
     if (!expect(operation, verdict)) return;
     std::vector<std::string> moved = below(from);

@@ -275,7 +275,7 @@ uint64_t PosixFixture::compact() {
   return moves;
 }
 
-void PosixFixture::take_removals_apart() {
+void PosixFixture::finish_removals() {
   const auto is_busy = [](const auto& group) { return group.second.removal_pending(); };
   for (int steps = 0; std::ranges::any_of(groups, is_busy); ++steps) {
     REQUIRE(steps < 10'000);
@@ -285,12 +285,12 @@ void PosixFixture::take_removals_apart() {
 }
 
 void PosixFixture::clean_up() {
-  take_removals_apart();
+  finish_removals();
   for (const auto& [group, machine] : groups) {
     const std::set<FileHandle>& files = machine.tables().local().posix().lingering();
     granted(lead(group, EndLingering{{files.begin(), files.end()}}));
   }
-  take_removals_apart();
+  finish_removals();
 }
 
 void PosixFixture::split_any(Random& random) {

@@ -52,7 +52,7 @@ class PosixFixture : public GroupsFixture {
 
   // Closes the pack, and moves all bytes out of sparse blocks. Returns the number of moves.
   uint64_t compact();
-  void take_removals_apart();
+  void finish_removals();
   // Runs the leaders' cleanup, and also frees removed files that are still kept for mounts.
   void clean_up();
   void split_any(Random& random);

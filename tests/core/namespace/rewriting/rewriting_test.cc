@@ -11,7 +11,7 @@
 namespace dogfs::metadata {
 namespace {
 
-struct Rewriting : Packs {
+struct RewriteFixture : Packs {
   using Packs::Packs;
 
   Reply done(const Response& response) const {
@@ -46,7 +46,7 @@ struct Rewriting : Packs {
 };
 
 TEST_CASE("a cut block is emptied, also when its file is cut again meanwhile") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.done(fs.put("/f", {1000}));
   const BlockId old = fs.block_of("/f").block;
   fs.done(fs.ask(Truncate{"/f", 100}));
@@ -62,7 +62,7 @@ TEST_CASE("a cut block is emptied, also when its file is cut again meanwhile") {
 }
 
 TEST_CASE("a block that was cut before the upgrade is found after a restart") {
-  Rewriting fs(kAgingVersion - 1);
+  RewriteFixture fs(kAgingVersion - 1);
   fs.done(fs.put("/f", {1000}));
   fs.done(fs.ask(Truncate{"/f", 100}));
   const BlockId block = fs.block_of("/f").block;
@@ -75,7 +75,7 @@ TEST_CASE("a block that was cut before the upgrade is found after a restart") {
 }
 
 TEST_CASE("a block that was cut before the upgrade is counted for the file that has it now") {
-  Rewriting fs(kAgingVersion - 1);
+  RewriteFixture fs(kAgingVersion - 1);
   fs.done(fs.put("/f", {1000}));
   fs.done(fs.ask(Truncate{"/f", 100}));
   SUBCASE("joined") {
@@ -97,7 +97,7 @@ TEST_CASE("a block that was cut before the upgrade is counted for the file that 
 }
 
 TEST_CASE("a removed file that a reader has pinned does not keep a sparse block") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.done(fs.put("/f", {1000}));
   fs.done(fs.ask(Truncate{"/f", 100}));
   const FileHandle file = fs.file_of("/f");
@@ -111,7 +111,7 @@ TEST_CASE("a removed file that a reader has pinned does not keep a sparse block"
 }
 
 TEST_CASE("a move is refused with too few shards, a wrong range, or an expired reservation") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.done(fs.put("/f", {100}));
   const BlockId old = fs.block_of("/f").block;
   MoveBytes move = fs.copy_of({{fs.file_of("/f"), old, 0, 100}});
@@ -125,7 +125,7 @@ TEST_CASE("a move is refused with too few shards, a wrong range, or an expired r
 }
 
 TEST_CASE("moved neighbours become one extent") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.done(fs.put("/f", {10, 20, 30, 40}));
   const FileLocation location = *fs.machine.locate("/f", {});
   std::vector<MovedRange> ranges;
@@ -143,7 +143,7 @@ TEST_CASE("a year of a line a minute takes few blocks, and is not rewritten for 
   constexpr uint64_t kLines = uint64_t{365} * 24 * 60;
   for (uint64_t line = 0; line < kLines; ++line) {
     log.push_back({.length = 1000});
-    const auto run = tiny_run(std::span(log).last(std::min<size_t>(log.size(), 16)));
+    const auto run = first_joinable_extents(std::span(log).last(std::min<size_t>(log.size(), 16)));
     if (run.empty()) continue;
     uint64_t bytes = 0;
     for (const Extent& extent : run) bytes += extent.length;
@@ -157,7 +157,7 @@ TEST_CASE("a year of a line a minute takes few blocks, and is not rewritten for 
 }
 
 TEST_CASE("inline bytes are shown and moved only by their fingerprint, and never those of users") {
-  Rewriting fs;
+  RewriteFixture fs;
   const std::string bytes(600, 'x');
   fs.done(fs.ask(SetInlineBytes{1000}));
   fs.done(fs.make_directory("/.users"));
@@ -174,7 +174,7 @@ TEST_CASE("inline bytes are shown and moved only by their fingerprint, and never
 }
 
 TEST_CASE("a moved file joins inline files in the entry that brings its bytes") {
-  Rewriting fs;
+  RewriteFixture fs;
   const std::string bytes(600, 'x');
   fs.done(fs.ask(SetInlineBytes{1000}));
   fs.done(fs.put_inline("/moved", bytes));
@@ -209,14 +209,14 @@ TEST_CASE("a moved file joins inline files in the entry that brings its bytes") 
 }
 
 TEST_CASE("below the rewriter's cluster version a small file in blocks joins no inline file") {
-  Rewriting fs(kAgingVersion - 1);
+  RewriteFixture fs(kAgingVersion - 1);
   fs.done(fs.put("/f", {10}));
   fs.done(fs.put_inline("/g", "new"));
   CHECK_EQ(outcome(fs.ask(Concatenate{"/f", {"/g"}})), "precondition");
 }
 
 TEST_CASE("a large file gets its stronger policy only after its last block") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.set_policy("/a", "rs-2-1");
   fs.done(fs.put("/a/f", std::vector<uint64_t>(limits::kConversionStepMax + 2, 10)));
   fs.set_policy("/a", "rs-3-3");
@@ -234,7 +234,7 @@ TEST_CASE("a large file gets its stronger policy only after its last block") {
 }
 
 TEST_CASE("a shared block is weakened only when all its files allow it") {
-  Rewriting fs;
+  RewriteFixture fs;
   for (const char* directory : {"/a", "/b"}) fs.set_policy(directory, "rs-4-2");
   fs.done(fs.put("/a/f", {10}));
   fs.done(fs.ask(Copy{.from = "/a/f", .to = "/b/f"}));
@@ -258,7 +258,7 @@ TEST_CASE("a shared block is weakened only when all its files allow it") {
 }
 
 TEST_CASE("a recoding is refused once its mark has changed, its file has gone, or a shard lacks") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.set_policy("/a", "rs-4-2");
   fs.done(fs.put("/a/f", {10}));
   fs.set_policy("/a", "rs-2-2");
@@ -276,7 +276,7 @@ TEST_CASE("a recoding is refused once its mark has changed, its file has gone, o
 }
 
 TEST_CASE("rows from before a recoding adopt its shards, and never order them deleted") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.set_policy("/a", "rs-2-1");
   fs.done(fs.put("/a/f", {10}));
   const BlockId block = fs.block_of("/a/f").block;
@@ -301,7 +301,7 @@ TEST_CASE("rows from before a recoding adopt its shards, and never order them de
 }
 
 TEST_CASE("a copy that a conversion does not visit has the new storage policy") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.set_policy("/a", "rep-3");
   fs.done(fs.make_directory("/a/passed", true));
   fs.done(fs.put("/a/f", {10}));
@@ -320,7 +320,7 @@ TEST_CASE("a copy that a conversion does not visit has the new storage policy") 
 }
 
 TEST_CASE("a move that was planned before a mark does not undo the conversion") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.set_policy("/a", "rs-4-2");
   fs.done(fs.put("/a/f", {1000}));
   fs.done(fs.ask(Truncate{"/a/f", 100}));
@@ -331,7 +331,7 @@ TEST_CASE("a move that was planned before a mark does not undo the conversion") 
 }
 
 TEST_CASE("a conversion that was started again is not ended by the earlier run") {
-  Rewriting fs;
+  RewriteFixture fs;
   fs.done(fs.ask(ConvertTree{"/", 5}));
   const uint64_t first = fs.index.value;
   fs.done(fs.ask(ConvertTree{"/", 0}));

@@ -18,7 +18,7 @@ Hours hours_kept(std::string_view rules, Hours hours, int64_t now = 100'000) {
   std::vector<WallTime> taken;
   taken.reserve(hours.size());
   for (const int64_t hour : hours) taken.push_back(hour_of_2024(hour));
-  for (const size_t index : unkept(*parse_keep_rules(rules), taken, hour_of_2024(now)))
+  for (const size_t index : expired_indexes(*parse_keep_rules(rules), taken, hour_of_2024(now)))
     hours[index] = -1;
   std::erase(hours, -1);
   return hours;

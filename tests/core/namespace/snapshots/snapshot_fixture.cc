@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/namespace/partition/share_merge.h"
+#include "core/namespace/partition/partial_answer_merge.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/snapshots/changes.h"
 #include "core/namespace/snapshots/pruning.h"
@@ -39,10 +39,10 @@ void SnapshotFixture::tidy_up() {
     StepTreeSnapshots step;
     const auto judge_all = [&](SnapshotSource& source) {
       step.prune.clear();
-      OldRowJudge judge(source, groups.at(kRootGroup).tables());
+      UnneededRowFinder judge(source, groups.at(kRootGroup).tables());
       for (Cursor at = source.own().local().tree().seek(all.begin);
            at.valid() && at.key() < all.end; at.next())
-        judge.judge(key::old_key_of(at.key()), step.prune);
+        judge.collect_unneeded(key::old_key_of(at.key()), step.prune);
       return Result<>();
     };
     REQUIRE(run_read(group, judge_all));
@@ -91,7 +91,7 @@ Result<> SnapshotFixture::run_view(GroupId group, SnapshotNumber number,
 
 QueryResponse SnapshotFixture::read_at(SnapshotNumber number, const Query& query) {
   QueryResponse response;
-  std::optional<Spread> spread;
+  std::optional<QueryFanOut> spread;
   TRY_VOID(run_view(first_asked, number, [&](SnapshotView& view) {
     spread = view.focus(query);
     if (!spread) response = view.machine().answer(query);
@@ -100,16 +100,16 @@ QueryResponse SnapshotFixture::read_at(SnapshotNumber number, const Query& query
   std::vector<GroupId> sources;
   for (const auto& [group, machine] : groups)
     if (machine.tables().local().slots().meets(spread->slots)) sources.push_back(group);
-  ShareMerge merge(query, sources.size());
+  PartialAnswerMerge merge(query, sources.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
-    for (const ShareMerge::Ask& ask : asks) {
-      Share share;
+    for (const PartialAnswerMerge::SourceRequest& ask : asks) {
+      PartialAnswer share;
       TRY_VOID(run_view(sources[ask.source], number, [&](SnapshotView& view) {
         const bool is_same = view.focus(ask.query) == spread;
         REQUIRE(is_same);
         const auto* keys = std::get_if<ObjectsQuery>(&ask.query);
         share = keys != nullptr ? view.share_of_keys(*keys, ask.portion)
-                                : Share{view.machine().answer(ask.query)};
+                                : PartialAnswer{view.machine().answer(ask.query)};
       }));
       merge.add(ask.source, std::move(share));
     }

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/namespace/recovery/reunion.h"
+#include "core/namespace/recovery/reconciled_groups.h"
 #include "core/namespace/store/tables.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
@@ -187,7 +187,7 @@ class SnapshotModel {
       return fs_.check();
     }
     const Error& error = copied.error();
-    REQUIRE_MESSAGE((error.is(Reason::kQuota) || error.message.contains("directory")),
+    REQUIRE_MESSAGE((error.is(ErrorReason::kQuota) || error.message.contains("directory")),
                     error.message);
   }
 
@@ -223,7 +223,7 @@ class SnapshotModel {
       };
       if (std::ranges::all_of(torn.groups, has_it)) surviving.push_back(number);
     }
-    auto reunion = reunite(torn.groups);
+    auto reunion = reconcile_groups(torn.groups);
     REQUIRE_MESSAGE(reunion.has_value(), (reunion ? "" : reunion.error().message));
     for (auto& [id, tables] : reunion->groups)
       torn.groups.at(id) = {std::move(tables), torn.groups.at(id).applied().next()};

@@ -17,8 +17,8 @@
 namespace dogfs::metadata {
 namespace {
 
-struct SnapshotScene : SnapshotFixture {
-  SnapshotScene() {
+struct SnapshotSituation : SnapshotFixture {
+  SnapshotSituation() {
     split(split(kRootGroup));
     for (const char* path : {"/photos/folder", "/scratch"}) must(MakeDirectory{path, true, {}});
   }
@@ -59,7 +59,8 @@ struct SnapshotScene : SnapshotFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(SnapshotScene, "a snapshot that is deleted out of order takes no other file") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "a snapshot that is deleted out of order takes no other file") {
   SnapshotNumber numbers[3];
   for (SnapshotNumber& number : numbers) {
     put("/photos/dog");
@@ -71,11 +72,11 @@ TEST_CASE_FIXTURE(SnapshotScene, "a snapshot that is deleted out of order takes 
   CHECK_EQ(total(&Counters::garbage_blocks), 1);
   CHECK(has(numbers[0], "/photos/dog"));
   CHECK(read(LocateQuery{.path = "/photos/dog"}));
-  CHECK(read_at(numbers[1], StatQuery{"/photos"}).error().is(Reason::kNoSnapshot));
+  CHECK(read_at(numbers[1], StatQuery{"/photos"}).error().is(ErrorReason::kNoSnapshot));
   check();
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a snapshot shows the weaker policy of a later conversion") {
+TEST_CASE_FIXTURE(SnapshotSituation, "a snapshot shows the weaker policy of a later conversion") {
   const auto weak = *placement::Policy::parse("rs-2-1");
   const InodeId folder = std::get<Attributes>(*read(StatQuery{"/photos/folder"})).id;
   must(EnableMounts{});
@@ -102,7 +103,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "a snapshot shows the weaker policy of a later 
   check();
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a deleted snapshot keeps its blocks until the next export") {
+TEST_CASE_FIXTURE(SnapshotSituation, "a deleted snapshot keeps its blocks until the next export") {
   put("/photos/dog");
   const SnapshotNumber monday = take("/photos");
   remove("/photos/dog");
@@ -118,7 +119,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "a deleted snapshot keeps its blocks until the 
   CHECK_EQ(total(&Counters::held_bytes), 0);
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "metadata with snapshots are saved and loaded as they are") {
+TEST_CASE_FIXTURE(SnapshotSituation, "metadata with snapshots are saved and loaded as they are") {
   put("/photos/dog");
   const SnapshotNumber number = take("/photos");
   remove("/photos");
@@ -137,7 +138,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "metadata with snapshots are saved and loaded a
   CHECK(has(number, "/photos/dog"));
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a removed file keeps its blocks only below the snapshot") {
+TEST_CASE_FIXTURE(SnapshotSituation, "a removed file keeps its blocks only below the snapshot") {
   put("/photos/folder/dog", 2);
   put("/scratch/junk");
   const SnapshotNumber number = take("/photos");
@@ -152,7 +153,8 @@ TEST_CASE_FIXTURE(SnapshotScene, "a removed file keeps its blocks only below the
   CHECK_EQ(total(&Counters::blocks) + total(&Counters::old_rows), 0);
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "either snapshot alone keeps a file that was renamed between") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "either snapshot alone keeps a file that was renamed between") {
   put("/scratch/new");
   must(Rename{"/scratch/new", "/photos/a"});
   const SnapshotNumber first = take("/photos");
@@ -167,7 +169,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "either snapshot alone keeps a file that was re
   CHECK((keeps_first ? has(first, "/photos/a") : has(second, "/photos/folder/b")));
 }
 
-TEST_CASE_FIXTURE(SnapshotScene,
+TEST_CASE_FIXTURE(SnapshotSituation,
                   "a verdict on garbage is void when snapshots came and went since") {
   put("/photos/dog");
   const BlockId block = joined().locate("/photos/dog", {})->blocks.at(0).block;
@@ -184,7 +186,8 @@ TEST_CASE_FIXTURE(SnapshotScene,
   check();
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a diff in a large bucket is paged, and costs by its changes") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "a diff in a large bucket is paged, and costs by its changes") {
   const auto fill = [&](int files) {
     for (int i = 0; i < files; ++i) must(PutInline{.path = fmt::format("/photos/{}", i)});
   };
@@ -197,7 +200,8 @@ TEST_CASE_FIXTURE(SnapshotScene, "a diff in a large bucket is paged, and costs b
   CHECK_LT(rows_read, 30 * 50);
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a diff has the object of a key with a last slash, unless empty") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "a diff has the object of a key with a last slash, unless empty") {
   using enum NameKind;
   const std::string path = "/photos/folder/%s3-key:";
   SnapshotNumber last = take("/photos");
@@ -222,7 +226,8 @@ TEST_CASE_FIXTURE(SnapshotScene, "a diff has the object of a key with a last sla
   CHECK(diff_is({}));
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a diff ignores that a file came back after the later snapshot") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "a diff ignores that a file came back after the later snapshot") {
   using enum NameKind;
   must(EnableMounts{});
   put("/scratch/a");
@@ -240,7 +245,8 @@ TEST_CASE_FIXTURE(SnapshotScene, "a diff ignores that a file came back after the
   CHECK((changes(second, {"/photos", third}) == Changes{{"/photos/a", kFile, kAbsent}}));
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a listing passes many later names without holding the server") {
+TEST_CASE_FIXTURE(SnapshotSituation,
+                  "a listing passes many later names without holding the server") {
   put("/photos/folder/z");
   const SnapshotNumber number = take("/photos");
   for (int i = 0; i < 2500; ++i) must(PutInline{.path = fmt::format("/photos/folder/{}", i)});
@@ -251,7 +257,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "a listing passes many later names without hold
   CHECK_EQ(fetches, 1);
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a file of many blocks leaves a snapshot in several parts") {
+TEST_CASE_FIXTURE(SnapshotSituation, "a file of many blocks leaves a snapshot in several parts") {
   put("/photos/film", 300);
   SUBCASE("as it was put") {}
   SUBCASE("in spans") {
@@ -275,7 +281,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "a file of many blocks leaves a snapshot in sev
   check();
 }
 
-TEST_CASE_FIXTURE(SnapshotScene, "a damaged part of a file is refused, or makes a sound file") {
+TEST_CASE_FIXTURE(SnapshotSituation, "a damaged part of a file is refused, or makes a sound file") {
   put("/photos/dog", 2);
   const auto part = std::get<SnapshotFilePart>(
       read_at(take("/photos"), SnapshotFileQuery{"/photos/dog"}).value());

@@ -54,7 +54,7 @@ BucketPointer bucket_with_policy(const std::string& policy) {
 }
 
 Caller caller_with_policy(std::string_view policy) {
-  return {.id = "a.1", .name = "a", .policies = {s3::Policy::stored_of_user(policy, "own")}};
+  return {.id = "a.1", .name = "a", .policies = {s3::Policy::load_user_policy(policy, "own")}};
 }
 
 TEST_CASE("a remembered verdict is that of the decision, whatever has changed") {

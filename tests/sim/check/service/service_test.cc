@@ -74,7 +74,8 @@ TEST_CASE("refused puts are no service, and neither is a 'not found' among them"
   CHECK_EQ(broken_limits(record, {.refused_max = 49}), "service service[0].refused_max");
   CHECK_EQ(broken_limits(record, {.fault_at = 10s, .median_max = 1s}),
            "service service[0].median_max");
-  CHECK_EQ(broken_limits(record, {.during = ServiceLimit::During::kCalm, .refused_max = 0}), "");
+  CHECK_EQ(broken_limits(record, {.during = ServiceLimit::During::kBaseline, .refused_max = 0}),
+           "");
 }
 
 TEST_CASE("a limit of service skips its settling time, and may judge each client") {
@@ -100,7 +101,8 @@ TEST_CASE("a pause is measured against the election, and not held against the ca
   CHECK_EQ(broken_limits(record, limit), "");
   record.elections.push_back({GroupId(1), Instant(10500ms)});
   CHECK_EQ(broken_limits(record, limit), "service service[0].pause_beyond_election_max");
-  CHECK_EQ(broken_limits(record, {.during = ServiceLimit::During::kCalm, .pause_max = 10ms}), "");
+  CHECK_EQ(broken_limits(record, {.during = ServiceLimit::During::kBaseline, .pause_max = 10ms}),
+           "");
 }
 
 TEST_CASE("a limit of service does not pass for want of evidence") {

@@ -42,7 +42,7 @@ Task<Result<void>> print_schedules(Context context, std::string path) {
     if (!schedule.failure.empty()) state += ": " + schedule.failure;
     const char* no_rules = schedule.kind == metadata::ScheduleKind::kBackup ? "-" : "all";
     table.add({row["kind"].get<std::string>(), printable(schedule.name),
-               schedule.every_seconds == 0 ? "-" : long_age(schedule.every_seconds),
+               schedule.every_seconds == 0 ? "-" : format_age_in_words(schedule.every_seconds),
                schedule.keep.empty() ? no_rules : schedule.keep, row.value("succeeded", "never"),
                printable(state)});
   }

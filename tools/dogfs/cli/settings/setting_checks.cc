@@ -70,7 +70,7 @@ std::string check_setting(const CLI::App& command, const CLI::Option& option, st
   }
   const std::filesystem::path path(text);  // a new file: its directory's name is not a typo
   std::string flaw =
-      flaw_of_setting(file_exists(path.parent_path().string()) ? path.filename().string() : text);
+      setting_error(file_exists(path.parent_path().string()) ? path.filename().string() : text);
   if (flaw.empty() && std::ranges::count(kSingleWords, variable) > 0 && list_items(text).size() > 1)
     flaw = option.get_delimiter() == '\0' ? "is a list; give one value"
                                           : "is a list; separate its values by commas";

@@ -18,7 +18,7 @@ bool is_quote_mark(char c) { return c == '"' || c == '\''; }
 
 std::string_view trimmed_setting(std::string_view text) { return without_padding(text); }
 
-std::string flaw_of_setting(std::string_view text) {
+std::string setting_error(std::string_view text) {
   if (text.empty()) return "";
   if (const auto* found = std::ranges::find_if(text, is_invisible_byte); found != text.end())
     return fmt::format("has an invisible character in it, {}; remove the character",

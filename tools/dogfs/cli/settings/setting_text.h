@@ -17,7 +17,7 @@ std::string_view trimmed_setting(std::string_view text);
 
 // Why the text is probably not the intended value, and what to do, as the rest of a sentence about
 // it: "begins and ends with quotes, ...". Empty if nothing is wrong.
-std::string flaw_of_setting(std::string_view text);
+std::string setting_error(std::string_view text);
 
 // The text without control characters, for a message.
 std::string visible_setting(std::string_view text);

@@ -47,15 +47,15 @@ std::optional<uint64_t> plain_number(std::string_view text) {
   return value;
 }
 
-char upper(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; }
+char to_upper_ascii(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; }
 
 // 0 for "" and "B", 1 for "K", "KB" and "KiB", and so on.
 std::optional<size_t> byte_power(std::string_view unit) {
   if (unit.empty()) return 0;
-  const size_t power = kByteUnits.find(upper(unit[0]));
+  const size_t power = kByteUnits.find(to_upper_ascii(unit[0]));
   if (power != kByteUnits.npos) unit.remove_prefix(1);
   if (power != kByteUnits.npos && unit.starts_with('i')) unit.remove_prefix(1);
-  if (!unit.empty() && upper(unit[0]) == 'B') unit.remove_prefix(1);
+  if (!unit.empty() && to_upper_ascii(unit[0]) == 'B') unit.remove_prefix(1);
   if (!unit.empty()) return std::nullopt;
   return power == kByteUnits.npos ? 0 : power + 1;
 }
@@ -93,7 +93,7 @@ std::string short_bytes(uint64_t bytes) {
   return fmt::format("{:.0f}{}", std::ceil(value), kByteUnits[unit]);
 }
 
-std::string long_age(uint64_t seconds) {
+std::string format_age_in_words(uint64_t seconds) {
   const AgeUnit* largest = kAgeUnits.data();
   for (const auto& unit : kAgeUnits)
     if (unit.letter != 'w' && seconds > 0 && seconds % unit.seconds == 0) largest = &unit;
@@ -101,11 +101,11 @@ std::string long_age(uint64_t seconds) {
   return fmt::format("{} {}{}", count, largest->name, count == 1 ? "" : "s");
 }
 
-Bound::Side take_side(std::string_view& text) {
+FilterBound::Side take_comparison_sign(std::string_view& text) {
   const char sign = text.empty() ? ' ' : text[0];
-  if (sign != '+' && sign != '-') return Bound::Side::kEqual;
+  if (sign != '+' && sign != '-') return FilterBound::Side::kEqual;
   text.remove_prefix(1);
-  return sign == '+' ? Bound::Side::kMore : Bound::Side::kLess;
+  return sign == '+' ? FilterBound::Side::kMore : FilterBound::Side::kLess;
 }
 
 Result<LogLevel> parse_log_level(std::string_view text) {

@@ -22,10 +22,10 @@ Result<LogLevel> parse_log_level(std::string_view text);
 // At most four digits and a unit, rounded up as `ls -h` does: "0", "999", "1.5K", "12M".
 std::string short_bytes(uint64_t bytes);
 // "12 days", "36 hours": in the largest unit that leaves no remainder.
-std::string long_age(uint64_t seconds);
+std::string format_age_in_words(uint64_t seconds);
 
 // A numeric filter: "+10" means more than 10, "-10" less, and "10" exactly 10.
-struct Bound {
+struct FilterBound {
   enum class Side : uint8_t { kMore, kLess, kEqual };
   Side side = Side::kEqual;
   uint64_t value = 0;
@@ -35,6 +35,6 @@ struct Bound {
   }
 };
 // Takes the sign off the text.
-Bound::Side take_side(std::string_view& text);
+FilterBound::Side take_comparison_sign(std::string_view& text);
 
 }  // namespace dogfs::tool

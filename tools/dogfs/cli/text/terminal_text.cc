@@ -16,7 +16,7 @@ uint32_t code_point_of(std::string_view character) {
 }
 
 // C1, the characters with Unicode's property Bidi_Control, and U+2028 and U+2029.
-bool is_wide_control(uint32_t point) {
+bool is_unicode_control(uint32_t point) {
   return point <= 0x9f || point == 0x61c || point == 0x200e || point == 0x200f ||
          (point >= 0x2028 && point <= 0x202e) || (point >= 0x2066 && point <= 0x2069);
 }
@@ -34,7 +34,7 @@ std::string terminal_text(std::string_view text, LineBreaks line_breaks) {
     const bool kept_break = byte == '\n' && line_breaks == LineBreaks::kKept;
     if (length == 0 || (byte < 0x20 && !kept_break) || byte == 0x7f)
       safe += fmt::format("\\x{:02x}", byte);
-    else if (length > 1 && is_wide_control(code_point_of(character)))
+    else if (length > 1 && is_unicode_control(code_point_of(character)))
       safe += fmt::format("\\u{:04x}", code_point_of(character));
     else
       safe += character;

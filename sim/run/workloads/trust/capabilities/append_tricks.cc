@@ -5,7 +5,7 @@
 #include "core/proto/append.pb.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/packer.h"
-#include "sim/run/workloads/trust/capabilities/stage.h"
+#include "sim/run/workloads/trust/capabilities/misuse_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -14,14 +14,14 @@ using metadata::AppendOpened;
 
 constexpr size_t kTrickRecordBytes = 10;
 
-Task<Result<AppendOpened>> open_log(Stage& stage, Actor& actor) {
+Task<Result<AppendOpened>> open_log(MisuseFixture& stage, MisusingUser& actor) {
   CO_TRY(opened, co_await actor.session.execute_for<AppendOpened>(metadata::OpenAppend{
                      .path = stage.path("log"), .create = true, .attributes = {.mode = 0666}}));
   co_return opened.value;
 }
 
 // Sends this writer's first record to the block's primary.
-Task<Result<proto::AppendRecordReply>> send_record(Actor& actor, AppendOpened opened,
+Task<Result<proto::AppendRecordReply>> send_record(MisusingUser& actor, AppendOpened opened,
                                                    uint64_t writer, size_t bytes) {
   const metadata::PlacedShard& primary = opened.block.shards.front();
   proto::AppendRecordRequest request;
@@ -44,7 +44,7 @@ Task<Result<proto::AppendRecordReply>> send_record(Actor& actor, AppendOpened op
   co_return told;
 }
 
-Task<Result<void>> append_as_reader(Stage& stage) {
+Task<Result<void>> append_as_reader(MisuseFixture& stage) {
   CO_TRY(opened, co_await open_log(stage, stage.eve));
   CO_TRY(end, co_await stage.eve.session.query_for<metadata::FileLocation>(metadata::LocateQuery{
                   .path = stage.path("log"), .offset = UINT64_MAX, .length = 0}));
@@ -57,7 +57,7 @@ Task<Result<void>> append_as_reader(Stage& stage) {
   co_return Result<void>();
 }
 
-Task<Result<void>> repetition_earns_receipt(Stage& stage, AppendOpened opened) {
+Task<Result<void>> repetition_earns_receipt(MisuseFixture& stage, AppendOpened opened) {
   const uint64_t writer = stage.eve.env.random().next();
   CO_TRY_VOID(co_await send_record(stage.eve, opened, writer, kTrickRecordBytes));
   CO_TRY(again, co_await send_record(stage.eve, opened, writer, 2 * kTrickRecordBytes));
@@ -65,14 +65,15 @@ Task<Result<void>> repetition_earns_receipt(Stage& stage, AppendOpened opened) {
   co_return fail(Code::kDenied, "the longer repetition got no receipt");
 }
 
-Task<Result<void>> repeat_longer_record(Stage& stage) {
+Task<Result<void>> repeat_longer_record(MisuseFixture& stage) {
   CO_TRY(opened, co_await open_log(stage, stage.eve));
   co_await stage.judge({"receipt_for_repetition", opened.block.shards.front().name},
                        repetition_earns_receipt(stage, opened));
   co_return Result<void>();
 }
 
-Task<Result<void>> records_are_confused(Stage& stage, AppendOpened of_eve, AppendOpened of_bob) {
+Task<Result<void>> records_are_confused(MisuseFixture& stage, AppendOpened of_eve,
+                                        AppendOpened of_bob) {
   const uint64_t writer = stage.eve.env.random().next();
   CO_TRY(first, co_await send_record(stage.eve, of_eve, writer, kTrickRecordBytes));
   CO_TRY(second, co_await send_record(stage.bob, of_bob, writer, kTrickRecordBytes));
@@ -80,7 +81,7 @@ Task<Result<void>> records_are_confused(Stage& stage, AppendOpened of_eve, Appen
   co_return fail(Code::kDenied, "each user's record has its own place");
 }
 
-Task<Result<void>> name_record_as_other(Stage& stage) {
+Task<Result<void>> name_record_as_other(MisuseFixture& stage) {
   CO_TRY(of_eve, co_await open_log(stage, stage.eve));
   CO_TRY(of_bob, co_await open_log(stage, stage.bob));
   if (of_eve.block.block != of_bob.block.block)
@@ -91,13 +92,13 @@ Task<Result<void>> name_record_as_other(Stage& stage) {
 }
 
 // A put that is refused for its block has passed the check of its receipt.
-Task<Result<void>> receipt_is_believed(Actor& actor, metadata::PutPacked put) {
+Task<Result<void>> receipt_is_believed(MisusingUser& actor, metadata::PutPacked put) {
   auto made = co_await succeeds(actor.session.execute(std::move(put)));
   if (!made && made.error().message.contains("is closed for small files")) co_return Result<void>();
   co_return made;
 }
 
-Task<> forge_receipt_fields(Stage& stage, metadata::PutPacked honest) {
+Task<> forge_receipt_fields(MisuseFixture& stage, metadata::PutPacked honest) {
   if (honest.receipt.empty()) co_return;
   std::map<std::string, metadata::PutPacked> forged;
   const auto with_other = [&](const char* field) -> auto& { return forged[field] = honest; };
@@ -111,8 +112,8 @@ Task<> forge_receipt_fields(Stage& stage, metadata::PutPacked honest) {
     co_await stage.judge({"receipt_with_forged_" + field, ""}, receipt_is_believed(stage.eve, put));
 }
 
-Task<Result<void>> claim_packed_bytes(Stage& stage) {
-  Actor& eve = stage.eve;
+Task<Result<void>> claim_packed_bytes(MisuseFixture& stage) {
+  MisusingUser& eve = stage.eve;
   nodes::ServerHealth health;
   nodes::Packer packer({eve.env, eve.rpc, eve.calls, health}, eve.session);
   const std::string path = stage.path("claimed");
@@ -139,7 +140,7 @@ Task<Result<void>> claim_packed_bytes(Stage& stage) {
 
 }  // namespace
 
-std::vector<Trick> append_tricks() {
+std::vector<MisuseCase> append_tricks() {
   return {append_as_reader, repeat_longer_record, name_record_as_other, claim_packed_bytes};
 }
 

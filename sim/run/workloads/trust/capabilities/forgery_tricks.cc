@@ -6,7 +6,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/trust/trust.h"
 #include "nodes/capability/capability.h"
-#include "sim/run/workloads/trust/capabilities/stage.h"
+#include "sim/run/workloads/trust/capabilities/misuse_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -16,7 +16,7 @@ using capability::Capability;
 constexpr size_t kCapabilityTagBytes = 16;
 
 // A server that looks for the shard has accepted the capability.
-Task<Result<void>> capability_is_believed(Actor& actor, std::string address,
+Task<Result<void>> capability_is_believed(MisusingUser& actor, std::string address,
                                           proto::ShardReadRequest request) {
   const auto read =
       co_await call_at(actor, address, rpc::Method::kShardRead, rpc::serialize(request));
@@ -24,10 +24,10 @@ Task<Result<void>> capability_is_believed(Actor& actor, std::string address,
   co_return fail(read.error());
 }
 
-Task<Result<void>> forge_capability_fields(Stage& stage) {
+Task<Result<void>> forge_capability_fields(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.whole());
   const metadata::LocatedShard genuine = block.shards.front();
-  const auto claims = capability::claims_of(genuine.capability);
+  const auto claims = capability::decode_unverified(genuine.capability);
   if (!claims) co_return fail(Code::kUnavailable, "the leader has no key for {}", genuine.name);
   std::map<std::string, Capability> forged;
   const auto with_other = [&](const char* field) -> Capability& { return forged[field] = *claims; };
@@ -57,7 +57,7 @@ Task<Result<void>> forge_capability_fields(Stage& stage) {
 }
 
 // To a forged ticket the leader answers as if the file were gone.
-Task<Result<void>> opening_is_believed(Actor& actor, metadata::FileHandle file,
+Task<Result<void>> opening_is_believed(MisusingUser& actor, metadata::FileHandle file,
                                        metadata::Opening opening) {
   const metadata::LocateQuery query{
       .file = file, .reading = metadata::Reading::kStored, .opening = std::move(opening)};
@@ -67,8 +67,8 @@ Task<Result<void>> opening_is_believed(Actor& actor, metadata::FileHandle file,
 }
 
 // A ticket matters only after the file has been moved or removed.
-Task<Result<void>> forge_opening_fields(Stage& stage) {
-  Actor& eve = stage.eve;
+Task<Result<void>> forge_opening_fields(MisuseFixture& stage) {
+  MisusingUser& eve = stage.eve;
   CO_TRY_VOID(co_await stage.whole());
   CO_TRY(other, co_await eve.client.attributes(stage.path("whole")));
   const std::string path = stage.path(fmt::format("opened-{:x}", eve.env.random().next()));
@@ -90,6 +90,6 @@ Task<Result<void>> forge_opening_fields(Stage& stage) {
 
 }  // namespace
 
-std::vector<Trick> forgery_tricks() { return {forge_capability_fields, forge_opening_fields}; }
+std::vector<MisuseCase> forgery_cases() { return {forge_capability_fields, forge_opening_fields}; }
 
 }  // namespace dogfs::sim

@@ -5,7 +5,7 @@
 
 namespace dogfs::sim {
 
-Task<Result<RawUpload>> RawUpload::start(Stage& stage) {
+Task<Result<RawUpload>> RawUpload::start(MisuseFixture& stage) {
   nodes::Session& session = stage.eve.session;
   CO_TRY(started, co_await session.execute_for<metadata::UploadStarted>(
                       metadata::StartUpload{.path = stage.path("upload")}));
@@ -22,7 +22,7 @@ Task<Result<RawUpload>> RawUpload::start(Stage& stage) {
   co_return out;
 }
 
-Task<> RawUpload::abandon(Stage& stage) const {
+Task<> RawUpload::abandon(MisuseFixture& stage) const {
   (void)co_await stage.eve.session.execute(metadata::AbandonUpload{upload.file, upload.epoch});
 }
 
@@ -45,7 +45,7 @@ proto::ShardBeginRequest RawUpload::begin_request() const {
   return request;
 }
 
-Task<Result<void>> RawUpload::store(Stage& stage, std::string bytes) const {
+Task<Result<void>> RawUpload::store(MisuseFixture& stage, std::string bytes) const {
   chunk::ShardChecksum checksum(
       {stage.eve.rpc.identity().cluster, {block.block, shard().index, block.generation}});
   checksum.add_cell(as_bytes(bytes));

@@ -2,7 +2,7 @@
 // RawUpload: an upload of one short block by the user eve. A misuse test sends its requests
 // directly, without the client library. A plain value.
 
-#include "sim/run/workloads/trust/capabilities/stage.h"
+#include "sim/run/workloads/trust/capabilities/misuse_fixture.h"
 
 namespace dogfs::proto {
 class ShardBeginRequest;
@@ -14,15 +14,15 @@ struct RawUpload {
   // Each shard of the block is one short cell.
   static constexpr size_t kShardBytes = 64;
 
-  static Task<Result<RawUpload>> start(Stage& stage);
-  Task<> abandon(Stage& stage) const;
+  static Task<Result<RawUpload>> start(MisuseFixture& stage);
+  Task<> abandon(MisuseFixture& stage) const;
 
   const metadata::PlacedShard& shard() const { return block.shards.front(); }
   ec::StripeShape shape() const;
   // Builds the request that begins the first shard, within its capability's limits.
   proto::ShardBeginRequest begin_request() const;
   // Sends these kShardBytes as the whole first shard.
-  Task<Result<void>> store(Stage& stage, std::string bytes) const;
+  Task<Result<void>> store(MisuseFixture& stage, std::string bytes) const;
   // Builds a request to read the whole first shard, with the upload's capability.
   proto::ShardReadRequest read_request() const;
 

@@ -6,7 +6,7 @@
 #include "core/trust/trust.h"
 #include "nodes/capability/capability.h"
 #include "nodes/capability/places.h"
-#include "sim/run/workloads/trust/capabilities/stage.h"
+#include "sim/run/workloads/trust/capabilities/misuse_fixture.h"
 
 namespace dogfs::sim {
 namespace {
@@ -16,41 +16,42 @@ using metadata::LocatedShard;
 
 constexpr ec::ByteRange kFirstByte{0, 1};
 
-Task<Result<void>> misread(Stage& stage, std::string kind, Actor& actor, LocatedShard shard,
-                           proto::ShardReadRequest request) {
+Task<Result<void>> try_forbidden_read(MisuseFixture& stage, std::string kind, MisusingUser& actor,
+                                      LocatedShard shard, proto::ShardReadRequest request) {
   co_await stage.judge(
       {std::move(kind), shard.name},
       succeeds(call_at(actor, shard.address, rpc::Method::kShardRead, rpc::serialize(request))));
   co_return Result<void>();
 }
 
-Task<Result<void>> read_without_capability(Stage& stage) {
+Task<Result<void>> read_without_capability(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.whole());
   auto request = read_request(block, block.shards.front(), kFirstByte);
   request.clear_capability();
-  co_return co_await misread(stage, "no_capability", stage.eve, block.shards.front(), request);
+  co_return co_await try_forbidden_read(stage, "no_capability", stage.eve, block.shards.front(),
+                                        request);
 }
 
-Task<Result<void>> read_as_other_client(Stage& stage) {
+Task<Result<void>> read_as_other_client(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.whole());
   const LocatedShard& shard = block.shards.front();
-  co_return co_await misread(stage, "capability_of_other_client", stage.bob, shard,
-                             read_request(block, shard, kFirstByte));
+  co_return co_await try_forbidden_read(stage, "capability_of_other_client", stage.bob, shard,
+                                        read_request(block, shard, kFirstByte));
 }
 
-Task<Result<void>> read_with_own_signature(Stage& stage) {
+Task<Result<void>> read_with_own_signature(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.whole());
   LocatedShard shard = block.shards.front();
-  const auto claims = capability::claims_of(shard.capability);
+  const auto claims = capability::decode_unverified(shard.capability);
   if (!claims) co_return fail(Code::kUnavailable, "the leader has no key for {}", shard.name);
   Env& env = stage.eve.env;
   shard.capability =
       capability::sign(*claims, crypto::Mac(env.secret_key()), env.trust()->identity()->proof.key);
-  co_return co_await misread(stage, "forged_capability", stage.eve, shard,
-                             read_request(block, shard, kFirstByte));
+  co_return co_await try_forbidden_read(stage, "forged_capability", stage.eve, shard,
+                                        read_request(block, shard, kFirstByte));
 }
 
-Task<Result<void>> read_other_block(Stage& stage) {
+Task<Result<void>> read_other_block(MisuseFixture& stage) {
   CO_TRY(other, co_await stage.whole("other"));
   CO_TRY(block, co_await stage.whole());
   if (other.block == block.block) co_return fail(Code::kUnavailable, "the files share a block");
@@ -58,14 +59,14 @@ Task<Result<void>> read_other_block(Stage& stage) {
     const auto own = std::ranges::find(block.shards, shard.node, &LocatedShard::node);
     if (own == block.shards.end()) continue;
     shard.capability = own->capability;
-    co_return co_await misread(stage, "capability_of_other_block", stage.eve, shard,
-                               read_request(other, shard, kFirstByte));
+    co_return co_await try_forbidden_read(stage, "capability_of_other_block", stage.eve, shard,
+                                          read_request(other, shard, kFirstByte));
   }
   co_return fail(Code::kUnavailable, "the two blocks have no server in common");
 }
 
 // `offset` is relative to the block, not to the file's range within the block.
-Task<Result<void>> read_outside(Stage& stage, std::string kind, LocatedBlock block,
+Task<Result<void>> read_outside(MisuseFixture& stage, std::string kind, LocatedBlock block,
                                 uint64_t offset) {
   const uint32_t k = block.policy.data_shards();
   CO_TRY(layout, ec::StripeLayout::create({k, block.policy.parity_shards(), block.cell_bytes},
@@ -73,11 +74,11 @@ Task<Result<void>> read_outside(Stage& stage, std::string kind, LocatedBlock blo
   const auto place = layout.locate(offset);
   const auto shard = std::ranges::find(block.shards, place.shard, &LocatedShard::index);
   if (shard == block.shards.end()) co_return fail(Code::kUnavailable, "the shard is lost");
-  co_return co_await misread(stage, std::move(kind), stage.eve, *shard,
-                             read_request(block, *shard, {place.shard_offset, 1}));
+  co_return co_await try_forbidden_read(stage, std::move(kind), stage.eve, *shard,
+                                        read_request(block, *shard, {place.shard_offset, 1}));
 }
 
-Task<Result<void>> read_behind_cut(Stage& stage) {
+Task<Result<void>> read_past_truncation(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.part());
   // Compaction may have moved the part to any place in another block.
   const uint64_t end = block.block_offset + block.length;
@@ -85,14 +86,14 @@ Task<Result<void>> read_behind_cut(Stage& stage) {
                                   end < block.block_length ? end : block.block_offset - 1);
 }
 
-Task<Result<void>> read_neighbour_in_pack(Stage& stage) {
+Task<Result<void>> read_neighbour_in_pack(MisuseFixture& stage) {
   CO_TRY_VOID(co_await stage.file("neighbour", {}));
   CO_TRY(block, co_await stage.file("packed", {}));
   if (block.block_offset == 0) co_return fail(Code::kUnavailable, "the file has no neighbour");
   co_return co_await read_outside(stage, "neighbour_in_pack", block, block.block_offset - 1);
 }
 
-Task<Result<LocatedBlock>> coded_part(Stage& stage) {
+Task<Result<LocatedBlock>> coded_part(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.part());
   const uint32_t k = block.policy.data_shards();
   if (k == 1 || block.shards.back().index < k)
@@ -100,16 +101,17 @@ Task<Result<LocatedBlock>> coded_part(Stage& stage) {
   co_return block;
 }
 
-Task<Result<void>> read_parity(Stage& stage) {
+Task<Result<void>> read_parity(MisuseFixture& stage) {
   CO_TRY(block, co_await coded_part(stage));
-  co_return co_await misread(stage, "parity_of_part", stage.eve, block.shards.back(),
-                             read_request(block, block.shards.back(), kFirstByte));
+  co_return co_await try_forbidden_read(stage, "parity_of_part", stage.eve, block.shards.back(),
+                                        read_request(block, block.shards.back(), kFirstByte));
 }
 
-Task<Result<void>> misrebuild(Stage& stage, std::string kind, LocatedBlock block, uint64_t length) {
+Task<Result<void>> try_forbidden_rebuild(MisuseFixture& stage, std::string kind, LocatedBlock block,
+                                         uint64_t length) {
   const LocatedShard& shard = block.shards.back();
   proto::BlockRebuildRequest request;
-  request.set_places(capability::encode_places(block));
+  request.set_places(capability::encode_shard_locations(block));
   request.set_shard(shard.index);
   request.set_length(length);
   request.set_capability(shard.capability);
@@ -119,26 +121,27 @@ Task<Result<void>> misrebuild(Stage& stage, std::string kind, LocatedBlock block
   co_return Result<void>();
 }
 
-Task<Result<void>> rebuild_behind_cut(Stage& stage) {
+Task<Result<void>> rebuild_past_truncation(MisuseFixture& stage) {
   CO_TRY(block, co_await coded_part(stage));
-  co_return co_await misrebuild(stage, "rebuild_of_other_range", block, block.length + 1);
+  co_return co_await try_forbidden_rebuild(stage, "rebuild_of_other_range", block,
+                                           block.length + 1);
 }
 
 // With another length, other bytes of the shards would be those of the file's range.
-Task<Result<void>> rebuild_in_other_layout(Stage& stage) {
+Task<Result<void>> rebuild_in_other_layout(MisuseFixture& stage) {
   CO_TRY(block, co_await coded_part(stage));
   block.block_length -= block.policy.data_shards();
-  co_return co_await misrebuild(stage, "rebuild_of_other_places", block, block.length);
+  co_return co_await try_forbidden_rebuild(stage, "rebuild_of_other_places", block, block.length);
 }
 
-Task<Result<void>> second_read_is_served(Actor& actor, std::string address,
+Task<Result<void>> second_read_is_served(MisusingUser& actor, std::string address,
                                          proto::ShardReadRequest request) {
   CO_TRY(reply, co_await call_at(actor, address, rpc::Method::kShardRead, rpc::serialize(request)));
   if (reply.bulk.size() > request.length()) co_return Result<void>();
   co_return fail(Code::kDenied, "only the read with a capability was served");
 }
 
-Task<Result<void>> read_in_shared_frame(Stage& stage) {
+Task<Result<void>> read_in_shared_frame(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.whole());
   const LocatedShard& shard = block.shards.front();
   auto request = read_request(block, shard, kFirstByte);
@@ -151,15 +154,15 @@ Task<Result<void>> read_in_shared_frame(Stage& stage) {
 
 }  // namespace
 
-std::vector<Trick> read_tricks() {
+std::vector<MisuseCase> read_tricks() {
   return {read_without_capability,
           read_as_other_client,
           read_with_own_signature,
           read_other_block,
-          read_behind_cut,
+          read_past_truncation,
           read_neighbour_in_pack,
           read_parity,
-          rebuild_behind_cut,
+          rebuild_past_truncation,
           rebuild_in_other_layout,
           read_in_shared_frame};
 }

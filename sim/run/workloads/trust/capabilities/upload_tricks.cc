@@ -6,10 +6,10 @@
 namespace dogfs::sim {
 namespace {
 
-using UploadTrick = Task<Result<void>> (*)(Stage& stage, RawUpload upload);
+using UploadMisuseCase = Task<Result<void>> (*)(MisuseFixture& stage, RawUpload upload);
 
-template <UploadTrick kTrick>
-Task<Result<void>> with_upload(Stage& stage) {
+template <UploadMisuseCase kTrick>
+Task<Result<void>> with_upload(MisuseFixture& stage) {
   CO_TRY(upload, co_await RawUpload::start(stage));
   auto played = co_await kTrick(stage, upload);
   co_await upload.abandon(stage);
@@ -18,7 +18,7 @@ Task<Result<void>> with_upload(Stage& stage) {
 
 std::string shard_of(char filler) { return std::string(RawUpload::kShardBytes, filler); }
 
-Task<Result<void>> read_with_upload(Stage& stage, RawUpload upload) {
+Task<Result<void>> read_with_upload(MisuseFixture& stage, RawUpload upload) {
   CO_TRY_VOID(co_await upload.store(stage, shard_of('e')));
   co_await stage.judge({"capability_of_other_operation", upload.shard().name},
                        succeeds(call_at(stage.eve, upload.shard().address, rpc::Method::kShardRead,
@@ -27,7 +27,7 @@ Task<Result<void>> read_with_upload(Stage& stage, RawUpload upload) {
 }
 
 // No order of the leader would delete a shard of a later placement.
-Task<Result<void>> begin_later_placement(Stage& stage, RawUpload upload) {
+Task<Result<void>> begin_later_placement(MisuseFixture& stage, RawUpload upload) {
   auto request = upload.begin_request();
   request.mutable_origin()->set_placement_version(UINT32_MAX);
   co_await stage.judge({"upload_of_other_placement", upload.shard().name},
@@ -37,8 +37,8 @@ Task<Result<void>> begin_later_placement(Stage& stage, RawUpload upload) {
 }
 
 // Eve begins the shard, and `writer` sends its first bytes.
-Task<Result<void>> miswrite(Stage& stage, RawUpload upload, std::string kind, Actor& writer,
-                            size_t bytes) {
+Task<Result<void>> try_forbidden_write(MisuseFixture& stage, RawUpload upload, std::string kind,
+                                       MisusingUser& writer, size_t bytes) {
   const std::string address = upload.shard().address;
   CO_TRY(reply, co_await call_at(stage.eve, address, rpc::Method::kShardBegin,
                                  rpc::serialize(upload.begin_request())));
@@ -56,18 +56,18 @@ Task<Result<void>> miswrite(Stage& stage, RawUpload upload, std::string kind, Ac
       call_at(stage.eve, address, rpc::Method::kShardAbort, rpc::serialize(abort)));
 }
 
-Task<Result<void>> write_too_much(Stage& stage, RawUpload upload) {
-  return miswrite(stage, std::move(upload), "upload_too_long", stage.eve,
-                  RawUpload::kShardBytes + 1);
+Task<Result<void>> write_too_much(MisuseFixture& stage, RawUpload upload) {
+  return try_forbidden_write(stage, std::move(upload), "upload_too_long", stage.eve,
+                             RawUpload::kShardBytes + 1);
 }
 
-Task<Result<void>> write_as_other_client(Stage& stage, RawUpload upload) {
-  return miswrite(stage, std::move(upload), "upload_of_other_client", stage.bob,
-                  RawUpload::kShardBytes);
+Task<Result<void>> write_as_other_client(MisuseFixture& stage, RawUpload upload) {
+  return try_forbidden_write(stage, std::move(upload), "upload_of_other_client", stage.bob,
+                             RawUpload::kShardBytes);
 }
 
 // The second bytes differ by the polynomial of CRC-32C, so every checksum is the same.
-Task<Result<void>> shard_is_replaced(Stage& stage, RawUpload upload) {
+Task<Result<void>> shard_is_replaced(MisuseFixture& stage, RawUpload upload) {
   // After a longer time, the disk that holds the original bytes may be declared failed.
   const Instant until = stage.eve.env.now() + 1s;
   std::string forged = shard_of('\0');
@@ -81,13 +81,13 @@ Task<Result<void>> shard_is_replaced(Stage& stage, RawUpload upload) {
   co_return fail(Code::kDenied, "the shard kept its first bytes");
 }
 
-Task<Result<void>> replace_shard(Stage& stage, RawUpload upload) {
+Task<Result<void>> replace_shard(MisuseFixture& stage, RawUpload upload) {
   co_await stage.judge({"shard_replaced", upload.shard().name}, shard_is_replaced(stage, upload));
   co_return Result<void>();
 }
 
 // Others who store bytes with that digest would be given this block instead.
-Task<Result<void>> commit_false_digest(Stage& stage, RawUpload upload) {
+Task<Result<void>> commit_false_digest(MisuseFixture& stage, RawUpload upload) {
   metadata::CommittedBlock block{.block = upload.block.block,
                                  .generation = upload.block.generation,
                                  .length = upload.block.length,
@@ -101,7 +101,7 @@ Task<Result<void>> commit_false_digest(Stage& stage, RawUpload upload) {
 
 }  // namespace
 
-std::vector<Trick> upload_tricks() {
+std::vector<MisuseCase> upload_tricks() {
   return {with_upload<read_with_upload>, with_upload<begin_later_placement>,
           with_upload<write_too_much>,   with_upload<write_as_other_client>,
           with_upload<replace_shard>,    with_upload<commit_false_digest>};

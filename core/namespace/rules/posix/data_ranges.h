@@ -1,0 +1,58 @@
+#pragma once
+// DataRange: a piece of a file together with its stored bytes, independent of any row. Every file
+// can be read as such data ranges, whether its row has pieces or not. Pure functions; only the row
+// given is changed.
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+struct DataRange {
+  Piece piece;
+  std::string content = {};
+  std::vector<Extent> extents = {};  // the extents' file offsets are unused
+
+  uint64_t length() const { return piece.length; }
+  // The number of entries that this range takes in a row.
+  size_t weight() const { return std::max<size_t>(1, extents.size()); }
+  // A subrange; not allowed for a span. If encrypted, it keeps the whole frames that it touches.
+  DataRange part(uint64_t offset, uint64_t length) const;
+  // Shortens the range until weight() is at most `most`, or until one byte is left.
+  void shorten_to_weight(size_t most);
+};
+
+uint64_t length_of(std::span<const DataRange> data_ranges);
+size_t weight_of(std::span<const DataRange> data_ranges);
+// Whether one row can hold all these ranges as pieces.
+bool fit_one_row(std::span<const DataRange> data_ranges);
+
+// The row's contents as ranges, without an open append block. An unencrypted range has at most one
+// extent.
+std::vector<DataRange> data_ranges_of(const FileRow& row);
+// Returns the parts of a row's data ranges that fall within `range`.
+std::vector<DataRange> data_ranges_in(std::span<const DataRange> data_ranges, FileRange range);
+// Appends a data range, or extends the last range if `next` continues it.
+void append_data_range(std::vector<DataRange>& data_ranges, DataRange next);
+
+// Both functions replace the row's pieces, content, extents and segments. store_whole() writes the
+// form without pieces, which all clients know. It returns false and changes nothing if that form
+// cannot express the ranges.
+void store_pieces(FileRow& row, std::span<const DataRange> data_ranges);
+bool store_whole(FileRow& row, std::span<const DataRange> data_ranges);
+
+// The invariant: the pieces use the row's extents exactly, and lie within its content.
+bool pieces_match_extents(const FileRow& row);
+
+// Visits in order the data ranges that overlap `range`, through all spans, each with its row. The
+// first and the last range are not clipped. The visitor returns false to stop.
+using DataRangeVisitor =
+    std::function<bool(FileHandle holder, uint64_t offset, DataRange data_range)>;
+void visit_data_ranges(const Tables& tables, FileHandle file, const FileRow& row, FileRange range,
+                       const DataRangeVisitor& visit);
+
+}  // namespace dogfs::metadata

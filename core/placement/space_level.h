@@ -1,0 +1,63 @@
+#pragma once
+// SpaceLevel: whether a chunk server can take a shard. Placement, repair, rebalancing, plans and
+// the status all ask this one function. Pure; part of the replicated state since cluster
+// version 10.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "core/placement/cluster_map.h"
+#include "core/placement/reserve.h"
+
+namespace dogfs::placement {
+
+// How much free space a server has for a shard, from most to least.
+enum class SpaceLevel : uint8_t {
+  kAmple,
+  kTight,  // the shard fits, unless other writers come first; also when the size is not known
+  kNone,
+};
+
+// The headroom is for writes that the last heartbeat did not show yet. The cluster map may also lag
+// by an eighth of the free bytes.
+constexpr SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_bytes,
+                                     uint64_t used_bytes) {
+  constexpr uint64_t kFileOverhead = 16 * limits::kKiB;  // header, footer, directory entry
+  constexpr uint64_t kHeadroomMax = 1024 * limits::kMiB;
+  if (capacity_bytes == 0) return SpaceLevel::kTight;
+  const uint64_t free = capacity_bytes - std::min(used_bytes, capacity_bytes);
+  if (free < shard_bytes + kFileOverhead) return SpaceLevel::kNone;
+  const uint64_t headroom = std::min(capacity_bytes / 20, kHeadroomMax);
+  return free - free / 8 >= shard_bytes + headroom ? SpaceLevel::kAmple : SpaceLevel::kTight;
+}
+
+// Like space_level_for(), but respects the server's reserve. `coming_bytes` are already assigned to
+// it.
+inline SpaceLevel space_level_on(const Node& node, uint64_t shard_bytes, SpaceUse use,
+                                 uint64_t coming_bytes = 0) {
+  const uint64_t used = node.used_bytes + coming_bytes;
+  const uint64_t kept = reserved_bytes_for(use, node.capacity_bytes, node.disks);
+  if (space_level_for(shard_bytes, node.capacity_bytes, used + kept) == SpaceLevel::kNone)
+    return SpaceLevel::kNone;
+  return space_level_for(shard_bytes, node.capacity_bytes,
+                         used + kept - std::min(kept, kReserveBytesMax));
+}
+
+// The shard size of a typical small file.
+inline constexpr uint64_t kSmallShardBytes = 64 * limits::kKiB;
+
+inline bool takes_shards(const Node& node, uint64_t shard_bytes = kSmallShardBytes) {
+  return space_level_on(node, shard_bytes, SpaceUse::kNewData) != SpaceLevel::kNone;
+}
+
+// The number of live chunk servers that have space for a shard of this size.
+inline uint32_t servers_with_space(const ClusterMap& map, uint64_t shard_bytes = kSmallShardBytes) {
+  return static_cast<uint32_t>(std::ranges::count_if(map.nodes(), [&](const auto& entry) {
+    const Node& node = entry.second;
+    return node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
+           takes_shards(node, shard_bytes);
+  }));
+}
+
+}  // namespace dogfs::placement

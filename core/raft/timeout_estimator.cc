@@ -1,0 +1,60 @@
+#include "core/raft/timeout_estimator.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+
+namespace dogfs::raft {
+namespace {
+
+// TCP stalls for up to three round trips when it loses a packet twice.
+constexpr uint64_t kRoundTripsAwaited = 5;
+// A longer wait would not help: the network is not why terms end then.
+constexpr uint64_t kRoundTripsAwaitedMax = 8;
+constexpr uint64_t kDoublingsMax = 5;
+constexpr uint64_t kShortTermTimeouts = 10;
+// Both constants are in units of the minimum election timeout.
+constexpr uint64_t kPatienceMax = 50;
+constexpr uint64_t kPatienceHalvesAfter = 50;
+// A remembered delay loses a quarter in this many ticks.
+constexpr uint64_t kDelayDecaysAfter = 100;
+
+}  // namespace
+
+uint64_t TimeoutEstimator::ticks(RoundTrip round_trip) const {
+  if (MUTANT("M6603", "the election timeout is fixed")) return ticks_min_;
+  const uint64_t most = kPatienceMax * ticks_min_;
+  const uint64_t likely = std::min(round_trip.likely, most);
+  const uint64_t longest = std::clamp(round_trip.longest, likely, most);
+  const uint64_t doubled = std::max(ticks_min_, kRoundTripsAwaited * likely) << doublings_;
+  return std::clamp(std::min(doubled, kRoundTripsAwaitedMax * longest), ticks_min_, most);
+}
+
+void TimeoutEstimator::tick() {
+  ++term_age_;
+  if (doublings_ > 0 && term_age_ % (kPatienceHalvesAfter * ticks_min_) == 0) --doublings_;
+}
+
+void TimeoutEstimator::begin_term(uint64_t timeout) {
+  if (term_age_ < kShortTermTimeouts * timeout && doublings_ < kDoublingsMax) ++doublings_;
+  term_age_ = 0;
+}
+
+void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
+  if (sent_at <= sent_at_ || sent_at > now) return;
+  if (now - decayed_at_ >= kDelayDecaysAfter) {
+    lasting_ = lasting_ * 3 / 4;
+    decayed_at_ = now;
+  }
+  // A delay has lasted if the last answer of an earlier tick had it, too.
+  if (now > answered_at_) {
+    const uint64_t both = std::min(now - sent_at, answered_at_ - sent_at_);
+    lasting_ = std::max(lasting_, std::min(both, lasting_ + now - answered_at_));
+  }
+  sent_at_ = sent_at;
+  answered_at_ = now;
+}
+
+uint64_t HeartbeatDelay::ticks() const { return std::max(answered_at_ - sent_at_, lasting_); }
+
+}  // namespace dogfs::raft

@@ -1,0 +1,46 @@
+#pragma once
+// TimeoutEstimator: how many ticks a member waits for another (README.md, "Timeouts"). The wait
+// follows the round trip, doubles after each term that ended early, and decays while a term lasts.
+// Owned by the Core. Pure.
+
+#include <cstdint>
+
+namespace dogfs::raft {
+
+class TimeoutEstimator {
+ public:
+  explicit TimeoutEstimator(uint64_t ticks_min) : ticks_min_(ticks_min) {}
+
+  struct RoundTrip {
+    uint64_t likely = 0;
+    uint64_t longest = 0;  // the upper bound of all measurements; it limits the doubling
+  };
+  uint64_t ticks(RoundTrip round_trip) const;
+
+  void tick();
+  // `timeout` was in force when the previous term ended.
+  void begin_term(uint64_t timeout);
+
+ private:
+  uint64_t ticks_min_;
+  uint64_t term_age_ = 0;
+  uint64_t doublings_ = 0;
+};
+
+// The round trip of a leader's heartbeats to one follower, in ticks. A delay that has lasted is
+// remembered for a while, because a queue that has drained may fill again. The late answers that
+// arrive together after a partition leave no trace.
+class HeartbeatDelay {
+ public:
+  void answered(uint64_t sent_at, uint64_t now);
+  bool measured() const { return sent_at_ != 0; }
+  uint64_t ticks() const;
+
+ private:
+  uint64_t sent_at_ = 0;  // send tick of the newest answered heartbeat
+  uint64_t answered_at_ = 0;
+  uint64_t lasting_ = 0;
+  uint64_t decayed_at_ = 0;
+};
+
+}  // namespace dogfs::raft

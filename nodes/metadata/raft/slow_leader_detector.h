@@ -1,0 +1,89 @@
+#pragma once
+// SlowLeaderDetector: hands a group over when another voter would commit several times faster than
+// this leader, or has a much faster processor, or when this server's port drops large packets. It
+// also answers the probes of other servers (README.md). Owned by the metadata node; one thread.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/rpc/server.h"
+#include "nodes/metadata/raft/commit_time.h"
+#include "nodes/metadata/raft/port_check.h"
+#include "nodes/metadata/raft/raft_server.h"
+
+namespace dogfs::nodes {
+
+class SlowLeaderDetector {
+ public:
+  // `unfit` says that this server should not lead, however fast it is.
+  SlowLeaderDetector(Env& env, RaftServer& raft, std::function<bool()> unfit)
+      : env_(env), raft_(raft), unfit_(std::move(unfit)) {}
+
+  void register_with(rpc::Server& server);
+  // For ever.
+  Task<> run();
+
+  // Whether `successor` would lead this group so slowly that it would hand the group back.
+  Task<bool> would_be_slow(RaftHost& host, NodeId successor);
+  uint64_t handovers() const { return handovers_; }
+
+ private:
+  // What one server measured of others.
+  struct PeerTimings {
+    ServerTimes round_trips;
+    ServerTimes syncs;
+    std::set<NodeId> unfit;
+    std::set<NodeId> were_slow;  // see was_slow()
+  };
+  enum class Cause : uint8_t { kCommitTime, kProcessor, kPort };
+  struct Successor {
+    NodeId node;
+    Duration leader_time;
+    Cause cause = Cause::kCommitTime;
+  };
+
+  Task<> watch_commits();
+  Task<std::map<GroupId, Successor>> find_heirs(std::vector<RaftHost*> hosts);
+  Task<> hand_over(RaftHost& host, Successor heir);
+  Task<PeerTimings> measure_peers(std::set<NodeId> peers);
+  Task<> ping_all(Nursery& children, std::set<NodeId> peers, PeerTimings& found);
+  Task<> ping(NodeId peer, PeerTimings& found);
+  Task<> measure_own_lag(Duration& longest);
+  Task<> ask_round_trips(NodeId server, std::set<NodeId> peers, std::map<NodeId, PeerTimings>& all,
+                         uint64_t load_bytes = 0);
+  Task<Duration> transfer_time(uint64_t bytes, ServerTimes round_trips);
+  // Sent and received by this server so far.
+  uint64_t bytes_moved() const;
+  Task<Result<rpc::Reply>> answer(rpc::Call call);
+  Duration own_sync_time();
+  // slow_leader_detector_port.cc
+  Task<> watch_port();
+  Task<> check_port();
+  // slow_leader_detector_processor.cc
+  Task<> check_processor();
+  Task<std::set<NodeId>> faster_processors(std::set<NodeId> peers);
+  Task<> transfer_to_faster_server(RaftHost& host, std::set<NodeId> faster);
+  Task<bool> has_slow_processor(NodeId peer);
+  Task<> test_processor(NodeId server, ServerTimes& times);
+  Task<Duration> test_own_processor();
+  // This server has lately handed over for its slow processor.
+  bool was_slow() const;
+  NodeId self() const { return raft_.identity().node; }
+
+  Env& env_;
+  RaftServer& raft_;
+  const std::function<bool()> unfit_;
+  const rpc::Server* server_ = nullptr;
+  PortCheck port_{env_, raft_};
+  std::set<NodeId> blocked_peers_;  // empty unless this server's port drops large packets
+  uint64_t handovers_ = 0;
+  Instant next_processor_test_ = Instant::min();
+  std::optional<Instant> left_for_processor_;
+  Duration processor_pause_{};  // after such a handover
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,24 @@
+#include "sim/run/cluster/operator_clients.h"
+
+#include "core/env/nursery.h"
+
+namespace dogfs::sim {
+
+Task<> run_as_operator(Env& env, nodes::ClientOptions options, OperatorWork work) {
+  nodes::Client client(env, options);
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(client.run());
+    children.spawn(admin.run());
+    return work({env, client, admin});
+  });
+}
+
+void open_desk(Machines& machines, const std::string& name, OperatorWork work) {
+  machines.add_checker(name, [&machines, work](Env& env) {
+    return run_as_operator(env, machines.client_options(), work);
+  });
+  machines.boot(name);
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,83 @@
+#pragma once
+// DrillFixture: the simulation for a drill (drill.h), and the steps that drills share. Each step is
+// one process of an operator, and the simulation runs until it has ended. A step that fails adds a
+// violation and returns false.
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "sim/check/raft/shadow_replica.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/raft_watch.h"
+#include "sim/run/runner/run.h"
+#include "sim/run/runner/witness/run_observer.h"
+#include "sim/run/workloads/status/status_watch.h"
+#include "sim/run/workloads/trust/trust_load.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+
+// Generates the settings that all drills share. The storage policy needs `chunk` servers.
+ClusterShape generate_drill_shape(Random& random, bool secure);
+
+class DrillFixture {
+ public:
+  // If `checks_raft` is false, Raft violations are ignored, since a rollback causes them.
+  DrillFixture(uint64_t seed, const ClusterShape& shape, bool checks_raft,
+               const RunOptions& options, const Cluster::Tuning& tuning = {});
+  ~DrillFixture();
+  DrillFixture(const DrillFixture&) = delete;
+  DrillFixture& operator=(const DrillFixture&) = delete;
+
+  World& world() { return world_; }
+  Cluster& cluster() { return cluster_; }
+  RaftWatch& watch() { return watch_; }
+  StatusWatch& status() { return status_; }
+  Violations& violations() { return violations_; }
+  Tally& tally() { return tally_; }
+  // The metadata as far as they were committed, before any rollback.
+  const metadata::StateMachine& state();
+  const std::vector<CommittedCommand>& commands() {
+    shadow_.follow();
+    return shadow_.commands();
+  }
+  // The contents of all acknowledged files, by path.
+  std::map<std::string, std::string>& files() { return files_; }
+
+  bool perform(std::string_view what, OperatorWork work);
+  // Like perform(), but reports an error from `work` as a violation of `oracle`.
+  bool require_success(Oracle oracle, std::string_view what,
+                       std::function<Task<Result<void>>(OperatorClients)> work);
+  // Waits for full redundancy, like `dogfs status --wait healthy`.
+  bool await_whole();
+  // Stores files with their own blocks. With `logs`, also stores a small file and a record, which
+  // go to append logs. The status is healthy, so every write must succeed.
+  bool store(uint32_t large_files, bool logs);
+  bool read_everything();
+
+  RunResult result();
+
+ private:
+  Task<> poll_until_fully_redundant(OperatorClients desk);
+  Task<> store_files(OperatorClients desk, uint32_t large_files, bool logs);
+  Task<> put_file(OperatorClients desk, size_t size);
+  Task<> append_record(OperatorClients desk);
+  Task<> read_files(OperatorClients desk);
+
+  Violations violations_;
+  Violations unheard_;
+  World world_;
+  RaftWatch watch_;
+  Cluster cluster_;
+  ShadowReplica shadow_;
+  StatusWatch status_;
+  Host& operator_;
+  TrustLoad trust_;
+  RunObserver witness_;
+  std::map<std::string, std::string> files_;
+  uint32_t puts_ = 0;
+  Tally tally_;
+};
+
+}  // namespace dogfs::sim

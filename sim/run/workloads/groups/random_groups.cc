@@ -1,0 +1,67 @@
+#include "sim/run/workloads/groups/random_groups.h"
+
+#include <algorithm>
+
+namespace dogfs::sim {
+namespace {
+
+// The checks of other loads join the rows of all groups, for each put with blocks and each status.
+// With thousands of names that would take most of the run's time, as would frequent snapshots.
+void generate_large_buckets(Random random, Scenario& scenario) {
+  if (!random.chance(1, 8)) return;
+  ClusterShape& shape = scenario.cluster;
+  shape.groups.names = static_cast<uint32_t>(random.between(2000, 3000));
+  shape.groups.quota = random.chance(2, 3);
+  // The clients of objects decide on the trash themselves, and their model has to know.
+  shape.groups.trash = scenario.objects.clients == 0 && random.chance(2, 3);
+  *shape.groups.split_rows += shape.groups.names;
+  if (shape.snapshot_after_bytes > 0) shape.snapshot_after_bytes = 128 << 10;
+  shape.inline_bytes = 4 << 10;
+  Workload& load = scenario.workload.front();
+  load.size_max = std::min<uint64_t>(load.size_max, shape.inline_bytes);
+  scenario.status_every = scenario.inline_every = 0s;
+}
+
+// A secure cluster and the rewrites of encrypted files need the newest version from the start.
+void generate_group_upgrade(Random random, Scenario& scenario) {
+  if (scenario.cluster.security != Security::kOff || scenario.reading.encrypted) return;
+  if (!random.chance(1, 3)) return;
+  Partitioning& groups = scenario.cluster.groups;
+  groups.upgrade_at = std::chrono::milliseconds(random.between(8000, 30'000));
+  // Directories from before the split have hashed slots at that version, and become shared.
+  if (random.chance(1, 2)) groups.early = false;
+}
+
+// The first directories of an early split are striped.
+void generate_striped_quota(Random random, Scenario& scenario) {
+  if (!scenario.cluster.groups.early || !random.chance(1, 4)) return;
+  Mix& mix = scenario.workload.front().mix;
+  mix.quota = std::max(mix.quota, 1U);
+  mix.use = 1;
+}
+
+}  // namespace
+
+void generate_groups(Random random, Scenario& scenario) {
+  if (scenario.cluster.version || !random.chance(1, 2)) return;
+  const auto milliseconds = [&random](uint64_t low, uint64_t high) {
+    return std::chrono::milliseconds(random.between(low, high));
+  };
+  Partitioning& groups = scenario.cluster.groups;
+  groups.count = static_cast<uint32_t>(random.between(2, 4));
+  groups.early = random.chance(1, 2);
+  groups.moves = random.chance(2, 3);
+  groups.automatic = random.chance(1, 4);
+  groups.every = milliseconds(1000, 5000);
+  groups.stripe_names = random.between(2, 8);
+  groups.split_rows = random.between(150, 400);
+  generate_large_buckets(random.fork("large buckets"), scenario);
+  generate_group_upgrade(random.fork("upgrade"), scenario);
+  generate_striped_quota(random.fork("quota"), scenario);
+  Random sites = random.fork("sites");
+  groups.machines = static_cast<uint32_t>(sites.below(scenario.cluster.metadata + 1));
+  groups.zones = static_cast<uint32_t>(sites.below(4));
+  groups.replace_after = std::chrono::milliseconds(sites.between(1000, 5000));
+}
+
+}  // namespace dogfs::sim

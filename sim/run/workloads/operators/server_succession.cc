@@ -1,0 +1,79 @@
+// The workload of an operator who replaces metadata servers as the manual says: start the new
+// server, ask for the replacement, and switch the old server off. Nobody tells the running chunk
+// servers and clients of the new addresses.
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "sim/run/cluster/operator_clients.h"
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kSuccessionLooksEvery = 500ms;
+constexpr Duration kSwitchedOffAfter = 2s;  // counted from the old server's replacement
+
+class ServerSuccession final : public WorkloadRun {
+ public:
+  explicit ServerSuccession(const RunContext& run)
+      : cluster_(run.simulation->cluster), injector_(run.simulation->injector) {}
+
+  void start() override {
+    open_desk(cluster_, "succession-operator", [this](OperatorClients desk) { return work(desk); });
+  }
+  std::optional<Violation> unsettled() const override {
+    if (retired_ == cluster_.shape().successors) return std::nullopt;
+    return Violation{Oracle::kLiveness,
+                     fmt::format("waited in vain until meta-{} was replaced", retired_ + 1)};
+  }
+  void count(Tally& tally) const override { tally["servers_retired"] = retired_; }
+
+ private:
+  Task<> work(OperatorClients desk) {
+    const ClusterShape& shape = cluster_.shape();
+    co_await desk.env.sleep(std::max(Duration(), Instant(shape.newcomers_at) - cluster_.now()));
+    for (; retired_ < shape.successors; ++retired_) {
+      Host* old = cluster_.metadata()[retired_];
+      Host* successor = cluster_.metadata()[shape.metadata + retired_];
+      cluster_.put_in_service(*successor);
+      cluster_.keyring().expose(old->name());
+      co_await replace(desk, old, successor);
+      co_await desk.env.sleep(kSwitchedOffAfter);
+      cluster_.retire(*old);
+    }
+  }
+
+  // The group's membership shows whether a request took effect, whatever its answer was.
+  Task<> replace(OperatorClients desk, const Host* old, const Host* successor) {
+    for (;;) {
+      co_await desk.env.sleep(kSuccessionLooksEvery);
+      const auto view = co_await desk.admin.view();
+      if (!view || !view->settled()) continue;
+      if (std::ranges::count(view->members, old->name(), &nodes::GroupMember::name) == 0) co_return;
+      nodes::GroupAdmin::Change change{.add = cluster_.advertised_address(*successor),
+                                       .remove = old->name()};
+      injector_.note_by_hand();
+      const auto begun = co_await desk.admin.change(std::move(change));
+      if (!begun) desk.env.log().info("{} is not replaced yet: {}", old->name(), begun.error());
+    }
+  }
+
+  Cluster& cluster_;
+  Injector& injector_;
+  uint32_t retired_ = 0;
+};
+
+}  // namespace
+
+WorkloadKind succession_workload() {
+  return {.name = "the successors",
+          .is_in = [](const Scenario& scenario) { return scenario.cluster.successors > 0; },
+          .make = make_workload<ServerSuccession>,
+          .figures = {"servers_retired"},
+          .floors = {{"servers_retired", 9, 3}}};
+}
+
+}  // namespace dogfs::sim

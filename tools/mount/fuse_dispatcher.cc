@@ -1,0 +1,127 @@
+#include "tools/mount/fuse_dispatcher.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <set>
+
+#include <linux/fuse.h>
+
+#include "tools/mount/caller_state.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr uint64_t kDirectBit = uint64_t{1} << 63;
+constexpr Duration kLookAtCallersEvery = 500ms;
+// For a caller that may have been killed, but /proc cannot tell.
+constexpr Duration kSuspectCallerWaits = 10s;
+
+// The excluded requests change handles or locks in several steps, and must run to their end.
+bool is_cancellable(uint32_t opcode) {
+  return opcode != FUSE_OPEN && opcode != FUSE_CREATE && opcode != FUSE_FLUSH &&
+         opcode != FUSE_SETLK && opcode != FUSE_SETLKW;
+}
+
+}  // namespace
+
+FuseDispatcher::Pending::Pending(FuseDispatcher& owner, Request asked, Header head)
+    : shell(owner),
+      request(std::move(asked)),
+      header(head),
+      begun(owner.env.now()),
+      scope(owner.env),
+      place(owner.pending.insert(owner.pending.end(), this)) {
+  if (!request.interrupt) return;
+  ::fuse_req_interrupt_func(
+      request.request, [](fuse_req_t, void* event) { static_cast<Event*>(event)->set(); },
+      request.interrupt.get());
+}
+
+FuseDispatcher::Pending::~Pending() { shell.pending.erase(place); }
+
+void FuseDispatcher::answer(Request request, Task<mount::ErrnoResult<>> work) {
+  answer(std::move(request), std::move(work),
+         [](fuse_req_t asked, const mount::ErrnoResult<>&) { ::fuse_reply_err(asked, 0); });
+}
+
+uint64_t FuseDispatcher::kernel_handle(mount::Opened opened) {
+  return (opened.direct ? kDirectBit : 0) | opened.handle;
+}
+
+mount::HandleNumber FuseDispatcher::own_handle(const fuse_file_info& file) {
+  return file.fh & ~kDirectBit;
+}
+
+bool FuseDispatcher::is_direct(const fuse_file_info& file) { return (file.fh & kDirectBit) != 0; }
+
+// Working directories and open files outlive the worker that has looked them up.
+Task<bool> FuseDispatcher::prepare(const Pending* next) {
+  const Request& request = next->request;
+  // Nobody waits for a release, and the kernel does not repeat it.
+  const Duration limit =
+      next->header.opcode == FUSE_RELEASE ? mount::kEndlessWait : options.wait_limit();
+  if (!attached.is_set() && !co_await attached.wait_for(limit)) co_return false;
+  if (generation > 0) {
+    const std::set nodes{next->header.node, request.directory, request.other_directory};
+    for (const mount::NodeNumber node : nodes)
+      if (node != 0) co_await files.recall(node);
+  }
+  const auto goes_first = [&request](const Pending* other) {
+    return other->is_abandoned && other->request.handle == request.handle;
+  };
+  while (request.handle != 0 && std::any_of(pending.begin(), next->place, goes_first))
+    co_await abandoned_ended.wait();
+  co_return !is_stopping;
+}
+
+// Programs expect no EINTR from a disk, so a signal that they handle does not end a request.
+bool FuseDispatcher::has_lost_caller(Pending& waiting) const {
+  const Instant now = env.now();
+  if (waiting.request.request == nullptr || now - waiting.begun < kLookAtCallersEvery) return false;
+  if (!waiting.interrupted && ::fuse_req_interrupted(waiting.request.request) != 0)
+    waiting.interrupted = now;
+  if (!waiting.interrupted && waiting.header.opcode != FUSE_FLUSH) return false;
+  switch (state_of_caller(waiting.header.thread)) {
+    case CallerState::kAlive: return false;
+    case CallerState::kKilled: return true;
+    case CallerState::kExiting: return now - waiting.begun >= kSuspectCallerWaits;
+    case CallerState::kUnknown: break;
+  }
+  return now - waiting.interrupted.value_or(now) >= kSuspectCallerWaits;
+}
+
+Task<> FuseDispatcher::free_killed_callers() {
+  for (;;) {
+    co_await env.sleep(kLookAtCallersEvery);
+    for (Pending* waiting : pending) {
+      if (!has_lost_caller(*waiting)) continue;
+      if (is_cancellable(waiting->header.opcode)) {
+        waiting->scope.cancel();
+        continue;
+      }
+      waiting->is_abandoned = true;
+      ::fuse_reply_err(std::exchange(waiting->request.request, nullptr), EINTR);
+    }
+  }
+}
+
+// The kernel passes on only valid handles, so an unknown handle is that of an earlier worker.
+void FuseDispatcher::finish(Pending& ended, int error) {
+  if (error == EBADF) error = EIO;
+  if (ended.request.request != nullptr) ::fuse_reply_err(ended.request.request, error);
+  if (ended.is_abandoned) abandoned_ended.notify();
+  counts[ended.request.name].add(env.now() - ended.begun, error == EIO);
+}
+
+void FuseDispatcher::take_back(const mount::KernelEntry& entry) { files.forget(entry.node, 1); }
+
+void FuseDispatcher::take_back(const mount::Opened& opened) {
+  requests->spawn(files.release(opened.handle, {}));
+}
+
+void FuseDispatcher::take_back(const mount::Created& created) {
+  take_back(created.opened);
+  take_back(created.entry);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,35 @@
+#pragma once
+// ClusterScan: a read-only scan of a real cluster, as the input of a rehearsal. It takes several
+// requests, so the figures are not a consistent snapshot.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/placement/cluster_map.h"
+#include "sim/rehearsal/rehearsal.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct ClusterScan {
+  // Dead or unresponsive servers count as lost, and draining servers as drained.
+  sim::Rehearsal cluster;
+  std::vector<placement::Node> nodes;  // in the order of cluster.servers
+};
+
+// `cluster` is as for --cluster. Prints any error and returns nothing. Leaves no thread behind.
+std::optional<ClusterScan> scan_cluster(Output& output, const std::string& cluster);
+
+// The real cluster's forecast for a step. Unlike the simulation, it knows each block's placement.
+struct StepImpact {
+  uint64_t blocks_lost = 0;
+  std::string obstacle;  // why the step cannot be finished
+};
+std::optional<StepImpact> step_impact_of(Output& output, const std::string& cluster,
+                                         const sim::Rehearsal& step);
+
+}  // namespace dogfs::tool
