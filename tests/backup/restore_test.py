@@ -31,7 +31,7 @@ class Restores(mounted.MachineCase):
         self.store = "b" + os.urandom(4).hex()
         self.top, self.standby = "/" + self.store, f"/{self.store}-standby"
         self.mirror = ("backup", "restore", self.store, "--mirror", "--to", self.standby)
-        self.put("/home/notes/diary", b"old")
+        self.put("/user/notes/diary", b"old")
 
     def put(self, name, data):
         self.dogfs("mkdir", "-p", os.path.dirname(self.top + name))
@@ -72,22 +72,22 @@ class Restores(mounted.MachineCase):
             plan = changes(self.rows(*restore, "--settings", "--dry-run"))
             self.assertEqual(plan, changes(rows, "keep"))
             self.assertIn((self.top, "bucket policy"), plan)
-            self.put("/home/notes/diary", b"new")
+            self.put("/user/notes/diary", b"new")
             printed = self.dogfs(*restore, "--settings")
             self.assertEqual(printed.count(b"change "), len(plan))
             mounted.eventually(lambda: statuses() == {200}, "the restored settings")
             self.undo(printed)
             mounted.eventually(lambda: statuses() == {404}, "the undone settings")
-            self.assertEqual(self.dogfs("cat", self.top + "/home/notes/diary"), b"new")
+            self.assertEqual(self.dogfs("cat", self.top + "/user/notes/diary"), b"new")
 
     def test_changed_modes_are_printed_and_expose_no_newer_file(self):
-        home, diary = self.top + "/home", self.top + "/home/notes/diary"
+        home, diary = self.top + "/user", self.top + "/user/notes/diary"
         self.dogfs("chmod", "755", home)
         self.dogfs("chmod", "600", diary)
         for restore in self.save():
             self.dogfs("chmod", "700", home)
             self.dogfs("chmod", "666", diary)
-            self.put("/home/secret", b"new")
+            self.put("/user/secret", b"new")
             for options in ("--dry-run",), ():
                 rows = self.rows(*restore, *options)
                 self.assertEqual(changes(rows), {(diary, "mode"): ("666", "600")})
@@ -95,9 +95,9 @@ class Restores(mounted.MachineCase):
             self.assert_private(home + "/secret")
 
     def test_a_tree_stays_as_private_as_its_parent_made_it(self):
-        home = self.top + "/home"
+        home = self.top + "/user"
         self.dogfs("chmod", "700", home)
-        for restore in self.save("/home/notes"):
+        for restore in self.save("/user/notes"):
             for is_made_again in False, True:
                 self.dogfs("rm", "-r", home)
                 if is_made_again:
@@ -113,7 +113,7 @@ class Restores(mounted.MachineCase):
             self.assertEqual((local / closed).stat().st_mode & 0o7077, 0)
 
     def test_private_files_enter_a_public_bucket_only_on_request(self):
-        signer, diary = self.cluster.s3(), self.top + "/home/notes/diary"
+        signer, diary = self.cluster.s3(), self.top + "/user/notes/diary"
         policy = json.dumps({"Statement": [{
             "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
             "Resource": f"arn:aws:s3:::{self.store}/*"}]}).encode()
@@ -157,14 +157,14 @@ class Restores(mounted.MachineCase):
 
     def test_a_mirror_adopts_only_equal_bytes_and_keeps_one_routine_snapshot(self):
         self.follow()
-        copy = self.standby + "/home/notes/diary"
+        copy = self.standby + "/user/notes/diary"
         self.dogfs("put", "-", copy, given=b"old")
         self.assertEqual(self.follow()["bytes"], 0)
         self.dogfs("put", "-", copy, given=b"odd")
         self.assert_fails(self.cluster.run(*self.mirror), 4, "--force")
         forced = self.follow("--force")["saved"]["name"]
         for data in b"one", b"two":
-            self.put("/home/notes/diary", data)
+            self.put("/user/notes/diary", data)
             routine = self.follow()["saved"]["name"]
         self.assertNotIn("saved", self.follow())
         self.assertEqual([row["name"] for row in self.rows("snapshot", "list", self.standby)
@@ -173,10 +173,10 @@ class Restores(mounted.MachineCase):
 
     def test_a_dry_run_foresees_refusals(self):
         restore, _ = self.save()
-        self.dogfs("rm", "-r", self.top + "/home")
+        self.dogfs("rm", "-r", self.top + "/user")
         for options in ("--dry-run",), ():
             self.assert_fails(self.cluster.run(*restore, "--mirror", *options), 4, "is the source")
-        self.put("/home", b"a file")
+        self.put("/user", b"a file")
         for options in ("--dry-run",), ():
             self.assert_fails(self.cluster.run(*restore, *options), 4, "move the file away")
 

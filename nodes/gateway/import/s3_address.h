@@ -1,5 +1,6 @@
 #pragma once
-// The addresses of S3 stores: URLs, and the parts of Amazon's host names. Pure functions.
+// The addresses of S3 stores: URLs, and the parts of Amazon's host names. These functions are pure.
+// A redirect's URL comes from the network, so they trust no input.
 
 #include <optional>
 #include <string>
