@@ -374,7 +374,7 @@ void SecurityService::report(Plan& reply) const {
   }
   for (const auto& [host, caller] : env_.trust()->unproven()) {
     if (env_.now() - caller.last >= kCallerShownFor) continue;
-    proto::UnprovenCaller& row = reply.callers.emplace_back();
+    proto::UnauthenticatedCaller& row = reply.callers.emplace_back();
     row.host = host;
     row.has_key = caller.has_key;
     row.requests = caller.requests;
