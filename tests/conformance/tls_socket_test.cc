@@ -198,6 +198,7 @@ struct TlsPipes {
   Link& connect_and_warm_up(const std::string& frame) {
     REQUIRE(kTlsHeapCounts);
     Link& link = connect();
+    pass(link, tls_noise(70'000));  // uses up the small records that a connection begins with
     pass(link, frame);
     tls_heap = {};
     thread_work.copied_bytes = link.forth.reads = link.forth.writes = 0;
@@ -229,11 +230,18 @@ TEST_CASE_FIXTURE(TlsPipes, "a MiB crosses TLS within its ceilings, and allocate
 // See "Offsets" in net/tls/README.md.
 TEST_CASE_FIXTURE(TlsPipes, "successive TLS records begin at different offsets of a page") {
   constexpr size_t kTypeAndTagBytes = 17;
-  Link& link = connect();
+  Link& link = connect_and_warm_up("x");
   send(link, tls_noise(100'000));
   const auto byte = [&](size_t at) -> size_t { return static_cast<uint8_t>(link.forth.bytes[at]); };
   const size_t step = (byte(3) * 256 + byte(4) - kTypeAndTagBytes) % 4096;
   CHECK_GE(std::min(step, 4096 - step), 32);
+}
+
+TEST_CASE_FIXTURE(TlsPipes, "the first TLS record to another machine fits a packet") {
+  Link& link = connect();
+  send(link, tls_noise(100'000));
+  const auto byte = [&](size_t at) -> size_t { return static_cast<uint8_t>(link.forth.bytes[at]); };
+  CHECK_LT(byte(3) * 256 + byte(4), 1280);
 }
 
 TEST_CASE_FIXTURE(TlsPipes, "a short message leaves TLS at once, from OpenSSL's own buffer") {
