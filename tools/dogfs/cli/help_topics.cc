@@ -101,15 +101,16 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs trash restore", "dogfs trash restore /photos/dog.jpg"},
     {"dogfs import s3", "dogfs import s3 https://s3.example.org/photos --latest", "s3.md"},
     {"dogfs chunk inspect", "dogfs chunk inspect /srv/disk1/dogfs", "disaster.md"}}},
-  {"", "data/backup.md", {
-    {"dogfs backup key", "dogfs backup key backup.key"},
+  {"Get files back", "data/backup.md", {
     {"dogfs backup list", "dogfs backup list /mnt/backups"},
     {"dogfs backup ls", "dogfs backup ls /mnt/backups /photos --backup 7"},
     {"dogfs backup find", "dogfs backup find /mnt/backups /photos/dog.jpg\n"
                           "dogfs backup find /mnt/backups '*.jpg'"},
-    {"dogfs backup verify", "dogfs backup verify /mnt/backups"},
     {"dogfs backup restore", "dogfs backup restore /mnt/backups /photos/dog.jpg\n"
-                             "dogfs backup restore /mnt/backups /photos --into photos"},
+                             "dogfs backup restore /mnt/backups /photos --into photos"}}},
+  {"Maintain a store", "data/backup.md", {
+    {"dogfs backup key", "dogfs backup key backup.key"},
+    {"dogfs backup verify", "dogfs backup verify /mnt/backups"},
     {"dogfs backup undelete", "dogfs backup undelete s3://backups/dogfs", "data/stores.md"},
     {"dogfs backup prune", "dogfs backup prune /mnt/backups --keep 7d,4w,12mo"}}},
   {"", "data/snapshots.md", {
