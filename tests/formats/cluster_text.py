@@ -7,6 +7,7 @@ last one that is not zero, compressed together by xz, in base64.
 """
 
 import base64
+import functools
 import json
 import lzma
 import pathlib
@@ -14,6 +15,7 @@ import typing
 
 _LEFT_OUT = ("server.log", "audit.log")
 _CHARACTERS = 100  # per line of base64
+_decompress = functools.lru_cache(maxsize=1)(lzma.decompress)  # tests restore a text twice
 
 Row = dict[str, typing.Any]
 
@@ -59,7 +61,7 @@ def load(text: pathlib.Path) -> Text:
 def restore(text: Text, directory: pathlib.Path, was: pathlib.Path) -> None:
     """Makes the directory anew. Its configuration files say that the cluster was in `was`."""
     directory.mkdir()
-    content, at = lzma.decompress(text.compressed), 0
+    content, at = _decompress(text.compressed), 0
     for entry in text.entries:
         path = directory / entry["path"]
         if "bytes" not in entry:
