@@ -52,6 +52,9 @@ bool Core::hears_leader() const {
 
 void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& request) {
   const bool newer = envelope.term > term();
+  // A leader that campaigns has stepped down, so there is no late heartbeat to wait for.
+  if (request.pre_vote && envelope.term == term() && envelope.from == leader())
+    leader_round_trip_ = 0;
   const bool protects_leader = (hears_leader() || has_promised()) && !request.transfer;
   if (request.pre_vote) {
     if (protects_leader && envelope.term >= term()) return;
