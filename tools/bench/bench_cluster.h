@@ -38,10 +38,10 @@ class BenchCluster {
 
   LocalCluster cluster_;
   const Up up_;
-  uint32_t scripts_ = 0;  // scripts created so far
+  uint32_t scripts_ = 0;  // workload scripts created so far
 };
 
-// One connection for each 256 operations in flight, at least two from 8 on.
+// Returns one connection per 256 concurrent operations, and at least two for 8 or more operations.
 uint32_t connections_for(uint32_t in_flight);
 
 }  // namespace dogfs::tool

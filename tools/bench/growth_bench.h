@@ -19,8 +19,8 @@ struct GrowthBenchOptions {
   uint32_t in_flight = 64;
 };
 
-// Reports a line for each part; leaves nothing behind, as run_meta_bench. Signals wait until it is
-// over.
+// Runs the benchmark, prints a line for each part, and removes its files and processes. Signals are
+// deferred until it ends.
 Result<void> run_growth_bench(Output& output, const GrowthBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

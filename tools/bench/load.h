@@ -1,7 +1,7 @@
 #pragma once
 // Load: a closed loop of clients in one thread: a fixed number of operations in flight over a few
 // connections, each followed by the next as soon as it is answered. A Dialect implements the
-// protocol: DogFS, etcd and the null system get the same driver, which is cheap enough (a few
+// protocol: DogFS, etcd and the minimal baselines get the same driver, which is cheap enough (a few
 // microseconds of CPU for an operation) not to distort the result.
 //
 // Owned by a benchmark; blocks. After an error it can only be destroyed.
@@ -18,7 +18,8 @@
 
 namespace dogfs::tool {
 
-// One connection's side of a protocol. Slots number the operations in flight on it.
+// The client side of a wire protocol on one connection. A slot is the index of one in-flight
+// operation.
 class Dialect {
  public:
   virtual ~Dialect() = default;
@@ -53,7 +54,8 @@ struct LoadFigures : Latencies {  // covers all operations that ended during the
 
 class Load {
  public:
-  // Connects and greets. kIo, kUnavailable, kDeadline, or an error of the dialect.
+  // Opens one connection per dialect and completes the handshakes. Errors: kIo, kUnavailable,
+  // kDeadline, or the dialect's.
   static Result<Load> connect(const Address& address,
                               std::vector<std::unique_ptr<Dialect>> dialects);
   Load(Load&&) noexcept;

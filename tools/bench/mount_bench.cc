@@ -63,7 +63,7 @@ class MountBench {
     TRY_VOID(time(dogfs({"mount", mounted_, "--log", place_ / "mount.log", "--metrics",
                          fmt::format("127.0.0.1:{}", metrics_port_)})));
     const Result<void> measured = measure_parts();
-    // After an interruption no command runs any more.
+    // After a signal no further command is started, so fall back to unmounting directly.
     if (!time({program_, "unmount", "--force", mounted_})) ::umount2(mounted_.c_str(), MNT_DETACH);
     return measured;
   }
@@ -164,7 +164,8 @@ class MountBench {
     return {};
   }
 
-  // The mount reads the file of the native client, so that the kernel has none of its pages.
+  // Compares sequential I/O on the mount with the native client. The mount reads the file that the
+  // native client wrote, so that the page cache is cold.
   Result<void> measure_sequential() {
     const std::string source = place_ / "source";
     TRY_VOID(fill(source, options_.sequential_bytes));
@@ -199,7 +200,7 @@ class MountBench {
     return static_cast<double>(writes) / took.count();
   }
 
-  // The rows of the metadata are the lines of an export.
+  // Reports the random write rates, and the number of metadata rows, counted from an export.
   Result<void> report_random(double small_rate, double large_rate, MountRoundTrips trips) {
     const std::filesystem::path rows_file = place_ / "rows.jsonl";
     TRY_VOID(time(dogfs({"admin", "export", rows_file})));
@@ -251,7 +252,7 @@ class MountBench {
   const std::filesystem::path place_;
   const std::filesystem::path mounted_;
   const std::string program_;
-  const NullMount* const floor_;  // may be null
+  const NullMount* const floor_;  // the baseline file system; may be null
   uint16_t metrics_port_ = 0;
   const Pattern pattern_;
   Random random_{1};
@@ -261,7 +262,7 @@ class MountBench {
 }  // namespace
 
 Result<void> run_mount_bench(Output& output, const MountBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));
   const auto floor = NullMount::start(place.path() / "floor");

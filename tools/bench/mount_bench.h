@@ -28,7 +28,7 @@ struct MountBenchOptions {
   uint32_t rounds = 3;
 };
 
-// Reports a line for every measurement. Leaves nothing behind, as run_data_bench.
+// Runs the benchmark, prints each measurement, and removes its files and processes.
 Result<void> run_mount_bench(Output& output, const MountBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

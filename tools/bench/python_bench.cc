@@ -71,7 +71,7 @@ Result<void> measure_python(Output& output, const PythonBenchOptions& options,
 }  // namespace
 
 Result<void> run_python_bench(Output& output, const PythonBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   auto done = measure_python(output, options, signals);
   signal = signals.signal();
   return done;

@@ -15,7 +15,7 @@ class Output;
 struct PythonBenchOptions {
   std::filesystem::path directory;  // empty: a temporary directory
   std::string interpreter = "python3";
-  uint32_t rows = 1'000'000;  // of the Parquet file
+  uint32_t rows = 1'000'000;  // the number of rows in the Parquet test file
   uint32_t files = 1000;      // small files of each size
   uint32_t rounds = 5;
 };

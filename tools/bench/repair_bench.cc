@@ -44,7 +44,7 @@ struct Progress {
   uint64_t repaired = 0;
   Instant lost;
   Instant begun;
-  Instant done;  // the last repair was seen committed
+  Instant done;  // when the last repair was seen to be committed
   double seconds() const { return std::chrono::duration<double>(done - begun).count(); }
   double waited() const { return std::chrono::duration<double>(begun - lost).count(); }
 };
@@ -113,7 +113,7 @@ class RepairBench {
     co_return options_.file_bytes;
   }
 
-  // A range of any file, never the same one twice in a row.
+  // Reads a pseudo-random range of a test file, never the same range twice in a row.
   Task<Result<uint64_t>> get(nodes::Client& client, uint64_t number) {
     const uint64_t bytes = std::min(kGetBytes, options_.file_bytes);
     const uint64_t places = options_.file_bytes / bytes;
@@ -168,9 +168,9 @@ class RepairBench {
         progress.begun = env.now();
       } else if (repaired == progress.repaired_before && server.status->blocks_under_repair == 0 &&
                  !progress.repairing) {
-        progress.begun = env.now();  // nothing is done before the servers count as dead
+        progress.begun = env.now();  // repair waits until the servers count as dead
       } else {
-        // The count of missing blocks follows only with the leader's next scan.
+        // Take the end time from the repair counter: the missing count lags until the next scan.
         progress.repairing = true;
         if (std::exchange(progress.repaired, repaired) != repaired) progress.done = env.now();
         progress.ended = *missing == 0;
@@ -283,7 +283,7 @@ class RepairBench {
 }  // namespace
 
 Result<void> run_repair_bench(Output& output, const RepairBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(null_system, NullSystem::start(place.path(), kNullSinks));

@@ -1,8 +1,8 @@
 #pragma once
 // The benchmark of repair: chunk servers are killed and their directories deleted, and the time is
 // taken until every block has all its shards again: with no other load, and during gets at a fifth
-// of the cluster's capacity, whose latency is compared with the latency before. As a baseline, the
-// null system moves as many bytes as the repair.
+// of the cluster's capacity, whose latency is compared with the latency before. As a baseline, a
+// minimal store (null_system.h) moves as many bytes as the repair.
 
 #include <cstdint>
 #include <filesystem>

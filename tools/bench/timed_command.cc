@@ -24,7 +24,7 @@ using CommandClock = std::chrono::steady_clock;
 constexpr int kLookForSignalsMs = 100;
 constexpr size_t kShownBytes = 500;
 
-// No signal is blocked or ignored, whatever this program does with them.
+// Starts the command with default signal handling, even if this process blocks or ignores signals.
 Result<pid_t> spawn(const std::vector<std::string>& words, const std::filesystem::path& log) {
   std::vector<char*> argv;
   argv.reserve(words.size() + 1);
@@ -53,7 +53,7 @@ Result<pid_t> spawn(const std::vector<std::string>& words, const std::filesystem
   return pid;
 }
 
-// Ends the process when a signal comes.
+// Waits for the child to exit, and sends it SIGTERM if this process is interrupted.
 void wait_for_end(pid_t pid, HeldSignals& signals) {
   const int process = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   pollfd ended{process, POLLIN, 0};

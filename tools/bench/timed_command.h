@@ -17,9 +17,8 @@ struct CommandCost {
   double cpu_us = 0;
 };
 
-// The first word is a program's path, or a name to be found in PATH. Its output goes to `log`. kIo:
-// it cannot be started, or failed; the error has the end of its output. kUnavailable: a signal
-// came, and ended it.
+// Runs a command, searching PATH, with its output in `log`. Fails with kIo, quoting the end of the
+// output, if it cannot start or fails, and with kUnavailable if a signal interrupts it.
 Result<CommandCost> run_timed(const std::vector<std::string>& words,
                               const std::filesystem::path& log, HeldSignals& signals);
 

@@ -30,7 +30,7 @@ struct Timed {
   uint64_t client_copied_bytes = 0;  // memory-to-memory copies
   uint64_t operations() const { return latencies_us.size(); }
   double mib() const;
-  // The latency that a share of the operations did not exceed; 0 without any.
+  // The latency quantile, such as p99 for a `share` of 0.99. Returns 0 if no operation ran.
   double quantile_us(double share) const;
 };
 

@@ -111,7 +111,7 @@ class TreesBench {
     return run_timed(words, place_ / "log", signals_);
   }
 
-  // One command is for the whole tree, several are for a file each.
+  // Times the commands: either one command for the whole tree, or one command per file.
   Result<void> measure(std::string_view operation, std::string_view how,
                        const std::vector<std::vector<std::string>>& commands) {
     CommandCost cost;
@@ -155,7 +155,7 @@ class TreesBench {
 }  // namespace
 
 Result<void> run_trees_bench(Output& output, const TreesBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));

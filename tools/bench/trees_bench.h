@@ -19,11 +19,11 @@ struct TreesBenchOptions {
   uint32_t files = 10'000;                  // number of small files
   uint64_t file_bytes = 4 * limits::kKiB;   // size of each small file
   uint64_t large_bytes = 2 * limits::kGiB;  // total size of the tree of large files
-  uint32_t single = 100;                    // files that get a command each
+  uint32_t single = 100;                    // how many files to transfer with one command per file
   uint32_t rounds = 1;
 };
 
-// Reports a line for every measurement. Leaves nothing behind, as run_data_bench.
+// Runs the benchmark, prints each measurement, and removes its files and processes.
 Result<void> run_trees_bench(Output& output, const TreesBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

@@ -16,8 +16,8 @@ namespace {
 
 constexpr size_t kPieceBytes = 2 * limits::kMiB;
 
-// Streams of the program. Reading and writing them may take long, so another thread does it; the
-// caller waits meanwhile.
+// Adapters for the caller's iostreams. Their I/O may block, so it runs off the event loop while the
+// caller waits.
 class StreamSource final : public nodes::ByteSource {
  public:
   StreamSource(BlockingClient::Worker& worker, std::istream& stream)
@@ -73,7 +73,7 @@ std::shared_ptr<BlockingClient::Worker> worker_for(std::string_view metadata_ser
 
 }  // namespace
 
-// An open file or an upload of the worker.
+// Owns the handle of an open file or an upload, and releases it on destruction.
 class BlockingClient::Handle {
  public:
   Handle(std::shared_ptr<Worker> of, uint64_t kept) : worker(std::move(of)), number(kept) {}

@@ -41,11 +41,11 @@ struct Reply {
 };
 
 struct Request {
-  const char* verb = "";  // with the path, names the request in pictures of simulated runs
+  const char* verb = "";  // with the path, labels the request in the simulator's timeline
   std::string path = {};
   bool changes = false;  // the request modifies data, so its outcome can be unknown
   bool opens = false;    // the reply's number is a handle, which the caller must release
-  // Runs in the loop. The Request outlives the task.
+  // Performs the request on the client's event loop. The Request outlives the task.
   std::function<Task<Result<Reply>>(BlockingClient::Worker&)> perform;
 };
 

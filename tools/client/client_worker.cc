@@ -81,7 +81,8 @@ Task<Result<uint64_t>> BlockingClient::Worker::append(std::string path, Buffer r
   const auto open = appenders_.find(path);
   if (open != appenders_.end()) {
     const auto appender = open->second;
-    // An open block takes records for a while after its file was replaced, moved or removed.
+    // Check the path first: a cached appender keeps working for a while after its file was
+    // replaced, moved or removed.
     const auto named = co_await client_->attributes(path);
     if (!named && named.error().is(Code::kUnavailable)) co_return fail(named.error());
     if (named && named->id == appender->file().file) {
@@ -172,7 +173,7 @@ Task<> BlockingClient::Worker::run_actions(Nursery& children) {
   }
 }
 
-// A nursery of its own lets the call be cancelled alone.
+// Runs the call in its own task group (nursery), so that it can be cancelled individually.
 Task<> BlockingClient::Worker::run(CallEndGuard ends) {
   if (ends.call->cancelled) co_return;
   co_await nursery(env(), [&](Nursery& performer) {

@@ -37,11 +37,11 @@ class BlockingClient::Worker {
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  // From any thread outside the loop:
+  // The methods below may be called from any thread except the event loop's.
 
   // Throws a Failure if the client takes no more calls.
   virtual std::shared_ptr<Call> begin(Request request);
-  // Whether the call has ended.
+  // Waits up to `patience`, and returns whether the call has ended.
   virtual bool await(Call& call, Call::Patience patience) { return call.wait(patience); }
   // Returns when the call has ended. A change that is cut short has an unknown outcome.
   void cancel(const std::shared_ptr<Call>& call);
@@ -56,7 +56,7 @@ class BlockingClient::Worker {
   // After a call has failed: throws Killed if a simulated fault has killed the program meanwhile.
   virtual void check_program_lives() {}
 
-  // From the loop:
+  // The methods below may be called only on the event loop.
 
   Env& env() { return *env_; }
   nodes::Client& client() { return *client_; }

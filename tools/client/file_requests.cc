@@ -16,7 +16,7 @@ namespace {
 using Worker = BlockingClient::Worker;
 using Outcome = Task<Result<Reply>>;
 
-// The put copies a piece at a time, so that a large file is not in memory twice.
+// A source over the caller's memory. It copies piece by piece, so a large file is never held twice.
 class LentBytes final : public nodes::ByteSource {
  public:
   explicit LentBytes(std::string_view bytes) : rest_(bytes) {}
@@ -99,7 +99,8 @@ Result<nodes::PutOptions> put_options_of(const WriteOptions& given) {
   return options;
 }
 
-// The file is not stored yet, so an unknown outcome of this step is a refusal of the whole.
+// Creates the parent directories. An unknown outcome is reported as kUnavailable, because the file
+// itself has certainly not been written.
 Task<Result<void>> make_directories_above(Worker& worker, std::string path) {
   auto made = co_await worker.client().make_directory(directory_above(path), true, std::nullopt);
   if (made) co_return Result<void>();
@@ -108,7 +109,8 @@ Task<Result<void>> make_directories_above(Worker& worker, std::string path) {
   co_return fail(std::move(made).error());
 }
 
-// Checks first, because the directory usually exists, and a query costs no log entry.
+// Checks that the parent directory exists, or creates it with `parents`. The lookup comes first,
+// because it usually succeeds and needs no log entry.
 Task<Result<void>> prepare_directory(Worker& worker, std::string path, bool parents) {
   const std::string directory = directory_above(path);
   const auto found = co_await worker.client().attributes(directory);
@@ -235,7 +237,7 @@ Outcome list_page(Worker& worker, std::string path, std::string after, size_t co
   Reply reply{.number = page.listing.more ? 1U : 0U};
   reply.entries.reserve(page.listing.entries.size());
   for (metadata::ListEntry& entry : page.listing.entries) {
-    // A listing leaves out the open block of a file that is appended to.
+    // A listed size omits the open block of a file that is being appended to, so stat the file.
     if (entry.attributes.appending) {
       auto whole =
           co_await reader->stat(fmt::format("{}/{}", without_last_slashes(path), entry.name));
@@ -246,14 +248,14 @@ Outcome list_page(Worker& worker, std::string path, std::string after, size_t co
   co_return reply;
 }
 
-// Whether a missing directory above `to` was the cause of a refusal, and is there now.
+// Creates the parents of `to` if `from` exists. Returns whether a retry can now succeed.
 Task<bool> created_missing_parents(Worker& worker, std::string from, std::string to) {
   if (!co_await worker.client().attributes(std::move(from))) co_return false;
   co_return (co_await prepare_directory(worker, std::move(to), true)).has_value();
 }
 
 Outcome rename_path(Worker& worker, std::string from, std::string to, WriteOptions given) {
-  // Otherwise the directories above `to` would be made before the refusal.
+  // Reject a move into itself early, or the parents of `to` would be created before it fails.
   if (given.parents && to.starts_with(from + '/'))
     co_return fail(Code::kInvalid, "cannot move {} into itself, to {}", metadata::shown(from),
                    metadata::shown(to));

@@ -29,7 +29,7 @@ Request commit(uint64_t upload);
 // Reply::number is the record's offset in the file.
 Request append(std::string path, std::string_view record);
 
-// `snapshot` names a tree snapshot of a directory at or above the path; empty: the present.
+// In the requests below, `snapshot` names a snapshot at or above the path; empty: the live tree.
 
 // Reply::number is the count of bytes read. Without a sink, Reply::bytes holds them.
 Request get(std::string path, Range range, std::string customer_key, nodes::ByteSink* sink,

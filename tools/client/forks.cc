@@ -17,8 +17,8 @@
 namespace dogfs {
 namespace {
 
-// A thread may be blocked in a program's stream, or be the one that forks. It holds no lock of
-// ours.
+// How long fork() waits for the clients' threads to pause. A thread that never pauses is blocked in
+// a caller's stream or is itself forking, and holds no lock of this library.
 constexpr auto kRestPatience = std::chrono::seconds(1);
 
 // A barrier at which the clients' threads wait during a fork.
@@ -47,11 +47,11 @@ class ForkGate {
   bool open_ = false;
 };
 
-// The handlers of pthread_atfork() take no argument, so this is one for the process. It is never
+// The handlers of pthread_atfork() take no argument, so this state is global. It is never
 // destroyed, since clients may outlive main().
 struct ForkState {
   std::mutex mutex;                    // held during a fork
-  std::map<net::Loop*, size_t> loops;  // with the threads of their pools
+  std::map<net::Loop*, size_t> loops;  // each event loop, with its number of pool threads
   std::shared_ptr<ForkGate> gate;
   std::atomic<uint64_t> generation = 0;
 };

@@ -26,7 +26,8 @@ std::string as_profile_value(const std::string& value) {
   return trim_secret_value(quoted) == value ? quoted : '\'' + value + '\'';
 }
 
-// Earlier builds wrote a passphrase such as "my #1 dog ..." without quotes.
+// Strips quotes and a trailing comment, unless that leaves a secret too short: earlier builds wrote
+// passphrases such as "my #1 dog ..." without quotes.
 std::string_view profile_value(std::string_view name, std::string_view text) {
   const std::string_view value = trim_secret_value(text);
   return name == "secret_key" && value.size() < trust::kSecretLettersMin ? without_padding(text)
@@ -38,7 +39,7 @@ std::string variable(const char* name) {
   return std::string(without_padding(value == nullptr ? "" : value));
 }
 
-// `server` and `fingerprint` may be repeated.
+// Applies one setting, or returns false if it is invalid. `server` and `fingerprint` may repeat.
 bool take_line(Profile& profile, std::string_view name, std::string_view value) {
   const auto once = [value](std::string& into) { return std::exchange(into, value).empty(); };
   if (name == "access_key") return once(profile.credentials.access_key);
@@ -59,7 +60,8 @@ bool take_line(Profile& profile, std::string_view name, std::string_view value) 
   return fingerprint.has_value();
 }
 
-// Takes all lines that it understands, so that a damaged profile is still found, and then refused.
+// Parses all valid lines even after an error, so that a damaged profile still matches its cluster
+// and is reported instead of skipped.
 Result<void> read_lines(Profile& profile) {
   std::ifstream file(profile.file, std::ios::binary);
   if (!file) return fail(Code::kDenied, "cannot read the profile {}", profile.source());

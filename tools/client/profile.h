@@ -22,7 +22,7 @@ inline constexpr std::string_view kAdminProfileName = "admin.profile";
 struct Profile {
   trust::ClientCredentials credentials;
   ClusterId cluster;             // 0: not known
-  std::vector<Address> servers;  // metadata servers, by which the profile is found
+  std::vector<Address> servers;  // the metadata servers; used to match a profile to a cluster
   std::filesystem::path file;    // empty: the profile comes from environment variables
 
   std::string text() const;
@@ -32,8 +32,8 @@ struct Profile {
   std::string source() const;
 };
 
-// DOGFS_ACCESS_KEY with DOGFS_SECRET_KEY; else the file that DOGFS_PROFILE
-// names. kInvalid when only a half of the key is set.
+// Reads credentials from DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY, or else from the file in
+// DOGFS_PROFILE. kInvalid if only one of the two key variables is set.
 Result<std::optional<Profile>> profile_of_variables();
 
 // Where `dogfs login` keeps the profile of this cluster; empty without a home directory.
@@ -42,17 +42,18 @@ std::filesystem::path login_file(ClusterId cluster);
 std::optional<std::filesystem::path> find_login(ClusterId cluster,
                                                 const std::vector<Address>& servers);
 
-// The first of: the variables; the login; the admin's profile of the local cluster in `directory`,
-// in DOGFS_CLUSTER or of the last `cluster up`, if that is the cluster. Returns nothing if the
-// client has no key. A profile that cannot be used is an error, never passed over.
-// DOGFS_FINGERPRINT takes the place of the profile's authorities.
+// Finds the client's credentials. Tries the environment variables, the saved login, and then the
+// admin profile of a matching local cluster (in `directory`, in DOGFS_CLUSTER, or of the last
+// `cluster up`). Returns nothing if there are none. An unusable profile is an error, never skipped.
+// DOGFS_FINGERPRINT overrides the profile's certificate authorities.
 Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
                                             const std::filesystem::path& directory = {});
 
-// For a profile that the caller has from elsewhere: DOGFS_FINGERPRINT, as in find_profile().
+// Replaces the profile's trusted certificate authorities with DOGFS_FINGERPRINT, if that is set.
 Result<std::optional<Profile>> with_pinned_authority(std::optional<Profile> profile);
 
-// For Env::set_trust; null without a profile. kInvalid: the secret is too short.
+// Builds the TLS credentials for Env::set_trust; null without a profile. kInvalid if the secret is
+// too short.
 Result<std::shared_ptr<trust::Trust>> trust_of(const std::optional<Profile>& profile);
 
 }  // namespace dogfs

@@ -41,16 +41,16 @@ void append_to_login(int descriptor, std::string lines) {
       static_cast<size_t>(before.st_size) + lines.size() > kGrownLoginBytesMax ||
       ::pread(descriptor, end.data(), end.size(), before.st_size - 2) != 2)
     return;
-  if (end[0] == '\0' || end[1] == '\0') return;  // an editor has saved it as UTF-16
+  if (end[0] == '\0' || end[1] == '\0') return;  // the file is UTF-16, so do not append UTF-8
   if (end[1] != '\n') lines.insert(0, "\n");
   if (std::cmp_not_equal(::write(descriptor, lines.data(), lines.size()), lines.size()))
     std::ignore = ::ftruncate(descriptor, before.st_size);
-  // Of two logins for an address, the one with the later time counts.
+  // Restore the mtime, because the newest login file wins when several name the same server.
   const std::array times{before.st_atim, before.st_mtim};
   ::futimens(descriptor, times.data());
 }
 
-// Appending cannot undo a login or logout that happens at the same time, as a rewrite could.
+// Appends the new servers to the login file. A rewrite could undo a concurrent login or logout.
 void add_to_login(const std::filesystem::path& file, const std::vector<Address>& members) {
   if (missing_server_lines(file, members).empty()) return;
   const int descriptor = ::open(file.c_str(), O_RDWR | O_APPEND | O_CLOEXEC);

@@ -1,7 +1,7 @@
 #pragma once
-// The metadata servers in a profile, for ClientOptions::saved. A login gains a line for each new
-// member, and keeps the earlier servers, because commands find the login by any of them. Other
-// profiles belong to whoever wrote them, and are only read.
+// Remembers a cluster's metadata servers in the client's profile. A file from `dogfs login` gains a
+// line for each new member, and keeps the earlier servers, because commands find the login by any
+// of them. Other profiles belong to whoever wrote them, and are only read.
 
 #include <optional>
 #include <vector>
@@ -12,8 +12,8 @@
 
 namespace dogfs {
 
-// Empty unless the profile names one of the `given` servers. Saving may fail, and then changes
-// nothing.
+// Returns the profile's saved servers, or none unless it names one of the `given` servers. A later
+// failure to save leaves the profile unchanged.
 SavedMembers members_of_profile(const std::optional<Profile>& profile,
                                 const std::vector<Address>& given);
 

@@ -82,7 +82,7 @@ class ThreadWorker final : public BlockingClient::Worker {
 
 Result<std::shared_ptr<BlockingClient::Worker>> start_worker(ClientSetup setup) {
   TRY(trust, trust_of(setup.profile));
-  // A local cluster is known by its id, and its directory lists its servers.
+  // A local cluster (its id is set) needs no saved servers: its directory lists them.
   if (!setup.options.cluster)
     setup.options.saved = members_of_profile(setup.profile, setup.options.metadata);
   std::shared_ptr<ThreadWorker> worker(new ThreadWorker(std::move(setup.options)),

@@ -1,6 +1,6 @@
 #pragma once
-// The Worker of the real world: a thread with an event loop and a client in it. Shared by the
-// client and its open files; any thread may call it. The thread ends with the last of them, or at
+// The Worker for real clusters: a thread that runs the client's event loop. Shared by the client
+// and its open files; any thread may call it. The thread ends with the last of them, or at
 // shut_down().
 
 #include <map>
@@ -16,12 +16,12 @@ namespace dogfs {
 
 struct ClientSetup {
   nodes::ClientOptions options;
-  std::optional<Profile> profile = {};    // absent: the cluster is open
+  std::optional<Profile> profile = {};    // the credentials; absent for an unsecured cluster
   std::map<Address, Address> moved = {};  // maps recorded server addresses to the current addresses
 };
 
-// Connects when it is first used. In a fork of the process the worker refuses calls, and is never
-// destroyed. Errors of trust_of().
+// Starts the client's thread; connections open on first use. In a forked child the worker rejects
+// calls and is never destroyed. Errors come from trust_of().
 Result<std::shared_ptr<BlockingClient::Worker>> start_worker(ClientSetup setup);
 
 // Parses "host:port,host:port". Fails with kInvalid.

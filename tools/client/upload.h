@@ -21,9 +21,8 @@ class Upload final : private nodes::ByteSource {
   // Runs the put, which ends after commit() or abandon(), or with an error.
   static Task<> run(std::shared_ptr<Upload> upload, nodes::Client& client);
 
-  // Copies the bytes, which the caller keeps meanwhile. Errors of the put so far. After a write
-  // that was cancelled, or two at once, the file's content is uncertain, and the upload is
-  // abandoned.
+  // Copies the bytes, which must stay valid during the call. Returns any error of the put so far. A
+  // cancelled or concurrent write abandons the upload, since its content would be uncertain.
   Task<Result<void>> write(const char* bytes, size_t size);
   // Errors of Client::put(). A second commit gives the outcome of the first.
   Task<Result<void>> commit();

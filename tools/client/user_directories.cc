@@ -32,7 +32,7 @@ std::filesystem::path last_cluster_directory() {
 
 void remember_last_cluster(const std::filesystem::path& directory) {
   const std::filesystem::path state = state_directory();
-  if (state.empty()) return;  // a convenience only
+  if (state.empty()) return;  // no home directory; remembering the cluster is optional
   std::error_code error;
   std::filesystem::create_directories(state, error);
   std::ofstream(state / "last-cluster", std::ios::trunc) << directory.string() << '\n';

@@ -19,7 +19,7 @@ void dogfs::tool::empty_free_lists() {}
 namespace dogfs::tool {
 namespace {
 
-// No step is wider than that of mimalloc's own sizes, so rounding up wastes nothing.
+// The size classes. They are no coarser than mimalloc's, so rounding up wastes no memory.
 constexpr size_t kFineStep = 16;
 constexpr size_t kFineBytesMax = 1024;
 constexpr size_t kCoarseStep = 256;
@@ -87,7 +87,7 @@ constexpr bool is_usual(std::align_val_t alignment) {
   return static_cast<size_t>(alignment) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__;
 }
 
-// A later delete may name the size, so these blocks have the size of their list, too.
+// The nothrow allocation. It also rounds up, since a sized delete may put the block on a free list.
 void* try_block(size_t bytes, std::align_val_t alignment) {
   ++thread_work.allocations;
   return ::mi_new_aligned_nothrow(has_list(bytes) ? block_bytes(list_of(bytes)) : bytes,
@@ -104,7 +104,7 @@ void empty_free_lists() {
 
 }  // namespace dogfs::tool
 
-// A delete that is not told the size goes to mimalloc, which knows it. So do the forms for arrays.
+// Unsized deletes and the array forms bypass the free lists, and go to mimalloc.
 
 void* operator new(size_t bytes) {
   ++dogfs::thread_work.allocations;

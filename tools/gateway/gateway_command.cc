@@ -51,13 +51,13 @@ struct GatewayRequest {
   SsoFlags sso;
 };
 
-// A thread with less memory could not keep a block of a put for a second attempt.
+// The memory per gateway thread. With less, a put could not buffer a block for a retry.
 constexpr uint64_t kThreadMemory = 256 * limits::kMiB;
 constexpr uint32_t kThreadsMax = 32;
-// Whoever has a session token can try guesses of the root secret on it, without asking a gateway.
+// The minimum length of a root secret that seals session tokens, which allow offline guessing.
 constexpr size_t kSealingSecretMin = 32;
 
-// One core is left for checksums and erasure codes.
+// Chooses the thread count. The default leaves one core for checksums and erasure coding.
 Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
   const auto provided =
       static_cast<uint32_t>(std::clamp<uint64_t>(memory / kThreadMemory, 1, kThreadsMax));
@@ -67,8 +67,8 @@ Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
               asked * kThreadMemory / limits::kMiB);
 }
 
-// Without --memory: that of the threads that were asked for, or else of as many threads as a
-// quarter of the machine's or the container's memory allows.
+// The default for --memory: enough for the requested threads, or else for as many threads as fit in
+// a quarter of the machine's or container's memory.
 uint64_t default_memory(uint32_t threads) {
   if (threads == 0) threads = *threads_for(0, net::memory_limit("/") / 4);
   return threads * kThreadMemory;
@@ -101,7 +101,7 @@ void add_https_options(CLI::App& command, GatewayRequest& request) {
 
 Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   constexpr uint64_t kMemoryMin = 128 * limits::kMiB;
-  constexpr uint64_t kOwnMemory = 48 * limits::kMiB;  // of the program and its connections
+  constexpr uint64_t kOwnMemory = 48 * limits::kMiB;  // reserved for the program and connections
   constexpr uint64_t kCacheMin = 16 * limits::kMiB;
   TRY(listen, Address::parse(request.listen));
   TRY(all_memory, request.memory ? parse_bytes(*request.memory) : default_memory(request.threads));
@@ -118,7 +118,8 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   TRY(sso, request.sso.options());
   const uint64_t cache = std::max(memory / 16, kCacheMin);
   const uint64_t of_requests =
-      (memory - kOwnMemory - cache) / 4 * 3;  // a quarter is the allocator's
+      // Leave a quarter of the remaining memory for the allocator's overhead.
+      (memory - kOwnMemory - cache) / 4 * 3;
   std::vector<std::string> own_names = names_of_machine(listen.host);
   own_names.insert(own_names.end(), request.tls_names.begin(), request.tls_names.end());
   return GatewayPlan{.gateway = {.listen = listen,
@@ -136,8 +137,8 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
                      .provider_authorities = request.sso.authorities};
 }
 
-// The service manager never restarts a gateway that ends as after a wrong command line. But a
-// certificate, a key file or a host name that is wrong now may be right in a minute.
+// Turns a usage error into kUnavailable, because systemd does not restart after usage errors. A bad
+// certificate, key file or host name may be fixed a minute later.
 Error may_pass(Error error) {
   if (exit_code(error.code) == kUsage) error.code = Code::kUnavailable;
   return error;
@@ -177,7 +178,7 @@ Task<Result<void>> check_new_key_serves(nodes::Client& client, bool secure, std:
                  file);
 }
 
-// The options are valid: any error comes from the machine, the files or the cluster.
+// Runs the gateway. The options are already validated, so any error comes from the environment.
 Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
                   GatewayPlan plan, LogLevel level) {
   TRY(client_secret, request.sso.read_client_secret());
@@ -197,7 +198,7 @@ Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTa
                 "single sign-on needs a root key whose secret has {} random characters or more; "
                 "the secret in {} is shorter",
                 kSealingSecretMin, request.root_key);
-  (void)std::signal(SIGPIPE, SIG_IGN);  // the gateway outlives the reader of its output
+  (void)std::signal(SIGPIPE, SIG_IGN);  // keep serving if the pipe on stdout is closed
   net::Runtime::Options options;
   options.process.name = "gateway";
   options.process.log.level = level;
@@ -222,7 +223,7 @@ Result<int> check_and_serve(Output& output, const GatewayRequest& request) {
   TRY(plan, gateway_plan(request));
   TRY(level, parse_log_level(request.log_level));
   auto target = find_cluster(request.cluster);
-  // A directory may be mounted or filled later; a list of addresses stays as it is.
+  // A cluster directory may appear later, so its error is retryable; a bad address list is not.
   if (!target && request.cluster.contains('/')) return fail(may_pass(target.error()));
   TRY_VOID(target);
   const auto code = serve(output, request, *target, std::move(plan), level);

@@ -16,7 +16,7 @@ namespace dogfs::tool {
 struct HttpsPlan {
   std::string certificate;  // `certificate` and `key` are paths of files
   std::string key;
-  std::vector<std::string> names;  // for a certificate from the cluster
+  std::vector<std::string> names;  // the host names for a certificate that the cluster issues
 
   bool enabled() const { return !certificate.empty() || !names.empty(); }
 };
@@ -33,8 +33,8 @@ class GatewayHttps {
  public:
   GatewayHttps(Env& env, HttpsPlan plan, const nodes::ClientOptions& cluster);
 
-  // Returns with the first certificate, and renews it in `children`. It waits for a cluster that
-  // does not answer.
+  // Obtains the first certificate, waiting for the cluster if needed, and starts a renewal task in
+  // `children`.
   Task<Result<void>> start(Nursery& children);
   net::TlsServer& server() { return server_; }
 
@@ -47,7 +47,7 @@ class GatewayHttps {
   const HttpsPlan plan_;
   net::TlsServer server_;
   nodes::SecurityAdmin cluster_;
-  std::string issuers_;  // of the certificate in use
+  std::string issuers_;  // the issuers of the current certificate
   Instant next_complaint_ = Instant::min();
 };
 

@@ -15,10 +15,11 @@ namespace dogfs::tool {
 struct GatewayPlan {
   nodes::GatewayOptions gateway;  // the options for each thread
   uint32_t threads = 1;
-  uint64_t memory = 0;  // of all threads together
+  uint64_t memory = 0;  // the memory budget of all threads together
   HttpsPlan https;
   trust::ClientCredentials credentials = {};  // each thread builds its own Trust from these
-  std::string provider_authorities = {};      // a PEM file; empty: the system's authorities
+  // The OIDC provider's CAs, as a PEM file; empty: the system's.
+  std::string provider_authorities = {};
 };
 
 // Runs the gateway until a signal, which it returns. An error in any thread ends all threads.

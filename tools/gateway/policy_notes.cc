@@ -19,7 +19,7 @@ constexpr size_t kPolicyNotesMax = 20;
 constexpr std::string_view kUntilReplaced =
     "Until it is replaced, a Deny in doubt denies and an Allow in doubt allows nothing";
 
-// Native commands can give a bucket any name.
+// The bucket's name for a suggested shell command, or "BUCKET" if it has unusual characters.
 std::string bucket_argument(std::string_view name) {
   const bool plain = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") == name.npos;
   return std::string(plain ? name : "BUCKET");
@@ -102,7 +102,7 @@ class PolicyScan {
 
   nodes::Client& client_;
   nodes::Users users_;
-  std::optional<std::map<std::string, std::string>> ids_;  // of users, by name; read when needed
+  std::optional<std::map<std::string, std::string>> ids_;  // user ids by name, loaded lazily
   std::vector<std::string> notes_;
   size_t omitted_ = 0;
 };
@@ -111,13 +111,13 @@ class PolicyScan {
 
 Task<std::vector<std::string>> policy_notes(Context context) {
   PolicyScan survey(context);
-  // One read shows how far away the leader and its quorum are.
+  // Time one read, so that the scan's timeout scales with the cluster's latency.
   const Instant asked = context.env.now();
   std::ignore = co_await within(context.env, waits::kAnswer, context.client.stat("/"));
   const Duration limit = waits::kOpinion + (kPolicyRoundTripsMax * (context.env.now() - asked));
   const auto done = co_await within(context.env, std::min(limit, waits::kOperation), survey.run());
   std::vector<std::string> notes = survey.notes();
-  // A user may not read the policies, and that is no fault of the cluster.
+  // Stay quiet on kDenied: an ordinary user is not allowed to read the policies.
   if (!done && !done.error().is(Code::kDenied))
     notes.push_back("not all access policies were checked: " + done.error().message);
   co_return notes;

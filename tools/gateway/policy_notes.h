@@ -10,7 +10,8 @@
 
 namespace dogfs::tool {
 
-// Takes a second at most. A note says so if not all policies could be checked.
+// Returns notes on unenforceable policies. The scan has a time limit, and a note says if it was
+// hit.
 Task<std::vector<std::string>> policy_notes(Context context);
 
 }  // namespace dogfs::tool

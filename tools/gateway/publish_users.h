@@ -1,6 +1,6 @@
 #pragma once
-// For `dogfs admin security`: lets the access keys of all users serve native clients, under the
-// authority that the command trusts. It may be repeated, and interrupted anywhere.
+// For `dogfs admin security`: registers all users' S3 access keys for native clients, under the
+// certificate authority that the command trusts. It may be repeated, and interrupted anywhere.
 
 #include <string>
 #include <vector>

@@ -20,7 +20,8 @@ namespace {
 constexpr const char* kSecretVariable = "DOGFS_OIDC_CLIENT_SECRET";
 constexpr size_t kClientSecretBytesMax = 4096;
 
-// The list was split at its commas, so "cn=staff,dc=org" would give rights to the groups cn and dc.
+// Decodes a group name, and rejects fragments of LDAP names: the list is split at commas, so
+// "cn=staff,dc=org" would give rights to the groups cn and dc.
 Result<std::string> read_provider_group(std::string_view text) {
   constexpr auto kLdapTypes =  // RFC 4514, section 3
       std::to_array<std::string_view>({"cn", "l", "st", "o", "ou", "c", "street", "dc", "uid"});
@@ -33,7 +34,8 @@ Result<std::string> read_provider_group(std::string_view text) {
       oidc::quoted_for_message(text));
 }
 
-// "staff" or "Domain Admins=admins". The provider's name may have an equals sign itself.
+// Parses group mappings such as "staff" or "Domain Admins=admins". Splits at the last equals sign,
+// since the provider's group name may contain one.
 Result<std::multimap<std::string, std::string>> read_groups(const std::vector<std::string>& items) {
   if (items.empty())
     return fail(

@@ -28,7 +28,7 @@ struct SsoFlags {
   std::string label;
   std::string authorities;
 
-  // The flags outlive the command.
+  // Adds the --oidc-* options. This object must outlive the command.
   void add_to(CLI::App& command);
   // The options, except for the client secret and TLS. Fails with kInvalid.
   Result<nodes::SsoOptions> options() const;
@@ -36,14 +36,14 @@ struct SsoFlags {
   Result<std::string> read_client_secret() const;
 };
 
-// A provider's endpoints may be on several hosts. Outlives its streams; one thread.
+// One TLS client for each host of the OIDC provider. Must outlive its streams; single-threaded.
 class ProviderTlsClients {
  public:
   // `authorities`: a file in PEM; empty: those of the system.
   ProviderTlsClients(Env& env, std::string authorities)
       : env_(env), authorities_(std::move(authorities)) {}
 
-  // Gives when the first authority of the file expires. kInvalid: the file cannot be used.
+  // Returns the earliest expiry of the CAs in the file. kInvalid if the file is unusable.
   Result<std::optional<int64_t>> check_authorities() const;
   nodes::ProviderTls hooks();
 
@@ -52,7 +52,7 @@ class ProviderTlsClients {
 
   Env& env_;
   const std::string authorities_;
-  std::map<std::string, net::TlsClient> clients_;  // by host
+  std::map<std::string, net::TlsClient> clients_;  // one TLS context per host name
 };
 
 }  // namespace dogfs::tool

@@ -30,7 +30,7 @@ struct UserRequest {
   std::string cluster;
   std::string root_key;
   std::string name;
-  std::string other;  // a second name, or a file
+  std::string other;  // the subcommand's second argument: a name or a file
   std::string mail;
   std::string user;
   std::string group;
@@ -65,7 +65,7 @@ void add_name(NameList& names, const std::string& name) {
 // How the secret of a new key is stored.
 struct SecretStorage {
   RootKey::KeyPair root;    // empty: the secret is sealed for the public keys in `trusted`
-  trust::RootKeys trusted;  // empty in an open cluster
+  trust::RootKeys trusted;  // the cluster's public root keys; empty if it is unsecured
 };
 
 Task<Result<void>> learn_root_keys(nodes::SecurityAdmin& admin, trust::RootKeys& keys) {
@@ -155,7 +155,7 @@ std::optional<nodes::AccessKey> given_key(const UserRequest& request) {
   return nodes::AccessKey{request.access_key, request.secret_key};
 }
 
-// Nothing is made when a name is wrong.
+// Creates the user, after checking that the given policies and groups exist.
 Task<Result<void>> add_user(Context context, UserRequest request) {
   CO_TRY(keeping, co_await secret_storage(context, request));
   Users users(context.env, context.client, keeping.root.secret, keeping.root.id);

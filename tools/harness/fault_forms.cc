@@ -19,7 +19,7 @@ struct PublicFault {
   Direction direction = Direction::kBoth;
 };
 
-// In the order of Fault::Kind.
+// The description and simulator fault for each public Fault::Kind, in the enum's order.
 constexpr PublicFault kPublicFaults[] = {
     {"is killed", FaultKind::kKill},
     {"loses power", FaultKind::kPowerLoss},

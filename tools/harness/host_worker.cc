@@ -41,7 +41,7 @@ void HostWorker::check_program_lives() {
   if (*serves_ && stage_->programs.is_dead(*host_)) stage_->before_call(*host_);
 }
 
-// A file is closed without the lock, by its destructor.
+// Takes the simulation's lock if needed, because a file's destructor calls this without it.
 void HostWorker::post(std::function<void()> action) {
   std::unique_lock held(stage_->turns, std::defer_lock);
   if (!stage_->turns.is_held_by_this_thread()) held.lock();
@@ -50,7 +50,8 @@ void HostWorker::post(std::function<void()> action) {
   });
 }
 
-// The client retries until its timeout, so a lost message becomes an error only then.
+// Performs a request whose message or reply may be dropped. A loss is reported only after the
+// operation timeout, since a real client would retry until then.
 Task<Result<Reply>> HostWorker::perform_with_loss(Request request, Loss loss) {
   const Instant began = stage_->world.now();
   const Instant given_up = env().now() + options().operation_limit;

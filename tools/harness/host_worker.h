@@ -1,6 +1,7 @@
 #pragma once
-// HostWorker: the Worker of a client on a simulated machine. Whoever awaits a call runs the world.
-// Shared by a client and its open files. Any thread may call it; it takes the stage's lock itself.
+// HostWorker: the Worker of a client on a simulated machine. The thread that awaits a call drives
+// the simulation. Shared by a client and its open files. Any thread may call it; it takes the
+// simulation's lock itself.
 
 #include <memory>
 #include <string>
@@ -20,7 +21,7 @@ class HostWorker final : public BlockingClient::Worker {
   const std::string& name() const { return host_->name(); }
 
   std::shared_ptr<Call> begin(Request request) override;
-  // Simulated time costs little real time, so this waits until the call has ended.
+  // Ignores `patience` and runs until the call ends, since simulated time passes quickly.
   bool await(Call& call, Call::Patience patience) override;
   void shut_down() override;
   void check_program_lives() override;
@@ -31,7 +32,7 @@ class HostWorker final : public BlockingClient::Worker {
 
   const std::shared_ptr<Stage> stage_;
   Host* host_ = nullptr;
-  std::shared_ptr<bool> serves_ = std::make_shared<bool>(true);  // checked by queued world events
+  std::shared_ptr<bool> serves_ = std::make_shared<bool>(true);  // if false, skip queued actions
 };
 
 }  // namespace dogfs::sim

@@ -23,7 +23,7 @@ void ProgramHosts::add(Host& host, Life life) {
 
 void ProgramHosts::remove(Host& host) {
   const auto program = programs_.extract(host.name());
-  host.set_main(idle_program);  // the injector starts all machines when it heals
+  host.set_main(idle_program);  // healing restarts every host, so leave this one nothing to run
   if (!program || program.mapped().end_of_death) return;
   host.crash();
   program.mapped().ended();

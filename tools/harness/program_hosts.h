@@ -1,5 +1,5 @@
 #pragma once
-// ProgramHosts: the machines of the user's programs on a stage, and the faults that wait for their
+// ProgramHosts: the simulated machines of the programs under test, and the pending faults for their
 // calls (ProgramFault of dogfs/sim.h). Owned by the Stage, and used under its lock.
 
 #include <deque>
@@ -21,7 +21,7 @@ class Injector;
 
 enum class Loss : uint8_t { kNone, kReply, kRequest };
 
-// The suffix for a call's name in pictures of a run.
+// The suffix that marks a lost request or reply in the timeline of a run.
 inline std::string_view describe_loss(Loss loss) {
   if (loss == Loss::kNone) return "";
   return loss == Loss::kReply ? " (its reply is lost)" : " (the request is lost)";
@@ -31,7 +31,7 @@ class ProgramHosts {
  public:
   struct Life {
     Host::Main main = {};                 // empty: the process has no task of its own
-    std::function<void()> ended = [] {};  // after the host has crashed
+    std::function<void()> ended = [] {};  // called after the host has crashed
   };
 
   explicit ProgramHosts(Injector& injector) : injector_(injector) {}
@@ -49,7 +49,7 @@ class ProgramHosts {
   // Counts a call, and kills or pauses the program if a fault is due. Gives the length of the
   // pause.
   Duration begin_call(Host& host);
-  // Counts a call that changes something.
+  // Counts a mutating call, and returns whether its request or its reply is to be lost.
   Loss begin_change(Host& host);
   bool is_dead(const Host& host) const;
   bool any_dead() const;
@@ -62,7 +62,7 @@ class ProgramHosts {
     std::function<void()> ended;
     std::function<void()> end_of_death = {};  // set while the program is dead
   };
-  // Takes the first fault of these two kinds that is due, and counts the call for the others.
+  // Removes and returns the first due fault of either kind. The others count down by one call.
   std::optional<ProgramFault> take_due(const Host& host, ProgramFault::Kind one,
                                        ProgramFault::Kind other);
 

@@ -46,7 +46,7 @@ void ProgramScheduler::await(const std::function<bool()>& ended) {
   lock();
 }
 
-// The lock is free meanwhile, since the program may wait for threads of its own.
+// Runs the program until it yields. Releases the lock, which the program's own threads may need.
 void ProgramScheduler::give_turn(Program& program) {
   program.awaited = nullptr;
   unlock();

@@ -24,7 +24,7 @@ class ProgramScheduler {
   void unlock();
   bool is_held_by_this_thread() const { return holder_ == std::this_thread::get_id(); }
 
-  // All of the following need the lock, and may let go of it meanwhile.
+  // The methods below require the lock, and may release it while they wait.
 
   // Returns once `ended()` is true.
   void await(const std::function<bool()>& ended);

@@ -1,4 +1,4 @@
-// The class of dogfs/sim.h.
+// Implements SimulatedCluster (dogfs/sim.h).
 #include <mutex>
 
 #include "tools/harness/dogfs/sim.h"

@@ -165,7 +165,8 @@ void SimulatedCluster::Stage::run_together(const std::vector<std::function<void(
   programs.restart();
 }
 
-// A killed program may turn Killed into any other exception, or into none.
+// Runs the program, and returns false if a fault killed it. A flag decides, since the program may
+// swallow Killed or throw another exception.
 bool SimulatedCluster::Stage::ran_to_end(const std::function<void()>& program) {
   take_killed_flag();
   try {
@@ -177,7 +178,8 @@ bool SimulatedCluster::Stage::ran_to_end(const std::function<void()>& program) {
   return !take_killed_flag();
 }
 
-// A program that runs alone may have made its calls on other threads, or at an endpoint.
+// Outside run_together(), any killed client counts: the program may have made its calls on other
+// threads, or through an HTTP endpoint.
 bool SimulatedCluster::Stage::take_killed_flag() {
   const std::scoped_lock held(turns);
   return refused_calls_.erase(std::this_thread::get_id()) > 0 ||
@@ -189,7 +191,7 @@ void SimulatedCluster::Stage::restart_programs() {
   programs.restart();
 }
 
-// The program thinks for a time that the seed decides, so that programs overtake each other.
+// Adds a seeded random delay before the request, so that concurrent programs interleave.
 void SimulatedCluster::Stage::before_request(const std::string& endpoint) {
   const std::scoped_lock held(turns);
   check_runs();
@@ -215,7 +217,8 @@ void SimulatedCluster::Stage::draw(const std::string& file, const std::string& v
   if (!recorder) throw Failure(Code::kInvalid, "the run was not recorded; set the option `record`");
   const tool::Renderer render = value_or_throw(tool::renderer_for(file));
   sim::Recording& recording = recorder->finish();
-  recording.ended += recording.ended.time_since_epoch() / 30;  // the last call matters most
+  // Add a margin to the timeline, so that the last call is clearly visible.
+  recording.ended += recording.ended.time_since_epoch() / 30;
   recording.title = title_;
   recording.command = command_;
   recording.verdict = verdict;
@@ -244,7 +247,7 @@ Address SimulatedCluster::Stage::gateway() {
     options.listen = cluster.gateway_address(host.name());
     options.client = cluster.client_options();
     options.s3.keys = {{.id = root.access_key, .secret = root.secret}};
-    options.secure = [](Stream stream) { return stream; };  // customer keys need TLS
+    options.secure = [](Stream stream) { return stream; };  // pretend TLS, which SSE-C requires
     options.signers_clock = [this] { return program_clock.now(); };
     host.set_main([options](Env& env) { return outside_gateway_main(env, options); });
     host.boot();

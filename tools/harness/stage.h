@@ -3,7 +3,8 @@
 // SimulatedCluster (dogfs/sim.h, which describes the methods), of its C interface and of `dogfs sim
 // serve`. Shared with clients and endpoints, which may outlive their cluster.
 //
-// The methods may be called from any thread, and throw Failure. The parts need the lock `turns`.
+// The methods may be called from any thread, and throw Failure. Its members are guarded by the lock
+// `turns`.
 
 #include <atomic>
 #include <deque>
@@ -33,13 +34,13 @@ class SimulatedCluster::Stage {
 
   struct Setup {
     uint64_t seed = 0;
-    sim::Scenario scenario;  // only its cluster and its faults count
+    sim::Scenario scenario;  // only the cluster shape and the faults are used
     std::optional<WallTime> date = {};
     bool record = false;
     std::string title;
     std::string command = {};  // the command line that repeats the run
   };
-  // Both return when the cluster answers.
+  // Both overloads start a simulated cluster, and return once it answers requests.
   static std::shared_ptr<Stage> start(uint64_t seed, const Options& options);
   static std::shared_ptr<Stage> start(Setup setup);
 
@@ -60,7 +61,7 @@ class SimulatedCluster::Stage {
   void restart_programs();
   void before_request(const std::string& endpoint);
   std::vector<std::string> broken_promises();
-  // An empty verdict says whether the cluster kept its promises.
+  // Writes a timeline of the run. If `verdict` is empty, the headline says whether invariants held.
   void draw(const std::string& file, const std::string& verdict);
   // Every later call of a program throws Killed.
   void stop() { stopped_ = true; }

@@ -1,5 +1,5 @@
-// The program `dogfs`: servers, local clusters and files. `dogfs sim` and `dogfs bench` are
-// programs beside it.
+// The program `dogfs`: servers, local clusters and files. `dogfs sim` and `dogfs bench` run as
+// separate executables.
 
 #include <CLI/CLI.hpp>
 

@@ -18,7 +18,8 @@
 namespace dogfs::tool {
 namespace {
 
-// Inherited descriptors would keep the caller's pipes open and its locks held.
+// Runs the supervisor as a daemon. Closes inherited descriptors, which would keep the caller's
+// pipes open and its locks held.
 [[noreturn]] void supervise_detached(const MountPlan& plan, int log, int report) {
   constexpr int kLog = 3;
   constexpr int kReport = 4;
@@ -45,7 +46,7 @@ namespace {
 
 }  // namespace
 
-// mount(8) may give its helpers no HOME.
+// Falls back to the passwd entry, because mount(8) may run its helpers without HOME.
 std::filesystem::path default_mount_log() {
   const char* state = std::getenv("XDG_STATE_HOME");
   if (state != nullptr && *state == '/') return std::filesystem::path(state) / "dogfs/mount.log";

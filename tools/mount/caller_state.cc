@@ -27,9 +27,9 @@ bool proc_shows_own_namespace() {
 
 }  // namespace
 
-// A fatal signal stays pending as it is if it dumps core, or comes after a handled signal. Reading
-// "stat" instead of "status" would wait for a thread in execve(2), which may wait for the mount to
-// close a file.
+// Checks all fatal signals, since those that dump core or follow a handled signal do not turn into
+// SIGKILL. Reading "stat" instead of "status" would wait for a thread in execve(2), which may wait
+// for the mount to close a file.
 CallerState state_of_caller(uint32_t thread) {
   if (thread == 0 || !proc_shows_own_namespace()) return CallerState::kUnknown;
   std::ifstream status("/proc/" + std::to_string(thread) + "/status");

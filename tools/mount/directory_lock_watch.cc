@@ -14,7 +14,7 @@ constexpr std::chrono::hours kWarnOfLocksEvery{1};
 
 }  // namespace
 
-// A line reads "1: FLOCK  ADVISORY  WRITE 4711 00:2d:12 0 EOF", with the device in hexadecimal.
+// Scans /proc/locks, with lines like "1: FLOCK ADVISORY WRITE 4711 00:2d:12 0 EOF" (device in hex).
 void DirectoryLockWatch::look(const MountEntry& mount, net::LineLog& log) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_) return;

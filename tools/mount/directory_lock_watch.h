@@ -12,7 +12,7 @@ namespace dogfs::tool {
 
 class DirectoryLockWatch {
  public:
-  // Call it often. It looks every few seconds, and warns at most once an hour.
+  // Checks /proc/locks every few seconds, however often it is called, and warns at most hourly.
   void look(const MountEntry& mount, net::LineLog& log);
 
  private:

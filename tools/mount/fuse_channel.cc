@@ -26,7 +26,7 @@ constexpr size_t kRequestBytesMax = kFuseTransferBytesMax + (8 * limits::kKiB);
 constexpr size_t kInvalidationThreadsMax = 32;
 // FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags.
 constexpr uint32_t kMapsDirectFiles = 1 << 4;
-constexpr int kEarlyDescriptors = 1024;  // those of the event loop are among them
+constexpr int kEarlyDescriptors = 1024;  // the event loop's descriptors are below this number
 
 // An invalidation may wait, unkillably, for a request that the worker has read. The kernel fails
 // that request when the worker's device closes, so the waiting thread must not keep it open. This
@@ -62,7 +62,7 @@ Task<Result<void>> FuseChannel::open(FuseDispatcher& shell, Handshake& handshake
   const fuse_lowlevel_ops operations = FuseDispatcher::operations();
   session_ = ::fuse_session_new(&arguments, &operations, sizeof operations, &shell);
   ::fuse_opt_free_args(&arguments);
-  // libfuse takes such a path for a device that is mounted already.
+  // libfuse treats /dev/fd/N as an already mounted FUSE device.
   const std::string mounted = "/dev/fd/" + std::to_string(device_.native_handle());
   if (session_ == nullptr || ::fuse_session_mount(session_, mounted.c_str()) != 0)
     co_return fail(Code::kIo, "libfuse cannot begin a session; see the mount's log");
@@ -80,8 +80,8 @@ Task<Result<void>> FuseChannel::open(FuseDispatcher& shell, Handshake& handshake
   co_return Result<void>();
 }
 
-// libfuse 3.14 cannot ask for mappings of direct files. So it answers into a pipe, and the flag is
-// added here. The kernel ignores the answer of a later worker.
+// Answers FUSE_INIT. libfuse 3.14 lacks FUSE_DIRECT_IO_ALLOW_MMAP, so its reply is captured in a
+// pipe, and the flag is added here. The kernel ignores a restarted worker's reply.
 Result<void> FuseChannel::answer_handshake(Handshake& handshake) {
   struct {
     fuse_in_header header;
@@ -116,7 +116,7 @@ Result<void> FuseChannel::answer_handshake(Handshake& handshake) {
   return {};
 }
 
-// One request for each turn of the loop, so that answers from the cluster get their turns.
+// Reads one request per event loop iteration, so that replies from the cluster are not starved.
 Task<size_t> FuseChannel::receive() {
   for (;;) {
     co_await suspend(env_.operations(), [this](OperationRef op) {
@@ -139,12 +139,15 @@ void FuseChannel::dispatch(void* request, size_t size) {
   fuse_in_header header{};
   std::memcpy(&header, request, std::min(size, sizeof header));
   shell_->header = {header.opcode, header.nodeid, header.pid};
-  const fuse_buf buffer{
-      .size = size, .flags = FUSE_BUF_FD_RETRY, .mem = request};  // that flag concerns only files
+  const fuse_buf buffer{// The flag has no effect on memory.
+                        .size = size,
+                        .flags = FUSE_BUF_FD_RETRY,
+                        .mem = request};
   ::fuse_session_process_buf(session_, &buffer);
 }
 
-// The last worker may have died before it noted that a file is closed, which ends a fence.
+// First replays the previous worker's last request if it was a flush or release. That worker may
+// have died before recording the close, and the file would stay fenced after a lost lock.
 Task<> FuseChannel::serve() {
   fuse_in_header last{};
   std::memcpy(&last, handshake_->last_request.data(), sizeof last);
@@ -183,13 +186,15 @@ Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
   });
 }
 
-// This invalidation touches no page, so the kernel waits for no request.
+// Invalidates only the cached attributes. No page is touched, so the call cannot block on a
+// request.
 void FuseChannel::outdate(mount::NodeNumber node) {
   ::fuse_lowlevel_notify_inval_inode(session_, node, -1, 0);
 }
 
-// Only a store of at least one byte raises the length. Linux raises it before it copies, so a byte
-// without an address gives EFAULT and changes no page. libfuse would log that error.
+// Raises the kernel's cached file size, which takes a FUSE_NOTIFY_STORE of at least one byte. Linux
+// raises the size before it copies, so a null pointer gives EFAULT and changes no page. libfuse is
+// bypassed because it would log that error.
 Task<> FuseChannel::extend(mount::NodeNumber node, uint64_t length) {
   return notify([device = device_.native_handle(), node, length] {
     fuse_notify_store_out store{.nodeid = node, .offset = length - 1, .size = 1, .padding = 0};

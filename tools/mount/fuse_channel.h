@@ -26,8 +26,8 @@ class FuseChannel final : public mount::KernelCaches {
  public:
   FuseChannel(net::Loop& loop, net::Process& process, Descriptor device);
 
-  // Begins a session of libfuse with the kernel's first request, which it reads unless an earlier
-  // worker has.
+  // Starts a libfuse session. The kernel sends FUSE_INIT only once per mount, so the first worker
+  // process saves it in `handshake`, and a restarted worker replays it from there.
   Task<Result<void>> open(FuseDispatcher& shell, Handshake& handshake);
   // Ends when the file system is unmounted, or by cancellation.
   Task<> serve();
@@ -39,17 +39,17 @@ class FuseChannel final : public mount::KernelCaches {
   bool maps_direct_files() const override { return maps_direct_files_; }
 
  private:
-  // The size of the request in `memory_`; 0: the file system is unmounted.
+  // Reads the next request into `memory_`, and returns its size, or 0 after an unmount.
   Task<size_t> receive();
   Result<void> answer_handshake(Handshake& handshake);
   void dispatch(void* request, size_t size);
   Buffer keep(ByteView bytes);
-  // Makes the call on another thread.
+  // Sends a cache notification to the kernel from another thread, since it may block.
   Task<> notify(std::function<int()> call);
 
   Env& env_;
   asio::posix::stream_descriptor device_;
-  Descriptor spare_device_;  // a clone from which no request is read
+  Descriptor spare_device_;  // a clone of /dev/fuse for notifications; never read
   net::BlockingPool invalidations_;
   fuse_session* session_ = nullptr;
   FuseDispatcher* shell_ = nullptr;

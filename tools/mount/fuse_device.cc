@@ -44,7 +44,7 @@ Result<void> check_fuse_device() {
               std::strerror(error));
 }
 
-// libfuse mounts, as a user through its helper fusermount3. That session serves no request.
+// Mounts through a throwaway libfuse session, which uses fusermount3 for unprivileged users.
 Result<Descriptor> mount_fuse_device(const MountPlan& plan) {
   fuse_args arguments = FUSE_ARGS_INIT(0, nullptr);
   for (const std::string& word : {std::string("dogfs"), "-o" + kernel_options_of(plan)})

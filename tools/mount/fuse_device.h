@@ -1,5 +1,5 @@
 #pragma once
-// The kernel's device of a mount: mounting gives it, and each worker gets a clone. When a clone is
+// A mount's /dev/fuse descriptor, of which each worker process gets a clone. When a clone is
 // closed, the kernel fails the requests that were read from it. The mount lives on until the last
 // descriptor is closed.
 
@@ -12,8 +12,8 @@
 
 namespace dogfs::tool {
 
-// The kernel's first request, which it sends once. Later workers take it from here, in memory that
-// they share with the supervisor.
+// The FUSE_INIT request, which the kernel sends only once. It is kept in memory shared with the
+// supervisor, so that restarted workers can replay it.
 struct Handshake {
   std::array<char, 512> bytes;
   size_t size;
@@ -25,7 +25,7 @@ struct Handshake {
 Result<void> check_fuse_device();
 
 Result<Descriptor> mount_fuse_device(const MountPlan& plan);
-// Reads of the clone never wait.
+// Returns a non-blocking clone of the /dev/fuse descriptor.
 Result<Descriptor> clone_fuse_device(const Descriptor& device);
 
 }  // namespace dogfs::tool

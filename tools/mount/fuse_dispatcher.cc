@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint64_t kDirectBit = uint64_t{1} << 63;
 constexpr Duration kLookAtCallersEvery = 500ms;
-// For a caller that may have been killed, but /proc cannot tell.
+// How long a request keeps waiting if its caller may have been killed, but /proc cannot tell.
 constexpr Duration kSuspectCallerWaits = 10s;
 
 // The excluded requests change handles or locks in several steps, and must run to their end.
@@ -54,10 +54,11 @@ mount::HandleNumber FuseDispatcher::own_handle(const fuse_file_info& file) {
 
 bool FuseDispatcher::is_direct(const fuse_file_info& file) { return (file.fh & kDirectBit) != 0; }
 
-// Working directories and open files outlive the worker that has looked them up.
+// Waits until the request can run. A restarted worker first looks up its inodes again, since
+// working directories and open files outlive a worker.
 Task<bool> FuseDispatcher::prepare(const Pending* next) {
   const Request& request = next->request;
-  // Nobody waits for a release, and the kernel does not repeat it.
+  // A release never times out: no caller waits for it, and the kernel would not resend it.
   const Duration limit =
       next->header.opcode == FUSE_RELEASE ? mount::kEndlessWait : options.wait_limit();
   if (!attached.is_set() && !co_await attached.wait_for(limit)) co_return false;
@@ -74,7 +75,7 @@ Task<bool> FuseDispatcher::prepare(const Pending* next) {
   co_return !is_stopping;
 }
 
-// Programs expect no EINTR from a disk, so a signal that they handle does not end a request.
+// Whether the caller was killed. Handled signals do not count: programs expect no EINTR from disks.
 bool FuseDispatcher::has_lost_caller(Pending& waiting) const {
   const Instant now = env.now();
   if (waiting.request.request == nullptr || now - waiting.begun < kLookAtCallersEvery) return false;
@@ -105,7 +106,7 @@ Task<> FuseDispatcher::free_killed_callers() {
   }
 }
 
-// The kernel passes on only valid handles, so an unknown handle is that of an earlier worker.
+// Completes the request. EBADF becomes EIO: an unknown handle can only come from a crashed worker.
 void FuseDispatcher::finish(Pending& ended, int error) {
   if (error == EBADF) error = EIO;
   if (ended.request.request != nullptr) ::fuse_reply_err(ended.request.request, error);

@@ -28,15 +28,17 @@ namespace dogfs::tool {
 inline constexpr size_t kFuseTransferBytesMax = limits::kMiB;
 
 struct FuseDispatcher {
-  // The table of libfuse's callbacks, whose user data is the shell.
+  // The table of libfuse's callbacks, whose user data is the FuseDispatcher.
   static fuse_lowlevel_ops operations();
 
   struct Request {
     fuse_req_t request;
-    std::string_view name;            // for the metrics
-    mount::NodeNumber directory = 0;  // further nodes, which an earlier worker may have handed out
+    std::string_view name;  // the operation's label in the metrics
+    // Other inodes in the request, which a restarted worker may have to look up again.
+    mount::NodeNumber directory = 0;
     mount::NodeNumber other_directory = 0;
-    // Set for a lock, flush or release, which first waits for such requests of killed callers.
+    // Set for a lock, flush or release, which must wait for killed callers' requests on this
+    // handle.
     mount::HandleNumber handle = 0;
     std::shared_ptr<Event> interrupt = nullptr;  // is set by any signal to the caller
   };
@@ -46,8 +48,8 @@ struct FuseDispatcher {
     mount::NodeNumber node = 0;
     uint32_t thread = 0;
   };
-  // Spawns the work. `reply` gets its value; an errno is sent here. If that value is a node or a
-  // file handle, `reply` returns the result of libfuse.
+  // Runs `work` as a task. Sends its errno to the kernel, or passes its value to `reply`. If the
+  // value is an inode or a file handle, `reply` must return libfuse's result.
   template <class T, class Reply>
   void answer(Request request, Task<mount::ErrnoResult<T>> work, Reply reply) {
     requests->spawn(perform(std::move(request), header, std::move(work), std::move(reply)));
@@ -57,7 +59,7 @@ struct FuseDispatcher {
   // Ends the requests of callers that are killed (README.md). Ends only by cancellation.
   Task<> free_killed_callers();
 
-  // The kernel's number of a handle also says whether the descriptor bypasses the page cache.
+  // Encodes a file handle for the kernel, including whether it bypasses the page cache.
   static uint64_t kernel_handle(mount::Opened opened);
   static mount::HandleNumber own_handle(const fuse_file_info& file);
   static bool is_direct(const fuse_file_info& file);
@@ -82,7 +84,7 @@ struct FuseDispatcher {
   Env& env;
   mount::FileSystem& files;
   const mount::MountOptions& options;
-  const uint16_t generation;  // how many workers came before
+  const uint16_t generation;  // the number of earlier worker processes of this mount
   Event attached{env};
   bool kernel_checks_modes = true;
   bool is_stopping = false;  // further requests fail
@@ -91,7 +93,7 @@ struct FuseDispatcher {
   // Returns the current write's bytes in a Buffer that outlives the dispatch.
   std::function<Buffer(ByteView)> keep_bytes = nullptr;
   std::map<std::string_view, RequestCounts> counts = {};
-  std::list<Pending*> pending = {};  // the oldest first
+  std::list<Pending*> pending = {};  // the requests in flight, oldest first
   Event abandoned_ended{env};
 
  private:

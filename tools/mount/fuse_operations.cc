@@ -37,7 +37,7 @@ void reply_stat(fuse_req_t request, const ErrnoResult<mount::Stat>& stat) {
   ::fuse_reply_attr(request, &values, fuse_seconds(stat->valid_for));
 }
 
-// With a size of 0 the caller asks how long the value is.
+// Replies to getxattr or listxattr. A `size` of 0 asks only for the value's length.
 void reply_sized(fuse_req_t request, const std::string& value, size_t size) {
   if (size == 0)
     ::fuse_reply_xattr(request, value.size());
@@ -55,8 +55,8 @@ fuse_file_info file_info_of(mount::Opened opened) {
   return file;
 }
 
-// The kernel truncates at open and clears the set-id bits by requests of its own. Its cache of
-// writes stays off, since it would hide the lengths that other mounts set.
+// Chooses the FUSE features. The kernel sends separate requests for O_TRUNC and for clearing set-id
+// bits. Its writeback cache stays off, since it would hide size changes by other mounts.
 void on_init(void* shell, fuse_conn_info* connection) {
   connection->want = connection->capable &
                      (FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_POSIX_LOCKS |
@@ -67,7 +67,8 @@ void on_init(void* shell, fuse_conn_info* connection) {
   connection->want |= connection->capable & FUSE_CAP_DONT_MASK;
   if (static_cast<FuseDispatcher*>(shell)->kernel_checks_modes)
     connection->want |= connection->capable & FUSE_CAP_POSIX_ACL;
-  // A snapshot's files cannot be leased, so the kernel keeps their locks by itself.
+  // For a snapshot, let the kernel handle locks locally: its files cannot have leases in the
+  // cluster.
   if (static_cast<FuseDispatcher*>(shell)->files.shows_snapshot())
     connection->want &= ~(FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
   connection->max_write = kFuseTransferBytesMax;
@@ -167,7 +168,8 @@ void on_opendir(fuse_req_t request, fuse_ino_t node, fuse_file_info* /*file*/) {
                });
 }
 
-// The kernel holds each inode that it is given, so beyond the budget it gets only names.
+// The kernel keeps a reference to each returned inode, so over the memory budget only names are
+// sent.
 void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
                     fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
@@ -202,7 +204,7 @@ void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file
 
 // --- Attributes ---
 
-// The kernel names a handle before a read or a seek, and never for stat(2) or fstat(2).
+// The kernel passes `file` before a read or a seek, but never for stat(2) or fstat(2).
 void on_getattr(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "getattr", node},
@@ -233,7 +235,8 @@ void on_statfs(fuse_req_t request, fuse_ino_t node) {
                });
 }
 
-// The kernel asks for security.capability before each write, which is not worth a task.
+// Answers known-absent attributes inline: the kernel asks for security.capability before each
+// write.
 void on_getxattr(fuse_req_t request, fuse_ino_t node, const char* name, size_t size) {
   FuseDispatcher& shell = dispatcher_of(request);
   if (shell.files.lacks_xattr(node, name))
@@ -296,7 +299,7 @@ void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t m
       });
 }
 
-// The answer has one more part, its header.
+// Replies to a read. Joins the buffers if they and the reply's header would exceed IOV_MAX.
 void reply_bytes(fuse_req_t request, ErrnoResult<std::vector<Buffer>>& bytes) {
   if (bytes->size() >= IOV_MAX) *bytes = {Buffer::join(*bytes)};
   std::vector<iovec> parts;
@@ -320,7 +323,7 @@ Task<ErrnoResult<>> write_and_sync(FuseDispatcher& shell, mount::HandleNumber ha
   co_return co_await shell.files.sync(handle);
 }
 
-// The flags are those that the descriptor has now, after any fcntl(2).
+// `file->flags` are the descriptor's current flags, so O_APPEND set by fcntl(2) is honoured.
 void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
               fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
@@ -330,7 +333,7 @@ void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t
   Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
   const mount::HandleNumber handle = FuseDispatcher::own_handle(*file);
   auto write = shell.files.write(handle, at, std::move(kept));
-  // Only a write through the kernel's pages is followed by a request to sync.
+  // Sync O_DSYNC direct writes here: the kernel sends an fsync only after page cache writes.
   const bool syncs = FuseDispatcher::is_direct(*file) && (file->flags & O_DSYNC) != 0;
   shell.answer({request, "write"},
                syncs ? write_and_sync(shell, handle, std::move(write)) : std::move(write),
@@ -359,7 +362,7 @@ void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   shell.files.note_release(FuseDispatcher::own_handle(*file));
   std::optional<uint64_t> flock_owner;
   if (file->flock_release) flock_owner = file->lock_owner;
-  // Releases that wait for the cluster would use up the kernel's requests for reading ahead.
+  // Reply at once: waiting releases would fill the kernel's background queue and block read-ahead.
   ::fuse_reply_err(request, 0);
   shell.answer({.request = nullptr, .name = "release", .handle = FuseDispatcher::own_handle(*file)},
                without_errors(shell.files.release(FuseDispatcher::own_handle(*file), flock_owner)));
@@ -403,7 +406,7 @@ void on_copy_file_range(fuse_req_t request, fuse_ino_t /*from_node*/, off_t from
 
 }  // namespace
 
-// Each change of names is durable when it is answered, so there is no fsyncdir.
+// There is no fsyncdir, because every directory change is durable before it is answered.
 fuse_lowlevel_ops FuseDispatcher::operations() {
   return {.init = on_init,
           .lookup = on_lookup,

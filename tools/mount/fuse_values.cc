@@ -19,7 +19,7 @@ using metadata::LockType;
 constexpr int64_t kNanosecondsPerSecond = 1'000'000'000;
 constexpr uint64_t kSectorBytes = 512;
 constexpr uint64_t kSpaceUnitBytes = 4096;
-// Libraries read and buffer this much at a time. More would make their small reads expensive.
+// The reported st_blksize. Libraries read this much at once, so more would slow their small reads.
 constexpr blksize_t kPreferredBytes = 64 * limits::kKiB;
 
 constexpr std::array<std::pair<FileType, mode_t>, 6> kTypeBits{{
@@ -44,7 +44,7 @@ timespec timespec_of(WallTime time) {
   return {time.seconds(), rest};
 }
 
-// As other file systems do, it stores the nearest time that fits: from 1677 to 2262.
+// Converts a timespec, clamped to the years 1677 to 2262, as other file systems clamp theirs.
 WallTime wall_time_of(const timespec& time) {
   constexpr int64_t kSecondsMax = (INT64_MAX / kNanosecondsPerSecond) - 1;
   const int64_t seconds = std::clamp<int64_t>(time.tv_sec, -kSecondsMax, kSecondsMax);
@@ -72,7 +72,7 @@ struct stat fuse_stat(const mount::Stat& stat) {
   return out;
 }
 
-// The cluster never uses an id again, so generations are not needed.
+// The generation is always 0, because the cluster never reuses an inode id.
 fuse_entry_param fuse_entry(const mount::KernelEntry& entry) {
   return {.ino = entry.node,
           .generation = 0,

@@ -11,7 +11,7 @@
 namespace dogfs::tool {
 namespace {
 
-// A group's record lists all its members.
+// The buffer limit for account lookups. It is large since a group's record lists all its members.
 constexpr size_t kAccountRecordBytesMax = 64 * limits::kMiB;
 
 // `find` is getpwuid_r(3) or a sibling, whose manual lists the errors that mean "not found".

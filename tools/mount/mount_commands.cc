@@ -75,7 +75,7 @@ bool is_under_directory(const std::filesystem::path& path, const std::filesystem
   return !relative.empty() && *relative.begin() != "..";
 }
 
-// A mount whose processes were all killed is unmounted first.
+// Checks that the mount point is usable, and first unmounts any dead DogFS mount there.
 Result<std::filesystem::path> free_mount_point(const std::string& given) {
   TRY(directory, resolve_mount_point(given));
   if (const auto mounted = find_mount(directory)) {
@@ -149,7 +149,7 @@ Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& targ
   return plan;
 }
 
-// At boot the cluster's servers may still be starting.
+// Retries the cluster for up to --wait, since its servers may still be starting at boot.
 Result<void> await_mountable(const MountRequest& request, MountPlan& plan, Output& output) {
   const auto seconds = parse_age(request.wait, 's');
   if (!seconds) return fail(Code::kInvalid, "--wait: {}", seconds.error().message);

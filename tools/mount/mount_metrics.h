@@ -10,7 +10,7 @@
 
 namespace dogfs::tool {
 
-// Answers GET /metrics. Ends only by cancellation; the shell outlives it.
+// Answers GET /metrics until it is cancelled. The dispatcher must outlive the task.
 Task<> serve_mount_metrics(FuseDispatcher& shell, std::unique_ptr<Listener> listener);
 
 }  // namespace dogfs::tool

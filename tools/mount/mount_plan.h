@@ -19,10 +19,10 @@ namespace dogfs::tool {
 
 struct MountPlan {
   std::filesystem::path directory;  // absolute, without symbolic links
-  std::string source;               // as df(1) and mount(8) show it
-  std::vector<std::string> flags;   // of mount(8), such as "noexec"
+  std::string source;               // the device name that df(1) and mount(8) show
+  std::vector<std::string> flags;   // mount(8) options, such as "noexec"
   mount::MountOptions options;
-  std::string snapshot;  // a name; probe_cluster() gives `client` its number
+  std::string snapshot;  // the snapshot to mount, if any; probe_cluster() resolves the name
   bool kernel_checks_modes = true;
   bool in_background = false;  // the supervisor leaves the session of its caller
 

@@ -24,7 +24,7 @@
 namespace dogfs::tool {
 namespace {
 
-// proc_pid_mountinfo(5) writes spaces, line ends and backslashes as "\040".
+// Decodes the octal escapes, such as "\040", that mountinfo has for blanks and backslashes.
 std::string without_octal_escapes(std::string_view text) {
   std::string out;
   for (size_t at = 0; at < text.size(); ++at) {
@@ -46,7 +46,7 @@ uid_t owner_in(std::string_view options) {
   return owner;
 }
 
-// A user unmounts through libfuse's helper, which has root's rights.
+// Unmounts as an unprivileged user, through the setuid helper fusermount3.
 Result<void> remove_as_user(const MountEntry& mount, bool lazily) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail_errno(errno, "cannot make a pipe");
@@ -91,7 +91,7 @@ Result<std::filesystem::path> resolve_mount_point(const std::string& given) {
   return path;
 }
 
-// The fields: id, parent, device, root, directory, options, ..., "-", type, source, options.
+// A mountinfo line has: id, parent, device, root, directory, options, ..., "-", type, source, ...
 std::optional<MountEntry> find_mount(const std::filesystem::path& directory) {
   std::optional<MountEntry> found;
   std::ifstream table("/proc/self/mountinfo");
@@ -117,7 +117,7 @@ bool is_mounted_somewhere(const MountEntry& mount) {
   return false;
 }
 
-// The worker answers this attribute without the cluster.
+// Probes with an extended attribute that a live mount answers without contacting the cluster.
 bool is_dead_mount(const MountEntry& mount) {
   return ::getxattr(mount.directory.c_str(), "system.dogfs", nullptr, 0) < 0 &&
          (errno == ENOTCONN || errno == ECONNABORTED);
@@ -132,7 +132,7 @@ Result<void> remove_mount(const MountEntry& mount, bool lazily) {
   return fail_errno(error, "cannot unmount " + mount.directory.string());
 }
 
-// Root can abort a mount without the file system fusectl, which containers lack.
+// Aborts through fusectl, and also with MNT_FORCE, which works for root where fusectl is missing.
 void abort_mount(const MountEntry& mount) {
   const std::string minor = mount.device.substr(mount.device.find(':') + 1);
   std::ofstream("/sys/fs/fuse/connections/" + minor + "/abort") << "1";

@@ -14,7 +14,7 @@ namespace dogfs::tool {
 
 struct MountEntry {
   std::filesystem::path directory;
-  std::string device;  // as in "0:45"
+  std::string device;  // the device number as major:minor, such as "0:45"
   uid_t owner = 0;
 };
 
@@ -30,14 +30,14 @@ bool is_mounted_somewhere(const MountEntry& mount);
 // functions, this asks a live mount, and waits for its answer.
 bool is_dead_mount(const MountEntry& mount);
 
-// `lazily`: also while it is in use; its users keep it until they let go.
-// kPrecondition: it is in use. kDenied.
+// Unmounts. With `lazily`, a busy mount is detached, and its users keep it until they close it.
+// Errors: kPrecondition if it is busy, kDenied.
 Result<void> remove_mount(const MountEntry& mount, bool lazily);
 
-// Fails all requests of the mount, now and later, as far as this user may.
+// Aborts the FUSE connection if this user may, which fails all pending and future requests.
 void abort_mount(const MountEntry& mount);
 
-// Lets the kernel read ahead by a whole request, and not by 128 KiB. Only root may.
+// Raises the kernel's read-ahead from 128 KiB to the largest FUSE request. Needs root.
 void widen_read_ahead(const MountEntry& mount);
 
 }  // namespace dogfs::tool

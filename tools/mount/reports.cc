@@ -36,7 +36,7 @@ Result<ReportChannel> ReportChannel::make() {
   return ReportChannel{Descriptor(ends[0]), Descriptor(ends[1])};
 }
 
-// "+", or "-" with the code and the message.
+// The datagram is "+" for success, or "-" followed by the error code and message.
 void send_report(const Descriptor& socket, const Result<void>& outcome) {
   std::string text = outcome ? "+" : "-";
   if (!outcome) text += static_cast<char>(outcome.error().code) + outcome.error().message;

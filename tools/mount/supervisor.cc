@@ -35,8 +35,8 @@ using SupervisorClock = std::chrono::steady_clock;
 constexpr Duration kRestartsApart = 1s;
 constexpr int kLookEveryMs = 1000;
 
-// A killed worker cannot end while one of its threads waits in the kernel for a request that the
-// worker itself has taken.
+// Whether a killed worker is a zombie with threads left. It cannot exit while a thread waits in the
+// kernel for a FUSE request that this same worker has read.
 bool has_only_threads_left(pid_t worker) {
   std::string status;
   std::getline(std::ifstream("/proc/" + std::to_string(worker) + "/stat"), status);
@@ -76,7 +76,8 @@ class MountSupervisor {
     // Call setsid() only now: on an automount point, every other process group would block.
     if (plan_.in_background) ::setsid();
     memory_.handshake = {};
-    // Handles end with their connection. Lost writes have yet to be reported.
+    // A new FUSE connection voids the old handles and locks. Records of lost writes are kept, since
+    // they must still be reported.
     auto& handles = memory_.handover.handles;
     handles.for_each([&handles](uint32_t slot, const auto&) { handles.remove(slot); });
     auto& locks = memory_.handover.locks;
@@ -158,7 +159,7 @@ class MountSupervisor {
         ::read(signals_.get(), &signal, sizeof signal) <= 0)
       return false;
     if (signal.ssi_signo == SIGCHLD) return true;
-    // A second signal does not wait for the cluster.
+    // The first signal allows time to commit buffered writes; a second signal stops at once.
     stop_by_ = SupervisorClock::now() + (stop_by_ ? 0s : kStopLimit);
     detach_mount();
     ::kill(worker_, SIGTERM);
@@ -171,7 +172,7 @@ class MountSupervisor {
     return ::poll(&device, 1, 0) > 0;
   }
 
-  // After an unmount, a later mount may have the same directory and the same device number.
+  // Unmounts lazily, but spares a later mount that has reused the directory and device number.
   void detach_mount() {
     const auto now = find_mount(plan_.directory);
     if (!now || !entry_ || now->device != entry_->device) return;
@@ -202,7 +203,7 @@ Result<void> supervise_mount(const MountPlan& plan, const std::function<void()>&
   sigset_t awaited;
   ::sigemptyset(&awaited);
   for (const int signal : {SIGINT, SIGTERM, SIGCHLD}) ::sigaddset(&awaited, signal);
-  // A terminal that is closed ends a mount that runs in it.
+  // On a terminal, SIGHUP ends the mount. Otherwise it is ignored.
   if (::isatty(STDERR_FILENO) == 1) ::sigaddset(&awaited, SIGHUP);
   if (::isatty(STDERR_FILENO) != 1) std::ignore = std::signal(SIGHUP, SIG_IGN);
   ::sigprocmask(SIG_BLOCK, &awaited, nullptr);

@@ -30,7 +30,7 @@ Result<void> unmount(const std::filesystem::path& directory, bool force) {
     return {};
   }
 
-  // The worker goes on while a container has the file system.
+  // With --force, stop the supervisor too: a container may still have the file system mounted.
   const bool is_stopped =
       force && supervisor->process != 0 && ::kill(supervisor->process, SIGTERM) == 0;
   if (is_stopped) ::kill(supervisor->process, SIGCONT);

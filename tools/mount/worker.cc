@@ -108,7 +108,7 @@ class MountWorker {
     children.spawn(serve());
     children.spawn(shell_.free_killed_callers());
     co_await stop_.wait();
-    // No write is taken from now on, so the last commits hold all that were acknowledged.
+    // Reject further requests, so that the final commit includes every acknowledged write.
     shell_.is_stopping = true;
     ::_exit(co_await files_.detach() ? kOk : kUnknown);
   }

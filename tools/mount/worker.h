@@ -12,15 +12,15 @@
 
 namespace dogfs::tool {
 
-// Asks the cluster whether the plan can be mounted, which directory it means, and who has to
-// check modes. It blocks, and leaves no thread behind. Errors as of FileSystem::attach().
+// Checks that the plan can be mounted, resolves its directory, and decides whether the kernel
+// checks permissions. Blocks, and leaves no thread behind. Errors as FileSystem::attach().
 Result<void> probe_cluster(MountPlan& plan);
 
 struct WorkerStart {
   Descriptor device;
   Handshake& handshake;
   mount::Handover& handover;
-  uint16_t generation;  // how many workers came before
+  uint16_t generation;  // the number of earlier worker processes of this mount
 };
 
 // Reports through `ready` when it serves, or why it cannot. Then it ends the process: with 0, or

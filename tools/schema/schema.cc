@@ -13,7 +13,7 @@
 namespace dogfs::schema {
 namespace {
 
-// `signature` is that of a function template, and ends like "[T = dogfs::raft::Entry]".
+// Derives a message name from a template's signature, which ends like "[T = dogfs::raft::Entry]".
 std::string message_name(std::string_view signature) {
   std::string_view rest = signature.substr(signature.rfind(' ') + 1);
   for (const std::string_view scope : {"dogfs::", "metadata::", "proto::"})
@@ -93,7 +93,7 @@ struct FieldLister {
 
   Schema schema;
   std::map<std::string, Name> signatures;
-  std::vector<Field>* fields = nullptr;  // of the message that is being described
+  std::vector<Field>* fields = nullptr;  // the field list of the message being visited
 };
 
 }  // namespace

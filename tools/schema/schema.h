@@ -15,7 +15,7 @@ struct Field {
   std::string label;  // "", "optional", "repeated" or "oneof"
 };
 
-// By the names of the structs: metadata::Command is "Command", and raft::Entry is "RaftEntry".
+// The fields by message name: metadata::Command is "Command", and raft::Entry is "RaftEntry".
 using Schema = std::map<std::string, std::vector<Field>>;
 
 Schema described_messages();

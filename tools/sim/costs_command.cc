@@ -44,7 +44,7 @@ std::string beside_ceilings(const sim::Costs& counts, const sim::Costs& ceilings
   return cells;
 }
 
-// False if the operation failed, or a count is above its ceiling.
+// Prints an operation's costs. Returns false if it failed, or a cost exceeds its limit.
 bool report_costs(Output& output, const sim::CostRow& ceilings, const CostsByScale& counted,
                   bool table) {
   bool all_within = true;

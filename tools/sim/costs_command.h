@@ -1,5 +1,5 @@
 #pragma once
-// `dogfs sim costs`: the counts of each everyday operation beside their ceilings
+// `dogfs sim costs`: prints the counted costs of each common operation, and their allowed maximums
 // (sim/run/runner/costs/README.md).
 
 namespace CLI {

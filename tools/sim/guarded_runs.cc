@@ -18,7 +18,7 @@ namespace {
 // In a crashed worker's stderr, this precedes the count of worlds and the last world's time in ns.
 constexpr std::string_view kCrashMark = "\ncrashed in world ";
 
-// Fewer runs of a worker do not repay the clearing of huge pages.
+// The number of runs per worker from which huge pages repay the cost of zeroing them.
 constexpr uint64_t kRunsForHugePages = 4;
 
 // The state that the crash handler prints. A worker has one thread.

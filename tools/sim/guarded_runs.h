@@ -1,6 +1,6 @@
 #pragma once
-// Runs in worker processes, so that a crash is a result like any other: a violation with the
-// simulated time at which it came.
+// Runs simulations in worker processes, so that a crash is a result like any other: a violation
+// with the simulated time at which it came.
 
 #include <chrono>
 #include <cstdint>
@@ -21,12 +21,12 @@ struct GuardedRuns {
   RunDeadline deadline = {};  // runs still in flight at this time are abandoned
 };
 
-// In a worker: makes the run of this number, from 0.
+// Performs the run with this zero-based index. Called in a worker process.
 using MakeRun = std::function<RunLine(uint64_t number)>;
 // Called in the parent process as each run ends. Returning false stops all runs.
 using RunCallback = std::function<bool(uint64_t number, RunLine line)>;
 
-// kIo when no process can be made.
+// Performs the runs in worker processes. Fails with kIo if no process can be started.
 Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunCallback& told);
 Result<RunLine> run_guarded(const std::function<RunLine()>& make);
 

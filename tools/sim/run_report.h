@@ -15,7 +15,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// The figures that fell below their floors or exceeded their ceilings.
+// The coverage counters that fell below their required minimum or exceeded their maximum.
 struct Bounds {
   std::vector<sim::MissedFloor> below;
   std::vector<sim::BrokenCeiling> above;
@@ -33,7 +33,7 @@ class RunReport {
   // Keeps a failure for print_failures(), and prints nothing.
   void note(const sim::RunResult& result);
   void print_figures(const sim::Tally& figures) const;
-  // The summary begins with the table of client service if the runs come from a scenario file.
+  // Prints the summary. For a scenario file it begins with the clients' errors and latencies.
   void print_summary(const Totals& totals, const Bounds& bounds) const;
   // Prints the failures of the lowest failed seeds, if any.
   void print_failures() const;
@@ -41,9 +41,9 @@ class RunReport {
  private:
   Output& output_;
   const SelectedRun subject_;
-  std::map<uint64_t, std::vector<sim::Violation>> failures_;  // by seed, bounded
+  std::map<uint64_t, std::vector<sim::Violation>> failures_;  // a limited number of failed seeds
   uint64_t failed_ = 0;
-  sim::ServiceTable service_;  // client service over the runs of a scenario file
+  sim::ServiceTable service_;  // the clients' errors and latencies over all runs of a scenario file
 };
 
 }  // namespace dogfs::tool

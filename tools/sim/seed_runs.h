@@ -1,6 +1,6 @@
 #pragma once
-// SeedRuns: a range of seeds over worker processes, summed up. One seed in 47 is run twice, and
-// its two trace hashes must be equal.
+// SeedRuns: simulates a range of seeds in worker processes, and sums the results. One seed in 47 is
+// run twice, and its two trace hashes must be equal.
 
 #include <chrono>
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace dogfs::tool {
 struct SeedRange {
   uint64_t first = 1;
   uint64_t last = 100;
-  // "1..1000" or "7". kInvalid.
+  // Parses a range such as "1..1000", or a single seed. Fails with kInvalid.
   static Result<SeedRange> parse(std::string_view text);
   uint64_t size() const { return last - first + 1; }
 };
@@ -30,7 +30,7 @@ struct SeedRunsOptions {
   uint32_t workers = 1;
   std::optional<sim::Scenario> scenario;  // absent: generated from each seed
   std::string mutant;                     // to plant, in the mutation build
-  bool service_table = false;             // as in sim::RunOptions
+  bool service_table = false;  // collect the clients' errors and latencies (sim::RunOptions)
 
   uint64_t count() const { return (seeds.size() - 1) / step + 1; }
   uint64_t seed_at(uint64_t number) const { return seeds.first + number * step; }

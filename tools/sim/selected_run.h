@@ -29,7 +29,7 @@ struct SelectedRun {
 // kInvalid for a name that no mutant has, and in a build without mutants. Empty is fine.
 Result<void> check_mutant(const std::string& mutant);
 
-// For --jobs; 0 or none: one for each processor that this process may use.
+// The worker count for --jobs. If it is 0 or absent, one worker per usable CPU.
 uint32_t workers_for(std::optional<uint64_t> jobs);
 
 }  // namespace dogfs::tool

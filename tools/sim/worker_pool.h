@@ -23,13 +23,13 @@ struct WorkerPoolOptions {
   std::optional<std::chrono::steady_clock::time_point> deadline = {};
 };
 
-// In the worker: does the job, gives one line.
+// Runs one job in a worker process, and returns its result as one line.
 using Job = std::function<std::string(uint64_t number)>;
 // Called in the parent as each job ends, with its line, or with kUnknown and the stderr of a worker
 // that died. Returning false starts no more jobs, and abandons running jobs.
 using JobEnded = std::function<bool(uint64_t number, const Result<std::string>& line)>;
 
-// kIo when no process can be made.
+// Runs the jobs in forked workers. Fails with kIo if no process can be started.
 Result<void> run_jobs(const WorkerPoolOptions& options, const Job& job, const JobEnded& ended);
 
 }  // namespace dogfs::tool

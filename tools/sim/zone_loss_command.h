@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs sim zone-loss`: a hundred servers lose a zone, and what that costs the others
-// (sim/run/runner/scale/zone_loss.h).
+// `dogfs sim zone-loss`: simulates the loss of a zone among 100 servers, and measures the load on
+// the survivors (sim/run/runner/scale/zone_loss.h).
 
 namespace CLI {
 class App;

@@ -23,7 +23,7 @@ ClientMachine::ClientMachine(Env& process, const StagedNetwork& network, const s
                       .secrets = this},
            random) {}
 
-// A socket stays in the namespace in which it was opened.
+// Enters the host's network namespace only to open the socket, which then stays in it.
 Task<Result<Stream>> ClientMachine::connect(Address address) {
   return tcp_.connect_within(std::move(address), [this](const std::function<void()>& open) {
     const auto entered = network_.within(host_, [&open] {

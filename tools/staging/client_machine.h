@@ -1,7 +1,8 @@
 #pragma once
-// ClientMachine: the Env of one client or gateway beside real servers. It shares the loop of this
-// process, but has random numbers of its own. If the staged network has a host of its name, its
-// sockets are in that host's network namespace, so that its links can be cut and slowed.
+// ClientMachine: the Env of one client or gateway in a fault test on real servers. It shares the
+// loop of this process, but has random numbers of its own. If the emulated network has a host of
+// its name, its sockets are in that host's network namespace, so that its links can be cut and
+// slowed.
 
 #include <cstdint>
 #include <memory>

@@ -18,7 +18,7 @@
 namespace dogfs::tool {
 namespace {
 
-// The device puts this before each frame. <linux/virtio_net.h> does not compile as C++.
+// The virtio_net_hdr before each TAP frame. <linux/virtio_net.h> does not compile as C++.
 struct OffloadHeader {
   uint8_t flags;
   uint8_t segmentation;  // 0: the frame is one packet
@@ -28,7 +28,7 @@ struct OffloadHeader {
   uint16_t checksum_offset;
 };
 
-// Places in an Ethernet frame that holds IPv4. Stations differ only in their last byte.
+// Offsets in an Ethernet frame with IPv4. The hosts' addresses differ only in their last byte.
 constexpr size_t kEthernet = sizeof(OffloadHeader);
 constexpr size_t kToStation = kEthernet + 5;
 constexpr size_t kFromStation = kEthernet + 11;
@@ -37,11 +37,12 @@ constexpr size_t kFromHost = kIp + 15;
 constexpr size_t kToHost = kIp + 19;
 constexpr std::string_view kStationPrefix{"\x02\x00\x00\x00\x01", 5};
 constexpr size_t kFrameBytesMax = kIp + UINT16_MAX;
-// So that a busy sender does not hold up the frames that are due.
+// Limits the frames read per loop iteration, so that a busy sender cannot delay due frames.
 constexpr int kFramesPerTurnMax = 32;
-// On a slower link the longest frame takes over 10 ms, which makes the queue too coarse.
+// The lowest link rate for segmentation offload. Below it, the largest frame takes over 10 ms,
+// which makes queueing too coarse.
 constexpr uint64_t kOffloadedBytesPerSecondMin = 100 * kFrameBytesMax;
-// A narrow link drops a frame that would wait longer, as the buffer of a switch does.
+// The longest queueing delay on a rate-limited link. Later frames are dropped, as in a switch.
 constexpr Duration kQueueMax = 200ms;
 
 // Changes one byte of a TCP segment's payload, and makes the segment's checksum fit (RFC 1624), as
@@ -68,7 +69,8 @@ bool change_payload(std::string& frame, Random& random) {
   return true;
 }
 
-// An offloaded frame stands for several TCP packets, and each of them would repeat the headers.
+// The frame's size on a real wire, where each TCP segment of an offloaded frame repeats the
+// headers.
 uint64_t bytes_on_wire(std::string_view frame) {
   OffloadHeader offload{};
   std::memcpy(&offload, frame.data(), sizeof offload);
@@ -141,8 +143,8 @@ DelayLine::Traffic DelayLine::traffic(uint8_t host) {
           .overflows = uplinks_[host].overflows + downlinks_[host].overflows};
 }
 
-// With offloads one frame holds up to 45 packets, which makes fast links cheap. Faults strike
-// single packets, so the kernel then has to split the frames. A refusal costs only CPU time.
+// Enables segmentation offload (up to 45 packets per frame) to save CPU, except on slow links and
+// during faults, which must hit single packets. A failed ioctl costs only CPU time.
 void DelayLine::choose_offloads() {
   const bool slow = std::ranges::any_of(uplinks_, [](const auto& lane) {
     const uint64_t rate = lane.second.link.bytes_per_second;
@@ -179,7 +181,7 @@ std::optional<DelayLine::Moment> DelayLine::Lane::pass(Moment at, uint64_t wire_
 }
 
 void DelayLine::relay(const std::stop_token& stop) {
-  // A real network does not wait for the servers' processors. Only root may ask for this.
+  // Raise the priority, so that busy servers do not add network latency. This works only for root.
   ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), -15);
   std::string buffer(kFrameBytesMax, '\0');
   while (!stop.stop_requested()) {
@@ -198,7 +200,7 @@ void DelayLine::relay(const std::stop_token& stop) {
   }
 }
 
-// The bridge also floods frames for other stations here.
+// Queues a received frame. Ignores frames for other MAC addresses, which the bridge floods here.
 void DelayLine::take(std::string_view bytes) {
   if (bytes.size() <= kToHost || !bytes.substr(kEthernet).starts_with(kStationPrefix) ||
       bytes[kToStation] != kOwnNumber)

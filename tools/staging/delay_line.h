@@ -1,8 +1,8 @@
 #pragma once
-// DelayLine: a station on the bridge of a staged network that passes frames on late, or loses or
-// changes them. A frame crosses its sender's link, the faults, the distance and its receiver's
-// link. It is a TAP device and a thread, so it works on kernels without netem. A sender's neighbour
-// entry names this station in place of the receiver's. Calls may come from any thread.
+// DelayLine: a link emulator on the test network's bridge, which delays, drops or corrupts frames.
+// A frame crosses its sender's link, the faults, the distance and its receiver's link. It is a TAP
+// device and a thread, so it works on kernels without netem. A sender's neighbour entry names this
+// device's MAC address in place of the receiver's. Calls may come from any thread.
 
 #include <chrono>
 #include <cstdint>
@@ -30,7 +30,8 @@ class DelayLine {
   static std::string mac_address_of(uint8_t host);
   static constexpr uint8_t kOwnNumber = 0;
 
-  // Makes the device in the calling thread's network. kDenied, kNotFound: no /dev/net/tun.
+  // Creates the TAP device in this thread's network namespace. kDenied or kNotFound without access
+  // to /dev/net/tun.
   static Result<std::unique_ptr<DelayLine>> make(const std::string& device);
   ~DelayLine();
   DelayLine(const DelayLine&) = delete;
@@ -45,7 +46,7 @@ class DelayLine {
     std::set<DirectedLink> ways;
     std::chrono::steady_clock::time_point busy_until{};
   };
-  // Returns the number for remove().
+  // Activates a link fault, and returns its id for remove().
   uint64_t add(Rule rule);
   void remove(uint64_t rule);
   bool has_rule_for(DirectedLink way);
@@ -70,7 +71,7 @@ class DelayLine {
  private:
   using Moment = std::chrono::steady_clock::time_point;
   struct Frame {
-    std::string bytes;  // with the device's header
+    std::string bytes;  // the Ethernet frame, preceded by the TAP device's virtio header
     uint64_t wire_bytes = 0;
     bool passed_links = false;
   };

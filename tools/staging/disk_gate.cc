@@ -18,7 +18,8 @@
 namespace dogfs::tool {
 namespace {
 
-// Each takes a descriptor first. Reads and writes then take a buffer, a length and an offset.
+// The intercepted system calls. Each takes a descriptor first. Reads and writes then take a buffer,
+// a length and an offset.
 constexpr uint32_t kGatedCalls[] = {SYS_pread64,   SYS_preadv2,   SYS_pwrite64,  SYS_fdatasync,
                                     SYS_fsync,     SYS_ftruncate, SYS_openat2,   SYS_unlinkat,
                                     SYS_renameat2, SYS_mkdirat,   SYS_fallocate,
@@ -54,7 +55,7 @@ Result<int> install_gate_filter() {
       std::generic_category().message(errno));
 }
 
-// A call whose process has died meanwhile needs no answer.
+// Fails the intercepted call with `error`, or continues it for 0. A dead caller is ignored.
 void answer_call(int listener, uint64_t id, int error) {
   seccomp_notif_resp response{.id = id,
                               .val = 0,
@@ -137,7 +138,7 @@ void DiskGate::serve(const std::stop_token& stop) {
     lock.lock();
     for (const pollfd& listener : polled) {
       if ((listener.revents & POLLIN) != 0) receive(listener.fd);
-      if (listener.revents != POLLHUP) continue;  // its process has gone
+      if (listener.revents != POLLHUP) continue;  // POLLHUP alone means that the server has exited
       std::erase_if(held_, [&](const Held& held) { return held.listener == listener.fd; });
       listeners_.erase(listener.fd);
       ::close(listener.fd);
@@ -165,7 +166,7 @@ std::optional<int> DiskGate::errno_for_call(int listener, const seccomp_notif& c
   const auto disk =
       std::ranges::find_if(disks, [&](const auto& each) { return is_under_directory(file, each); });
   if (disk == disks.end()) return 0;
-  // A read from the cache, by a thread that must not wait. The server then asks again with pread.
+  // Fail non-blocking cache reads, which must not be held. The server then retries with pread.
   if (call.data.nr == SYS_preadv2) return EAGAIN;
   const bool syncs = call.data.nr == SYS_fsync || call.data.nr == SYS_fdatasync;
   if (syncs && trouble.syncs_to_fail > 0 && !std::filesystem::is_directory(file, gone)) {

@@ -75,7 +75,7 @@ class DiskGate {
   std::mutex mutex_;
   Random random_;
   std::map<std::string, Server> servers_;
-  std::map<int, std::string> listeners_;  // descriptors, and their servers
+  std::map<int, std::string> listeners_;  // maps seccomp listener descriptors to server names
   std::vector<Held> held_;
   uint64_t effects_ = 0;
   std::jthread thread_;

@@ -9,7 +9,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Far below an election timeout, so that the server is slow and not unresponsive.
+// The stop-and-continue period. Far below an election timeout, so the server seems slow, not dead.
 constexpr Duration kDutyPeriod = 20ms;
 constexpr Duration kDutyTurnMin = 1ms;
 

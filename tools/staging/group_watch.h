@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 class GroupWatch {
  public:
-  // `partitioned`: it also asks for the other groups.
+  // With `partitioned`, it tracks all metadata groups, not only the root group.
   GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluster, bool partitioned);
 
   // Ends only by cancellation.

@@ -23,14 +23,14 @@ bool has_fault(const sim::Scenario& scenario, std::initializer_list<FaultKind> k
       scenario, [&](const sim::Fault& fault) { return std::ranges::count(kinds, fault.kind) > 0; });
 }
 
-// The kernel keeps about a thousand neighbour entries for all namespaces together.
+// Limits client hosts, since the kernel keeps only about 1,000 ARP entries across all namespaces.
 constexpr size_t kClientHostsMax = 32;
 
 bool names_clients(const sim::Scenario& scenario, const std::string& victim) {
   return std::ranges::any_of(sim::members_of_set(scenario, victim), is_of_clients);
 }
 
-// Null if the fault can be done to the clients that it names.
+// Returns why the fault cannot be applied to the clients that it names, or null if it can.
 const char* spares_clients(const sim::Fault& fault, const sim::Scenario& scenario) {
   if (!names_clients(scenario, fault.victim) && !names_clients(scenario, fault.peer))
     return nullptr;

@@ -37,8 +37,8 @@ struct RunRequest {
   std::vector<std::string> scenarios;
   std::string directory;
   std::optional<uint64_t> seed;
-  std::string view;           // the file of a picture; empty: none
-  std::string older_program;  // for cluster.older_build; empty: none
+  std::string view;           // the output file for a timeline of the run; optional
+  std::string older_program;  // an older `dogfs` executable, for mixed-version scenarios
   bool plan = false;
 };
 

@@ -14,7 +14,7 @@ Result<sim::Scenario> read_scenario(const std::string& file) {
   if (!stream)
     return fail(Code::kNotFound, "{}: cannot be read: {}", file,
                 std::generic_category().message(errno));
-  std::string text(sim::kJsonBytesMax + 1, '\0');  // the reader refuses a file that fills it
+  std::string text(sim::kJsonBytesMax + 1, '\0');  // the extra byte detects an oversized file
   stream.read(text.data(), std::ssize(text));
   if (stream.bad())
     return fail(Code::kInvalid, "{}: cannot be read: {}", file,

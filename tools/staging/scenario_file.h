@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// kNotFound; kInvalid with the place of the mistake.
+// Parses a scenario file. Errors: kNotFound, or kInvalid with the location of the mistake.
 Result<sim::Scenario> read_scenario(const std::string& file);
 
 }  // namespace dogfs::tool

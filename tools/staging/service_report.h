@@ -10,8 +10,8 @@ namespace dogfs::tool {
 
 class Output;
 
-// A kind of operation gets a line of its own only where it fared much worse than all together.
-// Prints nothing if there is no table.
+// Prints the table, if any. An operation type gets its own line only if it fared much worse than
+// the total.
 void print_service(Output& output, const sim::ServiceTable& table);
 
 nlohmann::json service_json(const sim::ServiceTable& table);

@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr uint16_t kServerPort = 7000;  // each server has an address of its own
+constexpr uint16_t kServerPort = 7000;  // shared, since each server has its own IP address
 constexpr const char* kAway = ".away";
 
 // The path to which a data directory is moved while its disk counts as unmounted.
@@ -34,7 +34,7 @@ Result<void> erase_all(const fs::path& path) {
   return {};
 }
 
-// Files that a server wrote once and may read much later.
+// The nonempty data files on a disk, as targets for corruption; with `log_alone`, only the WAL.
 std::vector<fs::path> stored_files(const fs::path& disk, bool log_alone) {
   std::vector<fs::path> files;
   std::error_code error;

@@ -1,8 +1,8 @@
 #pragma once
-// StagedCluster: a local cluster whose servers are on machines of their own (staged_network.h), and
-// their faults: kills, pauses, partitions and lost disks. Calls block; they may come from any
-// thread, and wait for each other. Faults nest: a server that two faults took down comes up when
-// both have ended.
+// StagedCluster: a local cluster whose servers have their own network namespaces
+// (staged_network.h), and their faults: kills, pauses, partitions and lost disks. Calls block; they
+// may come from any thread, and wait for each other. Faults nest: a server that two faults took
+// down comes up when both have ended.
 
 #include <filesystem>
 #include <functional>
@@ -24,7 +24,8 @@ namespace dogfs::tool {
 
 class StagedCluster {
  public:
-  // The network has a host for each server, by name. Starts nothing. Errors as LocalCluster.
+  // Creates the cluster's files, but starts nothing. `network` needs a host named after each
+  // server.
   static Result<LocalCluster> lay_out(const std::filesystem::path& directory,
                                       const sim::ClusterShape& shape, const StagedNetwork& network);
   static std::vector<std::string> names(const sim::ClusterShape& shape);
@@ -44,7 +45,7 @@ class StagedCluster {
 
   Result<void> take_down(const std::string& server);  // kill -9
   Result<void> bring_back(const std::string& server);
-  // Before start_all(): all servers begin with this program.
+  // Makes all servers start with this older executable. Call it before start_all().
   void begin_with_older(const std::string& program);
   bool has_older_program() const { return !older_program_.empty(); }
   // Takes the server down, and gives it the older program or this build's. False: it has that
@@ -61,7 +62,7 @@ class StagedCluster {
   // not lost or unmounted.
   Result<void> mount_own_disks();
   Result<void> set_full(const std::string& server, bool full);
-  // Before start_all(): the servers start behind a gate, which lets their disks fail.
+  // Intercepts the servers' disk system calls, for fault injection. Call it before start_all().
   void gate_disks(Random random) { gate_.emplace(random); }
   // Changes the faults of the server's disks. Requires gate_disks().
   void inject_disk_fault(const std::string& server,

@@ -12,7 +12,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr const char* kRoomySize = "size=4g";  // memory is taken only for what is written
+constexpr const char* kRoomySize = "size=4g";  // a tmpfs uses memory only for the data written
 constexpr int kResizeAttempts = 1000;
 
 }  // namespace
@@ -34,7 +34,8 @@ Result<void> StagedDisks::mount(const std::filesystem::path& directory) {
   return {};
 }
 
-// A size below what is in use is refused, and the server goes on writing. No blocks mean no limit.
+// Shrinks the tmpfs to its used size, or restores it. Retries, since a concurrent write makes the
+// size too small. The minimum is one block, because 0 means unlimited.
 Result<void> StagedDisks::set_full(const std::filesystem::path& directory, bool full) {
   for (int attempt = 1;; ++attempt) {
     struct statvfs space{};

@@ -17,7 +17,8 @@ class StagedDisks {
   StagedDisks(const StagedDisks&) = delete;
   StagedDisks& operator=(const StagedDisks&) = delete;
 
-  // Before threads or servers are started; needs the rights that StagedNetwork::make has taken.
+  // Mounts a tmpfs. Call it after StagedNetwork::make, which gains the rights, and before any
+  // thread or server starts.
   Result<void> mount(const std::filesystem::path& directory);
   static Result<void> set_full(const std::filesystem::path& directory, bool full);
 

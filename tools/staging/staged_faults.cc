@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kMetadata = "meta-";
 constexpr std::string_view kChunk = "chunk-";
-// Among the peers of a fault: StagedNetwork::kClients, whose name is empty.
+// The name of this process's own host among a fault's peers, since StagedNetwork::kClients is "".
 constexpr std::string_view kProgram = "others";
 constexpr Duration kTrapPatience = 8s;
 
@@ -58,7 +58,8 @@ bool StagedFaults::can_stage(const Fault& fault) const {
   return cannot_be_staged(fault, scenario_, cluster_.has_older_program()) == nullptr;
 }
 
-// All servers begin with the older program, so that the cluster is created at its version.
+// Upgrades the servers that should begin with this build. All start with the older executable, so
+// that the cluster is created at the older version.
 Task<> StagedFaults::settle_builds() {
   std::vector<std::string> servers = StagedCluster::names(scenario_.cluster);
   std::erase_if(servers, [this](const std::string& server) {
@@ -91,7 +92,8 @@ Task<> StagedFaults::ask_for_upgrade(Fault planned) {
   tell_(fmt::format("admin upgrade: {}", plan ? "done" : plan.error().message));
 }
 
-// The repetitions that a slow start has missed are left out: they would all come at once.
+// Schedules a recurring fault. Skips repetitions that are already overdue, which would all
+// coincide.
 Task<> StagedFaults::repeat(Fault fault) {
   co_await nursery(env_, [&](Nursery& children) {
     for (const Duration at : sim::times_of(fault, scenario_.faults_until))
@@ -184,7 +186,7 @@ Task<> StagedFaults::begin_lasting() {
   for (const Fault& planned : scenario_.lasting) {
     Fault fault = planned;
     if (!can_stage(fault)) continue;
-    // Of two partitioned servers, either may be the server that the leader cannot reach.
+    // Exempt the peer from later checks too: the leader may be unable to reach either side.
     if (const auto peers = victims(fault.peer); peers.size() == 1) {
       fault.peer = peers.front();
       excused_.insert(fault.peer);
@@ -259,7 +261,7 @@ Result<StagedFaults::End> StagedFaults::inject_disk_fault(const Fault& fault,
     TRY_VOID(cluster_.make_unreadable(victim, fault.amount, random));
     return End();
   }
-  // As in the simulator, only one of several disks dies.
+  // As in the simulator, a dead-disk fault hits one disk, and only of a chunk server with several.
   const bool dies = fault.kind == FaultKind::kDeadDisk;
   if (dies && (scenario_.cluster.disks < 2 || !victim.starts_with(kChunk))) return End();
   const auto set = [this, fault, victim, disk = random.below(scenario_.cluster.disks)](bool on) {
@@ -290,7 +292,7 @@ StagedNetwork::DirectedLinks StagedFaults::directed_links_of(const Fault& fault,
   return ways;
 }
 
-// Each direction has a limit of bandwidth of its own.
+// Degrades inbound and outbound links separately, so that each direction has its own bandwidth.
 Result<StagedFaults::End> StagedFaults::degrade_links(const Fault& fault,
                                                       const std::string& victim) {
   StagedNetwork::DirectedLinks in;

@@ -1,6 +1,7 @@
 #pragma once
 // StagedFaults: makes the faults of a scenario happen to real servers when their time has come, and
-// ends them: the counterpart of sim/run/faults/injector.h. Roles are looked up at that moment.
+// ends them: the counterpart of sim/run/faults/injector.h. Roles such as "leader" are resolved when
+// a fault begins.
 
 #include <functional>
 #include <list>
@@ -50,7 +51,7 @@ class StagedFaults {
   Task<> stage(sim::Fault planned, Duration at);
   // `fault` is `planned` as adjusted by choose_victims().
   Task<> stage_on(sim::Fault planned, sim::Fault fault, std::string victim);
-  // False: the victim made too few operations on its disks.
+  // Waits until the victim's disks hang after `operations` more calls. Returns false on a timeout.
   Task<bool> await_trap(std::string victim, uint64_t operations);
   Task<End> begin(sim::Fault fault, std::string victim);
   Task<> end(End end);
@@ -81,7 +82,7 @@ class StagedFaults {
   std::set<std::string> excused_;
   std::vector<Error> staging_errors_;
   std::set<std::string> trapped_;
-  std::mutex cycles_mutex_;  // faults begin on threads of a pool
+  std::mutex cycles_mutex_;  // guards cycles_, since faults start on pool threads
   std::list<DutyCycle> cycles_;
   uint64_t begun_ = 0;
   bool upgraded_ = false;  // the cluster version may have been raised

@@ -1,6 +1,7 @@
 #pragma once
-// StagedMachines: the machines of sim/run/cluster/machines.h beside real servers. Each is a task of
-// this process, on a ClientMachine. Gateways listen in the staged network.
+// StagedMachines: runs the simulator's client and gateway machines (sim/run/cluster/machines.h)
+// against real servers. Each is a task of this process, on a ClientMachine. Gateways listen in the
+// emulated network.
 
 #include <map>
 #include <memory>
@@ -19,7 +20,7 @@ class StagedMachines final : public sim::Machines {
                  nodes::ClientOptions options, Random random);
   ~StagedMachines() override;
 
-  // Call it before the first boot. The machines end with the nursery.
+  // Sets the task group that runs the machines and bounds their lifetime. Call it before any boots.
   void run_in(Env& env, Nursery& tasks) {
     env_ = &env;
     tasks_ = &tasks;

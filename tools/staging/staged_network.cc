@@ -18,9 +18,9 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr const char* kNetwork = "10.77.0";  // visible only inside the staged network
+constexpr const char* kNetwork = "10.77.0";  // the IPv4 prefix, private to the test's namespaces
 constexpr const char* kBridge = "hub";
-constexpr const char* kInterface = "eth";  // of each server's machine
+constexpr const char* kInterface = "eth";  // the network interface in each host's namespace
 constexpr const char* kDelayDevice = "late";
 constexpr const char* kNobody = "02:00:00:00:00:00";
 
@@ -51,7 +51,7 @@ Result<void> ip(std::vector<std::string> words) {
   return run_iproute(std::move(words));
 }
 
-// The local and remote ports of the calling thread's network, by proc_net(5).
+// The local and remote ports of the established TCP connections in this thread's network namespace.
 std::vector<std::pair<unsigned, unsigned>> established_connections() {
   constexpr std::string_view kEstablished = "01";
   const auto port_of = [](const std::string& address) {
@@ -193,7 +193,7 @@ Result<void> StagedNetwork::set_link(const std::string& host, DelayLine::Link li
   const std::lock_guard lock(mutex_);
   TRY_VOID(make_delay_line());
   delay_line_->set_link(number_of(host), link);
-  // Linux's usual congestion control, so that results do not depend on this machine's choice.
+  // Force CUBIC, so that results do not depend on this machine's default congestion control.
   return within(host, [] {
     return ip({"route", "replace", fmt::format("{}.0/24", kNetwork), "dev", kInterface, "congctl",
                "cubic"});
@@ -233,7 +233,8 @@ Result<std::function<Result<void>()>> StagedNetwork::degrade(const sim::Fault& f
   };
 }
 
-// Without CONFIG_INET_DIAG_DESTROY ss does nothing, and the figure shows that.
+// Resets a random connection with `ss -K`. Only real resets are counted, since ss does nothing
+// without CONFIG_INET_DIAG_DESTROY.
 Result<void> StagedNetwork::reset_one(Random& random) {
   const std::lock_guard lock(mutex_);
   return within(hosts_[random.below(hosts_.size())], [&]() -> Result<void> {

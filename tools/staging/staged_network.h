@@ -1,8 +1,8 @@
 #pragma once
-// StagedNetwork: a machine of its own for each server of a cluster, as far as the network goes: a
-// network namespace with one address, joined to the others and to the clients by a bridge
-// (network_namespaces(7), bridge and neighbours by ip(8)). Packets between two hosts are dropped by
-// pointing the sender's neighbour entry at a nonexistent address.
+// StagedNetwork: an emulated network for real servers. Each server gets a network namespace with
+// one address, joined to the others and to the clients by a bridge (network_namespaces(7), bridge
+// and neighbours by ip(8)). Packets between two hosts are dropped by pointing the sender's
+// neighbour entry at a nonexistent address.
 //
 // Owned by the program, which shares the network of the clients. Nothing of it is seen outside, and
 // nothing is left when the last process in it has ended.
@@ -30,8 +30,8 @@ class StagedNetwork {
   // The host name of this program, and of the clients that have no host of their own.
   static constexpr const char* kClients = "";
 
-  // To be called before the program has a second thread. kDenied: neither root's rights nor user
-  // namespaces can be had here; kNotFound: no ip; kIo.
+  // Creates the namespaces; call it before any thread starts. Errors: kDenied without root or user
+  // namespaces, kNotFound without ip(8), kIo.
   static Result<std::unique_ptr<StagedNetwork>> make(std::vector<std::string> hosts);
   ~StagedNetwork();
   StagedNetwork(const StagedNetwork&) = delete;
@@ -47,13 +47,14 @@ class StagedNetwork {
   // Drops all packets from `from` to `to`, until join() has been called as often as cut().
   Result<void> cut(const std::string& from, const std::string& to);
   Result<void> join(const std::string& from, const std::string& to);
-  using DirectedLinks = std::vector<std::pair<std::string, std::string>>;  // from, to
+  // Pairs of sending and receiving host.
+  using DirectedLinks = std::vector<std::pair<std::string, std::string>>;
   // Applies a link fault (sim::degrades_links) to these host pairs, until the returned function is
   // called. Errors as DelayLine::make.
   Result<std::function<Result<void>()>> degrade(const sim::Fault& fault, const DirectedLinks& ways);
   // Adds a permanent latency from `from` to `to`, as between different sites.
   Result<void> add_distance(const std::string& from, const std::string& to, Duration distance);
-  // Gives all hosts their links and distances, once. This program's own traffic bypasses them.
+  // Sets all hosts' bandwidths and latencies; call it once. This process's own traffic is exempt.
   // Errors as DelayLine::make.
   Result<void> shape(const sim::NetworkShape& shape);
   // The host's traffic since shape() was called.
@@ -69,15 +70,16 @@ class StagedNetwork {
   uint8_t number_of(const std::string& host) const;
   Result<void> make_delay_line();
   Result<void> set_link(const std::string& host, DelayLine::Link link);
-  // Sets the neighbour entry according to the current partitions and the delay line.
+  // Sets the ARP entry that sends this link's packets directly, through the link emulator, or
+  // nowhere.
   Result<void> set_neighbour(const std::string& from, const std::string& to);
 
   const std::vector<std::string> hosts_;
-  std::map<std::string, int> spaces_;  // descriptors, by host
+  std::map<std::string, int> spaces_;  // each host's network namespace descriptor
   std::mutex mutex_;
   std::map<std::pair<std::string, std::string>, int> partitions_;
   std::set<std::pair<std::string, std::string>> distant_;
-  std::set<std::pair<std::string, std::string>> diverted_;  // links with a neighbour entry
+  std::set<std::pair<std::string, std::string>> diverted_;  // links with an overridden ARP entry
   std::unique_ptr<DelayLine> delay_line_;                   // created when a link is first slowed
   uint64_t resets_ = 0;
 };

@@ -47,7 +47,8 @@ class MachineClock final : public sim::RunClock {
   std::chrono::system_clock::time_point wall_began_;
 };
 
-// Real servers are open and begin at the newest cluster version. No budget holds their faults back.
+// Adapts a scenario to real servers: no security, the newest cluster version, and no limit on
+// simultaneous faults.
 sim::Scenario as_staged(sim::Scenario scenario) {
   scenario.cluster.version.reset();
   scenario.cluster.security = sim::Security::kOff;
@@ -226,7 +227,7 @@ class Run {
     }
   }
 
-  // Returns when the load may end.
+  // Runs the fault phase, and returns when the client workload may stop.
   Task<> stage(Env& env, StagedFaults& faults, StagedOperators& operators) {
     workloads_.faults_begin();
     co_await faults.run();
@@ -262,7 +263,7 @@ class Run {
   }
 
   Result<void> check_outcome() {
-    // Nothing tells in which order the entries of different groups were committed.
+    // Skip the log check with several metadata groups, whose entries have no known common order.
     Result<StagedLog> log = fail(Code::kNotFound, "the cluster has several logs");
     if (!partitioned()) log = read_committed(cluster_.local(), committed_);
     if (!log && !log.error().is(Code::kNotFound)) return fail(log.error());
@@ -279,7 +280,8 @@ class Run {
     return {};
   }
 
-  // Call it after record(), which reads the servers' logs.
+  // Checks the clients' errors and latencies. Call it after record(), which reads the servers'
+  // logs.
   sim::ServiceTable verify_service() {
     sim::ServiceRecord service;
     service.samples = workloads_.samples();

@@ -1,7 +1,7 @@
 #pragma once
 // run_staged: runs a scenario on real servers: its cluster, its clients, those of its faults that
-// can be staged, and the same checks as in the simulator, as far as they follow from what clients
-// were told and from the log that the metadata servers leave.
+// can be injected there, and the same checks as in the simulator, as far as they follow from what
+// clients were told and from the log that the metadata servers leave.
 
 #include <cstdint>
 #include <functional>

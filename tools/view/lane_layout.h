@@ -1,6 +1,7 @@
 #pragma once
-// LaneLayout: where the spans of a recording are placed in a picture. Each server has a lane, and
-// so has every other node with a span. Spans that overlap get different rows of their lane. Pure.
+// LaneLayout: places a recorded run's spans (faults, operations and so on) on a timeline. Each
+// server has a lane, and so has every other node with a span. Spans that overlap get different rows
+// of their lane. Pure.
 
 #include <cstdint>
 #include <string>
@@ -21,15 +22,16 @@ struct LaneLayout {
   std::vector<uint32_t> rows;  // each span's row; a kDown or kRepair span covers all rows
 };
 
-// Beyond `rows_max` spans of one kind overlap in the last row.
+// Assigns each span a row in its node's lane. Each kind gets up to `rows_max` rows, and further
+// spans overlap in the last.
 LaneLayout lay_out_lanes(const sim::Recording& recording, uint32_t rows_max);
 
-// A span that did not end lasts as long as the recording.
+// Returns the interval's end, or the end of the recording if the interval is still open.
 Instant end_of(const sim::Recording& recording, const sim::Interval& time);
 int64_t microseconds_of(Instant moment);
-// "12.530 s".
+// Formats a time like "12.530 s".
 std::string moment_text(Instant moment);
-std::string_view kind_word(SpanKind kind);            // "fault"
-std::string_view outcome_word(sim::Outcome outcome);  // "done"
+std::string_view kind_word(SpanKind kind);            // the kind's label, such as "fault"
+std::string_view outcome_word(sim::Outcome outcome);  // the outcome's label, such as "done"
 
 }  // namespace dogfs::tool

@@ -14,14 +14,14 @@ struct NearbyEvent {
   Instant at;
   uint32_t node = 0;
   std::string text;
-  size_t order = 0;  // among the events of one instant
+  size_t order = 0;  // breaks ties between events with the same time
 };
 
 std::vector<NearbyEvent> nearby_events_of(const sim::Recording& recording) {
   std::vector<NearbyEvent> all;
   for (const auto& note : recording.notes()) all.push_back({note.at, note.node, note.text});
   for (const auto& span : recording.spans()) {
-    if (span.kind == SpanKind::kDown) continue;  // the notes report downtime
+    if (span.kind == SpanKind::kDown) continue;  // already listed among the recording's notes
     const bool operation = span.kind == SpanKind::kOperation;
     const std::string_view verb = operation                       ? "begins: "
                                   : span.kind == SpanKind::kFault ? "fault: "

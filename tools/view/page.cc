@@ -1,4 +1,4 @@
-// A run as one HTML file. page/run.js reads the data that are written here.
+// Renders a recorded run as one HTML file, with embedded data for page/run.js.
 #include <algorithm>
 #include <array>
 
@@ -74,7 +74,7 @@ void add_events(const sim::Recording& recording, json& run) {
   run["texts"] = text.list();
 }
 
-// Escapes "<", which could end the HTML element that holds the data.
+// Serialises the run as JSON. Escapes "<", which could end the enclosing HTML element.
 std::string data_of(const sim::Recording& recording) {
   json run = {{"title", recording.title},         {"command", recording.command},
               {"simulated", recording.simulated}, {"ended", microseconds_of(recording.ended)},

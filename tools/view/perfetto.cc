@@ -1,5 +1,5 @@
-// The Trace Event format in JSON. Slices of one thread must nest, so each row of a lane is a thread
-// of the node's process.
+// Exports a run as Trace Event JSON. Slices of one thread must nest, so each node becomes a
+// process, and each of its timeline rows a thread.
 #include <set>
 
 #include <nlohmann/json.hpp>

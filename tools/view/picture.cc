@@ -1,4 +1,4 @@
-// A run as an SVG: the charts and lanes of the page, from the start to a little behind the failure.
+// Renders a recorded run as an SVG timeline, from its start until shortly after any failure.
 #include <algorithm>
 #include <set>
 
@@ -59,7 +59,7 @@ class Picture {
   void draw_axis(double bottom) {
     Duration step = 1ms;
     for (int i = 0; until_.time_since_epoch() / step > 10; ++i)
-      step = i % 3 == 1 ? step * 5 / 2 : step * 2;  // 1, 2, 5, 10
+      step = i % 3 == 1 ? step * 5 / 2 : step * 2;  // tick spacing grows as 1, 2, 5, 10, ...
     for (Instant tick; tick <= until_; tick += step) {
       svg_.line({x_of(tick), kTop}, {x_of(tick), bottom}, "faint");
       svg_.text({x_of(tick), kTop - 6},
@@ -108,7 +108,7 @@ class Picture {
     const double width = std::max(1.5, x_of(end_of(recording_, span.time)) - from);
     const double y = top + 3 + layout_.rows[number] * kRow;
     if (span.kind == SpanKind::kDown) return svg_.box({from, top}, {width, height}, "raised");
-    // Thousands of short operations would draw the same dots again.
+    // Skip a tiny span if an identical dot is already drawn there, to keep the SVG small.
     if (width < 2 && !drawn_.emplace(span.kind, span.outcome, y, static_cast<int>(from)).second)
       return;
     if (span.kind == SpanKind::kRepair) return svg_.box({from, top + height - 8}, {2, 6}, "fine");
@@ -146,7 +146,7 @@ class Picture {
   std::optional<Instant> failed_;
   std::map<uint32_t, Svg::Point> lanes_;  // the top and the height of each node's lane
   std::set<std::tuple<SpanKind, sim::Outcome, double, int>> drawn_;
-  std::map<double, double> labelled_until_;  // by row
+  std::map<double, double> labelled_until_;  // for each row's y, the x where its last label ends
   Svg svg_;
 };
 

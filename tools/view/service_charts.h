@@ -1,6 +1,6 @@
 #pragma once
-// The clients' rate and latency as two charts of an SVG, on the windows of the faults. The caller
-// draws the time axis, which its lanes share. Pure.
+// Draws the clients' throughput and latency as two SVG charts, with the fault periods shaded. The
+// caller draws the shared time axis. Pure.
 
 #include "core/base/time.h"
 #include "sim/record/recording.h"

@@ -12,7 +12,7 @@ constexpr int64_t kServiceStepsMax = 128;
 constexpr int64_t kServiceStepsMin = 32;
 constexpr int64_t kOperationsOfStep = 5;
 
-// By nearest rank.
+// Returns a percentile of sorted values, by the nearest-rank method.
 Duration sorted_percentile(const std::vector<Duration>& sorted, size_t percent) {
   return sorted[(sorted.size() * percent + 99) / 100 - 1];
 }

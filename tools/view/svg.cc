@@ -6,7 +6,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Not all programs that draw SVG know the variables of CSS, so each scheme names its colours.
+// The style sheet of one colour scheme. It avoids CSS variables, which some SVG renderers lack.
 constexpr std::string_view kScheme =
     ".ground{{fill:{0}}}text,.ink{{fill:{1}}}text.quiet{{fill:{2}}}rect.quiet{{fill:{2}}}"
     "line{{stroke:{3}}}line.quiet{{stroke:{2}}}.raised{{fill:{3};opacity:.6}}.accent{{fill:{4}}}"
@@ -15,7 +15,7 @@ constexpr std::string_view kScheme =
 
 }  // namespace
 
-// XML has no way to write most control characters.
+// Control characters become blanks, because XML cannot represent most of them.
 std::string escape_markup(std::string_view text) {
   const std::string quoted =
       nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

@@ -1,6 +1,6 @@
 #pragma once
-// A recorded run as a file: a page, a picture, or a trace for Perfetto. Pure.
-// Each format is one text that refers to no other file.
+// Renders a recorded run as an HTML page, an SVG image, or a trace for Perfetto. Pure. Each format
+// is one text that refers to no other file.
 
 #include <string>
 
@@ -17,7 +17,7 @@ using Renderer = std::string (*)(const sim::Recording&);
 // Chooses the renderer by file extension: .html, .svg or .json. kInvalid for any other.
 Result<Renderer> renderer_for(const std::string& file);
 
-// "At 12.530 s a committed log entry changed.", or that the run violated no invariant.
+// Summarises the run: its failure, like "At 12.530 s a committed log entry changed.", or success.
 std::string headline_of(const sim::Recording& recording);
 
 }  // namespace dogfs::tool

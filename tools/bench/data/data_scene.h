@@ -1,7 +1,7 @@
 #pragma once
-// DataScene: the fixture of every part of `dogfs bench data`: a running local cluster, the null
-// system beside it, the pattern of bytes, and the one place where work is measured and reported.
-// Owned by the benchmark; one thread; blocks.
+// DataScene: the fixture of every part of `dogfs bench data`: a running local cluster, the baseline
+// store, the test data, and the one place where work is measured and reported. Owned by the
+// benchmark; one thread; blocks.
 
 #include <cstdint>
 #include <functional>
@@ -28,10 +28,10 @@ inline constexpr uint32_t kDataShards = 4;  // per block, under the cluster's st
 struct Measured {
   Timed timed;
   double client_cpu_us = 0;
-  double chunk_cpu_us = 0;  // for the null system: the CPU time of all sinks
+  double chunk_cpu_us = 0;  // in a baseline run: the CPU time of its storage processes
   double metadata_cpu_us = 0;
-  double syncs = 0;                // by all servers
-  uint64_t copied_bytes = 0;       // by the clients and the chunk servers
+  double syncs = 0;                // disk syncs by all servers
+  uint64_t copied_bytes = 0;       // memory-to-memory copies by the clients and the chunk servers
   uint64_t client_peak_bytes = 0;  // peak resident memory; for servers, of the largest of each kind
   uint64_t chunk_peak_bytes = 0;
   uint64_t metadata_peak_bytes = 0;
@@ -41,7 +41,7 @@ struct Measured {
 struct Label {
   std::string_view part;
   std::string_view operation;  // "put", "get", "read", "append"
-  std::string_view condition;  // "", "1 dead"
+  std::string_view condition;  // the injected fault, such as "1 dead"; empty if none
   uint64_t bytes = 0;          // bytes per operation
   uint32_t clients = 1;
   uint32_t round = 1;
@@ -62,7 +62,7 @@ class DataScene {
   Result<void> go_on();
   // Runs and measures a workload, with client and server costs. Fails if a signal interrupts it.
   Result<Measured> run(const Effort& effort, const Operation& operation);
-  // Measures a workload on the null system. `syncs` is the number of syncs per operation.
+  // Measures a workload on the baseline store. `syncs` is the number of syncs per operation.
   Result<Measured> run_null(const std::function<Result<Timed>()>& work, double syncs);
 
   // Reports one line for a measurement. If the baseline `null` is given, returns the ratio of the
@@ -70,7 +70,7 @@ class DataScene {
   double report(const Label& label, const Measured& measured, const Measured* null);
   void report_null(const Label& label, const Measured& measured);
 
-  // Stores `bytes` of the pattern at a path. An operation for run().
+  // Writes a file with `bytes` of test data. Can be passed to run() as the operation.
   Task<Result<uint64_t>> put(nodes::Client& client, std::string path, uint64_t bytes);
   // Reads a range of a file that put() stored, and checks it.
   Task<Result<uint64_t>> get(nodes::Client& client, std::string path, uint64_t offset,

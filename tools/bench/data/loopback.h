@@ -6,7 +6,7 @@
 
 namespace dogfs::tool {
 
-// A listening TCP socket on a free port, which is put into `port`; -1 and errno when there is none.
+// Returns a socket that listens on a free TCP port, and sets `port`. On failure: -1, with errno.
 int listen_on_loopback(uint16_t& port);
 // A connected TCP socket; -1 and errno on failure.
 int connect_on_loopback(uint16_t port);

@@ -28,21 +28,21 @@ class NullSystem {
   static Result<NullSystem> start(const std::filesystem::path& directory, uint32_t count);
   NullSystem(NullSystem&& other) noexcept;
   NullSystem& operator=(NullSystem&&) = delete;
-  ~NullSystem();  // ends the sinks; their files stay
+  ~NullSystem();  // stops the storage processes, but keeps their files
 
-  // Seconds to store `bytes_each` on every sink at once, durably, and to read what was stored last
-  // from the first `readers` of them.
+  // put() stores `bytes_each` durably on all sink processes in parallel. get() reads the latest put
+  // back from the first `readers` sinks. Both return the elapsed seconds.
   Result<double> put(uint64_t bytes_each);
   enum class Get : char {
     kCopied = 'G',    // by read() and write(), unchecked: the baseline
-    kSendfile = 'Z',  // by sendfile(), with a CRC32C at the reader: the floor of a verified get
+    kSendfile = 'Z',  // by sendfile(), with a CRC32C at the reader: the cheapest verified read
   };
   Result<double> get(uint64_t bytes_each, uint32_t readers, Get how = Get::kCopied);
 
   enum class Request : char {
-    kFile = 'F',    // a new file with these bytes, synced
+    kFile = 'F',    // writes the bytes to a new file, and syncs it
     kAppend = 'A',  // appends the bytes to one shared file, and syncs it
-    kRead = 'R',    // reads that many bytes at a random offset of the last put
+    kRead = 'R',    // reads at a random offset of the most recently stored file
   };
   struct Work {
     Request request = Request::kFile;
@@ -52,9 +52,9 @@ class NullSystem {
     double seconds = 1;
     uint64_t turns = 0;       // operations per client; 0: as many as end within `seconds`
     uint64_t file_bytes = 0;  // logical bytes per operation, without redundancy
-    uint64_t range = 0;       // kRead: below this offset
+    uint64_t range = 0;       // for kRead: the upper bound of the random offsets
   };
-  // Repeats an operation, as run_clients() does.
+  // Runs concurrent clients that each repeat the request in `work`, and returns the timings.
   Result<Timed> repeat(const Work& work);
   const std::vector<pid_t>& processes() const { return pids_; }
 

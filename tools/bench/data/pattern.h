@@ -6,11 +6,11 @@
 
 namespace dogfs::tool {
 
-// A few MiB of noise, repeated without end.
+// Test data: a few MiB of random bytes, repeated endlessly.
 class Pattern {
  public:
   Pattern();
-  // The next up to `max` bytes from `offset`.
+  // Returns up to `max` bytes of the test data, starting at `offset`.
   Buffer at(uint64_t offset, size_t max) const;
 
  private:

@@ -144,7 +144,7 @@ class GatewayBench {
     return compare(kLargeObjects, false, put_in_each_round ? stores_.rounds() : 1, relay.get());
   }
 
-  // The rounds rotate through `sets` sets of objects.
+  // Measures puts or gets on each store. The rounds rotate through `sets` sets of objects.
   Result<void> compare(const ObjectShape& shape, bool put, uint32_t sets = UINT32_MAX,
                        const PlainRelay* relay = nullptr) {
     std::vector<double> native;
@@ -206,7 +206,7 @@ class GatewayBench {
     return {};
   }
 
-  // The keys are empty files of the native client. Gives the keys that are listed in a second.
+  // Grows the bucket from `from` to `to` empty objects, and returns the keys listed per second.
   Result<double> grow_and_list(uint64_t from, uint64_t to) {
     constexpr uint32_t kAtOnce = 50;
     {
@@ -242,7 +242,7 @@ class GatewayBench {
     return {};
   }
 
-  // Compare and swap: a client that loses reads the ETag again. No ETag may be replaced twice.
+  // Measures contended compare-and-swap on one object, and checks that no ETag is replaced twice.
   Result<void> conditional_writes() {
     constexpr uint32_t kClients = 16;
     constexpr uint32_t kTurns = 500;
@@ -278,7 +278,8 @@ class GatewayBench {
     return {};
   }
 
-  // These bodies are not signed: SHA-256 is what clients that sign theirs would add.
+  // Measures the gateway's peak memory under many clients, and the CPU share of digests. The bodies
+  // are unsigned, so the SHA-256 figure is the extra cost that signed bodies would have.
   Result<void> crowd() {
     const uint64_t cpu_before = process_usage(process_).cpu_us;
     TRY_VOID(run_over_s3(stores_.gateway(), kCrowdOfObjects, true, 0));
@@ -330,7 +331,7 @@ Result<void> measure_gateway(Output& output, const GatewayBenchOptions& options,
 }  // namespace
 
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal) {
-  const HeldSignals signals;  // holds signals until all cleanup is done
+  const HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   TRY(place, Workplace::make(options.directory));
   TRY(cluster, LocalCluster::create(
                    place.path() / "cluster",

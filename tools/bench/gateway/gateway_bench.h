@@ -17,21 +17,21 @@ namespace dogfs::tool {
 
 class Output;
 
-// "large-get" is the second half of "large", on objects that are put once.
+// The parts of the benchmark. "large-get" runs only the gets of "large", on objects stored once.
 inline constexpr std::array<std::string_view, 8> kGatewayParts = {
     "large", "large-get", "small", "range", "keys", "growth", "conditional", "crowd"};
 
 struct GatewayBenchOptions {
-  std::filesystem::path directory;              // empty: a temporary directory
-  std::string peer;                             // "KEY:SECRET@HOST:PORT"; empty: none
-  uint32_t rounds = 3;                          // the median counts
-  std::vector<std::string> parts;               // empty: all
+  std::filesystem::path directory;  // empty: a temporary directory
+  std::string peer;     // an S3 store to compare with, as "KEY:SECRET@HOST:PORT"; optional
+  uint32_t rounds = 3;  // the median round is reported
+  std::vector<std::string> parts;               // the benchmark parts to run; empty: all
   uint64_t keys = 100'000;                      // final size of the bucket in the part "growth"
   bool secure = false;                          // the cluster speaks TLS
-  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
+  std::optional<uint64_t> lease_drift_percent;  // clock drift bound; absent: no leader leases
 };
 
-// Cleans up locally like run_data_bench(), but leaves a bucket in the peer store.
+// Runs the benchmark. Removes its local files and processes, but leaves a bucket in the peer store.
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

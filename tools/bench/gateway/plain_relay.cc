@@ -46,7 +46,7 @@ struct PlainRelay::State {
     return std::fflush(file.get()) == 0 && ::fdatasync(::fileno(file.get())) == 0;
   }
 
-  // With the socket options of DogFS.
+  // Listens on a free loopback port, with the same socket options as DogFS.
   error_code listen(Tcp::acceptor& acceptor) {
     error_code error;
     acceptor.open(Tcp::v4(), error);
@@ -58,7 +58,7 @@ struct PlainRelay::State {
   }
 
   void accept_all() {
-    sigset_t all;  // neither SIGPIPE nor an interrupted call, here and in the threads below
+    sigset_t all;  // block all signals, also in child threads, to avoid SIGPIPE and EINTR
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
     std::vector<std::jthread> threads;
@@ -105,7 +105,7 @@ struct PlainRelay::State {
   std::unique_ptr<FILE, int (*)(FILE*)> file{nullptr, &std::fclose};
   size_t object_bytes = 0;
   uint64_t copies = 0;
-  std::vector<uint32_t> checksums;  // of the object's pieces
+  std::vector<uint32_t> checksums;  // one CRC for each piece of the object
   std::atomic<uint64_t> requests = 0;
   asio::io_context io;
   Tcp::acceptor clients{io};

@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 class PlainRelay {
  public:
-  // The copies go into a new file, which the caller removes. kIo.
+  // Writes `copies` copies of the object to `file`, which the caller removes, and starts serving.
   static Result<std::unique_ptr<PlainRelay>> start(const std::filesystem::path& file,
                                                    const Buffer& object, uint64_t copies);
   // Waits until the clients have closed their connections.

@@ -1,4 +1,4 @@
-// Listings, and deletions of many keys, by one client.
+// Benchmarks S3 listings and bulk deletions, with a single client.
 
 #include <nlohmann/json.hpp>
 

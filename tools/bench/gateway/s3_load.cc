@@ -55,7 +55,8 @@ struct S3Connection::State {
     return answer;
   }
 
-  // By default compares a sample of every page, as the sink of the native client does.
+  // Whether the response body equals `expected`. By default only a sample of each page is compared,
+  // as in the native client's benchmark.
   bool reads(std::string_view expected) {
     constexpr size_t kPage = 4096;
     const size_t sample = compare == Compare::kAllBytes ? kPage : 16;

@@ -15,8 +15,9 @@ class S3Connection {
   explicit S3Connection(nodes::S3Endpoint endpoint, Compare compare = Compare::kHeadsOfPages);
   ~S3Connection();
 
-  // With `expected` the body is compared and not kept; kCorrupt: it differs. After a connection
-  // that the server reset or closed, the request is sent again, a few times.
+  // Sends the request, and retries a few times if the server resets or closes the connection. If
+  // `expected` is given, the response body is compared with it and discarded; kCorrupt if they
+  // differ.
   Result<nodes::S3Answer> ask(const nodes::S3Request& request,
                               std::optional<std::string_view> expected = {});
   // How often a request was sent again after a reset or closed connection.

@@ -1,6 +1,6 @@
 #pragma once
-// S3Stores: the gateway and perhaps another store, which take turns at the same work. Owned by the
-// benchmark of the gateway; blocks.
+// S3Stores: runs the same workload alternately on the DogFS gateway and an optional other S3 store.
+// Owned by the benchmark of the gateway; blocks.
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +19,7 @@ class Output;
 inline constexpr std::string_view kBenchBucket = "/dogfs-bench";
 
 double seconds_taken(const std::function<void()>& work);
-// kUnavailable for an answer with a status of failure.
+// Passes the response through, but turns an HTTP error status into kUnavailable.
 Result<nodes::S3Answer> require_success_status(Result<nodes::S3Answer> answer,
                                                std::string_view path);
 
@@ -38,10 +38,11 @@ class S3Stores {
   const nodes::S3Endpoint& gateway() const { return stores_.front(); }
   uint32_t rounds() const { return rounds_; }
 
-  // Each thread has a connection. Gives the seconds until all have ended.
+  // Runs `work` on several threads, each with its own connection. Returns the elapsed seconds.
   Result<double> in_threads(const nodes::S3Endpoint& store, uint32_t threads,
                             const ThreadWork& work);
-  // The median seconds of each store. `between` runs at the end of each round.
+  // Runs the rounds on all stores in turn, and returns each store's median time in seconds.
+  // `between` runs after each round.
   Result<std::vector<double>> take_turns(
       const Round& work, const std::function<Result<void>(uint32_t round)>& between = {});
   // Prints a line and a JSON object, and adds the ratio to the peer store.
@@ -60,7 +61,7 @@ std::string text_after_tag(std::string_view xml, std::string_view start_tag);
 // One DeleteObjects request to the bucket's path. kCorrupt: not all keys were deleted.
 Result<void> delete_objects(S3Connection& connection, const std::string& bucket,
                             const std::vector<std::string>& keys);
-// Listings and deletions of the keys of small objects, in turns.
+// Measures listings and bulk deletions of small objects on each store.
 Result<void> measure_keys(S3Stores& stores);
 // Lists all keys with this prefix, expecting exactly `keys` of them. Returns the seconds taken.
 Result<double> list_all_keys(S3Stores& stores, const nodes::S3Endpoint& store,

@@ -43,7 +43,7 @@ std::vector<std::string> comparison_names() {
 }
 
 Result<void> run_comparisons(Output& output, const ComparisonOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   ComparisonOptions ordered = options;

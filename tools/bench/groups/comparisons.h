@@ -23,7 +23,7 @@ struct ComparisonOptions {
   std::filesystem::path directory;  // empty: a temporary directory
   std::vector<std::string> parts{"costs"};
   std::vector<uint32_t> groups{1, 4, 16};
-  std::vector<std::string> rows;  // empty: all
+  std::vector<std::string> rows;  // the benchmark cases to run; empty: all
   uint32_t files = 2000;          // files in a `put -r`; the other workloads are scaled to this
   uint64_t keys = 1'000'000;
   uint32_t servers = 12;
@@ -50,7 +50,7 @@ struct Comparison {
   Result<void> check_signals() const;
 };
 
-// The CPU time of everyday operations. A row that fails is reported, and the others go on.
+// Measures the CPU time of common operations. A failed case is reported, and the others still run.
 Result<void> compare_costs(const Comparison& comparison);
 // The rate at which a large bucket is listed.
 Result<void> compare_listings(const Comparison& comparison);
@@ -61,8 +61,8 @@ Result<void> compare_server_counts(const Comparison& comparison);
 
 std::vector<std::string> comparison_names();
 
-// Leaves nothing behind, also when a signal ends it: `signal` gets that signal, or 0. Must run
-// before this process has any thread.
+// Runs the selected comparisons, and cleans up even after a signal, whose number is stored in
+// `signal` (else 0). Call it before this process starts any thread.
 Result<void> run_comparisons(Output& output, const ComparisonOptions& options, int& signal);
 
 }  // namespace dogfs::tool

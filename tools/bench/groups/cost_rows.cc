@@ -36,7 +36,7 @@ constexpr Duration kCountersLag = 600ms;  // groups report their counts four tim
 constexpr Duration kAskCountersEvery = 100ms;
 constexpr Duration kRemovalLimit = 300s;
 
-// Sizes that follow from CostFixture::files.
+// The workload sizes, which scale with CostFixture::files.
 uint64_t flat_keys(const CostFixture& scene) { return uint64_t{25} * scene.files; }
 uint64_t removed_files(const CostFixture& scene) { return uint64_t{10} * scene.files; }
 uint64_t deleted_keys(const CostFixture& scene) { return std::min(scene.files, 1000U); }
@@ -207,7 +207,8 @@ Result<void> ensure_ranged_bucket(CostFixture& scene) {
 }
 
 Result<uint64_t> get_ranges(CostFixture& scene) {
-  constexpr uint64_t kStride = 1'000'003;  // a prime, so that no range follows its neighbour
+  // A large prime, so that consecutive reads are not adjacent.
+  constexpr uint64_t kStride = 1'000'003;
   const std::string expected(kBytesOfRange, 'x');
   return repeat(scene, 1, [&](S3Connection& connection, uint64_t number) -> Result<void> {
     const uint64_t offset = (number * kStride + scene.round) % kFirstPartBytes;
@@ -320,7 +321,7 @@ Result<void> store_tree_to_remove(CostFixture& scene) {
       [&](Env& env, nodes::Client& client) { return note_files_to_remain(env, client, scene); });
 }
 
-// The cluster counts the files of a removed tree until they are gone.
+// Removes the tree, and waits until the cluster's file count shows that all its files are deleted.
 Task<Result<void>> remove_until_gone(Env& env, nodes::Client& client, CostFixture& scene) {
   CO_TRY_VOID(co_await client.remove(bucket_of_round(scene), true));
   for (const Instant end = env.now() + kRemovalLimit; env.now() < end;) {

@@ -1,7 +1,7 @@
 #pragma once
-// The rows of the table of costs: everyday work through the gateway, the client library and the
-// `dogfs` program. Each row makes its own data, so it can run alone, and checks its answers. All
-// calls block.
+// The cases (table rows) of the CPU cost benchmark: common operations through the gateway, the
+// client library and the `dogfs` program. Each row makes its own data, so it can run alone, and
+// checks its answers. All calls block.
 
 #include <cstdint>
 #include <filesystem>
@@ -33,7 +33,7 @@ struct CostFixture {
 
 struct CostCase {
   std::string_view name;
-  std::string_view unit;                   // describes one operation
+  std::string_view unit;                   // what counts as one operation, for the report
   Result<void> (*prepare)(CostFixture&);   // before each round; not measured
   Result<uint64_t> (*work)(CostFixture&);  // returns the number of operations
   bool once = false;                       // a single round, and none to warm up

@@ -1,4 +1,4 @@
-// The table of costs: measures the rows of cost_rows.h on one cluster after the other.
+// Measures the CPU cost of each operation in cost_rows.h, on one cluster after the other.
 
 #include <algorithm>
 #include <chrono>
@@ -21,10 +21,10 @@ namespace {
 constexpr double kCostRoundSeconds = 0.3;
 constexpr double kIdleRounds = 7;  // the idle measurement lasts as long as this many rounds
 constexpr double kIdleWindowSeconds = 0.08;
-constexpr double kIdleSlackUs = 2000;  // heartbeats do not fall evenly into so short a time
+constexpr double kIdleSlackUs = 2000;  // tolerance for heartbeats that bunch in a short window
 constexpr int kIdlePollsMax = 60;
 
-// The CPU time of the metadata servers, and the time that has passed, since it was made.
+// Measures the metadata servers' CPU time and the elapsed time since construction.
 class CpuMeter {
  public:
   explicit CpuMeter(std::vector<pid_t> servers)
@@ -46,7 +46,7 @@ struct RowCost {
   uint64_t operations = 0;
 };
 
-// Measures on one cluster.
+// Measures the CPU cost of each benchmark case on one cluster.
 class CostGauge {
  public:
   CostGauge(const Comparison& comparison, CostFixture& scene)
@@ -55,9 +55,9 @@ class CostGauge {
       servers_.push_back(scene.cluster.cluster().process(server).running().value_or(0));
   }
 
-  // Comes before measure(). Returns the bytes a second on loopback.
+  // Measures the idle CPU load, which measure() needs. Returns the loopback bytes per second.
   double measure_idle() {
-    pass(kIdleRounds / 2 * scene_.seconds);  // the gateway and the chunk servers have just started
+    pass(kIdleRounds / 2 * scene_.seconds);  // let the gateway and chunk servers finish starting
     const CpuMeter meter(servers_);
     const double bytes = loopback_traffic().bytes;
     pass(kIdleRounds * scene_.seconds);
@@ -66,7 +66,7 @@ class CostGauge {
   }
   double idle_us_per_second() const { return idle_us_per_second_; }
 
-  // The median round, since a snapshot falls into some rounds and not into others.
+  // Returns the cost of the median round, because Raft snapshots inflate some rounds.
   Result<RowCost> measure(const CostCase& row) {
     if (row.once) return measure_round(row);
     TRY_VOID(begin_round(row));
@@ -85,7 +85,8 @@ class CostGauge {
     std::this_thread::sleep_for(std::chrono::duration<double>(seconds));
   }
 
-  // Followers, participants and snapshots work on after the last answer.
+  // Waits until the servers' CPU load is back to idle: followers, transaction participants and
+  // snapshots keep working after the last reply.
   void wait_until_idle() const {
     for (int look = 0; look < kIdlePollsMax; ++look) {
       const CpuMeter meter(servers_);
@@ -132,7 +133,7 @@ class CostTable {
     std::string_view row;
     std::string_view unit;
     bool in_bytes = false;
-    std::map<uint32_t, RowCost> by_groups;  // without the clusters on which the row failed
+    std::map<uint32_t, RowCost> by_groups;  // by group count; failed measurements are absent
 
     std::optional<double> ratio(uint32_t groups) const {
       if (!by_groups.contains(1) || by_groups.at(1).amount <= 0) return std::nullopt;

@@ -98,7 +98,7 @@ class Disturbance {
   double act_ms_ = 0;
 };
 
-// A server that leads a group; not the root group's leader, if there is another.
+// Picks a server that leads a metadata group, avoiding the root group's leader if possible.
 LocalNode group_leader_to_kill(const GroupedCluster& cluster, const GroupSpread& spread) {
   const NodeId root = spread.leaders.begin()->second;
   NodeId chosen = root;
@@ -127,7 +127,8 @@ Task<> look_for_marks(Nursery& children, Env& env, nodes::Client& client, uint32
   }
 }
 
-// Stale reads are answered by the server that is asked, from its own applied state.
+// Waits until `server` has applied the marker files. Stale reads show this, because the server
+// answers them from its own state.
 Task<Result<void>> wait_for_marks(Env& env, LocalCluster cluster, LocalNode server) {
   nodes::ClientOptions options = ClusterTarget::of(cluster).client_options();
   options.metadata = {server.address};

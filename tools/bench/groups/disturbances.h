@@ -14,7 +14,7 @@ class Output;
 Result<void> measure_group_failover(Output& output, GroupedCluster& cluster, double seconds);
 // Adds one group under load, which goes on for `seconds` after the split.
 Result<void> measure_group_split(Output& output, GroupedCluster& cluster, double seconds);
-// Kills a server, changes every group, and starts the server again.
+// Measures catch-up: kills a server, writes to every metadata group, and restarts the server.
 Result<void> measure_group_restart(Output& output, GroupedCluster& cluster);
 
 }  // namespace dogfs::tool

@@ -26,7 +26,7 @@ Task<Result<uint64_t>> take_numbers(nodes::Client& client, NumberedWork work, ui
   co_return uint64_t{0};
 }
 
-// As the gateway makes it for a key: S3 does not list an implied directory.
+// Creates an implied directory, as the gateway does for a key's prefix. S3 does not list it.
 Task<Result<uint64_t>> make_folder(nodes::Client& client, std::string path) {
   const metadata::MakeDirectory folder{
       .path = std::move(path), .parents = true, .policy = {}, .implied = true};
@@ -73,7 +73,7 @@ Effort effort_for_concurrency(uint32_t in_flight) {
 }
 
 Result<void> for_each_number(GroupedCluster& cluster, uint64_t count, const NumberedWork& work) {
-  constexpr uint64_t kTurnsMin = 16;  // a session must be worth opening
+  constexpr uint64_t kTurnsMin = 16;  // operations per worker, to amortise opening its session
   Effort effort = effort_for_concurrency(
       static_cast<uint32_t>(std::clamp<uint64_t>(count / kTurnsMin, 1, kFillersMax)));
   effort.turns = 1;

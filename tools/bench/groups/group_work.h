@@ -25,7 +25,7 @@ namespace dogfs::tool::group_work {
 inline constexpr uint32_t kSpreadDirectories = 256;
 inline constexpr std::string_view kTop = "/spread";
 
-// The numbers of the directories that each group has.
+// For each metadata group, the numbers of the benchmark directories that it stores.
 using Directories = std::map<GroupId, std::vector<uint32_t>>;
 
 std::string path_in(uint32_t directory, std::string_view name);
@@ -42,10 +42,10 @@ Effort effort_for_concurrency(uint32_t in_flight);
 using NumberedWork = std::function<Task<Result<uint64_t>>(nodes::Client&, uint64_t number)>;
 // Does the work for each number below `count`, with many in flight.
 Result<void> for_each_number(GroupedCluster& cluster, uint64_t count, const NumberedWork& work);
-// prepare(), a file in each directory, and find_groups().
+// Creates the benchmark directories with one file each, and returns them by metadata group.
 Result<Directories> spread_directories(GroupedCluster& cluster);
 
-// Empty files, evenly in folders. `bucket` is a path, and must exist.
+// A tree of empty files, spread evenly over folders. `bucket` is the path of an existing bucket.
 struct FolderTree {
   std::string bucket;
   uint64_t folders = 1;
@@ -55,14 +55,14 @@ struct FolderTree {
 };
 Result<void> fill(GroupedCluster& cluster, const FolderTree& tree);
 
-// Each of these can be an Operation of timed_work.h.
+// Single metadata operations, with the result type that run_clients() expects.
 Task<Result<uint64_t>> create(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> stat(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> put_object(nodes::Client& client, uint64_t number);
 // Renames a file from `one` to `other` in even turns, and back in odd turns.
 Task<Result<uint64_t>> rename_back_and_forth(nodes::Client& client, std::string one,
                                              std::string other, uint64_t turn);
-// The first page of the bucket, as a directory and as S3 lists it.
+// List the bucket's first page: as a native directory listing, and as an S3 listing.
 Task<Result<uint64_t>> list_names(nodes::Client& client);
 Task<Result<uint64_t>> list_objects(nodes::Client& client);
 

@@ -29,15 +29,17 @@ struct GroupedShape {
 
 struct GroupSpread {
   std::map<GroupId, NodeId> leaders;
-  bool settled = true;  // all groups are available, none moves, and only the root group is large
-  uint32_t leaders_max = 0;   // groups that one server leads
-  uint32_t replicas_max = 0;  // groups that one server is a member of
+  // All groups are available, none is moving, and none but the root group has surplus voters.
+  bool settled = true;
+  uint32_t leaders_max = 0;   // the most groups that any one server leads
+  uint32_t replicas_max = 0;  // the most groups that any one server is a member of
 };
 
 class GroupedCluster {
  public:
-  // Starts the servers below `directory`, splits, and waits until the groups are settled. `signal`
-  // outlives this; it gets the signal of an interruption, which is then an error, too.
+  // Starts the servers in `directory`, splits the metadata into groups, and waits until these are
+  // stable. An interrupting signal causes an error and is stored in `signal`, which must outlive
+  // the cluster.
   static Result<std::unique_ptr<GroupedCluster>> start(const std::filesystem::path& directory,
                                                        GroupedShape shape, int& signal);
 
@@ -55,7 +57,8 @@ class GroupedCluster {
   // The transactions that all metadata servers have begun so far.
   Result<uint64_t> transactions();
   Result<Timed> run(const Effort& effort, const Operation& operation);
-  // Waits until the groups are settled, or else kDeadline; then a while for even leaders.
+  // Waits until all groups are available and have stopped moving, or fails with kDeadline. Then
+  // waits a limited time for the leaders to spread evenly.
   Result<GroupSpread> settle();
   // Splits until there are `groups` groups.
   Task<Result<void>> split_into(Env& env, uint32_t groups) const;

@@ -24,13 +24,13 @@ namespace {
 constexpr uint32_t kRenamers = 16;
 constexpr uint64_t kTopRenames = 20;  // even, so that the directory gets its name back
 constexpr uint64_t kStatsMax = 1'000'000;
-constexpr double kIdlePeriods = 5;  // an idle server uses little CPU time
+constexpr double kIdlePeriods = 5;  // measure longer when idle, since the CPU time is so small
 
 // The resources that the metadata servers used between two samples.
 struct ServerCosts {
   double busiest_cpu_us = 0;
   double all_cpu_us = 0;
-  double growth_bytes = 0;  // of the server that grew most
+  double growth_bytes = 0;  // the largest memory growth of any server
   uint64_t resident_bytes = 0;
 };
 
@@ -65,7 +65,8 @@ struct WrittenSnapshot {
   double seconds = 0;
 };
 
-// Times the file from its creation to its last write; 0 if the file system has no birth times.
+// Finds the largest Raft snapshot file. Its write time is mtime minus birth time, or 0 if the file
+// system has no birth times.
 WrittenSnapshot largest_snapshot(GroupedCluster& cluster) {
   const auto in_seconds = [](const statx_timestamp& time) {
     return static_cast<double>(time.tv_sec) + time.tv_nsec / 1e9;
@@ -211,7 +212,7 @@ Result<void> GroupsBench::measure_idle() {
   const auto idle_for = [this](double seconds) {
     return cluster_->with_client([=](Env& env, nodes::Client&) { return stay_idle(env, seconds); });
   };
-  TRY_VOID(idle_for(options_.seconds));  // snapshots of the load before may still be written
+  TRY_VOID(idle_for(options_.seconds));  // let snapshots from the earlier load finish
   const double seconds = kIdlePeriods * options_.seconds;
   const std::vector<ProcessUsage> before = usage_of_servers(*cluster_);
   const LoopbackTraffic sent = loopback_traffic();
@@ -245,7 +246,7 @@ Result<void> GroupsBench::measure_objects() {
   });
 }
 
-// Each worker moves a file of its own between one directory of each list.
+// Each worker renames its own file back and forth between a directory in `from` and one in `to`.
 Result<void> GroupsBench::measure_file_renames(const std::string& part, std::vector<uint32_t> from,
                                                std::vector<uint32_t> to) {
   const auto path = [&](const std::vector<uint32_t>& directories, uint32_t worker, char end) {
@@ -293,7 +294,7 @@ Result<void> GroupsBench::measure_parts() {
   }));
   report_snapshot();
   const auto stat = [files](nodes::Client& client, uint64_t number) {
-    constexpr uint64_t kStride = 1'000'003;  // a prime: neighbours in time are far apart
+    constexpr uint64_t kStride = 1'000'003;  // a large prime, to scatter consecutive stats
     return group_work::stat(client, group_work::file_path(number * kStride % files));
   };
   if (wants("stats")) TRY_VOID(measure_each("stat", std::min(2 * files, kStatsMax), stat));
@@ -312,14 +313,14 @@ Result<void> GroupsBench::run(const std::filesystem::path& directory, GroupedSha
   TRY(cluster, GroupedCluster::start(place.path() / "cluster", shape, signal_));
   cluster_ = std::move(cluster);
   auto done = measure_parts();
-  cluster_.reset();  // before its directory goes
+  cluster_.reset();  // stop the servers before their directory is removed
   return done;
 }
 
 }  // namespace
 
 Result<void> run_groups_bench(Output& output, const GroupsBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   GroupsBench bench(output, options, signal);

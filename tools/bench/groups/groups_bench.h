@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Creates are always measured: the other parts need the files.
+// The optional parts of the benchmark. File creation always runs, since the others need its files.
 inline constexpr std::array<std::string_view, 8> kGroupsParts{
     "yardstick", "stats", "idle", "objects", "renames", "restart", "split", "failover"};
 
@@ -27,7 +27,7 @@ struct GroupsBenchOptions {
   uint64_t files = 200'000;  // also the number of objects
   uint32_t in_flight = 2048;
   double seconds = 2;              // duration of each measurement without a fixed operation count
-  std::vector<std::string> parts;  // empty: all
+  std::vector<std::string> parts;  // the benchmark parts to run; empty: all
 };
 
 // Reports a line for every measurement. Leaves nothing behind, also when a signal ends it: `signal`

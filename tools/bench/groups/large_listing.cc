@@ -1,4 +1,4 @@
-// A large bucket, listed whole through the gateway by one client, page after page.
+// Measures how fast one client lists a whole large bucket through the gateway.
 
 #include <string>
 
@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint64_t kListedKeysOfFolder = 100;
 
-// Returns the keys a second of the median round.
+// Fills a bucket on a new cluster, and returns the keys listed per second in the median round.
 Result<double> fill_and_list(const Comparison& comparison, const group_work::FolderTree& tree,
                              uint32_t groups) {
   TRY(placed, comparison.start({.groups = groups}));

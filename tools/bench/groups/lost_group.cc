@@ -31,7 +31,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr GroupedShape kLossShape{.servers = 5, .groups = 4};
-constexpr double kLossSeconds = 12;  // longer than a request waits for a group
+constexpr double kLossSeconds = 12;  // longer than a request's timeout for an unavailable group
 constexpr uint32_t kUnaffectedCallers = 12;
 constexpr uint32_t kWaitingCallers = 8;
 constexpr uint64_t kKeysOfCaller = 16;
@@ -73,7 +73,7 @@ struct CallerCounts {
   std::atomic<uint64_t> done = 0;     // requests to healthy groups, within the measured time
   std::atomic<uint64_t> failed = 0;   // requests to healthy groups, at any time
   std::atomic<uint64_t> refused = 0;  // requests to the lost group
-  double seconds = 0;                 // in which `done` was counted
+  double seconds = 0;                 // the length of the measurement window
 };
 
 class GroupLossRun {
@@ -152,7 +152,8 @@ class GroupLossRun {
     return {};
   }
 
-  // A server that has come back must catch up before its groups can commit without the killed one.
+  // Writes once to each healthy group. This waits until the restarted server has caught up, which
+  // its groups need in order to commit without the killed server.
   Result<void> write_to_healthy_groups() {
     S3Connection connection(stores_.gateway());
     for (size_t i = 0; i + 1 < directories_.size(); ++i) {
@@ -210,7 +211,7 @@ class GroupLossRun {
   S3Stores stores_;
   const double seconds_;
   std::vector<GroupId> groups_;        // the last group is the one to be lost
-  std::vector<uint32_t> directories_;  // one in each of these groups
+  std::vector<uint32_t> directories_;  // one directory for each entry of groups_
   Moment begin_;                       // the start of the measured time
   Moment end_;
 };

@@ -23,18 +23,18 @@ constexpr uint32_t kProgramsOfServer = 4;
 constexpr uint32_t kInFlightOfServer = 192;
 constexpr double kAdjustedInFlightMax = 4096;
 constexpr uint32_t kFewServers = 3;
-constexpr double kEntriesOfCreate = 3;  // one in the log of each member of its group
+constexpr double kEntriesOfCreate = 3;  // a create adds one log entry on each of three replicas
 constexpr double kBatchTolerance = 0.1;
 constexpr int kLoadsTriedMax = 6;
 
 struct CreateMeasurements {
   uint32_t in_flight = 0;
-  double per_cpu_second = 0;    // creates of the cluster, by the CPU time of its busiest server
+  double per_cpu_second = 0;    // total creates per CPU second of the busiest server
   double entries_per_sync = 0;  // over all servers
-  double busiest_to_mean = 0;   // of the servers' CPU time
+  double busiest_to_mean = 0;   // the busiest server's CPU time divided by the mean
 };
 
-// A cluster in which each program creates files in one group, and all groups have as many programs.
+// A file creation workload: each client writes to one metadata group, with equally many per group.
 class CreateLoad {
  public:
   static Result<CreateLoad> start(const Comparison& comparison, GroupedShape shape) {
@@ -81,7 +81,7 @@ class CreateLoad {
 
   const Comparison& comparison_;
   PlacedCluster placed_;
-  std::vector<uint32_t> directories_;  // one in each group that holds names
+  std::vector<uint32_t> directories_;  // one directory in each group that stores file names
   uint64_t next_ = 0;
 };
 
@@ -103,7 +103,7 @@ void report_creates(Output& output, GroupedShape shape, const CreateMeasurements
 
 Result<CreateMeasurements> measure_many_servers(const Comparison& comparison) {
   const uint32_t servers = comparison.options.servers;
-  const GroupedShape shape{servers, servers + 1};  // the root group keeps only its first slot
+  const GroupedShape shape{servers, servers + 1};  // one extra, as the root group stores little
   TRY(load, CreateLoad::start(comparison, shape));
   TRY(figures, load.measure(kInFlightOfServer * servers));
   report_creates(comparison.output, shape, figures);

@@ -45,7 +45,7 @@ class DogfsDialect final : public Dialect {
   struct Session {
     ClientId client;
     RequestId last;
-    // From the lowest request in flight up: whether each is answered.
+    // The lowest request id in flight, and for each id from there on whether it was answered.
     RequestId lowest{1};
     std::deque<bool> answered;
   };
@@ -68,7 +68,7 @@ class DogfsDialect final : public Dialect {
   size_t registered_ = 0;
   bool greeted_ = false;
   uint64_t calls_ = 0;
-  uint64_t owed_ = 0;  // credit to give back
+  uint64_t owed_ = 0;  // flow-control credit not yet returned to the server
 };
 
 }  // namespace dogfs::tool

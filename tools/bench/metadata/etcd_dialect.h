@@ -27,7 +27,7 @@ class EtcdDialect final : public Dialect {
   // A call in flight. Stream ids count up by two from 1, so calls are stored in id order.
   struct Stream {
     uint32_t slot = 0;
-    bool answered = false;  // a message came
+    bool answered = false;  // a gRPC response message has arrived
     bool ended = false;
   };
   struct Frame;
@@ -43,11 +43,11 @@ class EtcdDialect final : public Dialect {
   std::string headers_;
   uint64_t made_ = 0;
   bool greeted_ = false;
-  uint32_t first_id_ = 1;  // of streams_.front()
+  uint32_t first_id_ = 1;  // the HTTP/2 stream id of streams_.front()
   std::deque<Stream> streams_;
   std::deque<uint32_t> waiting_;  // slots that wait for flow-control window
   int64_t window_ = 65'535;       // the connection's HTTP/2 send window
-  uint32_t owed_ = 0;             // window to give back
+  uint32_t owed_ = 0;  // received bytes not yet returned to the peer's flow-control window
 };
 
 }  // namespace dogfs::tool

@@ -17,7 +17,7 @@ struct FailoverBenchOptions {
   uint32_t rounds = 10;
 };
 
-// Reports a line for every round and a summary; leaves nothing behind, as run_meta_bench.
+// Runs the benchmark, prints each round and a summary, and removes its files and processes.
 Result<void> run_failover_bench(Output& output, const FailoverBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

@@ -26,7 +26,7 @@ inline constexpr std::string_view kListedDirectory = "/bench/listed";
 inline constexpr uint32_t kListedFiles = 1000;
 inline constexpr uint32_t kListPage = 100;
 
-// `tag` is part of all names made, unique for each script of a run.
+// Creates the workload script. `tag` goes into its file names, and must be unique within a run.
 std::unique_ptr<MetadataScript> make_script(MetadataWork work, std::string tag);
 
 }  // namespace dogfs::tool

@@ -23,7 +23,7 @@
 namespace dogfs::tool {
 namespace {
 
-// One of the three processes. It exits at the first failure, and so closes its connections.
+// One replica of the baseline group. It exits on any failure, which closes its connections.
 class NullMember {
  public:
   NullMember(int listener, const std::filesystem::path& log)
@@ -76,7 +76,7 @@ class NullMember {
     require(::write(log_, bytes.data(), bytes.size()) == std::ssize(bytes) &&
             ::fdatasync(log_) == 0);
   }
-  // Empty when the peer has left. Valid until the next call.
+  // Returns the received bytes, valid until the next call; empty if the peer has disconnected.
   std::string_view receive(int socket) {
     const ssize_t count = ::recv(socket, received_.data(), received_.size(), 0);
     return {received_.data(), static_cast<size_t>(std::max<ssize_t>(count, 0))};

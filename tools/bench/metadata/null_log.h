@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 class NullLog {
  public:
-  // Forks: start it before any thread.
+  // Forks the log's process, so call it before any thread starts.
   static Result<NullLog> start(const std::filesystem::path& file);
   NullLog(NullLog&& other) noexcept;
   NullLog& operator=(NullLog&&) = delete;

@@ -69,7 +69,7 @@ class RemovalBench {
   static constexpr uint64_t kBlocksPerFile = 128;
   static constexpr uint64_t kPutBytes = 8 * limits::kKiB;
 
-  // The number of removed blocks that still have a row. Each put adds one block.
+  // The number of removed blocks that are still in the metadata, without those of the timed puts.
   uint64_t left() const { return counters_.blocks + counters_.garbage_blocks - puts_; }
 
   Result<Timed> work(const Effort& effort, const Operation& operation) {
@@ -93,7 +93,8 @@ class RemovalBench {
     co_return 0;
   }
 
-  // Names are removed in their order, and blocks deleted in the order of their creation.
+  // Stores the files to be removed. Those with real shards come first, because files are removed in
+  // name order, and blocks deleted in creation order.
   Task<Result<uint64_t>> store_old(nodes::Client& client) {
     while (stored_ < options_.blocks) {
       const std::string path = fmt::format("/old/{:012}", stored_);
@@ -167,7 +168,7 @@ class RemovalBench {
 }  // namespace
 
 Result<void> run_removal_bench(Output& output, const RemovalBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(cluster, LocalCluster::create(place.path() / "cluster",

@@ -1,7 +1,7 @@
 #pragma once
 // The benchmark of a mass removal: the rate of puts before and during `rm -r` of many blocks, and
-// the elections meanwhile. Most blocks are hollow (hollow_file.h), so that little disk is needed.
-// The blocks that are deleted first have real shards.
+// the elections meanwhile. Most blocks exist only as metadata (hollow_file.h), so that little disk
+// is needed. The blocks that are deleted first have real shards.
 
 #include <cstdint>
 #include <filesystem>

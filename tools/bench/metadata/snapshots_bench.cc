@@ -35,7 +35,7 @@ class SnapshotsBench {
     for (uint32_t round = 0; round < options_.rounds; ++round) {
       TRY_VOID(measure_puts(without, round, fresh.without));
       TRY_VOID(measure_puts(with, round, fresh.with));
-      TRY_VOID(take(with, 1));  // so that every replaced file is kept
+      TRY_VOID(take(with, 1));  // a new snapshot retains every file that is overwritten next
       TRY_VOID(measure_puts(without, round, replacing.without));
       TRY_VOID(measure_puts(with, round, replacing.with));
     }
@@ -130,7 +130,8 @@ class SnapshotsBench {
   }
 
   Task<Result<void>> delete_all(Env& env, nodes::Client& client) {
-    // The packs of the other files are still in use, so no snapshot holds them alone.
+    // Create a block that only a snapshot references, so that there is space to release. The other
+    // replaced files share their blocks with live files.
     CO_TRY_VOID(co_await put(client, "/held", false));
     CO_TRY_VOID(co_await take_next(client));
     CO_TRY_VOID(co_await client.remove("/held", false, true));
@@ -168,7 +169,7 @@ class SnapshotsBench {
 
 Result<void> run_snapshots_bench(Output& output, const SnapshotsBenchOptions& options,
                                  int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   const LocalClusterShape shape{.chunk = 3, .policy = "rs-2-1"};

@@ -31,7 +31,8 @@
 namespace dogfs::tool {
 namespace {
 
-// This file system knows the requests of tar, git, ls and rm, and relies on the kernel's checks.
+// An in-memory FUSE file system with just the requests that tar, git, ls and rm need. It leaves all
+// checks to the kernel.
 class NullFiles {
  public:
   NullFiles(int device, int group) : device_(device), group_(group) { add_node(S_IFDIR | 0755); }
@@ -62,7 +63,7 @@ class NullFiles {
     bool is_dirty = false;
   };
 
-  // Gives an errno, as do all functions below that return an int.
+  // Handles one FUSE request. Returns 0 or an errno, like all int functions below.
   int answer(uint32_t opcode, File& file) {
     switch (opcode) {
       case FUSE_INIT: return greet();
@@ -135,7 +136,7 @@ class NullFiles {
     return commit();
   }
 
-  // The attributes of a file that is being written wait for its close.
+  // Handles setattr. For a file with uncommitted writes, the commit is deferred until close.
   int set_status(File& file, const fuse_setattr_in& in) {
     if ((in.valid & FATTR_MODE) != 0) file.status.mode = in.mode;
     if ((in.valid & FATTR_MTIME) != 0) file.status.mtime = in.mtime;
@@ -209,8 +210,8 @@ class NullFiles {
 
   const int device_;
   const int group_;
-  std::deque<File> files_;      // removed files stay
-  const char* next_ = nullptr;  // in the request
+  std::deque<File> files_;      // all inodes ever created, including removed files
+  const char* next_ = nullptr;  // the parse position in the current request
   std::string reply_;
 };
 

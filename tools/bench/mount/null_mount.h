@@ -1,7 +1,8 @@
 #pragma once
-// NullMount: the baseline of trees on a mount. A plain FUSE program keeps all files in its memory.
-// For each change of a name, and each close after a write, it waits for one entry of a NullGroup.
-// It sends no query, and none of a file's bytes. Owned by the benchmark.
+// NullMount: the baseline for directory tree workloads on a mount. A plain FUSE program keeps all
+// files in its memory. For each change of a name, and each close after a write, it waits for one
+// commit of a minimal replicated log (NullGroup). It sends no query, and none of a file's bytes.
+// Owned by the benchmark.
 
 #include <filesystem>
 #include <memory>
@@ -16,7 +17,8 @@ namespace dogfs::tool {
 
 class NullMount {
  public:
-  // Makes the directory. Forks: start it before any thread. It needs the right to call mount(2).
+  // Creates and mounts the directory, which needs the right to call mount(2). Forks, so call it
+  // before any thread starts.
   static Result<std::unique_ptr<NullMount>> start(const std::filesystem::path& directory);
   NullMount(const NullMount&) = delete;
   NullMount& operator=(const NullMount&) = delete;

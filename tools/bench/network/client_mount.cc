@@ -22,7 +22,7 @@ Result<void> ClientMount::check_fuse_available() {
 }
 
 ClientMount::~ClientMount() {
-  // The process leads a group of its own, which includes its worker.
+  // Kill the whole process group, which includes the mount's worker process.
   if (const auto leader = pid()) ::kill(-*leader, SIGKILL);
   std::ignore = process_.wait_until_gone(10s);
   ::umount2(path_.c_str(), MNT_DETACH);
@@ -45,7 +45,7 @@ Result<void> ClientMount::start() {
     return process_.start(
         program, {"mount", path_, "--foreground", "--cluster", scene_.cluster().directory()});
   }));
-  // A mount that cannot reach its cluster ends by itself.
+  // No timeout is needed: a mount that cannot reach its cluster exits by itself.
   while (!mounted()) {
     TRY_VOID(scene_.check_not_interrupted());
     if (!pid())

@@ -13,7 +13,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint32_t kConnectingTurns = 6;  // these are not measured
+constexpr uint32_t kConnectingTurns = 6;  // unmeasured warm-up operations, which open connections
 constexpr uint32_t kLatencyTurns = 9;
 constexpr size_t kLatencyFileBytes = 64 * limits::kKiB;
 

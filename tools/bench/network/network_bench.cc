@@ -24,12 +24,12 @@ namespace dogfs::tool {
 namespace {
 
 constexpr uint64_t kLinkSecondsPerRow = 9;
-// The simulator needs several times the bytes of a row in memory.
+// Caps the default transfer size, because simulating a transfer takes several times that memory.
 constexpr uint64_t kDefaultRowBytesMax = 512 * limits::kMiB;
 constexpr uint64_t kPhotoBytes = 3 * limits::kMiB;
-// On a shorter link the time of a small operation is mostly that of processors and disks.
+// Latency cases are skipped by default below this round trip, since CPU and disk time dominate.
 constexpr Duration kCountedRoundTripMin = 50ms;
-// A link, a core or the machine counts as full from this share on.
+// The utilisation at which a link, a core or the machine counts as saturated.
 constexpr double kSaturatedShare = 0.85;
 
 struct NetworkRow {
@@ -61,7 +61,7 @@ constexpr auto kNetworkRows = [] {
   });
 }();
 
-// The rows of one network. Each is printed as soon as it is measured.
+// Runs the benchmark cases on one emulated network, and prints each result immediately.
 class NetworkTable {
  public:
   NetworkTable(Output& output, const NetworkBenchOptions& options, const sim::NamedNetwork& network,
@@ -116,7 +116,8 @@ class NetworkTable {
             {"seconds", seconds}};
   }
 
-  // Seconds. The simulated run knows only the client's link, so other networks have no figure.
+  // Returns the simulator's time for the work, in seconds. It models only the client's link, so it
+  // returns nothing for networks with several sites or limited server links.
   std::optional<double> simulate(sim::NetworkWork work, const LinkTransfer& transfer) {
     if (options_.no_simulator || shape_.sites > 1 || shape_.server_bits_per_second > 0)
       return std::nullopt;
@@ -188,7 +189,7 @@ class NetworkTable {
     return {};
   }
 
-  // The client does most of its work on one thread, so one core can be its limit.
+  // Names the transfer's bottleneck. The client is mostly single-threaded, so one core can be it.
   static std::string_view limit_of(const TransferCost& crossing, double link_share) {
     if (link_share >= kSaturatedShare) return "link";
     if (crossing.client_cpu_seconds >= kSaturatedShare * crossing.seconds) return "processor";
@@ -240,7 +241,8 @@ class NetworkTable {
   std::map<bool, TransferCost> plain_;  // keyed by direction; true is the upload
 };
 
-// Rows that the user has named are never left out.
+// Without FUSE, fails if the user asked for a mount case, and otherwise notes that they are
+// skipped.
 Result<void> check_mount_rows(Output& output, const NetworkBenchOptions& options) {
   auto possible = ClientMount::check_fuse_available();
   if (!possible && options.rows.empty()) output.note("left out: " + possible.error().message);
@@ -281,7 +283,7 @@ std::vector<std::string> network_row_names() {
 }
 
 Result<void> run_network_bench(Output& output, const NetworkBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   auto done = measure_networks(output, options, signals);
   signal = signals.signal();

@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs bench network`: a client of a secure cluster behind a link of a staged network. Each row
-// is compared with plain TCP on that link, and with the same work in the simulator.
+// `dogfs bench network`: measures a client of a secure cluster over an emulated network link. Each
+// workload is compared with plain TCP on that link, and with the same work in the simulator.
 // tools/manual/measuring.md explains the rows and columns.
 
 #include <cstdint>
@@ -16,8 +16,10 @@ namespace dogfs::tool {
 class Output;
 
 struct NetworkBenchOptions {
-  static constexpr uint64_t kBytesMin = 4 * limits::kMiB;            // servers encode smaller files
-  static constexpr uint64_t kBytesMax = uint64_t{4} * limits::kGiB;  // an S3 object is in memory
+  // Smaller files take another path: the servers erasure-code them, not the client.
+  static constexpr uint64_t kBytesMin = 4 * limits::kMiB;
+  // The benchmark holds a whole S3 object in memory.
+  static constexpr uint64_t kBytesMax = uint64_t{4} * limits::kGiB;
 
   std::filesystem::path directory;  // empty: a temporary directory
   std::vector<std::string> networks{"home-line", "office", "data-centre", "long-haul"};

@@ -21,14 +21,14 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint16_t kSceneServerPort = 7000;  // each server has an address of its own
+constexpr uint16_t kSceneServerPort = 7000;  // shared, since each server has its own IP address
 
 struct MachineTicks {
   double busy = 0;
   double all = 0;
 };
 
-// By proc_stat(5): the fourth and fifth columns are idle time.
+// Reads the machine's CPU ticks from /proc/stat, whose fourth and fifth columns are idle time.
 MachineTicks machine_ticks() {
   std::ifstream table("/proc/stat");
   std::string label;
@@ -46,7 +46,7 @@ double cpu_seconds_so_far(std::optional<int> process) {
   return process ? static_cast<double>(process_usage(*process).cpu_us) / 1e6 : 0;
 }
 
-// An agent leads a process group. A mount does its work in a second process of that group.
+// The CPU time of a gateway's or mount's whole process group, since a mount has a worker process.
 double cpu_seconds_of_agent(std::optional<int> leader) {
   if (!leader) return 0;
   double sum = 0;
@@ -93,7 +93,7 @@ NetworkFixture::NetworkFixture(std::unique_ptr<StagedNetwork> network, Workplace
       up_(cluster_),
       signals_(signals) {}
 
-// bring_up() would start the servers on this program's host.
+// Starts each server in its own network namespace, which bring_up() would not do.
 Result<void> NetworkFixture::start_servers() {
   for (const bool metadata : {true, false}) {
     std::vector<LocalNode> servers = cluster_.nodes();
@@ -117,7 +117,7 @@ Result<void> NetworkFixture::command(const std::vector<std::string>& words) {
   return {};
 }
 
-// Names the cluster by its addresses, as on a machine that lacks the cluster's directory.
+// Runs a `dogfs` command with the servers' addresses, as a client on another machine would.
 Result<void> NetworkFixture::dogfs(std::vector<std::string> words) {
   TRY(program, server_program());
   std::vector<std::string> addresses;

@@ -1,6 +1,6 @@
 #pragma once
-// NetworkFixture: a secure cluster with the product's defaults on a staged network, and a host for
-// one client. This program runs on the servers' side, so it stores and verifies files without
+// NetworkFixture: a secure cluster with the product's defaults on an emulated network, and a host
+// for one client. This program runs on the servers' side, so it stores and verifies files without
 // crossing the client's link. Owned by the benchmark; the destructor removes its processes and
 // files. One thread.
 
@@ -24,9 +24,9 @@ class HeldSignals;
 struct TransferCost {
   double seconds = 0;
   DelayLine::Traffic traffic;
-  double client_cpu_seconds = 0;  // commands, gateway and mount
+  double client_cpu_seconds = 0;  // CPU time of the commands, the gateway and the mount
   double servers_cpu_seconds = 0;
-  double bench_cpu_seconds = 0;  // the delay line, and the clients of S3 and of plain TCP
+  double bench_cpu_seconds = 0;  // CPU time of the link emulator and the S3 and TCP load generators
   double machine_busy = 0;       // the share of all cores, other programs included
   uint64_t failed = 0;           // failed requests
   std::optional<Error> error;    // the first error
@@ -37,7 +37,8 @@ class NetworkFixture {
   static constexpr const char* kClientHost = "client-1";
   using Work = std::function<Result<void>()>;
 
-  // `directory` is new. Errors as StagedNetwork::make and bring_up.
+  // Sets up the network and starts a cluster in `directory`, which must be new. Errors come from
+  // StagedNetwork::make and bring_up.
   static Result<std::unique_ptr<NetworkFixture>> make(const std::filesystem::path& directory,
                                                       const sim::NetworkShape& shape,
                                                       HeldSignals& signals);
@@ -49,12 +50,12 @@ class NetworkFixture {
   // kUnavailable after SIGINT, SIGTERM or SIGHUP.
   Result<void> check_not_interrupted();
 
-  // These run on the calling thread's host. Errors as run_timed.
+  // Both run a command in the calling thread's network namespace. Errors come from run_timed().
   Result<void> command(const std::vector<std::string>& words);
   Result<void> dogfs(std::vector<std::string> words);
 
   Result<void> on_client(const Work& work) const { return network_->within(kClientHost, work); }
-  // Runs the work on the client's host. `agent`: the gateway or mount that works for the client.
+  // Measures the work on the client's host. `agent` is the pid of its gateway or mount, if any.
   TransferCost measure(const Work& work, std::optional<int> agent = {});
 
  private:

@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// The time lasts from the first packet until the client knows that all bytes have arrived.
+// Times a plain TCP transfer, from the first packet until the client knows that all bytes arrived.
 Result<TransferCost> measure_plain_transfer(NetworkFixture& scene, uint64_t bytes, bool upload);
 
 }  // namespace dogfs::tool

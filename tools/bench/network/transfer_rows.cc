@@ -15,7 +15,7 @@
 namespace dogfs::tool {
 namespace {
 
-// A gateway or a mount first writes such a file, so that it has its session and its connections.
+// The size of a warm-up write, which makes a gateway or mount open its session and connections.
 constexpr size_t kWarmingBytes = 64 * limits::kKiB;
 
 // The files go from `source_` to `remote_` in the cluster, and from there to `copy_`. One of these
@@ -36,7 +36,7 @@ class TransferRow {
     TRY_VOID(scene_.dogfs({"mkdir", "/" + transfer_.name}));
     if (!transfer_.upload) TRY_VOID(by_command(true));
     TRY(crossing, measure_transfer());
-    // The client of S3 has compared the bytes as they came.
+    // An S3 download needs no check here: its bytes were compared as they arrived.
     if (transfer_.upload || transfer_.through != LinkTransfer::ClientInterface::kGateway)
       verify(crossing);
     TRY_VOID(scene_.check_not_interrupted());
@@ -48,7 +48,7 @@ class TransferRow {
     return transfer_.files == 1 ? top : fmt::format("{}/{}.jpg", top, file);
   }
 
-  // Stops when `take` says false. Each file begins at another place of the pattern.
+  // Passes a test file's content to `take` in pieces, until it returns false. Each file differs.
   bool each_piece(uint32_t file, const std::function<bool(std::string_view)>& take) const {
     for (uint64_t at = 0; at < transfer_.file_bytes;) {
       const Buffer piece = scene_.pattern().at(

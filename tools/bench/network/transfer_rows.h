@@ -1,7 +1,7 @@
 #pragma once
-// The rows of `bench network` that move many bytes over the client's link: by commands, through a
+// The cases of `bench network` that move many bytes over the client's link: by commands, through a
 // gateway or through a mount, all on the client's host. Every byte that arrives is compared with
-// its source. Blocks.
+// its source. The calls block.
 
 #include <cstdint>
 #include <string>
@@ -13,14 +13,14 @@ namespace dogfs::tool {
 struct LinkTransfer {
   enum class ClientInterface : uint8_t { kCommand, kGateway, kMount };
 
-  std::string name;  // of a new top-level directory
+  std::string name;  // the top-level directory to create for the files
   ClientInterface through = ClientInterface::kCommand;
   bool upload = false;
   uint32_t files = 1;  // more than one only with ClientInterface::kCommand
   uint64_t file_bytes = 0;
 };
 
-// A failure of the transfer is part of the result. An error means that it could not be prepared.
+// Measures one transfer. Only a failed setup is an error; a failed transfer is part of the result.
 Result<TransferCost> measure_link_transfer(NetworkFixture& scene, const LinkTransfer& transfer);
 
 }  // namespace dogfs::tool

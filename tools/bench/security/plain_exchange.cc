@@ -47,7 +47,7 @@ int descriptor_in(const BioChain& chain) {
   return static_cast<int>(BIO_get_fd(chain.get(), nullptr));
 }
 
-// The client's end, then the server's.
+// Opens a loopback TCP connection, and returns the client's end and the server's end.
 Result<std::array<BioChain, 2>> connect_plain_ends() {
   uint16_t port = 0;
   const BioChain listener = own_descriptor(listen_on_loopback(port));
@@ -62,7 +62,7 @@ Result<std::array<BioChain, 2>> connect_plain_ends() {
   return std::array{std::move(client), std::move(server)};
 }
 
-// The buffers let many records share a system call.
+// Starts TLS on the connection, with buffering so that many records share a system call.
 bool start_plain_tls(BioChain& end, bool is_client) {
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_method()),
                                                                   SSL_CTX_free);
@@ -96,7 +96,8 @@ bool write_to_end(const BioChain& end, std::span<const char> from) {
   return BIO_flush(end.get()) == 1;
 }
 
-// Both sides give their CPU time, or nothing after a failure. Closing an end stops the other side.
+// Runs the client side, and returns its CPU time, or nothing on failure. Closing `end` stops the
+// server side.
 std::optional<double> ask_plainly(BioChain end, const PlainExchange& exchange) {
   if (exchange.tls && !start_plain_tls(end, true)) return std::nullopt;
   const std::vector<char> requests(exchange.in_flight * exchange.request_bytes);

@@ -26,7 +26,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr uint32_t kSmallFileClients = 16;
-constexpr uint64_t kLargeGets = 8;  // of each large file
+constexpr uint64_t kLargeGets = 8;  // how often each large file is read
 constexpr uint64_t kInlineGetBytes = 4 * limits::kKiB;
 constexpr uint64_t kPlainGetBatches = 1000;
 
@@ -82,7 +82,7 @@ class SecurityBench {
   const std::filesystem::path place_;
   const std::string program_;
   const Pattern pattern_;
-  std::vector<Protection> ways_;  // the open cluster first
+  std::vector<Protection> ways_;  // the configurations to compare, the unsecured one first
   std::vector<SecurityRow> rows_;
 };
 
@@ -141,7 +141,7 @@ void SecurityBench::note(const Protection& way, const std::string& work, const c
 
 Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes, uint32_t round) {
   const bool large = bytes == options_.bytes;
-  // The clients share their connections; the short command shows what handshakes cost.
+  // The clients share connections. The cost of handshakes is measured by measure_commands().
   Effort effort{.clients = large ? 1 : kSmallFileClients,
                 .together = true,
                 .turns = large ? 1U : 0U,
@@ -172,7 +172,7 @@ Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes,
   });
 }
 
-// The baseline knows neither users nor keys for stored bytes, so only TLS changes its cost.
+// The baseline has no authorisation or encryption at rest, so it runs only with and without TLS.
 Result<void> SecurityBench::measure_baseline() {
   const std::string work = fmt::format("baseline of get {}, CPU", size_in_words(kInlineGetBytes));
   for (const bool tls : {false, true}) {
@@ -195,7 +195,7 @@ Result<void> SecurityBench::measure_commands(const Protection& way) {
 Result<void> SecurityBench::run_round(uint32_t round) {
   std::vector<Protection> turn = ways_;
   std::ranges::rotate(turn, turn.begin() + static_cast<std::ptrdiff_t>(round % turn.size()));
-  // Files of 4 KiB are stored in their inodes; those of 64 KiB need capabilities.
+  // 4 KiB files are stored inline in the metadata; larger files need capabilities for block access.
   for (const uint64_t bytes : {kInlineGetBytes, 64 * limits::kKiB, options_.bytes}) {
     for (const Protection& way : turn) TRY_VOID(measure_files(way, bytes, round));
     if (bytes == kInlineGetBytes) TRY_VOID(measure_baseline());
@@ -234,7 +234,7 @@ void SecurityBench::report(Output& output) const {
 }  // namespace
 
 Result<void> run_security_bench(Output& output, const SecurityBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   for (const char* variable : {"DOGFS_ACCESS_KEY", "DOGFS_SECRET_KEY"}) ::unsetenv(variable);
   TRY(program, server_program());

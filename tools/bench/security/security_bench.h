@@ -1,6 +1,7 @@
 #pragma once
-// `dogfs bench security`: what TLS, capabilities and encryption at rest cost. An open and a secure
-// local cluster take turns in one run, so that each figure is a ratio to the open cluster's.
+// `dogfs bench security`: what TLS, capabilities and encryption at rest cost. An unsecured (open)
+// and a secure local cluster are measured alternately in one run, so that each figure is a ratio to
+// the open cluster's.
 
 #include <cstdint>
 #include <filesystem>
@@ -19,7 +20,7 @@ struct SecurityBenchOptions {
   uint32_t rounds = 3;
   double seconds = 2;                           // duration of each measurement of small files
   uint32_t commands = 20;                       // short commands in each round
-  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
+  std::optional<uint64_t> lease_drift_percent;  // clock drift bound; absent: no leader leases
 };
 
 Result<void> run_security_bench(Output& output, const SecurityBenchOptions& options, int& signal);

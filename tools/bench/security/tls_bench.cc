@@ -24,7 +24,7 @@
 namespace dogfs::tool {
 namespace {
 
-// CPU time for each MiB, and that of a pass of AES at the same time.
+// The CPU time per MiB of a get, and of plain AES encryption sampled at the same time.
 struct GetCost {
   double us = 0;
   double aes_us = 0;
@@ -56,7 +56,7 @@ class TlsBench {
   void report(Output& output) const;
 
  private:
-  static constexpr uint64_t kGets = 2;  // measured in a round
+  static constexpr uint64_t kGets = 2;  // measured gets per round
   static constexpr uint64_t kAesMiB = 16;
   static constexpr const char* kPath = "/large";
 
@@ -124,7 +124,7 @@ Result<GetCost> TlsBench::measure_cluster(const LocalCluster& cluster) {
   return cost;
 }
 
-// As in a get, 4 MiB are in flight.
+// Measures the plain socket baseline, with 4 MiB in flight like a DogFS get.
 Result<GetCost> TlsBench::measure_plain(PlainExchange exchange) const {
   exchange.reply_bytes = limits::kMiB / 2;
   exchange.in_flight = 8;
@@ -171,7 +171,7 @@ void TlsBench::report(Output& output) const {
 }  // namespace
 
 Result<void> run_tls_bench(Output& output, const TlsBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // defers SIGINT, SIGTERM and SIGHUP until cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   for (const char* variable : {"DOGFS_ACCESS_KEY", "DOGFS_SECRET_KEY"}) ::unsetenv(variable);
   TRY(place, Workplace::make(options.directory));

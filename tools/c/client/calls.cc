@@ -59,7 +59,7 @@ void settle_if_thrown(dogfs_call& call, const std::function<void()>& work) {
     call.status = DOGFS_KILLED;
   } catch (const Failure& failure) {
     settle(call, fail({failure.code(), failure.what(), failure.reason()}));
-  } catch (const std::exception& other) {  // such as no memory, or no thread
+  } catch (const std::exception& other) {  // for example, a failed allocation or thread creation
     settle(call, fail({Code::kIo, other.what()}));
   } catch (const KilledForGood&) {
     settle(call, fail({Code::kClosed, "a fault has killed the program"}));
@@ -132,7 +132,7 @@ size_t dogfs_copy_bytes(const dogfs_call* call, void* into, size_t size) {
 
 void dogfs_free(dogfs_call* call) {
   if (call == nullptr) return;
-  // A thread of the parent may have been using the call's mutex, so a fork leaves the call alone.
+  // In a forked child, leak the call: a thread of the parent may have held its mutex.
   if (call->worker && call->worker->is_inherited()) return;
   if (call->status == DOGFS_PENDING) {
     call->worker->cancel(call->under_way);

@@ -1,4 +1,4 @@
-// The functions of dogfs/c.h that find a cluster and a key, and make and end a client.
+// The functions of dogfs/c.h that locate the cluster and credentials, and create and close clients.
 #include <charconv>
 #include <cstdlib>
 #include <filesystem>
@@ -39,7 +39,7 @@ Result<void> take_local_servers(const nlohmann::json& shape, ClientSetup& setup)
   return {};
 }
 
-// From the file that tools/dogfs/local_cluster writes.
+// Reads the client's setup from the cluster.json in a local cluster's directory.
 Result<ClientSetup> local_setup(const fs::path& directory) {
   const fs::path path = directory / "cluster.json";
   std::ifstream file(path, std::ios::binary);
@@ -75,7 +75,7 @@ Result<std::optional<Profile>> given_profile(const Options& options) {
   return read;
 }
 
-// Empty if only the profile names the cluster.
+// Returns the cluster's addresses or directory, or "" if the profile's servers are to be used.
 Result<std::string> selected_cluster(const Options& options,
                                      const std::optional<Profile>& profile) {
   if (std::string given = options.text("cluster"); !given.empty()) return given;

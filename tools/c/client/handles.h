@@ -15,17 +15,17 @@ struct dogfs_client {
 };
 
 struct dogfs_call {
-  // Both null for a call that had ended when it was made.
+  // Both pointers are null for a call that completed synchronously.
   std::shared_ptr<dogfs::BlockingClient::Worker> worker;
   std::shared_ptr<dogfs::Call> under_way;
   int status = DOGFS_PENDING;
   dogfs::Reply reply;                // after an error, its text is the message
-  std::vector<dogfs_entry> entries;  // point into the reply
+  std::vector<dogfs_entry> entries;  // their strings point into `reply`
 };
 
 namespace dogfs::c {
 
-// A call that has ended, with the reply of `work` or with the error that `work` throws.
+// Runs `work` now, and returns a completed call with its reply or the error that it threw.
 dogfs_call* make_finished_call(const std::function<Reply()>& work);
 // Begins the request that `make` gives; ends at once if `make` throws.
 dogfs_call* make_started_call(dogfs_client* client, const std::function<Request()>& make);

@@ -12,7 +12,8 @@
 namespace dogfs::c {
 namespace {
 
-// Never destroyed. A fork makes its own, since a thread of the parent may have held the mutex.
+// The clients to shut down at exit. Never destroyed. A forked child creates a new registry, since a
+// thread of the parent may have held the mutex.
 struct LiveClientRegistry {
   const uint64_t generation = fork_generation();
   std::mutex mutex;

@@ -25,7 +25,7 @@ static_assert(int{DOGFS_FAULT_LOST_DISK} == int{Fault::kLostDisk});
 static_assert(int{DOGFS_PROGRAM_PAUSE} == int{ProgramFault::kPause});
 
 SimulatedCluster::Options cluster_options_in(dogfs_options given) {
-  constexpr uint64_t kCountMax = 1'000'000;  // the stage knows the true limits
+  constexpr uint64_t kCountMax = 1'000'000;  // a loose bound; the simulator checks the real limits
   constexpr uint64_t kLastDate = 7'000'000'000;
   const Options options(given, {"metadata_servers", "chunk_servers", "zones", "policy",
                                 "timeout_ms", "date", "record"});
@@ -45,7 +45,7 @@ SimulatedCluster::Options cluster_options_in(dogfs_options given) {
   return made;
 }
 
-// For the functions that have no result.
+// Runs `work` on the simulated cluster, and returns a completed call that has only a status.
 dogfs_call* on_stage(dogfs_sim* sim, const std::function<void(sim::Stage&)>& work) {
   return make_finished_call([&] {
     work(*required(sim, "sim")->stage);

@@ -49,7 +49,7 @@ class BlockingClient {
   class Handle;
 
  public:
-  class Worker;  // where the calls run; not for programs
+  class Worker;  // internal: the event loop that executes the calls
 
   // The result of stat() and list().
   struct Entry {
@@ -65,7 +65,7 @@ class BlockingClient {
     bool parents = false;           // makes the directories above the file
     std::string policy = {};        // such as "rep-3", in place of the directory's storage policy
     std::string key_name = {};      // encrypts the file with this key of the cluster's key ring
-    std::string customer_key = {};  // or encrypts with this 32-byte key, which readers must give
+    std::string customer_key = {};  // a 32-byte key in place of key_name; readers must give it
   };
 
   // One version of a file, as open() found it. Reads at any offsets do not ask the metadata servers
@@ -115,8 +115,8 @@ class BlockingClient {
   void put(const std::string& path, std::string_view bytes, const WriteOptions& options);
   Writer create(const std::string& path);
   Writer create(const std::string& path, const WriteOptions& options);
-  // The two files share their key, and their blocks unless those are weaker than the directory of
-  // `to`.
+  // Copies a file. The copy shares the encryption key, and also the blocks unless the directory of
+  // `to` has a stronger storage policy.
   void copy(const std::string& from, const std::string& to);
   void copy(const std::string& from, const std::string& to, const WriteOptions& options);
 
@@ -156,7 +156,7 @@ class BlockingClient {
     std::string name;
     int64_t created_unix = 0;  // seconds
   };
-  // For administrators. Gives a warning if the last records of appended files are missing.
+  // Needs administrator rights. Returns a warning if the snapshot lacks recently appended records.
   std::string create_snapshot(const std::string& path, const std::string& name);
   void delete_snapshot(const std::string& path, const std::string& name);
   // The snapshots at, above and below the path, the oldest first.

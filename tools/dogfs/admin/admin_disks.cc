@@ -25,7 +25,7 @@ const char* unresponsive_state_text(NodeState state) {
                                    : "does not answer, for some seconds now";
 }
 
-// "37 of 1200 in pass 3, 52 logs, 1 doubted".
+// Formats a disk's scrub progress, such as "37 of 1200 in pass 3, 52 logs, 1 doubted".
 std::string scrub_text(const proto::DiskReport& disk) {
   return fmt::format("{} of {} in pass {}{}{}", std::min(disk.scrubbed, disk.shards), disk.shards,
                      disk.scrub_passes + 1,
@@ -94,7 +94,7 @@ void add_unheard(std::vector<proto::DiskReports>& servers, const placement::Clus
   }
 }
 
-// chunk-2 before chunk-10.
+// A natural sort key for server names: chunk-2 comes before chunk-10.
 auto order(const proto::DiskReports& server) {
   const size_t digits = server.name.find_last_not_of("0123456789") + 1;
   return std::tuple(server.name.substr(0, digits), server.name.size(), server.name);

@@ -11,8 +11,8 @@ namespace dogfs::tool {
 
 class Output;
 
-// Sorted by server name. A server that became unresponsive before this leader was elected has
-// reported nothing, and gets one row from the cluster map, without a directory.
+// Prints the disks by server name. A server that became unresponsive before this leader was elected
+// has reported nothing, and gets one row from the cluster map, without a directory.
 void show_disks(Output& output, std::vector<proto::DiskReports> servers,
                 const placement::ClusterMap& map);
 

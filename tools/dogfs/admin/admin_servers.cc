@@ -37,7 +37,7 @@ void show_servers(Output& output, const ServersView& view) {
   table.print(output);
 }
 
-// `admin remove` takes one server at a time.
+// The shell command that removes these servers, with one `admin remove` for each.
 std::string removal_of(const ServersView& view) {
   std::vector<std::string> commands;
   commands.reserve(view.servers.size());
@@ -146,7 +146,8 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
   co_return Result<void>();
 }
 
-// The drain of a single disk has its own reason, and goes on.
+// Cancels the servers' drain. Drains of single disks are independent: they continue, and are
+// listed.
 Task<Result<void>> cancel_drain(GroupAdmin& admin, Output& output,
                                 std::vector<std::string> servers) {
   CO_TRY(group, co_await admin.view());
@@ -163,7 +164,7 @@ Task<Result<void>> cancel_drain(GroupAdmin& admin, Output& output,
   co_return Result<void>();
 }
 
-// A server may have a colon in its own name.
+// Whether the names mean SERVER:DISK. Asks the cluster, since a server's name may contain a colon.
 Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
   if (std::ranges::none_of(names, [](const auto& name) { return name.contains(':'); }))
     co_return false;
@@ -171,7 +172,8 @@ Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
   co_return !servers && servers.error().is(Code::kNotFound);
 }
 
-// Servers that have just started are done with their check within moments, mostly.
+// Asks what stopping the servers would do. Waits briefly for newly started servers whose shards
+// have not been checked yet.
 Task<Result<ServersView>> effect_of_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
                                          Output& output, std::vector<std::string> servers) {
   const Instant end = env.now() + kServersCheckedWithin;
@@ -277,7 +279,7 @@ Task<Result<void>> report_removal_safety(Env& env, nodes::Client& client, GroupA
         "no: without {}, {} would be lost for good; start the server again if you can. "
         "Without --dry-run it is removed all the same; a secure cluster asks for --force",
         server, counted(view.lost, "block"));
-  // Puts leave out servers that are stopped, but not servers that the cluster lacks.
+  // Puts can skip stopped servers, but fail if fewer are registered than the policy's width.
   CO_TRY(status, co_await client.cluster_status());
   const bool too_small =
       status.map.registered(placement::NodeKind::kChunk) <= status.settings.policy.width();
@@ -288,7 +290,8 @@ Task<Result<void>> report_removal_safety(Env& env, nodes::Client& client, GroupA
 }
 
 Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, RemovalRequest request) {
-  // A secure cluster revokes the key, and so locks out the last holder of those blocks.
+  // In a secure cluster, removal revokes the server's key. So require --force if blocks depend on
+  // the server, which could not simply return.
   CO_TRY(group, co_await admin.view());
   if (request.lost && !request.force && group.security != trust::Mode::kOff) {
     CO_TRY(plan, co_await admin.change_servers({request.server}, Action::kTell));

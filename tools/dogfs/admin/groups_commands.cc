@@ -30,7 +30,7 @@ constexpr Duration kGroupMoveLimit = std::chrono::minutes(5);
 constexpr const char* kLargestGroup = "largest";
 
 struct GroupsRequest {
-  GroupsAction action = GroupsAction::kShow;  // kAutoOn stands for both settings
+  GroupsAction action = GroupsAction::kShow;  // kAutoOn also covers `auto off`
   std::string cluster;
   std::string group;
   std::optional<uint64_t> into;

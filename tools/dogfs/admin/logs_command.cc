@@ -107,7 +107,8 @@ class LogReader {
   }
 
   Task<> ask(Address address, Source& source) {
-    // Exceeds a server's buffer; a busy server must not block others.
+    // Enough calls to drain a server's log buffer, but bounded so that a busy server cannot starve
+    // the others.
     constexpr int kCallsMax = 200;
     for (int i = 0; i < kCallsMax; ++i) {
       auto records =
@@ -158,7 +159,7 @@ class LogReader {
   std::vector<LogRecord> records_;
 };
 
-// With a client of its own, which asks any metadata server.
+// Prints the logs. Uses a separate client with stale reads, so that it works without a leader.
 Task<Result<void>> show_logs(Context context, LogsRequest request) {
   CO_TRY(target, find_cluster(request.cluster));
   nodes::ClientOptions options = target.client_options();

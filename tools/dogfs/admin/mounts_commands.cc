@@ -22,7 +22,7 @@ namespace {
 struct HolderList {
   std::string name;
   std::string help;
-  std::vector<std::string> columns;  // keys of the rows
+  std::vector<std::string> columns;  // the JSON keys to print as table columns
   nlohmann::json (*rows)(const procedures::LeaseScan& survey, WallTime now);
 };
 

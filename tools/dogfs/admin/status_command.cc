@@ -23,7 +23,8 @@ using nodes::Finding;
 using nodes::Health;
 
 constexpr Duration kAskAgainEvery = 250ms;
-constexpr Duration kCheckAwaited = 3s;  // the wait for a running check, without --wait
+// How long to wait for a running block check, without --wait.
+constexpr Duration kCheckAwaited = 3s;
 
 // The exit codes of --check, as monitoring plugins have them.
 enum CheckCode : uint8_t { kCheckOk, kCheckWarning, kCheckCritical, kCheckUnknown };
@@ -110,7 +111,7 @@ Task<> report(Context context, Health health, MoreNotes more_notes) {
   show_health(context.output, health, more);
 }
 
-// A running check usually ends within a moment, and the status is then more complete.
+// Prints the status, after a short wait for any running block check, which makes it more complete.
 Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, MoreNotes more_notes,
                              CheckCode& verdict) {
   const Instant end = context.env.now() + kCheckAwaited;
@@ -137,7 +138,7 @@ Task<Result<void>> wait_until_healthy(Context context, nodes::GroupAdmin& admin,
         co_await examine_health(env, context.client, admin,
                                 last ? nodes::ProbePaths::kAlways : nodes::ProbePaths::kIfHealthy);
     const bool healthy = health && health->findings.empty();
-    // The final report includes the paths, if there is a leader to name the servers.
+    // After the deadline, loop once more if the network paths have not been probed for the report.
     const bool over = end && env.now() >= *end && (last || !health || !health->paths.all.empty());
     if (health && (healthy || over)) co_await report(context, *health, more_notes);
     if (healthy) co_return Result<void>();

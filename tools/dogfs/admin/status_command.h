@@ -14,7 +14,7 @@ class App;
 
 namespace dogfs::tool {
 
-// Notes from a part of the program that not every build has. It has to be quick, and cannot fail.
+// Supplies extra status notes from an optional component. It must be quick, and cannot fail.
 using MoreNotes = Task<std::vector<std::string>> (*)(Context context);
 
 // `more_notes` may be null.

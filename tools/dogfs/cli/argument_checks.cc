@@ -19,7 +19,7 @@ constexpr auto kCreatedPaths = std::to_array<std::string_view>(
      "--dir", "--data", "--output", "--log", "--audit-log", "--root-key", "--recovery-file",
      "--master-key-file", "--profile-file"});
 
-// Without these values, the commands show a setting instead of changing it, or skip a step.
+// Arguments that must not be empty, or the command would skip a step or only show a setting.
 constexpr auto kNeverEmpty = std::to_array<std::string_view>({"dogfs sum LOCAL",
                                                               "dogfs find --name",
                                                               "dogfs trash SECONDS",
@@ -41,7 +41,7 @@ constexpr auto kNeverEmpty = std::to_array<std::string_view>({"dogfs sum LOCAL",
                                                               "dogfs admin policy --content",
                                                               "dogfs admin rescue --export"});
 
-// Nobody can tell whether "--every 24" means seconds or hours.
+// Intervals that need a unit, since "--every 24" could mean seconds or hours.
 constexpr auto kIntervals =
     std::to_array<std::string_view>({"dogfs backup --every", "dogfs snapshot schedule --every"});
 

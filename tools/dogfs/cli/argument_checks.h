@@ -16,7 +16,8 @@ namespace dogfs::tool {
 // A URL, or [USER@]HOST:PATH as in scp, rsync and rclone. A colon between digits is part of a time.
 bool names_other_machine(std::string_view typed);
 
-// kInvalid: a URL; or HOST:PATH or an unexpanded ~, unless a local file has that first name.
+// Fails with kInvalid for a URL, and for HOST:PATH or an unexpanded ~ unless the first component
+// exists locally.
 Result<void> check_on_this_machine(const std::string& path);
 
 // Adds the checks to all commands, by the names of their arguments.

@@ -21,7 +21,7 @@ Command& Command::option(const std::string& names, std::string& into, const std:
 
 Command& Command::option(const std::string& names, std::optional<std::string>& into,
                          const std::string& what) {
-  // CLI11 reads an empty text as none.
+  // Use a callback, because CLI11 would turn an empty string into nullopt.
   app_->add_option_function<std::string>(
       names, [&into](const std::string& text) { into = text; }, what);
   return *this;

@@ -1,7 +1,7 @@
 #pragma once
-// Command: a subcommand of the program as its own file describes it, without the headers of the
-// library that reads the command line, which cost seconds in every file. The variables that options
-// and arguments go into live as long as the command; on_run() is called once they are read.
+// Command: defines a subcommand without including CLI11, whose headers add seconds to each file's
+// compile time. The variables that options and arguments go into live as long as the command;
+// on_run() is called once they are read.
 
 #include <cstdint>
 #include <functional>
@@ -39,7 +39,7 @@ class Command {
   Command& arguments(const std::string& name, std::vector<std::string>& into,
                      const std::string& what, const std::string& otherwise);
 
-  // "-h,--human" as in ls and du: then help is --help alone.
+  // Adds "-h,--human" as in ls and du. Help is then available only as --help.
   Command& human_option(bool& into);
   // Allows one subcommand to be given instead of this command's own arguments.
   Command& may_have_subcommand();

@@ -89,7 +89,7 @@ const CLI::Option* find_option(CLI::App& app, const std::string& name) {
   return nullptr;
 }
 
-// "--cluster" of "--cluster=x", "-l" of "-lh".
+// Extracts the option's name: "--cluster" from "--cluster=x", and "-l" from "-lh".
 std::string option_name(const std::string& word) {
   return word.starts_with("--") ? word.substr(0, word.find('=')) : word.substr(0, 2);
 }
@@ -113,7 +113,7 @@ bool takes_next(const CLI::App& command, const std::string& word) {
 
 bool needs_command(const CLI::App& level) { return level.get_require_subcommand_min() > 0; }
 
-// An option that stands before a command, which it may belong to; with its value.
+// An option, with its value, that was typed before the subcommand that it may belong to.
 struct LeadingOption {
   std::string name;
   std::vector<std::string> words;
@@ -146,7 +146,7 @@ void settle(CLI::App& level, CLI::App& command, std::vector<LeadingOption>& earl
   early = std::move(still);
 }
 
-// "-name" is "--name", and "-5" is "-n 5", where they can be nothing else.
+// Rewrites "-name" to "--name" if the command has that long option, but no short option "-n".
 std::vector<std::string> as_long_option(const CLI::App& command, const std::string& word) {
   if (!is_option(word) || word.starts_with("--") || word.size() < 3) return {word};
   const bool letters = command.get_option_no_throw(word.substr(0, 2)) != nullptr;
@@ -175,8 +175,7 @@ std::string unknown_option_error(const CLI::App& command, const std::string& wor
                       nearest_word((one_dash ? "-" : "") + name, option_names(command)), command);
 }
 
-// The rest of a command line, where no more commands follow. An option's value stays as it is: "-n
-// -5".
+// Normalises the words after the last subcommand. Option values, like the -5 in "-n -5", are kept.
 std::vector<std::string> arrange_rest(const CLI::App& command, std::span<const std::string> words) {
   std::vector<std::string> arranged;
   size_t at = 0;
@@ -260,7 +259,7 @@ std::string explain_usage(const CLI::App& app, const CLI::ParseError& wrong) {
   const auto option = std::ranges::find_if(extra, is_option);
   if (option != extra.end()) return unknown_option_error(command, *option);
   const std::string what = wrong.what();
-  if (what.ends_with(" missing"))  // "--lines: 1 required UINT missing"
+  if (what.ends_with(" missing"))  // CLI11 says, for example, "--lines: 1 required UINT missing"
     return usage_advice(what.substr(0, what.find(':')) + " needs a value", "", command);
   if (extra.empty()) return usage_advice(what, "", command);
   return usage_advice(fmt::format("'{}' is more than {} takes", extra.front(), full_name(command)),

@@ -20,12 +20,12 @@ namespace dogfs::tool {
 // --help`. kInvalid: there is no such command, or no such option of it.
 Result<std::vector<std::string>> reorder_arguments(CLI::App& app, std::vector<std::string> words);
 
-// CLI11 reads a word "[a,b]" as two where several may stand, and "++" as the end of a command. Such
-// words come marked from reorder_arguments(); once all options are added, this lets them take the
-// mark off again.
+// CLI11 splits a list argument "[a,b]", and ends a command at "++". reorder_arguments() marks such
+// words to protect them; this makes each option strip the mark. Call it after all options are
+// added.
 void disable_argument_splitting(CLI::App& app);
 
-// The innermost command of those that the words named.
+// The innermost subcommand on the parsed command line.
 const CLI::App& last_command(const CLI::App& app);
 
 // The command's full name, such as "dogfs cluster up".

@@ -21,8 +21,8 @@ Result<fs::path> this_program() {
   return self;
 }
 
-// The first of the places that holds a program; a build has all in one folder, an installation
-// keeps companions in ../libexec/dogfs.
+// Searches the folders for the executable. A build has all programs in one folder, but an
+// installation keeps companions in ../libexec/dogfs.
 Result<std::string> first_program(const fs::path& self, const std::string& name,
                                   std::initializer_list<fs::path> folders) {
   for (const fs::path& folder : folders)

@@ -12,7 +12,7 @@ namespace dogfs::tool {
 
 struct Companion {
   const char* group;    // the parent command; "": none
-  const char* command;  // "sim"
+  const char* command;  // the subcommand that the program implements, such as "sim"
   const char* program;
   const char* what;
 };

@@ -8,7 +8,7 @@ namespace dogfs::tool {
 class HeldSignals {
  public:
   HeldSignals();
-  ~HeldSignals();  // signals that came meanwhile, and were not taken, take effect now
+  ~HeldSignals();  // unblocks the signals, so any pending signal is delivered now
   HeldSignals(const HeldSignals&) = delete;
   HeldSignals& operator=(const HeldSignals&) = delete;
 

@@ -54,7 +54,7 @@ bool is_repeatable(const CLI::Option& option) {
   return option.get_expected_max() >= CLI::detail::expected_max_vector_size;
 }
 
-// CLI11 describes a type with its checks: "UINT:INT in [1 - 64]", "TEXT:{debug,info}".
+// Derives the help's placeholder from a CLI11 type name such as "UINT:INT in [1 - 64]".
 std::string value_label(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   if (type.contains(":SIZE")) return "SIZE";
@@ -144,7 +144,7 @@ std::string commands_section(const CLI::App& command) {
     if (topic.group != group)
       section += fmt::format("{} {}\n", group.empty() ? "" : "\n", topic.group);
     group = topic.group;
-    // Completions and the man page know a command by the description on its line.
+    // Keep the description on the name's line, where the completion and man page scripts expect it.
     section += help_entry(below->get_name(), below->get_description(),
                           std::max(kCommandColumn, below->get_name().size() + 4));
   }

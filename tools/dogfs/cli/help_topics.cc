@@ -9,7 +9,7 @@ struct CommandExamples {
   std::string_view command;
   std::string_view examples;
   // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
-  std::string_view page = {};  // if it is not the page of the group
+  std::string_view page = {};  // the manual page, if it differs from that of the command's group
 };
 
 struct CommandGroup {

@@ -8,7 +8,7 @@
 namespace dogfs::tool {
 namespace {
 
-// A fork inherits the handler, and dies of the signal itself.
+// Re-raises the signal, which kills a forked child. Process 1 survives that, and exits instead.
 void end_as_after_signal(int number) {
   std::ignore = std::raise(number);
   ::_exit(128 + number);

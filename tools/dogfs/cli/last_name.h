@@ -8,7 +8,7 @@
 
 namespace dogfs::tool {
 
-// "dog.jpg" of "/photos/dog.jpg", "photos" of "/photos/".
+// Returns "dog.jpg" for "/photos/dog.jpg", and "photos" for "/photos/".
 inline std::string last_name(std::string_view path) {
   while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
   return std::string(path.substr(path.rfind('/') + 1));

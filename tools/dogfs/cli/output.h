@@ -34,9 +34,9 @@ class Output {
   void object(const nlohmann::json& value);
   // Prints one human-readable line, except with --json.
   void line(std::string_view text);
-  // {"error": {"code", "message", "exit_code"}}, or "dogfs: message" on stderr.
+  // Prints "dogfs: message" on stderr, or with --json {"error": {"code", "message", "exit_code"}}.
   void error(const Error& error);
-  // "dogfs: text" on stderr, not with --json. The exit code stays as it is.
+  // Prints "dogfs: text" on stderr, except with --json. Does not change the exit code.
   void note(std::string_view text);
 
   // Draws over the last line of stderr, which is a terminal. Any other output wipes that line.

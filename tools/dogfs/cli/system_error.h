@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// "what: No such file or directory", with the code that the errno stands for.
+// Returns an error such as "WHAT: No such file or directory", with the Code for this errno.
 std::unexpected<Error> fail_errno(int error, std::string_view what);
 
 }  // namespace dogfs::tool

@@ -15,10 +15,10 @@ namespace dogfs::tool {
 using Report = std::function<void(const LocalNode& node, const std::string& done)>;
 
 // Starts the stopped servers and waits until a leader is elected and every server has joined and is
-// live. In a secure cluster, each has then also heard of the last change of security. A server
-// whose key was revoked is left out: only start_server() undoes a revocation. When a server ends by
-// itself the error is its own, or carries the end of its log. kExists: somebody else listens where
-// a server should. Servers that were started stay up. `replace_lost`: as LocalCluster::start.
+// live. In a secure cluster, each also has the latest security settings. A server whose key was
+// revoked is left out: only start_server() undoes a revocation. If a server exits, returns its
+// error or the end of its log. kExists: a server's port is taken. Servers that were started stay
+// up. `replace_lost`: as LocalCluster::start.
 Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost = false);
 // Waits like bring_up(), for a caller that has started all servers itself.
 Result<void> wait_until_whole(const LocalCluster& cluster, const Report& report);

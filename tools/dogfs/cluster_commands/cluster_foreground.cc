@@ -62,7 +62,7 @@ class LogRelay {
     return sizes;
   }
 
-  // Returns the offset behind the last whole line. A line of the logger begins with time and level.
+  // Copies new warnings and errors to stderr. Returns the offset after the last complete line.
   static uint64_t relay_lines(const std::filesystem::path& log, uint64_t offset) {
     std::ifstream file(log);
     file.seekg(static_cast<std::streamoff>(offset));
@@ -79,7 +79,7 @@ class LogRelay {
   std::map<std::filesystem::path, uint64_t> relayed_;
 };
 
-// A volume may be in use by another container, and may come from an earlier container.
+// Fails if another container is using the volume, and otherwise cleans up after earlier containers.
 Result<void> take_over_volume(const std::filesystem::path& directory) {
   if (!holds_cluster(directory)) return {};
   TRY(cluster, LocalCluster::open(directory));
@@ -90,12 +90,12 @@ Result<void> take_over_volume(const std::filesystem::path& directory) {
                   "the cluster in {} runs already, probably in another container; stop that "
                   "container, or give this container a volume of its own",
                   directory.string());
-  // Kubernetes opens all files of a volume to the pod's fsGroup.
+  // Make the secrets private again: Kubernetes opens all files of a volume to the pod's fsGroup.
   for (const auto& secret :
        {admin_profile_file(cluster), root_key_file(cluster), recovery_file(cluster)})
     restrict_to_owner(secret);
   if (!is_init) return {};
-  // Each container numbers its processes anew.
+  // Discard the pid files, whose pids belong to an earlier container.
   for (const LocalNode& node : cluster.nodes()) TRY_VOID(cluster.process(node).forget());
   return gateway_process(cluster).forget();
 }
@@ -156,7 +156,8 @@ class ClusterSupervisor {
     return std::nullopt;
   }
 
-  // A process that the killed starter has just forked shares its lock for a moment.
+  // Waits for the directory lock, which a fresh fork of the killed starter process may briefly
+  // hold.
   void wait_for_directory() {
     const auto end = std::chrono::steady_clock::now() + kLockWaitMax;
     while (std::chrono::steady_clock::now() < end) {

@@ -1,6 +1,6 @@
 #pragma once
-// A local cluster under a long-lived process, as process 1 of a container has to. That process
-// starts servers again when they end, collects its orphans, and copies the warnings and errors of
+// Runs a local cluster under a foreground supervisor, such as process 1 of a container. That
+// process starts servers again when they end, reaps orphans, and copies the warnings and errors of
 // the servers to standard error. Call it before any thread is started.
 
 #include <filesystem>

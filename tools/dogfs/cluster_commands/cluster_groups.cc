@@ -47,7 +47,7 @@ Result<void> check_groups_expected(const LocalCluster& cluster, size_t groups,
               cluster.directory().string(), counted(groups, "group"), next);
 }
 
-// This asks for the leader's status, which servers of earlier releases answer, too.
+// Polls until every group has a leader, with a status request that older releases also support.
 Task<Result<void>> wait_for_group_leaders(Env& env, nodes::GroupAdmin& admin, LocalCluster cluster,
                                           std::optional<uint32_t> expected) {
   for (const Instant end = env.now() + kGroupsElectLimit;; co_await env.sleep(kLookAtGroupsEvery)) {

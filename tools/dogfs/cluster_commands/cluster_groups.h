@@ -1,6 +1,6 @@
 #pragma once
-// The groups of metadata of a local cluster that is up. Each call blocks, for a bounded time. After
-// an error the servers stay up, with the groups that they have by then.
+// Splits a running local cluster's metadata into Raft groups, and waits for them. Each call blocks,
+// for a bounded time. After an error the servers stay up, with the groups that they have by then.
 
 #include <optional>
 

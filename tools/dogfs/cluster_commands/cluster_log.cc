@@ -6,7 +6,7 @@
 
 namespace dogfs::tool {
 
-// A line begins with time, level and name.
+// Finds the last warning or error in the log, whose lines begin with time, level and server name.
 std::string last_complaint(const ServerProcess& process) {
   std::istringstream log(process.log_tail());
   std::string last;
@@ -23,7 +23,7 @@ std::string last_complaint(const ServerProcess& process) {
   return last;
 }
 
-// An error is written with its code behind it: "the disk is full (no_space)".
+// Parses the server's fatal log message, which ends with its code: "the disk is full (no_space)".
 std::optional<Error> exit_reason(const ServerProcess& process) {
   constexpr std::string_view kEnds = "this server ends: ";
   const std::string last = last_complaint(process);

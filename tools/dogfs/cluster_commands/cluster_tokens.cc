@@ -22,7 +22,7 @@ Task<Result<void>> find_locked_out(Env& env, nodes::SecurityAdmin& admin,
   CO_TRY(state, co_await wait_for_authority(env, admin));
   if (state.mode != trust::Mode::kRequire) co_return Result<void>();
   for (const LocalNode& node : nodes) {
-    // The keys of a retired authority are forgotten.
+    // Retiring a certificate authority erases its servers' records, so then assume an earlier key.
     const bool had_key = state.authorities.front().retired ||
                          std::ranges::any_of(state.servers, [&](const auto& row) {
                            return row.second.name == node.name;

@@ -13,8 +13,8 @@ namespace dogfs::tool {
 // Whether the cluster is secure, and this server has neither a certificate nor the recovery file.
 bool needs_token(const LocalCluster& cluster, const LocalNode& node);
 
-// The names of those among `nodes` whose key was revoked, or ended with its authority. Empty for an
-// open cluster; a secure cluster needs a leader.
+// Returns the servers whose key was revoked, or whose certificate authority was retired. Empty for
+// an unsecured cluster; a secure cluster needs a leader.
 Result<std::set<std::string>> locked_out_servers(const LocalCluster& cluster,
                                                  const std::vector<LocalNode>& nodes);
 

@@ -19,9 +19,9 @@ struct NodeView {
   std::optional<int> pid;        // set if the server is running
   bool unknown_process = false;  // the server is running, but not under the pid in its pid file
   std::optional<nodes::MetadataServerStatus> metadata;  // set if a metadata server answers
-  std::optional<placement::Node> known;                 // the cluster map's row
-  std::vector<nodes::FailedDisk> failed_disks;          // chunk servers only
-  bool led = false;                                     // a leader was asked
+  std::optional<placement::Node> known;         // the server's entry in the cluster map, if any
+  std::vector<nodes::FailedDisk> failed_disks;  // chunk servers only
+  bool led = false;                             // the cluster had a leader to ask about this server
   std::string complaint;  // the last warning or error in the log of a server that is not live
 
   std::string role() const;  // "leader", "follower", ..., "chunk"; "" when it is not known
@@ -41,7 +41,7 @@ struct ClusterView {
   const NodeView* leader() const;
   // Whether every server runs, answers and is known as live or draining.
   bool whole() const;
-  // Like whole(), but ignores blank servers, which waiting cannot fix.
+  // Like whole(), but ignores servers that lost their data directory, which waiting cannot fix.
   bool settled() const;
   // What is missing for whole(): "meta-2 is down, chunk-1 is suspect".
   std::string missing() const;

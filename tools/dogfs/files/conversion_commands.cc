@@ -49,7 +49,7 @@ void print_conversions(Output& output, const metadata::ConversionListing& all, u
   if (!all.obstacle.empty()) output.line("waiting: " + all.obstacle);
 }
 
-// The speed counts from the last moment at which more blocks were marked.
+// Prints the progress of re-encoding. The rate is measured from the backlog's latest peak.
 Task<Result<void>> show_conversions(Context context, ConversionsRequest request) {
   constexpr Duration kShownEvery = 10s;
   CO_TRY_VOID(co_await check_can_convert(context));

@@ -1,5 +1,5 @@
 #pragma once
-// The conversion of stored files on the command line: the parts of `dogfs admin policy --existing`
+// Re-encoding stored files under a new storage policy: the parts of `dogfs admin policy --existing`
 // that plan and start it, and `dogfs admin conversions`, which shows its progress.
 
 #include <cstdint>

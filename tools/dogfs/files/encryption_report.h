@@ -1,6 +1,6 @@
 #pragma once
-// The work and the report of `dogfs admin policy --existing`. One thread. After a failure the
-// rewritten files stay encrypted, and the next run skips them.
+// Encrypts existing files for `dogfs admin policy --existing`, and prints a report. One thread.
+// After a failure the rewritten files stay encrypted, and the next run skips them.
 
 #include <string>
 

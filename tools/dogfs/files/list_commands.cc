@@ -186,7 +186,7 @@ struct FindRequest {
   std::optional<uint64_t> depth;
 };
 
-// The letter that `ls -l` shows first.
+// A file type, as the first letter of a line of `ls -l`.
 using TypeLetter = char;
 
 struct Filter {

@@ -16,7 +16,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint64_t kScanBytes = 256 * limits::kKiB;  // read at once to find where lines begin
+constexpr uint64_t kScanBytes = 256 * limits::kKiB;  // the read size when searching for line breaks
 constexpr Duration kFollowEvery = 500ms;
 
 struct ReadRequest {
@@ -33,7 +33,7 @@ struct EndRequest {
   std::string cluster;
   std::vector<std::string> paths;
   std::optional<std::string> lines;
-  std::optional<std::string> bytes;  // instead of lines
+  std::optional<std::string> bytes;  // a byte count, given instead of a line count
   bool follows = false;
 };
 
@@ -48,7 +48,7 @@ Result<Part> parse_part(const EndRequest& request) {
   std::string_view text = given;
   Part part{.lines = !request.bytes, .count = {}};
   part.count.side = take_comparison_sign(text);
-  const auto value = parse_bytes(text);  // "1K" may be lines, too
+  const auto value = parse_bytes(text);  // line counts may also have a suffix, as in "1K"
   if (!value)
     return fail(Code::kInvalid, "--{}: '{}' is not a number; write for example 10",
                 part.lines ? "lines" : "bytes", text);
@@ -133,7 +133,7 @@ class FileHeadings {
     co_return co_await out.write(
         Buffer::take(fmt::format("{}==> {} <==\n", before, printable(last_))));
   }
-  // The file whose bytes come last.
+  // The path in the latest heading, that is, the file whose content is being printed.
   const std::string& last() const { return last_; }
 
  private:
@@ -141,11 +141,12 @@ class FileHeadings {
   std::string last_;
 };
 
-// Where the last lines of the first `length` bytes begin; a last line needs no end.
+// Returns the offset of the last `lines` lines within the first `length` bytes. The final line need
+// not end with a newline.
 Task<Result<uint64_t>> last_lines(nodes::Client& client, std::string path, uint64_t length,
                                   uint64_t lines) {
   if (lines == 0) co_return length;
-  uint64_t wanted = lines + 1;  // the end of the line before them
+  uint64_t wanted = lines + 1;  // also find the newline before the first wanted line
   for (uint64_t end = length; end > 0;) {
     const uint64_t begin = end - std::min(end, kScanBytes);
     nodes::GetOptions options;
@@ -206,7 +207,7 @@ struct FollowedFile {
   bool gone = false;
 };
 
-// Counts what was printed, also of a get that fails.
+// Forwards bytes and advances `position`, so that it stays correct if the read fails midway.
 class Follower final : public nodes::ByteSink {
  public:
   Follower(nodes::ByteSink& out, uint64_t& position) : out_(out), position_(position) {}
@@ -246,7 +247,7 @@ class CountingDiscardSink final : public nodes::ByteSink {
   uint64_t size = 0;
 };
 
-// Where a line begins, the first being 1; the end of the file when it has fewer.
+// Returns the offset of a line, counted from 1, or the file's length if it has fewer lines.
 Task<Result<uint64_t>> find_line(nodes::Client& client, std::string path, uint64_t line) {
   if (line <= 1) co_return 0;
   CountingDiscardSink passed;

@@ -54,7 +54,7 @@ Task<Result<void>> measure(Context context, UseRequest request, std::string path
     DirectoryReader reader(context.client, path);
     while (!reader.at_end()) {
       auto page = co_await reader.next();
-      if (!page && page.error().is(Code::kPrecondition)) break;  // a file
+      if (!page && page.error().is(Code::kPrecondition)) break;  // the path is a file
       if (!page) co_return fail(std::move(page).error());
       for (const auto& entry : *page) {
         if (entry.attributes.kind != metadata::EntryKind::kDirectory) continue;

@@ -135,7 +135,8 @@ class Sync {
   }
 
  private:
-  // An entry that is left out by its kind hides nothing but its own path, which is spared.
+  // Whether removals are safe: the only failures were entries of unsupported types, whose paths are
+  // already protected from removal.
   bool all_is_well() const { return transfers_.totals().failed == transfers_.totals().left_out; }
   bool removes() const { return !plan_.extra.empty() || !plan_.conflicting.empty(); }
   std::string_view was_or_would_be() const { return request_.dry_run ? "would be" : "was"; }
@@ -171,7 +172,7 @@ class Sync {
     return {};
   }
 
-  // The entries to be copied.
+  // Walks the source tree, and returns the selected entries.
   Task<Result<Tree>> scan_source() {
     CO_TRY_VOID(co_await check_directory(sides_.upload, true));
     if (sides_.upload) {
@@ -209,8 +210,8 @@ class Sync {
                             selection_);
   }
 
-  // Nothing is written through a link: it is in the way of a directory, as a file is. An excluded
-  // pipe or device keeps its directory from being removed.
+  // Walks the local target. A link to a directory is listed as a file, so that nothing is written
+  // through it. Excluded pipes and devices are listed so that their directory is not removed.
   Task<Result<Tree>> walk_local_target() {
     CO_TRY(walked,
            co_await walk_local_tree(context_.env, sides_.local, selection_, transfers_.links()));
@@ -311,7 +312,7 @@ class Sync {
     sides.local = local_path_below(sides_.local, sides_.upload ? old.path : beside);
     sides.path = path_below(sides_.path, sides_.upload ? beside : old.path);
     const TreeEntry left{.path = beside, .directory = true, .attributes = {}};
-    CO_TRY_VOID(co_await remove_one(left, true));  // left by an interrupted sync
+    CO_TRY_VOID(co_await remove_one(left, true));  // remove any leftover of an interrupted sync
     Result<void> copied;
     if (tree[0].directory) {
       const PreservedAttributes top = tree[0].attributes;
@@ -458,10 +459,11 @@ class Sync {
   const SyncEndpoints sides_;
   const Selection selection_;
   Transfers transfers_;
-  bool source_has_files_ = false;  // excluded files count: they show that a disk is mounted
-  std::set<std::string> spared_;   // left out of the source, and so not removed from the target
-  PreservedAttributes top_;        // of the directory that is copied
-  std::set<std::string> links_;    // symbolic links to directories in the target tree
+  // Guards against an unmounted source disk, so excluded files count too.
+  bool source_has_files_ = false;
+  std::set<std::string> spared_;  // skipped source paths, which must not be removed from the target
+  PreservedAttributes top_;       // the attributes of the source directory itself
+  std::set<std::string> links_;   // symbolic links to directories in the target tree
   SyncPlan plan_;
   uint64_t removed_ = 0;
   uint64_t modes_ = 0;  // the number of modes that were set

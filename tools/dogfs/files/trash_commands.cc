@@ -94,8 +94,8 @@ std::string entries_text(uint64_t count) { return counted(count, "entry", "entri
 // commands of a script are in the script's group.
 bool is_typed() { return ::isatty(STDIN_FILENO) == 1 && ::getpgrp() == ::getpid(); }
 
-// A script may mean seconds by a number alone, which is what it always meant. A person who writes
-// `dogfs trash 30` rather means days.
+// Rejects an interactive `dogfs trash 30` that would purge files, since the user probably means
+// days. In scripts a bare number still means seconds, for compatibility.
 Result<void> check_meant(const TrashRequest& request, uint64_t seconds, uint64_t dropped) {
   const bool number = request.time.find_first_not_of("0123456789") == std::string::npos;
   if (!number || seconds == 0 || dropped == 0 || !is_typed()) return {};
@@ -203,7 +203,7 @@ class TrashContents {
             .on_failure = [this](const Error& error) { context_.output.error(error); }};
   }
 
-  // By the original path, the path in the trash, or a pattern. The latest removal wins.
+  // Finds entries by original path, path in the trash, or pattern. The latest removal wins.
   Task<Result<std::vector<TrashRestore>>> find(std::string path) {
     for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
       if (path == path_below(kTrashPath, entry->name) && !entry->attributes.removed)
@@ -212,7 +212,8 @@ class TrashContents {
       const auto way = procedures::plan_trash_restore(*entry, path);
       if (!way) continue;
       CO_TRY(found, co_await procedures::find_in_trash(context_.client, way->from));
-      // A whole entry that has just been restored must not give way to an older removal.
+      // Match a top-level entry even if it was just restored, or an older copy would be restored
+      // too.
       if (found || parent_path(way->from) == kTrashPath) co_return std::vector{*way};
     }
     CO_TRY(found, co_await matching(path));

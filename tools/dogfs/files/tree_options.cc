@@ -12,7 +12,8 @@ namespace dogfs::tool {
 
 namespace {
 
-// `rm -r /data --exclude data/keep` would keep nothing.
+// Rejects a pattern that repeats the directory's name. Patterns are relative, so `rm -r /data
+// --exclude data/keep` would keep nothing.
 Result<void> check_name_not_repeated(const TreeOptions& options,
                                      const std::vector<std::string>& typed) {
   for (const std::string& top : typed) {

@@ -29,8 +29,8 @@ void add_tree_options(CLI::App& command, TreeOptions& options);
 void add_bwlimit_option(CLI::App& command, TreeOptions& options);
 void add_links_option(CLI::App& command, TreeOptions& options);
 
-// kInvalid also for a pattern that begins with one of the `typed` paths: its author means a whole
-// path, and it would match nothing.
+// Parses the filter rules. A pattern that begins with one of the `typed` paths is kInvalid, since
+// patterns are relative and it would match nothing.
 Result<PathFilter> parse_filter(const TreeOptions& options, const std::vector<std::string>& typed);
 
 // The filter of a command, for each of its sources.
@@ -43,7 +43,7 @@ class SourceFilter {
 
   const PathFilter& rules() const { return filter_; }
   bool takes_file(const std::string& source) const;
-  // For the contents of a directory. If it does not enter "", the directory is left out.
+  // The filter for a source directory's contents. If its enters("") is false, skip the directory.
   PathFilter below(const std::string& source) const;
 
  private:

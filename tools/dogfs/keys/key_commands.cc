@@ -81,7 +81,7 @@ void print_holders(Output& output, const nodes::KeyInventory& census) {
   table.print(output);
 }
 
-// A server that would start without the ring's master key is an error.
+// Prints the encryption keys. Fails if a server would lack the master key after a restart.
 Task<Result<void>> list_keys(Context context, nodes::GroupAdmin& admin, KeyRequest) {
   CO_TRY(census, co_await nodes::collect_key_inventory(context.env, context.client, admin));
   CO_TRY(ring, co_await context.client.key_ring());

@@ -8,7 +8,8 @@
 namespace dogfs::tool {
 namespace {
 
-// The leader checks this, too, but it runs no key command, and cannot ask earlier releases.
+// Checks that all metadata servers have the same master key. The leader also checks, but it runs no
+// command that prints a key, and cannot query servers of older releases.
 Task<Result<void>> check_first_master_key(Context context, nodes::GroupAdmin& admin) {
   CO_TRY(census, co_await nodes::collect_key_inventory(context.env, context.client, admin));
   CO_TRY_VOID(census.common_first_key());

@@ -14,7 +14,8 @@
 namespace dogfs::tool {
 namespace {
 
-// The child's end of a socket pair: a byte lets the child go on, and errno goes back.
+// The child's socket to its parent. It receives one byte as permission to exec, and sends errno if
+// that fails.
 constexpr int kStarterSocket = STDERR_FILENO + 1;
 
 bool open_as_descriptor(int descriptor, const char* path, int flags) {
@@ -45,7 +46,7 @@ bool open_as_descriptor(int descriptor, const char* path, int flags) {
   ::_exit(1);
 }
 
-// Returns errno, or 0 when exec has closed the child's end.
+// Lets the child exec. Returns its errno, or 0 if a successful exec closed the socket.
 int release_detached(int socket) {
   if (::send(socket, "", 1, MSG_NOSIGNAL) < 0) return errno;
   int error = 0;

@@ -5,14 +5,14 @@
 //   DIR/meta-1/, chunk-3/    one directory a server: server.json (its configuration), data/ (what
 //                            the server owns; with several disks data-2/ ... too), server.log, pid,
 //                            usage.json
-//   DIR/founded/meta-1       the data directory of this first member was its own once
+//   DIR/founded/meta-1       marks that this initial member has already bootstrapped
 //
 // For trying DogFS, for tests and for benchmarks. All addresses are on loopback. Two programs may
 // hold one open; those that start servers take the lock first.
 //
 // A copy of the directory is a cluster of its own: whoever opens it first gives its servers new
-// addresses, and lets go of the original's processes. What it recorded of old addresses, in its log
-// and its map, leads to its own servers (`moved`). A directory that was moved stays what it is.
+// addresses, and drops the original's pid files. Old addresses in its log and its map are
+// redirected to its own servers (`moved`). A directory that was moved keeps its identity.
 
 #include <filesystem>
 #include <map>
@@ -49,7 +49,7 @@ struct LocalClusterShape {
   bool secure = false;
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
-  std::optional<uint64_t> lease_drift_percent;        // absent: the leader has no lease
+  std::optional<uint64_t> lease_drift_percent;        // clock drift bound; absent: no leader leases
   std::optional<uint64_t> delete_after_seconds = {};  // for benchmarks; not kept in cluster.json
 };
 
@@ -80,7 +80,7 @@ class LocalCluster {
   // Whether the node is an initial metadata server of a secure cluster, and was never a member.
   bool certifies_itself(const LocalNode& node) const;
   const std::vector<LocalNode>& nodes() const { return nodes_; }
-  // A view for watching the other servers. It must not start any: that would save the shorter list.
+  // A copy without the named servers, for status checks only: start() would save the shorter list.
   LocalCluster without(const std::set<std::string>& names) const;
   std::vector<Address> metadata_addresses() const;
   // For a copied cluster: maps the original's server addresses to this cluster's addresses.

@@ -121,7 +121,7 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<ui
   std::error_code error;
   fs::create_directories(home, error);
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
-  PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
+  PortAllocator ports;  // held until the gateway listens, so that no other gateway picks its port
   TRY(address, address_in(home, port, ports));
   if (everywhere) TRY_VOID(open_to_network(home, address));
   TRY(root, local_root_key(cluster));
@@ -140,7 +140,7 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<ui
                                        root_key_file(cluster).string(),
                                        "--audit-log",
                                        (home / "audit.log").string()};
-    // The gateway shares the machine with all servers of the cluster.
+    // Default to one thread, since the gateway shares this machine with all the servers.
     if (std::getenv("DOGFS_THREADS") == nullptr && std::getenv("DOGFS_MEMORY") == nullptr)
       arguments.emplace_back("--threads=1");
     TRY_VOID(process.start(program, arguments));
@@ -155,7 +155,7 @@ Result<bool> stop_gateway(const LocalCluster& cluster) {
   if (!process.running()) return false;
   TRY_VOID(process.signal(SIGTERM));
   if (process.wait_until_gone(kStopsWithin)) return true;
-  std::ignore = process.signal(SIGKILL);  // it may have ended just now
+  std::ignore = process.signal(SIGKILL);  // fails harmlessly if the process has just exited
   TRY_VOID(process.wait_until_gone(kStopsWithin));
   return true;
 }

@@ -1,6 +1,6 @@
 #pragma once
 // The gateway of a local cluster, in its directory "gateway": a process beside its servers, which
-// starts and stops with them once there is one. Callers hold no lock: a running gateway is left
+// starts and stops with them after its first start. Callers hold no lock: a running gateway is left
 // alone.
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Gives `file` the new key in one step, after a copy of the file was kept.
+// Atomically replaces a file that holds another key, after saving a copy as FILE.N.old.
 Result<void> supersede_key_file(const std::filesystem::path& file, const RootKey::KeyPair& key,
                                 const std::string& text) {
   if (file_exists(file)) {

@@ -26,13 +26,14 @@ Result<void> make_secrets(const LocalCluster& cluster);
 // Makes the key in DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY the root key of a secure cluster that has
 // none yet, and warns if the cluster has another. True: the variables hold its root key. kInvalid.
 Result<bool> take_root_key_of_variables(const LocalCluster& cluster);
-// For the gateway. A secure cluster's missing file is written again from its other secrets.
+// Reads the root access key. If a secure cluster's key file is missing, recreates it from the other
+// secret files.
 Result<RootKey> local_root_key(const LocalCluster& cluster);
 // Stores a new root key. Files with another key are kept as NAME.1.old and so on. Idempotent.
 Result<void> adopt_root_key(const LocalCluster& cluster, const RootKey& root,
                             const std::optional<RecoveryFile>& recovery,
                             const std::optional<Profile>& profile);
-// Returns nothing for an open cluster. Errors of Profile::read.
+// Reads the administrator's credentials. Returns nothing for an unsecured cluster.
 Result<std::optional<Profile>> admin_profile(const LocalCluster& cluster);
 
 }  // namespace dogfs::tool

@@ -21,8 +21,8 @@ bool port_answers(uint16_t port);
 // may still hold it. kExists if the port stays taken.
 Result<void> wait_until_vacated(std::string_view server, const Address& address);
 
-// The port of a stopped server looks free. So a user's clusters get their ports in turn, and
-// /var/tmp/dogfs-next-port-UID says where to go on. While an allocator exists, the user's other
+// Allocates ports sequentially across a user's clusters, since a stopped server's port looks free.
+// /var/tmp/dogfs-next-port-UID holds the next port. While an allocator exists, the user's other
 // allocators wait. If that file cannot be used, ports start at a random place.
 class PortAllocator {
  public:

@@ -52,7 +52,7 @@ Result<RecoveryFile> RecoveryFile::read(const std::filesystem::path& path) {
   if (!file && !file.error().is(Code::kInvalid)) return fail(file.error());
   // Reports a wrong text encoding with its own message.
   if (!file && std::filesystem::is_regular_file(path)) TRY_VOID(read_json_text(path));
-  // The parser's own message would quote the file.
+  // Hide the parser's message, which could quote secrets from the file.
   auto recovery = file ? recovery_of(**file) : fail(Code::kInvalid, "it is not one JSON object");
   if (recovery) return recovery;
   return fail(Code::kInvalid, "{} is no whole recovery file: {}; take another copy of it",

@@ -1,6 +1,7 @@
 #pragma once
-// RecoveryFile: all that brings back a secure cluster whose metadata servers are lost: its id, its
-// authority and its root key. Whoever reads it owns the cluster. JSON, for its owner alone.
+// RecoveryFile: the secrets needed to recreate a secure cluster whose metadata servers are lost:
+// its id, its certificate authority and its root key. Whoever reads it owns the cluster. JSON,
+// readable only by its owner.
 
 #include <filesystem>
 
@@ -19,7 +20,8 @@ struct RecoveryFile {
   trust::BootstrapSecrets foundation;
   RootKey::KeyPair root;
 
-  // Generates an authority, and a cluster id if `cluster` is 0. kInvalid: the secret is too short.
+  // Generates a certificate authority, and a cluster id if `cluster` is 0. kInvalid: the secret is
+  // too short.
   static Result<RecoveryFile> make(ClusterId cluster, const RootKey::KeyPair& root);
   // kNotFound, kDenied; kInvalid names the file and the fault.
   static Result<RecoveryFile> read(const std::filesystem::path& path);

@@ -25,7 +25,7 @@ constexpr std::string_view kUpper = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr std::string_view kAny =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-// No node runs yet, so this asks the generator behind Env::secret_bytes itself.
+// Generates a secret directly with OpenSSL, since no Env exists yet.
 std::string random_string(size_t length, std::string_view letters) {
   std::string out(length, '\0');
   CHECK(RAND_priv_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(length)) ==
@@ -39,7 +39,7 @@ Result<RootKey> make_key(const fs::path& file) {
   RootKey root{.key = new_root_key(), .made = true};
   const auto written = root.write(file);
   if (written) return root;
-  // Another gateway was faster.
+  // Another gateway created the key file concurrently, so use its key.
   if (written.error().is(Code::kExists) && file_exists(file)) return read_root_key(file);
   return fail(written.error());
 }

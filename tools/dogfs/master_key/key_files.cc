@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 constexpr size_t kKeyFileHeadBytes = size_t{4} << 20;
 
-// Empty unless the path is a regular file.
+// Returns the file's first bytes, or "" if the path is not a regular file.
 Result<std::string> head_of_file(const fs::path& path) {
   std::error_code error;
   if (!fs::is_regular_file(path, error)) return std::string();
@@ -33,7 +33,7 @@ Result<std::string> head_of_file(const fs::path& path) {
 bool shows_a_key(std::string text) {
   if (encryption::MasterKeys::parse(text) || encryption::parse_ring_text(text)) return true;
   std::erase(text, '\0');  // makes UTF-16 text searchable
-  // The names and small files in an export may contain any words.
+  // Skip metadata exports, whose names and inline files could contain the markers below by chance.
   if (text.substr(0, text.find('\n')).contains("\"dogfs_export\"")) return false;
   return text.contains("DogFS master key") || text.contains("secret_key") ||
          text.contains("PRIVATE KEY-----");

@@ -1,6 +1,6 @@
 #pragma once
-// Local files that hold key rings, exports or rescued bytes: they are for their owner alone, and
-// never take the place of a key. The functions block.
+// Helpers for local files that hold key rings, exports or rescued data. Such files are readable
+// only by their owner, and never overwrite a key file. The functions block.
 
 #include <filesystem>
 #include <vector>
@@ -29,10 +29,11 @@ class PrivateFiles {
 // Takes all rights on a regular file from group and others, or warns. Other paths stay as they are.
 void restrict_to_owner(const std::filesystem::path& path);
 
-// kExists: the file holds a master key, a key ring, a secret key or a private key.
+// Guards against overwriting: kExists if the file holds a master key, key ring, secret key or
+// private key.
 Result<void> check_holds_no_key(const std::filesystem::path& path);
 
-// kExists: the file holds anything but an older copy of this ring.
+// Writes the key ring. Fails with kExists if the file holds anything but an older copy of it.
 Result<void> save_key_ring(const std::filesystem::path& path,
                            const std::vector<metadata::RingKey>& ring);
 

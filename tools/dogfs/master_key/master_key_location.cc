@@ -43,8 +43,8 @@ bool has_ended(pid_t child) {
          info.si_pid != 0;
 }
 
-// Reads to the end, and closes the descriptor. The end of `writer` counts as the end, too: it may
-// have left an agent behind that holds the pipe.
+// Reads until EOF or until the process `writer` exits, since a daemon that it started may keep the
+// pipe open. Closes the descriptor.
 Result<std::string> read_and_close(int descriptor, SteadyTime deadline, pid_t writer = 0) {
   constexpr auto kLookEvery = 20ms;
   std::string text;
@@ -117,8 +117,8 @@ Result<std::string> run_key_command(const std::string& command, SteadyTime deadl
   return fail(Code::kUnavailable, "it ended with exit code {}", WEXITSTATUS(status));
 }
 
-// Of two programs that add a key at once, the second would drop the key of the first. It goes
-// without the lock where the file system has none, or a server holds the directory.
+// Locks the key file's directory, so that concurrent additions do not lose a key. Proceeds unlocked
+// if the file system has no locks, or a server holds the lock.
 class KeyDirectoryLock {
  public:
   explicit KeyDirectoryLock(const fs::path& file)
@@ -151,7 +151,7 @@ std::string acl_of_key_file(const fs::path& file) {
 
 // With an ACL, the group's bits of a mode are the ACL's mask (acl(5)), so the ACL comes first.
 bool restore_key_readers(const fs::path& file, const struct stat& before, const std::string& acl) {
-  if (acl.empty()) ::removexattr(file.c_str(), kKeyAclAttribute);  // the directory's default
+  if (acl.empty()) ::removexattr(file.c_str(), kKeyAclAttribute);  // drop an inherited ACL
   return ::chown(file.c_str(), before.st_uid, before.st_gid) == 0 &&
          (acl.empty() ||
           ::setxattr(file.c_str(), kKeyAclAttribute, acl.data(), acl.size(), 0) == 0) &&
@@ -213,7 +213,7 @@ Result<uint64_t> add_master_key(const fs::path& file) {
   }
   const std::string acl = acl_of_key_file(target);
   TRY_VOID(write_secret_file(target, text, exists ? Existing::kReplace : Existing::kRefuse));
-  // The server's user must still read it.
+  // Restore the owner and permissions, so that the server's user can still read the new file.
   if (exists && !restore_key_readers(target, before, acl))
     return fail_errno(errno, fmt::format("{} has the new key, but not its owner", file.string()));
   return fingerprint;

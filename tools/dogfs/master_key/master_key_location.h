@@ -21,7 +21,7 @@ inline constexpr const char* kMasterKeyCommandHelp =
 
 struct MasterKeyLocation {
   std::string file;
-  std::string command;  // for /bin/sh
+  std::string command;  // a /bin/sh command that prints the key
   bool empty() const { return file.empty() && command.empty(); }
 };
 
@@ -31,11 +31,11 @@ void add_master_key_options(CLI::App& command, MasterKeyLocation& place);
 // file and a command are given.
 Result<MasterKeyLocation> resolve_key_location(MasterKeyLocation place);
 
-// The text for encryption::MasterKeys, checked. A command has ten seconds.
+// Reads and validates the master keys' text. A key command times out after ten seconds.
 Result<std::string> read_master_keys(const MasterKeyLocation& place);
 
-// Puts a new key before those that the file has, or makes the file for its owner alone. Gives the
-// key's fingerprint. No key that the file had is ever lost.
+// Generates a master key, prepends it to the file, and returns its fingerprint. Existing keys are
+// always kept. A new file is readable only by its owner.
 Result<uint64_t> add_master_key(const std::filesystem::path& file);
 
 }  // namespace dogfs::tool

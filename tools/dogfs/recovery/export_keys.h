@@ -1,7 +1,7 @@
 #pragma once
-// Whether an export fits the keys of the cluster that imports it. Users' secrets are stored for the
-// root keys of their time, so the export of a secure cluster names these keys in its first line. It
-// names only public halves.
+// Whether an export fits the keys of the cluster that imports it. Users' secrets are encrypted for
+// the root keys that were valid then, so the export of a secure cluster names these keys in its
+// first line. It names only public keys.
 
 #include <optional>
 #include <string>
@@ -15,8 +15,8 @@
 namespace dogfs::tool {
 
 struct ExportKeys {
-  std::string first_authority;  // a fingerprint, which no key replacement changes
-  uint64_t authorities = 0;     // how many authorities the cluster has had
+  std::string first_authority;  // the first CA's fingerprint, which survives key replacements
+  uint64_t authorities = 0;     // how many certificate authorities the cluster has had
   uint64_t retired_authorities = 0;
   trust::RootKeys root;
   uint64_t access_keys = 0;  // the number of users' access keys
@@ -26,12 +26,12 @@ struct ExportKeys {
   static std::optional<ExportKeys> of(const nlohmann::json& header);
 };
 
-// Returns nothing if the cluster is open, or does not tell this caller.
+// Fetches the cluster's public keys. Returns nothing if it is unsecured, or does not reveal them.
 Task<std::optional<ExportKeys>> ask_export_keys(Env& env, nodes::Client& client,
                                                 nodes::ClientOptions options);
 
-// The harm of importing `exported` into `cluster`, and its remedy; a line for each. Both have the
-// same first authority.
+// Describes each key conflict that importing `exported` into `cluster` would cause, with its
+// remedy. Both must have the same first certificate authority.
 std::vector<std::string> import_conflicts(const ExportKeys& exported, const ExportKeys& cluster);
 
 // A note for an import whose keys could not be compared; nothing if no user has an access key.

@@ -69,7 +69,8 @@ Result<void> ExportedFiles::add_line(const std::string& line) {
   return {};
 }
 
-// A directory's names are taken out when it is entered, so the walk ends whatever the rows say.
+// Gives each file its path. Visited entries are removed, so a cycle in a damaged export cannot
+// loop.
 void ExportedFiles::name_files() {
   std::vector<std::pair<InodeId, std::filesystem::path>> left{{metadata::kRootDirectory, {}}};
   while (!left.empty()) {
@@ -89,12 +90,14 @@ void ExportedFiles::name_files() {
       if (found != rows_.end()) found = rows_.find(found->second.identity(entry.file()));
       if (found == rows_.end()) continue;
       const metadata::FileRow& row = found->second;
-      // Delete markers are empty. Only regular files go below .dogfs-versions, which may be a link.
+      // Skip old versions that are empty (delete markers) or not regular files. Links are written
+      // last, when .dogfs-versions could itself be a link.
       if (hidden && (row.length() == 0 || row.posix.type != metadata::FileType::kRegular)) continue;
       files_.push_back({std::move(path), found->first});
     }
   }
-  // The rescue meets the errors again, and reports them.
+  // Collect the blocks that these files use. Damaged rows are ignored here, because they are
+  // reported later, when each file is written.
   for (const File& file : files_)
     std::ignore = visit(file, [this](const metadata::DataRange& data_range) {
       for (const metadata::Extent& extent : data_range.extents) needed_.insert(extent.block);

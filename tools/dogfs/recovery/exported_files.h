@@ -20,7 +20,7 @@ class ExportedFiles {
   struct File {
     // A relative path of valid names. A noncurrent version is DIRECTORY/.dogfs-versions/ID/NAME.
     std::filesystem::path path;
-    metadata::FileHandle handle;  // of the row with the bytes
+    metadata::FileHandle handle;  // identifies the metadata row that describes the file's content
   };
 
   // Fails with kNotFound, or with kInvalid if the file is not an export, is truncated or damaged.
@@ -32,7 +32,7 @@ class ExportedFiles {
   using Visit = std::function<void(const metadata::DataRange&)>;
   Result<void> visit(const File& file, const Visit& visit) const;
 
-  // Whether a named file has bytes of the block.
+  // Whether any file with a path in the export has data in this block.
   bool needs(BlockId block) const { return needed_.contains(block); }
   // Whether the block had all its bytes at the time of the export.
   bool was_sealed(BlockId block) const { return sealed_.contains(block); }
@@ -43,7 +43,8 @@ class ExportedFiles {
   Result<void> visit_row(metadata::FileHandle handle, int depth, const Visit& visit) const;
 
   std::map<metadata::FileHandle, metadata::FileRow> rows_;
-  std::map<InodeId, std::map<std::string, metadata::DentryRow>> names_;  // by directory
+  // The directory entries, by parent inode.
+  std::map<InodeId, std::map<std::string, metadata::DentryRow>> names_;
   std::vector<File> files_;
   std::set<BlockId> needed_;
   std::set<BlockId> sealed_;

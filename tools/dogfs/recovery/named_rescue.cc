@@ -88,7 +88,7 @@ std::string NamedRescue::read_part(const metadata::DataRange& part, std::string&
   return zeros;
 }
 
-// Holes stay holes.
+// Writes the file's data ranges to `path`, and keeps the holes of a sparse file.
 Result<void> NamedRescue::assemble(const ExportedFiles::File& file, const fs::path& path,
                                    std::string& trouble) const {
   std::ofstream out(path, std::ios::binary);
@@ -112,7 +112,7 @@ Result<void> NamedRescue::assemble(const ExportedFiles::File& file, const fs::pa
   return {};
 }
 
-// A file whose path cannot be made here is named by its id.
+// Writes one rescued file. If its path cannot be created locally, it is named after its inode id.
 Result<bool> NamedRescue::write_file(Output& output, const ExportedFiles::File& file) const {
   const metadata::FileRow& row = exported_.row(file);
   const fs::path made = work_directory() / "file";

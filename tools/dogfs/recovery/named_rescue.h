@@ -27,7 +27,7 @@ class NamedRescue {
   NamedRescue(const ExportedFiles& exported, const RescueKeys& keys, std::filesystem::path into)
       : exported_(exported), keys_(keys), into_(std::move(into)) {}
 
-  // Errors of rescue_block().
+  // Rebuilds a block from its shard files into the work directory. Errors come from rescue_block().
   Result<procedures::RescuedBlock> add_block(BlockId block, const procedures::BlockFiles& files);
   // Writes the files and reports each. kIo: the disk is full.
   Result<Totals> finish(Output& output);
@@ -35,12 +35,12 @@ class NamedRescue {
  private:
   std::filesystem::path work_directory() const { return into_ / "work"; }
   std::filesystem::path path_of(BlockId block) const;
-  // The functions below keep the file's first fault in `trouble`, and give zeros for lost bytes.
+  // These functions return zeros for lost data, and record the file's first error in `trouble`.
   std::string read_extent(const metadata::Extent& extent, std::string& trouble) const;
   std::string read_part(const metadata::DataRange& part, std::string& trouble) const;
   Result<void> assemble(const ExportedFiles::File& file, const std::filesystem::path& path,
                         std::string& trouble) const;
-  // Gives whether the file is whole.
+  // Writes one rescued file, and returns whether it is complete.
   Result<bool> write_file(Output& output, const ExportedFiles::File& file) const;
 
   const ExportedFiles& exported_;

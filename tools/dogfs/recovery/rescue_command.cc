@@ -62,7 +62,7 @@ class RescuedFiles {
       return fail(Code::kExists, "{} is not empty; name a new directory", directory_.string());
     for (const char* name : {"files", "blocks"}) {
       fs::create_directories(directory_ / name, error);
-      // A default access control list overrides the umask.
+      // Set the mode explicitly, because a default ACL would override the umask.
       if (!error) fs::permissions(directory_ / name, fs::perms::owner_all, error);
       if (error) return fail(Code::kIo, "{}: {}", (directory_ / name).string(), error.message());
     }
@@ -110,7 +110,7 @@ class RescuedFiles {
   // Renames files with gaps as incomplete, and returns their number.
   Result<size_t> finish(Output& output, RescueKeys& keys) {
     size_t incomplete = 0;
-    std::vector<fs::path> packs;  // including blocks that look like packs
+    std::vector<fs::path> packs;  // blocks that hold, or seem to hold, many small files
     for (auto& [id, file] : files_) {
       std::ranges::sort(file.there, {}, &ec::ByteRange::offset);
       uint64_t end = 0;
@@ -154,7 +154,7 @@ class RescuedFiles {
     bool damaged = false;
   };
   static fs::path incomplete_path(const fs::path& path) { return path.string() + ".incomplete"; }
-  // Gives the number of files with gaps: 0 or 1.
+  // Reports a file, and renames it to *.incomplete if it has gaps. Returns 1 in that case, else 0.
   static size_t report_file(Output& output, DecryptedFile file) {
     if (!file.whole) {
       fs::rename(file.path, incomplete_path(file.path));
@@ -184,7 +184,8 @@ void report_block_problem(Output& output, BlockId block, const std::string& what
   output.line(fmt::format("block {:016x}: {}", block.value, what));
 }
 
-// If the export names all bytes of a block, the block adds nothing to the nameless files.
+// Rescues a block for the files in the export. It also goes to the unnamed output files, unless the
+// export uses it and it was sealed by then, so that it has no newer data.
 Result<procedures::RescuedBlock> rescue_one_block(BlockId id, const procedures::BlockFiles& found,
                                                   const ExportedFiles& exported, NamedRescue& named,
                                                   RescuedFiles& files) {
@@ -207,7 +208,7 @@ Result<void> rescue(Output& output, RescueRequest request) {
   TRY(keys, RescueKeys::open(request.key_ring, request.master_key));
   if (request.key_ring.empty() && !request.master_key.empty())
     output.note("the master key opens no file without the key ring; give --key-ring, too");
-  const PrivateFiles private_files;  // the files have lost their modes, and may have been encrypted
+  const PrivateFiles private_files;  // owner-only output: modes are lost, and data may be decrypted
   TRY(blocks, find_blocks(request.sources));
   TRY(exported, request.exported.empty() ? ExportedFiles() : ExportedFiles::read(request.exported));
   NamedRescue named(exported, keys, request.into);

@@ -85,9 +85,9 @@ std::optional<metadata::RingKey> ring_key_in(const std::string& text) {
   return key ? std::optional(*key) : std::nullopt;
 }
 
-// From a saved ring, or from an export. A damaged line of an export costs only its own key.
+// Reads the keys from a saved key ring or an export. A damaged export line loses only that key.
 Result<std::vector<metadata::RingKey>> read_ring(std::istream& file) {
-  constexpr uint64_t kRingReadBytes = uint64_t{4} << 20;  // holds any saved ring
+  constexpr uint64_t kRingReadBytes = uint64_t{4} << 20;  // larger than any saved key ring
   const std::string head = read_key_source(file, kRingReadBytes);
   if (!begins_as_json(head)) return encryption::parse_ring_text(head);
   std::vector<metadata::RingKey> ring;
@@ -157,7 +157,8 @@ Result<std::optional<DecryptedFile>> RescueKeys::decrypt_at(const fs::path& from
     file.path = into;
     if (file.authentic_frames > 0) return file;
   }
-  // The ring may be of another cluster: the stored bytes are worth more than zeros.
+  // Nothing could be decrypted, perhaps with another cluster's keys. Keep the ciphertext, not
+  // zeros.
   std::error_code error;
   fs::remove(into, error);
   ++still_encrypted_;

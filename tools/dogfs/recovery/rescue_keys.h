@@ -24,12 +24,13 @@ struct DecryptedFile {
 
 class RescueKeys {
  public:
-  // Without a ring and a master key it decrypts nothing. kInvalid; kNotFound: another master key.
+  // Loads the key ring; without it and a master key, nothing is decrypted. Fails with kInvalid, or
+  // with kNotFound if the ring needs another master key.
   static Result<RescueKeys> open(const std::string& ring_file, const MasterKeyLocation& master);
 
   // Decrypts a file in place. Returns nothing if it is not encrypted, or cannot be decrypted.
   Result<std::optional<DecryptedFile>> decrypt_file(const std::filesystem::path& path);
-  // Writes each encrypted small file of a pack into `directory`.
+  // Decrypts each small file that is packed into this block, and writes it to `directory`.
   Result<std::vector<DecryptedFile>> decrypt_packed(const std::filesystem::path& block,
                                                     const std::filesystem::path& directory);
   // Returns nothing if the ring lacks that key, or if it is a customer's key.

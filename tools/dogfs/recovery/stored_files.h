@@ -21,8 +21,8 @@ Result<procedures::RawStoredFile> open_stored_file(const std::string& path);
 std::vector<std::filesystem::path> shard_files_in(const std::filesystem::path& data_directory,
                                                   std::error_code& error);
 
-// All blocks below these directories: data directories, or any that hold some. The newest first.
-// kInvalid: there are none; kPrecondition: they are of several clusters.
+// Finds the blocks in all data directories at or below these paths, newest first. kInvalid if there
+// are none; kPrecondition if they belong to several clusters.
 Result<std::map<BlockId, procedures::BlockFiles, std::greater<>>> find_blocks(
     const std::vector<std::string>& directories);
 

@@ -15,7 +15,8 @@ namespace {
 constexpr Duration kCertifiedWithin = 10s;
 constexpr int kInstallAttempts = 4;
 
-// The gateway of a local cluster always starts with the key in the cluster's directory.
+// Checks that `root` is the cluster's root key. For a local cluster it must match the key file in
+// the cluster's directory, which the gateway always uses.
 Result<void> check_fits(const SecurityRequest& request, const ClusterTarget& target,
                         const RootKey& root, const std::string& source) {
   if (target.local && file_exists(root_key_file(*target.local))) {
@@ -41,7 +42,8 @@ Result<void> check_named_root_key(const std::string& file, const trust::State& s
               file);
 }
 
-// Users' secrets are wrapped with the gateways' root key, so another key is never made unasked.
+// Loads the gateways' root key. Users' secrets are encrypted with it, so a new key is generated
+// only on request, or for a local cluster without a gateway.
 Result<RootKey::KeyPair> root_key_for(const SecurityRequest& request, const ClusterTarget& target,
                                       ClusterId cluster) {
   std::filesystem::path file = request.root_key;
@@ -121,7 +123,7 @@ Task<Result<void>> install_again(nodes::SecurityAdmin& admin, trust::BootstrapSe
   co_return Result<void>();
 }
 
-// Only the leader that got the bootstrap secrets has them, until the others fetch certificates.
+// Waits until all metadata servers have certificates. Until then only the leader has the secrets.
 Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& admin) {
   const Instant end = env.now() + kCertifiedWithin;
   for (;; co_await env.sleep(100ms)) {
@@ -135,7 +137,8 @@ Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& adm
   }
 }
 
-// Try the root key first, because a caller without a key would hold up the step to `require`.
+// Confirms the setup with the root key, and resends the secrets only if that fails: an anonymous
+// call would delay the later switch to mode `require`.
 Result<void> finish_enabling_security(const ClusterTarget& target, const RecoveryFile& recovery) {
   for (int attempt = 1;; ++attempt) {
     TRY(root, trust_of(recovery.profile({})));

@@ -1,6 +1,7 @@
 #pragma once
-// The first `dogfs admin security allow`: it gives a running, open cluster its authority and its
-// root key, and leaves a recovery file and a profile. It may be repeated after any interruption.
+// The first `dogfs admin security allow`: it gives a running, unsecured cluster its certificate
+// authority and its root key, and leaves a recovery file and a profile. It may be repeated after
+// any interruption.
 
 #include <optional>
 
@@ -8,8 +9,8 @@
 
 namespace dogfs::tool {
 
-// Blocks. The root key's profile, once the cluster has an authority; nothing after --dry-run.
-// `report`: what the cluster told a caller without a key.
+// Installs the certificate authority, and returns the root key's profile, or nothing with
+// --dry-run. `report` is the cluster's reply to an anonymous query. The call blocks.
 Result<std::optional<Profile>> enable_security_first_time(Output& output,
                                                           const SecurityRequest& request,
                                                           const ClusterTarget& target,

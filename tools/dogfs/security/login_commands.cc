@@ -27,7 +27,8 @@ struct LoginRequest {
   std::string fingerprint;
 };
 
-// A pipe may stay open, so no more than the line is read. That rules out decoding it as a whole.
+// Reads the next nonempty line of stdin. The pipe may stay open, so the input cannot be read whole
+// and converted from UTF-16.
 Result<std::string> next_piped_value() {
   std::string line;
   while (std::getline(std::cin, line)) {
@@ -40,7 +41,7 @@ Result<std::string> next_piped_value() {
   return std::string();
 }
 
-// From the variable; else a line of standard input, which a terminal does not show if `hidden`.
+// Returns the environment variable if set, or else a line of stdin, without echo if `hidden`.
 Result<std::string> prompt_for_value(const char* variable, const char* prompt, bool hidden) {
   std::string line;
   const char* const value = variable == nullptr ? nullptr : std::getenv(variable);
@@ -73,7 +74,7 @@ Result<RootKey::KeyPair> key_of(const LoginRequest& request) {
     TRY(id, prompt_for_value("DOGFS_ACCESS_KEY", "Access key: ", false));
     key.id = std::move(id);
   }
-  // The variable may hold the secret of another key.
+  // Ignore DOGFS_SECRET_KEY if DOGFS_ACCESS_KEY names a different key.
   const char* const named = std::getenv("DOGFS_ACCESS_KEY");
   const bool variable_fits = named == nullptr || *named == '\0' || key.id == named;
   TRY(secret, prompt_for_value(variable_fits ? "DOGFS_SECRET_KEY" : nullptr, "Secret key: ", true));

@@ -44,8 +44,8 @@ Task<Result<void>> finish_first_allow(SecuritySession session) {
                                          session.request.no_wait);
 }
 
-// A caller that has a key always uses it. Only a cluster without an authority needs more than a
-// change of mode, and such a cluster knows no key.
+// Switches to security mode `allow`, with the caller's key if there is one. A caller without a key
+// may need the first-time setup, which installs a certificate authority.
 Result<void> allow(Output& output, const SecurityRequest& request) {
   TRY(target, find_cluster(request.cluster));
   TRY(profile, target.profile());
@@ -126,7 +126,8 @@ Task<Result<void>> retire_old(SecuritySession session) {
   co_return Result<void>();
 }
 
-// The only metadata server of a local cluster certifies itself from this file.
+// Updates a local cluster's recovery file, from which a lone metadata server issues its
+// certificate.
 Task<Result<void>> renew_local_recovery(SecuritySession session) {
   if (!session.target.local) co_return Result<void>();
   const auto file = recovery_file(*session.target.local);
@@ -140,7 +141,7 @@ Task<Result<void>> renew_local_recovery(SecuritySession session) {
   co_return write_secret_file(file, recovery->text(), Existing::kReplace);
 }
 
-// Access keys name the authority that their holders trust, so all of them name the new one now.
+// Republishes all access keys, since each names the certificate authority that its holder trusts.
 Task<Result<void>> renew_endorsements(SecuritySession session) {
   const Profile& root = *session.profile;
   CO_TRY_VOID(co_await session.admin.replace_root_key(root.credentials.access_key,
@@ -185,7 +186,7 @@ Task<Result<void>> renew_certificates(SecuritySession session) {
 Task<Result<void>> revoke_certificate(SecuritySession session) {
   const SecurityRequest& request = session.request;
   const auto preview = co_await session.admin.revoke(request.name, {.dry_run = true});
-  // After a theft, a plan that cannot be made must not stand in the way of --force.
+  // With --force, ignore a failed preview: a stolen key must always be revocable.
   if (!preview && (request.step.dry_run || !request.step.force)) co_return fail(preview.error());
   if (preview) print_plan(session.context.output, *preview, request.step.dry_run);
   if (request.step.dry_run) co_return Result<void>();

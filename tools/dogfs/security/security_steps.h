@@ -13,10 +13,10 @@
 
 namespace dogfs::tool {
 
-// Lets the users' access keys serve native clients, and returns notes for a person. It belongs to
-// the part of the program that has the gateway.
+// Registers the users' S3 access keys for use by native clients, and returns notes to print. The
+// gateway's code supplies this function.
 using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, RootKey::KeyPair root);
-// Supplied with the gateway's code. Blocks. kDenied: the key from `file` is not the cluster's.
+// A blocking check from the gateway's code. kDenied if the key in `file` is not the cluster's.
 using CheckRootKey = Result<void> (*)(const ClusterTarget&, const RootKey&,
                                       const std::string& file);
 
@@ -53,7 +53,7 @@ struct SecurityCommand {
 // Runs `perform` with the user's profile.
 SecurityCommand add_security_command(CLI::App& parent, Output& output, const std::string& name,
                                      const std::string& what, SecurityPerform perform);
-// Blocks; reports the error itself.
+// Runs a security command to completion, and prints any error to `output`.
 void run_security(Output& output, const SecurityRequest& request, const ClusterTarget& target,
                   const std::optional<Profile>& profile, SecurityPerform perform);
 

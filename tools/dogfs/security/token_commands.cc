@@ -11,9 +11,9 @@
 namespace dogfs::tool {
 namespace {
 
-// Prints the token alone, for $(...) and for a file.
+// Creates a join token, and prints only the token, so that scripts can capture it.
 Task<Result<void>> create_token(SecuritySession session) {
-  constexpr uint64_t kSecondsMax = uint64_t{365} * 24 * 3600;  // the cluster has a lower limit
+  constexpr uint64_t kSecondsMax = uint64_t{365} * 24 * 3600;  // the cluster caps it further
   const SecurityRequest& request = session.request;
   if (request.role != "chunk" && request.role != "meta")
     co_return fail(Code::kInvalid, "give --role chunk or --role meta");

@@ -11,7 +11,7 @@ namespace dogfs::tool {
 
 struct ServerFlags;
 
-// A server whose token was refused has a key, but no certificate.
+// Whether the server has its certificate. A key alone may be left from a rejected join token.
 bool has_certificate(const std::string& data_directory);
 
 // Whether the file exists and holds a recovery file.

@@ -26,7 +26,7 @@ struct BootstrapPlan {
   Address address;
   std::string policy;
   ClusterId cluster;
-  std::string foundation;  // encoded; empty: the cluster is open
+  std::string foundation;  // the encoded bootstrap secrets; empty for an unsecured cluster
   bool may_be_created = false;
 };
 
@@ -43,7 +43,7 @@ Result<BootstrapPlan> parse(const std::string& address, const std::string& polic
   return founding;
 }
 
-// The server may have been started a moment ago.
+// Asks the server to bootstrap a cluster. Retries for a while, since it may still be starting.
 Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
                                              BootstrapPlan founding) {
   const Instant end = env.now() + kStartsLimit;
@@ -58,7 +58,7 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
   }
 }
 
-// Returns when the cluster works.
+// Bootstraps the cluster. For an unsecured cluster, it also waits for a leader.
 Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output,
                          BootstrapPlan& founding) {
   const auto plan = co_await begin(env, admin, founding);
@@ -88,7 +88,7 @@ struct InitRequest {
   SecureInitOptions options;
 };
 
-// No profile is used: one for this address would be that of an earlier cluster.
+// Creates the cluster. Ignores any saved login for this address, which an earlier cluster left.
 Result<void> create_cluster(Output& output, const InitRequest& request) {
   TRY(founding, parse(request.address, request.policy, request.cluster));
   const ClusterTarget target{.metadata = {founding.address}, .local = {}};
@@ -108,7 +108,7 @@ Result<void> create_cluster(Output& output, const InitRequest& request) {
     return fail(Code::kUnknown,
                 "the cluster may have been created; repeat the command with --cluster-id {:016x}",
                 founding.cluster.value);
-  // A repetition finds its own cluster, which the root key then proves.
+  // A refusal is fine if an earlier attempt created this cluster, which then accepts the root key.
   if (!created && !secure.is_cluster_at(target)) {
     secure.withdraw();
     return created;

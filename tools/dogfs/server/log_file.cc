@@ -14,7 +14,8 @@
 namespace dogfs::tool {
 namespace {
 
-// proc(5): the link shows the path for as long as the file has one, and other text when not.
+// Returns the path of an open regular file, or "". The link in /proc is verified, because it shows
+// other text once the file is deleted.
 std::string path_of(int descriptor) {
   std::error_code error;
   const auto path =

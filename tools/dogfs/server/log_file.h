@@ -18,7 +18,7 @@ class LogFile {
   Result<void> reopen() const;
 
  private:
-  std::array<std::string, 2> paths_;  // of descriptors 1 and 2; empty: not a file
+  std::array<std::string, 2> paths_;  // the files of stdout and stderr; empty if not a file
 };
 
 // A log file is reopened on SIGHUP, for logrotate. A terminal that is closed ends its server, as it

@@ -47,7 +47,8 @@ void show_next_steps(Output& output, const FirstTokens& tokens, const std::strin
   output.line(fmt::format("A gateway needs a copy of {}, as its --root-key.", root_key));
 }
 
-// A key that happens to be in the working directory is an earlier cluster's.
+// Generates a root key, or reads a file that the user named. An existing default file is rejected,
+// since it may belong to an earlier cluster.
 Result<RootKey::KeyPair> key_for_new_cluster(const std::filesystem::path& file, bool named) {
   if (!file_exists(file)) return new_root_key();
   if (!named)
@@ -88,7 +89,7 @@ Result<SecureInit> SecureInit::prepare(const SecureInitOptions& options, Cluster
     init.recovery_ = std::move(recovery);
     return init;
   }
-  // With a new authority, the old cluster's chunk servers would stay out.
+  // Recreating a cluster needs its recovery file: a new CA would lock out its chunk servers.
   if (cluster)
     return fail(Code::kNotFound,
                 "there is no {}; --cluster-id with --secure needs the --recovery-file of that "

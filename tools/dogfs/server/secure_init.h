@@ -1,6 +1,6 @@
 #pragma once
-// SecureInit: the files and the last steps of `dogfs admin init --secure`. The files are durable
-// before any server hears of the cluster.
+// SecureInit: writes the secret files and performs the final steps of `dogfs admin init --secure`.
+// The files are durable before any server hears of the cluster.
 
 #include <filesystem>
 #include <string>
@@ -35,7 +35,8 @@ class SecureInit {
  private:
   RecoveryFile recovery_;
   std::filesystem::path file_;
-  std::filesystem::path root_key_;  // empty: the recovery file was there already
+  // The root key's file; empty if the recovery file existed already.
+  std::filesystem::path root_key_;
   std::vector<std::filesystem::path> made_;
 };
 

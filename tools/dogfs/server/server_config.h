@@ -23,30 +23,32 @@ struct ServerConfig {
   Address listen;
   std::string data_directory;
   std::vector<std::string> more_directories;       // the further disks of a chunk server
-  std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
+  std::optional<uint64_t> scrub_bytes_per_second;  // the scrub rate per disk; 0 disables scrubbing
   LogLevel log_level = LogLevel::kInfo;
   std::string audit_log;   // path; empty: there is none
   std::string usage_file;  // receives the server's resource usage on a clean exit; may be empty
   std::string zone;
-  Address advertise;  // empty host: `listen`
+  Address advertise;  // the address that peers use; defaults to `listen` if its host is empty
   std::vector<nodes::MetadataPeer> metadata;
   std::vector<Address> seeds;        // further metadata servers, by address alone
   std::map<Address, Address> moved;  // in a copied cluster: old server addresses to new addresses
   bool bootstraps = false;  // creates a cluster, unless the server is part of or known to one
   ClusterId founds;         // the id of the cluster to create; 0: any
   std::optional<nodes::Bootstrap> bootstrap;
-  std::string founded_file;  // written when the bootstrap has been used for good; may be empty
-  std::string spent_file;    // removed once the bootstrap has been used; may be empty
+  // An optional marker, written once the server must never bootstrap again.
+  std::string founded_file;
+  std::string spent_file;  // an optional file to delete after the bootstrap
   nodes::TrustOptions trust;
-  std::string recovery_file;  // the file that trust.foundation was read from
+  std::string recovery_file;  // the file that the bootstrap secrets were read from
   MasterKeyLocation master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
-  // The options that rows of ServerSettings set. The two functions below complete them.
+  // The node options that ServerSettings fills in. The two functions below add the remaining
+  // fields.
   nodes::MetadataNodeOptions metadata_node;
   nodes::ChunkNodeOptions chunk_node;
 
   nodes::MetadataNodeOptions metadata_options() const;
-  // `disks`: of the data directories, in order.
+  // `disks` has one Disk for each data directory, in the same order.
   nodes::ChunkNodeOptions chunk_options(const std::vector<Disk*>& disks) const;
 };
 

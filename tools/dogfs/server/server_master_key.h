@@ -1,6 +1,6 @@
 #pragma once
-// The master key of a metadata server's process: the checks of its place at the start, and the
-// source that the node reads it from.
+// A metadata server's master encryption key: checks its location at startup, and gives the node a
+// way to read it.
 
 #include "nodes/metadata/security/keys/master_key_source.h"
 #include "tools/dogfs/master_key/master_key_location.h"

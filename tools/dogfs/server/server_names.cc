@@ -25,7 +25,7 @@ std::string missing_part(const std::string& path) {
   return path.substr(begin);
 }
 
-// "my disk" is a usual name, so a blank alone does not make a list.
+// Whether a new path looks like several paths. A blank alone, as in "my disk", is not enough.
 bool looks_like_list(const std::string& path) {
   const std::string missing = missing_part(path);
   const size_t separator = missing.find_first_of(kPathSeparators);
@@ -34,7 +34,7 @@ bool looks_like_list(const std::string& path) {
   return missing.find_first_of(",;:/", separator) != std::string::npos || file_exists(first);
 }
 
-// An earlier release made one directory of such a list.
+// Whether an existing path looks like "/a,/b", which an older release created as one directory.
 bool lists_directories(const std::string& path) {
   const size_t separator = path.find_first_of(kPathSeparators);
   return separator != std::string::npos && path.substr(separator + 1).starts_with('/') &&
@@ -67,7 +67,7 @@ Result<void> check_data_directory(const std::string& path, ConfigSource source,
   return {};
 }
 
-// The cluster refuses such a name too, but later.
+// Returns why the name is invalid, or "". The cluster would reject it too, but only later.
 std::string flaw_of_name(const std::string& name) {
   constexpr size_t kNameBytesMax = 255;
   if (const std::string flaw = setting_error(name); !flaw.empty())

@@ -1,6 +1,6 @@
 #pragma once
 // Checks the name, the zone and the data directories of a server before it creates anything. A typo
-// in these would not stop the server: it would store beside its disks, or in a zone of its own.
+// in these would not stop the server: it would write outside its disks, or form a separate zone.
 
 #include "core/base/error.h"
 

@@ -11,7 +11,7 @@ namespace dogfs::tool {
 
 struct ServerSetting {
   const char* flag;  // "": the setting has no flag
-  const char* key;   // "": none, or a key of the server's identity, which server_config.cc reads
+  const char* key;   // the key in server.json; "" if there is none or server_config.cc reads it
   binding::Binding value;
   const char* help;
 };

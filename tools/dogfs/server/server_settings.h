@@ -30,7 +30,7 @@ class ServerSettings {
   void add_flags(CLI::App& command);
   // Converts the times, sizes and rates that the parsed flags hold. Fails with kInvalid.
   Result<void> convert_flags();
-  // Errors are kept by the file.
+  // Reads the settings from server.json. SettingsFile::finish() reports any errors.
   void read_keys(const Settings& file);
 
   ServerFlags flags;

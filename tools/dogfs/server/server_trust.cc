@@ -41,7 +41,7 @@ Result<void> apply_token(const TrustSettings& settings, bool metadata, ServerCon
                 "this token is for a {} server; make the right one with: dogfs admin token create "
                 "--role {}",
                 metadata ? "chunk" : "metadata", metadata ? "meta" : "chunk");
-  // The addresses in a server.json are exact, also in a copied cluster.
+  // Use the token's addresses only if server.json has none: they are stale in a copied cluster.
   if (config.metadata.empty())
     for (const Address& server : token->servers)
       if (std::ranges::count(config.seeds, server) == 0) config.seeds.push_back(server);
@@ -129,7 +129,7 @@ Task<Result<void>> check_recovery_file(Env& env, ServerConfig& config) {
   nodes::TrustFile file([&env] { return std::vector<nodes::TrustFile::Directory>{{&env, ""}}; });
   if (const auto own = co_await file.read(); own && *own && !(*own)->chain.empty())
     co_return Result<void>();
-  // The server itself reports a log that cannot be read.
+  // Skip the check if the log is unreadable; the server reports that when it starts.
   const auto state = co_await nodes::read_stored_trust(env);
   if (!state || state->authorities.empty()) co_return Result<void>();
   if (const auto counts = trust::check_still_counts(foundation, *state); !counts)
@@ -141,7 +141,7 @@ Task<Result<void>> check_recovery_file(Env& env, ServerConfig& config) {
     return state->root_keys.contains(root.key);
   };
   if (std::ranges::all_of(foundation.root_keys, is_root)) co_return Result<void>();
-  // A refusal would end a cluster whose owner has no newer file.
+  // Only warn: failing would keep the cluster down if its owner has no newer recovery file.
   env.log().warning(
       "the root key in {} is not the cluster's, and is ignored; write a new file with: dogfs admin "
       "security recovery-file FILE",

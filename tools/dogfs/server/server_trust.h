@@ -16,7 +16,7 @@ struct TrustSettings {
   std::string token;
   std::string token_file;
   std::string recovery_file;  // metadata servers only
-  bool secure = false;        // makes the recovery file
+  bool secure = false;        // create a secure cluster, and write its recovery file
 };
 
 // Whether the server has its own key. If so, it also knows the addresses at which it joined.
@@ -24,8 +24,8 @@ bool has_own_key(const std::string& data_directory);
 // Reads the server's file `trust`, even while the server runs. kNotFound, kDenied, kCorrupt.
 Result<trust::ServerCredentials> read_own_key(const std::string& data_directory);
 
-// Reads the files, and fills in `trust`, `founds` and the token's addresses. The data directory of
-// the configuration must be known. kInvalid, kNotFound, kDenied.
+// Reads the token or recovery file, and sets the credentials, cluster id and seed addresses in
+// `config`, whose data directory must be set. Errors: kInvalid, kNotFound, kDenied.
 Result<void> apply_trust(const TrustSettings& settings, bool metadata, ServerConfig& config);
 // Before a metadata server without a key certifies itself: compares the recovery file with the log
 // on the Env's disk. kDenied: the file's authority was retired, or is another cluster's. A retired

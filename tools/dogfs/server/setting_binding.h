@@ -24,7 +24,7 @@ struct Binding {
   std::function<Result<void>()> convert_flag = {};
 };
 
-// For a flag that has no key.
+// Binds a flag that has no counterpart in server.json.
 template <class T>
 Binding option(T& value) {
   return {[&value](CLI::App& app, const char* flag) { return app.add_option(flag, value); }};
@@ -40,7 +40,8 @@ inline Binding boolean(bool& value) {
           [&value](const Settings& file, const char* key) { value = file.flag(key); }};
 }
 
-// The key is parsed into `value`. The flag stays in `argument`, for config_of() to parse.
+// Binds a setting that needs a parser. The server.json key is parsed into `value`; the flag's text
+// is kept in `argument` for config_of().
 template <class T, class Parse>
 Binding parsed(std::string& argument, T& value, Parse parse) {
   return {option(argument).add_flag, [&value, parse](const Settings& file, const char* key) {
@@ -68,7 +69,7 @@ Binding rate(T& value, uint64_t unit, NumberRange range) {
           }};
 }
 
-// The key is a number of bytes, and the flag a size such as 16GiB.
+// Binds a size: a number of bytes in server.json, or a flag value such as 16GiB.
 inline Binding size(uint64_t& value, uint64_t min, const char* refusal) {
   const auto argument = std::make_shared<std::string>();
   return {option(*argument).add_flag, number(value, {min, INT64_MAX}).read_key,
@@ -80,7 +81,7 @@ inline Binding size(uint64_t& value, uint64_t min, const char* refusal) {
           }};
 }
 
-// The key is a number of seconds, and the flag a time such as 10m. The value is capped at 136
+// Binds a duration: seconds in server.json, or a flag value such as 10m. The value is capped at 136
 // years, so that it cannot overflow before its bounds are checked.
 inline Binding seconds(Duration& value) {
   const auto argument = std::make_shared<std::string>();

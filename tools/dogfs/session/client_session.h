@@ -20,7 +20,7 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 // Adds --stale, which lets the command's queries be answered without a leader.
 void add_stale_option(CLI::App& command);
 
-// --snapshot: the command reads the tree snapshot of this name that has the path.
+// Implements --snapshot: makes the command read the named snapshot that contains `path`.
 void read_at_snapshot(std::string path, std::string name);
 
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.

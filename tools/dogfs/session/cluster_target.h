@@ -29,13 +29,13 @@ struct ClusterTarget {
   // The user's profile for this cluster, as find_profile() gives it.
   Result<std::optional<Profile>> profile() const;
   nodes::ClientOptions client_options() const;
-  std::map<Address, Address> moved() const;  // for run_with_client
+  std::map<Address, Address> moved() const;  // a copied local cluster's old to new addresses
   // Returns the error with advice added, where a remedy is known.
   Error explain(Error error) const;
 };
 
-// As run_with_client(), for whoever starts and stops this cluster: with the profile in its
-// directory, whatever the user's variables and logins say.
+// Runs `body` with the admin credentials in the local cluster's directory, ignoring the user's
+// environment variables and logins.
 Result<void> run_as_owner(const LocalCluster& cluster, const ClientBody& body, int* signal);
 
 void add_cluster_option(CLI::App& command, std::string& text);

@@ -13,7 +13,7 @@ using SecurityBody = std::function<Task<Result<void>>(Env&, nodes::SecurityAdmin
 
 // Runs `body` with a SecurityAdmin that uses the Env's credentials.
 Task<Result<void>> with_security_admin(Env& env, nodes::ClientOptions options, SecurityBody body);
-// Blocks. kUnavailable also when a signal ended it.
+// Runs `body` with these credentials, and blocks. An interrupting signal gives kUnavailable.
 Result<void> ask_security(const ClusterTarget& target, std::shared_ptr<trust::Trust> trust,
                           const SecurityBody& body);
 Result<nodes::SecurityReport> security_report(const ClusterTarget& target,

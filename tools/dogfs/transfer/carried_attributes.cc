@@ -31,16 +31,17 @@ void narrow_group_bits(PreservedAttributes& attributes, uint32_t rights) {
   *attributes.mode ^= attributes.mask_only_bits;
 }
 
-// The ACL has the layout of <linux/posix_acl_xattr.h>.
+// Returns the mtime and the mode, with the group bits limited to the owning group's ACL entry.
+// `acl` has the layout of <linux/posix_acl_xattr.h>.
 PreservedAttributes carried_under_acl(const struct stat& status, std::string_view acl) {
   PreservedAttributes out{.mode = static_cast<uint16_t>(status.st_mode & 07777),
                           .modified = to_wall_time(status.st_mtim)};
   Decoder in(acl);
-  std::ignore = in.u32();  // the version
+  std::ignore = in.u32();  // skip the ACL format's version
   while (in.ok() && !in.at_end()) {
     const uint16_t tag = in.u16();
     const uint16_t rights = in.u16();
-    std::ignore = in.u32();  // the id
+    std::ignore = in.u32();  // skip the entry's user or group id
     if (tag == ACL_GROUP_OBJ) narrow_group_bits(out, rights);
   }
   return out;

@@ -1,6 +1,6 @@
 #pragma once
-// The attributes that put, get and sync carry. They carry no ACL. The group's bits of a file with
-// an ACL are its mask, so the carried mode has only the rights that the owning group really has.
+// The file attributes that put, get and sync preserve. ACLs are not copied. In a file with an ACL
+// the mode's group bits are the mask, so they are reduced to the owning group's actual rights.
 
 #include <string>
 

@@ -60,7 +60,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
   const uint64_t length = attributes.length;
   nodes::GetOptions options;
   options.offset = sink->begins_at();
-  options.length = length - std::min(length, sink->begins_at());  // the file may grow
+  options.length = length - std::min(length, sink->begins_at());  // ignore later appends
   Progress progress(env, output, options.length);
   sink->watch(progress.callback());
   auto read = co_await client.get(path, *sink, std::move(options));

@@ -18,8 +18,9 @@ class LocalSink;
 class Output;
 class Throttle;
 
-// `local` is as for LocalSink::open_to_continue(). kUnavailable: the file was changed meanwhile.
-// kCorrupt: the partial download is longer than the file. Also the errors of a get.
+// Downloads a file, resuming any partial download. `local` is as for LocalSink::open_to_continue().
+// kUnavailable: the file was changed meanwhile. kCorrupt: the partial download is longer than the
+// file. Also the errors of a get.
 Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
                                std::string local, Throttle& throttle);
 

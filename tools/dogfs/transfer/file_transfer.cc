@@ -8,7 +8,7 @@
 namespace dogfs::tool {
 
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
-  // Digests, parts, the lock and the id of a version are those of the old bytes.
+  // Drop the labels that describe the old content: digests, parts, object lock and version id.
   std::erase_if(old.labels, [](const metadata::Label& label) {
     return metadata::describes_content(label) || metadata::is_lock_label(label) ||
            label.name == metadata::kVersionLabel || label.name == metadata::kPartsLabel ||
@@ -30,8 +30,9 @@ Task<Result<nodes::PutOptions>> put_options_for(nodes::Client& client, LocalSour
   auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
-  if (found->kind != metadata::EntryKind::kFile) co_return options;    // the put will fail
-  if (found->type != metadata::FileType::kRegular) co_return options;  // a link's mode is 0777
+  if (found->kind != metadata::EntryKind::kFile) co_return options;  // the put will fail
+  // Do not inherit the attributes of a special file, such as a symbolic link's mode 0777.
+  if (found->type != metadata::FileType::kRegular) co_return options;
   options.attributes = kept_attributes(std::move(found->inode));
   co_return options;
 }

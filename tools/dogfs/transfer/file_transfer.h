@@ -11,7 +11,7 @@
 
 namespace dogfs::tool {
 
-// For --as-new with a source that has no mode. Without a mode, that of a replaced file would stay.
+// The mode for --as-new if the source has none, so that the replaced file's mode is not inherited.
 inline constexpr uint16_t kModeAsNew = 0644;
 
 class LocalSource;
@@ -26,13 +26,13 @@ enum class PreviousFile {
 // The attributes that a file keeps when its content is replaced.
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
-// Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
-// for kNotFound.
+// Adds the new file's attributes and mtime to `options`. Fails if the stat of `path` fails with
+// anything but kNotFound.
 Task<Result<nodes::PutOptions>> put_options_for(nodes::Client& client, LocalSource& source,
                                                 std::string path, PreviousFile before,
                                                 nodes::PutOptions options);
 
-// Errors of Client::put, and of a stat.
+// Uploads a local file with its mode and mtime. Errors come from Client::put or a stat.
 Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& source,
                                         std::string path, PreviousFile before,
                                         nodes::PutOptions options);

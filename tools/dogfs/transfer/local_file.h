@@ -28,7 +28,7 @@ class Throttle;
 
 class LocalSource final : public procedures::FileSource {
  public:
-  // kNotFound, kDenied; kInvalid for a directory.
+  // Opens a local file for reading. Errors: kNotFound, kDenied, or kInvalid for a directory.
   static Result<std::unique_ptr<LocalSource>> open(Env& env, const std::string& path);
 
   // The size of a regular file when it was opened.
@@ -39,7 +39,7 @@ class LocalSource final : public procedures::FileSource {
   Task<Result<Buffer>> read(size_t max) override;
   // Allows others to append to the file during the read; the bytes read so far stay valid.
   void let_grow() { may_grow_ = true; }
-  // The throttle outlives all reads.
+  // Limits the read rate. The throttle must outlive all reads.
   void limit(Throttle& throttle) { throttle_ = &throttle; }
   // `progress`, unless empty, is called with the position after each read.
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
@@ -78,8 +78,8 @@ class LocalSink final : public nodes::ByteSink {
  public:
   // How a symbolic link at the path is treated.
   enum class Link { kFollowed, kReplaced };
-  // `path` may be a directory: then the file is `name` in it. kNotFound: the directory; kDenied;
-  // kInvalid.
+  // Opens the destination. If `path` is a directory, the file is `name` inside it. Errors:
+  // kNotFound for a missing directory, kDenied, kInvalid.
   static Result<std::unique_ptr<LocalSink>> open(Env& env, const std::string& path,
                                                  const std::string& name,
                                                  Link link = Link::kFollowed);
@@ -92,7 +92,7 @@ class LocalSink final : public nodes::ByteSink {
   ~LocalSink() override;
 
   Task<Result<void>> write(Buffer bytes) override;
-  // The throttle outlives all writes.
+  // Limits the write rate. The throttle must outlive all writes.
   void limit(Throttle& throttle) { throttle_ = &throttle; }
   // `progress`, unless empty, is called with the bytes written since the sink was opened.
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
@@ -118,7 +118,7 @@ class LocalSink final : public nodes::ByteSink {
 
  private:
   LocalSink(Env& env, std::filesystem::path path) : env_(env), path_(std::move(path)) {}
-  // The file that is meant, in a directory or behind a link. kExists, kInvalid.
+  // Resolves the destination if `path` is a directory or a link. Errors: kExists, kInvalid.
   static Result<std::filesystem::path> find_target(const std::string& path,
                                                    const std::string& name);
   Result<void> open_temporary();
@@ -131,7 +131,7 @@ class LocalSink final : public nodes::ByteSink {
 
   Env& env_;
   std::filesystem::path path_;
-  std::filesystem::path temporary_;  // empty: none
+  std::filesystem::path temporary_;  // the file that is written until commit(); empty if none
   bool kept_ = false;                // keep the temporary file if the sink is not committed
   uint64_t begins_at_ = 0;
   PreservedAttributes attributes_;
@@ -147,7 +147,7 @@ class LocalSink final : public nodes::ByteSink {
 };
 
 timespec to_timespec(WallTime time);
-// Years before 1678 and after 2261 become the first and the last that a WallTime can hold.
+// Converts a timespec, clamped to the years 1678 to 2261 that a WallTime can hold.
 WallTime to_wall_time(const timespec& time);
 
 // Makes the directory's entries survive a power cut. "" is the working directory.

@@ -14,14 +14,14 @@
 namespace dogfs::tool {
 
 bool is_local_link(const std::string& path);
-// The returned entry has an empty path.
+// Reads a symbolic link into a TreeEntry, whose path is left empty.
 Result<TreeEntry> read_local_link(const std::string& path);
 // Replaces a file or a link in one step. The name outlasts a power cut after sync_directory().
 Result<void> make_local_link(const std::string& path, const std::string& target,
                              const PreservedAttributes& attributes);
 
-// Whoever made a link in the cluster chose its target. So a command must not write through the
-// links that it has fetched, whichever way their paths are spelled.
+// The symbolic links that this command has downloaded. Their targets are untrusted, so the command
+// must not write through them, however their paths are spelled.
 class FetchedLinks {
  public:
   void add(const std::string& path);

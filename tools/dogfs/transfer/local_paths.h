@@ -20,8 +20,8 @@ Result<void> check_local_path(const std::string& path);
 // Follows symbolic links.
 bool is_local_directory(const std::string& path);
 
-// kUnsupported: a pipe, socket or device is there. Among several files, none of these is opened: it
-// could hold up the others for ever.
+// Fails with kUnsupported for a pipe, socket or device, since opening it could block a multi-file
+// transfer forever.
 Result<void> check_not_special(const std::string& path);
 
 Result<uint64_t> local_file_bytes(const std::string& path);

@@ -133,7 +133,7 @@ Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Select
 
 Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode) {
   fs::path directory = path;
-  if (!directory.has_filename()) directory = directory.parent_path();  // a slash at the end
+  if (!directory.has_filename()) directory = directory.parent_path();  // drop a trailing slash
   const fs::path above = directory.parent_path();
   std::error_code error;
   if (!above.empty() && !fs::exists(above, error)) {

@@ -16,7 +16,7 @@ class Env;
 
 namespace dogfs::tool {
 
-// A link to a directory or to nothing, a pipe, a socket or a device: no tree is copied with these.
+// An entry that tree copies skip: a dangling link, a link to a directory, a pipe, socket or device.
 struct SpecialEntry {
   std::string path;  // relative to the walked directory
   Error reason;
@@ -30,9 +30,8 @@ struct WalkedTree {
   std::vector<SpecialEntry> special;
 };
 
-// Links are entries if they are kept; else links to files are followed. A directory that the
-// selection does not enter is in the tree, without its contents. kNotFound, kDenied: the directory
-// itself.
+// Lists a local tree. Unless `links` keeps them, links to files are followed. An excluded directory
+// is listed without its contents. kNotFound and kDenied refer to `directory` itself.
 Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection,
                                          Symlinks links);
 

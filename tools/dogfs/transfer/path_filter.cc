@@ -19,7 +19,7 @@ std::vector<std::string_view> split_text(std::string_view text, char separator) 
   return pieces;
 }
 
-// "*.{jpg,png}" gives "*.jpg" and "*.png". Braces without a comma, or escaped, are themselves.
+// "*.{jpg,png}" gives "*.jpg" and "*.png". Braces without a comma, or escaped, are literal.
 Result<std::vector<std::string>> expand_braces(std::string_view pattern) {
   std::vector<std::string> expanded{""};
   for (size_t at = 0; at < pattern.size();) {
@@ -41,7 +41,7 @@ Result<std::vector<std::string>> expand_braces(std::string_view pattern) {
   return expanded;
 }
 
-// Gives "**" a name of its own: "**.jpg" is "**/*.jpg", and "a**" is "a*/**".
+// Adds a pattern component, splitting off "**": "**.jpg" becomes "**/*.jpg", and "a**" "a*/**".
 Result<void> add_pattern_name(std::string_view name, std::vector<std::string>& names) {
   if (name == "..") return fail(Code::kInvalid, "no path in a tree contains \"..\"");
   if (name.find_first_not_of('*') == std::string_view::npos && name.size() > 1) {
@@ -58,7 +58,8 @@ Result<void> add_pattern_name(std::string_view name, std::vector<std::string>& n
   return {};
 }
 
-// reached[i]: the first i names of the pattern match the path so far. "**" may match no name.
+// Lets each "**" match zero components. reached[i] means that the pattern's first i components
+// match the path so far.
 void pass_any_names(const std::vector<std::string>& pattern, std::vector<bool>& reached) {
   for (size_t i = 0; i < pattern.size(); ++i)
     if (reached[i] && pattern[i] == kAnyNames) reached[i + 1] = true;
@@ -146,8 +147,8 @@ PathFilter PathFilter::for_source(std::string name) const {
   return filter;
 }
 
-// Where the last rule decides, a rule for a directory also holds for its contents. "*/" does not:
-// users of rsync write it only to have directories entered.
+// In last-match-wins mode (aws s3), a rule for a directory also covers its contents. The exception
+// is --include "*/", which rsync users write only to descend into directories.
 bool PathFilter::matches(const Rule& rule, std::string_view path, bool directory,
                          size_t depth_min) const {
   const bool any_directory = rule.directories_only && rule.names.back() == "*";
@@ -169,7 +170,8 @@ std::vector<PathFilter::Rule>::const_iterator PathFilter::deciding_rule(std::str
   return std::ranges::find_if(rules_, [&](const Rule& rule) {
     if (rule.matches_all || matches(rule, path, directory, 1)) return true;
     if (source_name_.empty()) return false;
-    // `rm -r /logs /tmp --include 'log*'` does not mean all of /logs.
+    // A wildcard include must not match the source's own name: `rm -r /logs /tmp --include 'log*'`
+    // does not mean all of /logs.
     const bool for_files = rule.include && last_decides_ && is_pattern(rule.names.back());
     return matches(rule, path_below(source_name_, path), directory, for_files ? 2 : 1);
   });

@@ -29,7 +29,7 @@ class PathFilter {
   static Result<PathFilter> parse(std::span<const FilterRule> rules);
 
   bool empty() const { return rules_.empty(); }
-  // True with both kinds of rules and no '*', where users disagree on the fate of unmatched files.
+  // Whether unmatched files are ambiguous: there are include and exclude rules, but no '*' rule.
   bool leaves_rest_open() const;
 
   // For a directory that is one of several sources: patterns may also begin with its name.
@@ -45,14 +45,14 @@ class PathFilter {
     bool include = false;
     bool directories_only = false;
     bool matches_all = false;
-    std::vector<std::string> names;  // "**" stands for any number of names
+    std::vector<std::string> names;  // the pattern's components; "**" matches any number of them
   };
 
   static Result<Rule> parse_rule(bool include, std::string_view pattern);
   bool matches(const Rule& rule, std::string_view path, bool directory, size_t depth_min) const;
   std::vector<Rule>::const_iterator deciding_rule(std::string_view path, bool directory) const;
 
-  std::vector<Rule> rules_;  // the strongest first
+  std::vector<Rule> rules_;  // in order of precedence, highest first
   bool last_decides_ = false;
   bool has_include_ = false;
   bool has_exclude_ = false;

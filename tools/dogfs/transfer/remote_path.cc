@@ -25,7 +25,7 @@ bool is_address(std::string_view typed) {
          !typed.starts_with(kPrefix);
 }
 
-// The names between slashes, however many there are.
+// Splits a path into its components, ignoring repeated slashes.
 std::vector<std::string_view> names_of(std::string_view path) {
   std::vector<std::string_view> names;
   for (size_t at = 0; at < path.size();) {
@@ -36,7 +36,7 @@ std::vector<std::string_view> names_of(std::string_view path) {
   return names;
 }
 
-// "dogfs://host:7000/photos", as HDFS has it.
+// Whether the path names a server in the style of HDFS, as in "dogfs://host:7000/photos".
 bool names_server(std::string_view typed) {
   constexpr std::string_view kBegin = "dogfs://";
   if (!typed.starts_with(kBegin)) return false;
@@ -55,7 +55,7 @@ std::string_view take_character(std::string_view& text) {
   return character;
 }
 
-// UTF-8 sorts as its characters do.
+// Whether a character is in the range. Comparing UTF-8 bytes preserves code point order.
 bool in_order(std::string_view low, std::string_view middle, std::string_view high) {
   return low <= middle && middle <= high;
 }
@@ -172,7 +172,7 @@ Result<std::string> remote_destination(std::string_view typed, std::string_view 
 bool is_pattern(std::string_view text) { return text.find_first_of(kWildcards) != text.npos; }
 
 bool matches_pattern(std::string_view pattern, std::string_view name) {
-  // Where to go on when what follows the last star does not match: one character further.
+  // The backtracking point: after a mismatch, the last star consumes one more character.
   std::optional<std::string_view> behind_star;
   std::string_view retry;
   while (!name.empty() || !pattern.empty()) {

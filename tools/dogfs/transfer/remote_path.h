@@ -1,13 +1,13 @@
 #pragma once
-// Paths of the cluster as people type them, and names that stand for several. Pure: nobody is asked
-// whether there is such a file; whoever expands a pattern brings the listings.
+// Parses cluster paths and glob patterns from the command line. No I/O is done here: the caller
+// supplies the listings that expand a pattern.
 //
 //   photos   /photos/   //photos   dogfs:/photos   dogfs:photos      are all /photos
 //   /photos/*.jpg   /photos/2026-0[1-3]   /users/*/notes             are patterns
 //
 // In a pattern * stands for any characters of one name, ? for one character, [a-z] and [!a-z] for
-// one of these or none of these; a backslash takes away what the next character means. A name may
-// hold such characters, too: a path that is there wins over what it would mean as a pattern.
+// one of these or none of these; a backslash escapes the next character. A name may hold such
+// characters, too: an existing path is taken literally.
 
 #include <cstddef>
 #include <optional>
@@ -27,11 +27,11 @@ using procedures::path_below;
 
 // Normalises a typed path to "/" or "/name/name". Fails with kInvalid or kTooLarge.
 Result<std::string> remote_path(std::string_view typed);
-// For a path that the command may create. Also kInvalid: it looks like HOST:PATH.
+// Like remote_path(), for a path to be created. Also rejects a path that looks like HOST:PATH.
 Result<std::string> created_remote_path(std::string_view typed);
 
-// For commands that `aws s3` and `mc` also use for local files. kInvalid: a path seems to be meant
-// as a local one, for it begins with "." as a name, or lacks the dogfs: that another has.
+// Fails with kInvalid if a path seems to be local: it starts with "./", or lacks the "dogfs:" that
+// another path has. For commands that also take local files in `aws s3` and `mc`.
 Result<void> check_all_remote(std::span<const std::string> typed);
 
 // Whether the typed path ends with a slash, and so must name a directory.
@@ -51,8 +51,8 @@ bool matches_path(std::string_view pattern, std::string_view path);
 // Whether anything below the directory could match.
 bool may_match_below(std::string_view pattern, std::string_view directory);
 
-// Finds the paths that a pattern stands for, sorted. Its owner looks where next() says and tells
-// what is there:
+// Expands a glob pattern to sorted paths. The caller lists or checks each path from next(), and
+// reports the result:
 //
 //   while (auto look = expansion.next())
 //     for (entry of look->path, or look->path itself when !look->lists) expansion.found(...)
@@ -63,7 +63,7 @@ class PathExpansion {
   struct Look {
     std::string path;
     bool lists = false;  // true: list the directory; false: only check that the path exists
-    size_t depth = 0;    // for found()
+    size_t depth = 0;    // the position in the pattern's components
   };
 
   // `pattern` comes from remote_path().

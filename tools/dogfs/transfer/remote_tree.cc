@@ -16,7 +16,7 @@ Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string
         procedures::is_leftover_partial_file(path.substr(path.rfind('/') + 1)))
       return false;
     const bool is_directory = attributes.kind == metadata::EntryKind::kDirectory;
-    // A file that could not be measured counts as changed.
+    // A file under append has no reliable size, so drop its mtime to make it count as changed.
     PreservedAttributes carried = preserved_attributes(attributes);
     if (attributes.appending) carried.modified.reset();
     tree.push_back({.path = path,

@@ -22,9 +22,9 @@ namespace dogfs::tool {
 // Whether a walk lists the hidden partial files that interrupted transfers have left.
 enum class HiddenParts { kSkipped, kListed };
 
-// Each directory as it was when it was listed. Errors of a listing; entries removed meanwhile are
-// left out. A directory that the selection does not enter is in the tree, without its contents.
-// Without a selection every directory is entered, the cluster's bookkeeping included.
+// Lists the tree. Fails if a listing fails; entries removed meanwhile are left out. A directory
+// that the selection does not enter is in the tree, without its contents. Without a selection every
+// directory is entered, the cluster's internal directories included.
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
                                     HiddenParts hidden, std::optional<Selection> selection = {});
 

@@ -12,7 +12,7 @@ namespace dogfs::tool {
 using metadata::is_bookkeeping;
 using metadata::is_reserved;
 
-// For a destination whose last name comes from the source. kInvalid: `to` is bookkeeping.
+// Fails with kInvalid if `to`, which is named after `from`, is an internal path such as /.trash.
 Result<void> check_not_bookkeeping(std::string_view from, std::string_view to);
 
 }  // namespace dogfs::tool

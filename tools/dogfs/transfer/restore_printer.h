@@ -17,14 +17,14 @@ class RestorePrinter {
   // `cluster` is the command's --cluster, or empty.
   RestorePrinter(Output& output, std::string cluster, bool dry_run);
 
-  // The printer outlives the report.
+  // Returns the callbacks through which a restore prints. This printer must outlive them.
   procedures::RestoreReport report();
   // Adds the number of changes and the snapshot to the restore's summary.
   void summarise(nlohmann::json& summary) const;
   // `settings`: the restore may have replaced settings, so the undo has to restore them, too.
   void print_undo(const std::string& target, bool settings) const;
 
-  std::optional<metadata::TreeSnapshot> saved;  // of the target, before the restore
+  std::optional<metadata::TreeSnapshot> saved;  // the snapshot of the target before the restore
 
  private:
   void print(const procedures::SettingChange& change);

@@ -28,8 +28,8 @@ class Selection {
   // Reduces a walked tree to the selected entries and the directories above them.
   Tree to_copy(Tree tree) const;
 
-  // Sets TreeEntry::kept for entries that are reserved, not taken, or at or below a path of
-  // `spared`, and for the directories above them.
+  // Protects entries from removal (TreeEntry::kept) if they are reserved, filtered out, or at or
+  // below a path in `spared`, along with their parent directories.
   void mark_kept(Tree& tree, const std::set<std::string>& spared = {}) const;
 
  private:

@@ -23,7 +23,7 @@ bool is_same(const TreeEntry& a, const TreeEntry& b) {
 // Compares only modes that are both known. A sync never copies the setuid or setgid bit.
 bool has_other_mode(const TreeEntry& a, const TreeEntry& b) {
   const auto& [x, y] = std::pair(a.attributes.mode, b.attributes.mode);
-  // No chmod gives the group a right that the target's ACL withholds.
+  // Ignore group bits that the target's ACL withholds, since chmod cannot grant them.
   return x && y && ((*x ^ *y) & 0777 & ~b.attributes.mask_only_bits) != 0;
 }
 
@@ -99,7 +99,7 @@ class Planner {
   const Tree& to_;
   const SyncRules rules_;
   SyncPlan plan_;
-  size_t next_ = 0;       // the next index in to_
+  size_t next_ = 0;       // the index of the target tree's next unprocessed entry
   std::string removed_;   // the last removed path, which covers its subtree
   std::string replaced_;  // the last path added to SyncPlan::conflicting
   std::string blocked_;   // the last path added to SyncPlan::blocked

@@ -11,7 +11,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr uint64_t kStepsPerSecond = 10;
-// Late timers are made up for, but a longer pause earns no burst.
+// The most idle time that counts as credit: enough for late timers, too little for a burst.
 constexpr Duration kCreditMax = 100ms;
 
 }  // namespace
@@ -21,7 +21,7 @@ Result<uint64_t> parse_rate(std::string_view text) {
   std::string size(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
   if (size.find_first_not_of("0123456789.") == std::string::npos) size += 'K';
   const auto bytes = parse_bytes(size);
-  // Half a byte a second is not "no limit".
+  // Reject a nonzero rate that rounds down to 0, which would mean no limit.
   if (bytes && (*bytes > 0 || size.find_first_of("123456789") == std::string::npos)) return *bytes;
   return fail(Code::kInvalid, "--bwlimit: '{}' is not a rate; write 500K or 10M for bytes a second",
               text);

@@ -22,7 +22,7 @@ Result<uint64_t> parse_rate(std::string_view text);
 
 class Throttle {
  public:
-  // 0: no limit.
+  // A rate of 0 means no limit.
   Throttle(Env& env, uint64_t bytes_per_second);
 
   // The transfer size per step that keeps the flow even.

@@ -116,7 +116,8 @@ void Transfers::done(uint64_t bytes) {
 }
 
 void Transfers::failed(const Error& error) {
-  // Files of a lost metadata group soon fail without waiting, and the other groups take theirs.
+  // An unavailable metadata group is no reason to give up: its files fail fast, and the other
+  // groups still work.
   const bool refused =
       (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) && !nodes::lacks_group(error);
   refused_in_a_row_ = refused ? refused_in_a_row_ + 1 : 0;

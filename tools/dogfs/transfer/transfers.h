@@ -27,18 +27,18 @@ class LocalSink;
 
 struct FileCopy {
   std::string local;
-  std::string path;                // in the cluster
+  std::string path;                // the file's path in the cluster
   uint64_t bytes = 0;              // the file's size when it was last listed
   PreservedAttributes attributes;  // for a get: the attributes of the file in the cluster
   bool in_tree = false;            // found by a walk, so a link at `local` is not written through
-  std::string target = {};  // not empty: a symbolic link is copied, with the time of `attributes`
+  std::string target = {};         // if set, the file is a symbolic link to this target
 };
 
 struct TransferTotals {
   uint64_t files = 0;
   uint64_t bytes = 0;
-  uint64_t failed = 0;    // files and directories
-  uint64_t left_out = 0;  // the part of `failed` that no run can copy
+  uint64_t failed = 0;    // the number of files and directories that failed
+  uint64_t left_out = 0;  // the failures that are due to an unsupported file type
   uint64_t not_tried = 0;
 };
 
@@ -107,11 +107,11 @@ class Transfers {
   const Context context_;
   const TransferOptions options_;
   Throttle throttle_;
-  UsedDestinations places_;  // used only with several sources
+  UsedDestinations places_;  // detects name collisions between several sources
   FetchedLinks fetched_links_;
   ByteBudget memory_;
   std::unique_ptr<Progress> progress_;
-  WritableDirectories writable_;  // outlives arrived_, whose temporary files are removed there
+  WritableDirectories writable_;  // must outlive arrived_, which removes temporary files
   std::vector<PendingDownload> arrived_;
   bool landing_ = false;  // downloaded files are being synced and committed
   Event landed_;

@@ -17,7 +17,7 @@ namespace dogfs::tool {
 
 // The attributes that are copied with a file's bytes; absent if unknown.
 struct PreservedAttributes {
-  std::optional<uint16_t> mode;  // 12 bits
+  std::optional<uint16_t> mode;  // the permission bits, with setuid, setgid and sticky
   std::optional<WallTime> modified;
   uint16_t mask_only_bits = 0;  // group bits that an ACL's mask has, but its owning group lacks
   bool operator==(const PreservedAttributes&) const = default;

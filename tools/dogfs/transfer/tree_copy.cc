@@ -82,7 +82,7 @@ Task<> keep_top(nodes::Client& client, std::string path, Result<PreservedAttribu
   top = co_await top_attributes(client, std::move(path));
 }
 
-// Also warns if the tree has versions.
+// Reads the source directory's attributes, and warns if the copy may omit old object versions.
 Task<Result<PreservedAttributes>> stat_top_directory(Context context, std::string path) {
   Result<PreservedAttributes> top;
   co_await nursery(context.env, [&](Nursery& children) {

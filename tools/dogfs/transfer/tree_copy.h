@@ -31,7 +31,7 @@ Tree storable_entries(Transfers& transfers, const std::string& local, const Walk
 // The selected entries of a tree of the cluster that can be fetched. The others are reported.
 Tree fetchable_entries(Transfers& transfers, Tree tree, const Selection& selection);
 
-// A step of put_tree(), for callers that have walked the trees. `top` has the attributes for `path`
+// Creates `path` and the `directories` below it in the cluster. `top` has the attributes for `path`
 // if it is created; `directories` lists parents first. Returns true if `path` was just created, and
 // so was empty.
 Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,

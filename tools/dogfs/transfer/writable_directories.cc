@@ -26,7 +26,7 @@ bool can_be_unlocked(const struct stat& status) {
 Result<void> check_writable_place(const std::string& top, const PreservedAttributes& original,
                                   const std::string& path) {
   namespace fs = std::filesystem;
-  // The nearest directory that exists: the others would be made in it.
+  // Find the nearest existing ancestor, in which the missing directories would be created.
   fs::path below = fs::path(path).parent_path();
   std::error_code error;
   while (!below.empty() && !fs::is_directory(top / below, error)) below = below.parent_path();

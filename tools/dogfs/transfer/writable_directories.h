@@ -1,6 +1,6 @@
 #pragma once
-// The local copy of a read-only directory is read-only, too, and a later copy has to write there.
-// Owned by one command, on its thread. If that is killed, the directories stay writable.
+// Temporarily makes read-only local directories writable, so that a repeated download can update
+// them. Used by one command on one thread. If the command is killed, they stay writable.
 
 #include <string>
 #include <vector>
@@ -21,9 +21,9 @@ class WritableDirectories {
   WritableDirectories(const WritableDirectories&) = delete;
   WritableDirectories& operator=(const WritableDirectories&) = delete;
 
-  // Unlocks `top` if its original is read-only, and below it the directories that are read-only in
-  // `tree`. If the original of `top` is writable, the user has protected `top`, and it stays so. A
-  // path that is missing, no directory or another user's is left alone: writing there says why.
+  // Makes the read-only directories of `tree` writable, and `top` too if its source is read-only;
+  // otherwise the user protected `top` on purpose. Skips paths that are missing, not directories or
+  // another user's, since the later write reports the error.
   void unlock(const std::string& top, const PreservedAttributes& original, const Tree& tree);
   void restore();
 
@@ -38,8 +38,8 @@ class WritableDirectories {
   std::vector<Changed> changed_;
 };
 
-// For a dry run: the error of making or removing `path` below `top`, after unlock() with the local
-// tree. Changes nothing.
+// For a dry run: predicts the permission error, if any, of creating or removing `path` below `top`
+// after unlock(). Changes nothing.
 Result<void> check_writable_place(const std::string& top, const PreservedAttributes& original,
                                   const std::string& path);
 

@@ -107,7 +107,7 @@ Task<Result<void>> store_backup(StoreSession& session, Context context, BackupRe
   co_return co_await backup::back_up_and_prune(session.repository(), context.client, options);
 }
 
-// The cluster shows this name, so it leaves out a key that somebody has typed into the URL.
+// The backup's name in the cluster's status, without any credentials from the store's URL.
 std::string name_of_backup(const BackupRequest& request) {
   std::string store = request.store.address;
   std::error_code ignored;
@@ -119,7 +119,7 @@ std::string name_of_backup(const BackupRequest& request) {
   return fmt::format("{} to {}", request.path, store);
 }
 
-// A backup that never had --every leaves nothing in the status.
+// Records the result in the cluster's status, unless this backup was never scheduled with --every.
 Task<Result<void>> record_end_of_backup(nodes::Client& client, metadata::RecordBackupRun run) {
   if (run.every_seconds == 0) {
     CO_TRY(status, co_await procedures::status_with_schedules(client));

@@ -11,9 +11,9 @@ namespace dogfs::tool {
 class Output;
 
 void add_backup_commands(CLI::App& app, Output& output);
-// In browse_commands.cc.
+// Adds `dogfs backup ls` and `dogfs backup find` (browse_commands.cc).
 void add_backup_browse_commands(CLI::App& backup, Output& output);
-// In restore_command.cc.
+// Adds `dogfs backup restore` (restore_command.cc).
 void add_backup_restore_command(CLI::App& backup, Output& output);
 
 }  // namespace dogfs::tool

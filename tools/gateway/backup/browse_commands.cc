@@ -46,10 +46,10 @@ bool matches_saved_name(std::string_view pattern, std::string_view name) {
   return name == pattern || matches_pattern(pattern, name);
 }
 
-// The pattern "**" stands for any number of names.
+// Matches a path against a pattern's components. "**" matches any number of components.
 bool matches_saved_path(const std::vector<std::string>& patterns, const std::string& path) {
   const auto names = backup::saved_names(path).value_or(std::vector<std::string>());
-  std::vector<bool> fits(names.size() + 1);  // the patterns so far match so many leading names
+  std::vector<bool> fits(names.size() + 1);  // fits[i]: the patterns so far match i components
   fits[0] = true;
   for (const std::string& pattern : patterns) {
     if (pattern == "**") {
@@ -63,7 +63,7 @@ bool matches_saved_path(const std::vector<std::string>& patterns, const std::str
   return fits.back();
 }
 
-// One run of either command.
+// One run of `dogfs backup ls` or `dogfs backup find`.
 class BrowseCommand {
  public:
   BrowseCommand(StoreSession& session, Output& output, const BrowseRequest& request)
@@ -101,7 +101,7 @@ class BrowseCommand {
       CO_TRY_VOID(co_await find_path(path));
     else
       path.insert(0, "/**");
-    // As in other commands, a path that exists wins over its meaning as a pattern.
+    // Treat the argument as a glob pattern only if no such literal path was found.
     if (printed_ == 0 && is_pattern(path)) CO_TRY_VOID(co_await find_pattern(path));
     if (printed_ > 0 || is_damaged_) co_return Result<void>();
     co_return fail(Code::kNotFound, "{} was not found in {}; try a pattern such as '*report*'{}",
@@ -226,7 +226,7 @@ class BrowseCommand {
   backup::Repository& repository_;
   Output& output_;
   const BrowseRequest& request_;
-  std::vector<backup::Manifest> backups_;  // by number
+  std::vector<backup::Manifest> backups_;  // sorted by backup number
   uint64_t printed_ = 0;
   bool is_damaged_ = false;
 };

@@ -1,9 +1,10 @@
 #pragma once
-// DirectoryStore: a Store in a local directory, which the first put makes if its parent exists. An
-// object is written in the folder `partial`, synced and renamed. Calls run on the compute pool.
+// DirectoryStore: a backup store in a local directory, which the first put makes if its parent
+// exists. An object is written in the folder `partial`, synced and renamed. Calls run on the
+// compute pool.
 //
-// A disk may be unmounted during a run. So once the object `format` has been seen, every call fails
-// with kUnavailable while that object is gone.
+// A disk may be unmounted during a run. So once the marker object `format` has been seen, every
+// call fails with kUnavailable while that object is gone.
 
 #include <string>
 #include <vector>

@@ -39,7 +39,7 @@ LocalAttributes::LocalAttributes(std::function<void(const std::string&)> left_ou
   ::umask(umask_);
 }
 
-// A mount stores an id without an account as "#1000".
+// Resolves a user or group name to a local id. Mounts store ids without an account as "#1000".
 std::optional<uint32_t> LocalAttributes::id_of(const std::string& name, bool of_group) {
   const auto [known, is_new] = ids_.try_emplace({name, of_group});
   if (!is_new || name.empty()) return known->second;
@@ -84,7 +84,7 @@ uint32_t LocalAttributes::set_owner(int directory, const std::string& name,
   return (is_given && user && group) || image.is_directory ? mode : mode & 01777;
 }
 
-// The layout of <linux/posix_acl_xattr.h>.
+// Sets an ACL as an extended attribute, in the layout of <linux/posix_acl_xattr.h>.
 bool LocalAttributes::set_acl(int inode, const char* attribute, const metadata::PosixAcl& acl) {
   std::set<std::tuple<uint16_t, uint32_t, uint16_t>> entries;
   for (const metadata::AclEntry& entry : acl.entries)
@@ -102,7 +102,7 @@ bool LocalAttributes::set_acl(int inode, const char* attribute, const metadata::
 Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image) {
   uint32_t mode = set_owner(inode, "", image);
   const metadata::Protection& protection = image.attributes.protection;
-  // An inherited or earlier ACL would give rights that the saved mode does not give.
+  // Remove inherited or existing ACLs, which could grant more than the saved mode.
   if (image.attributes.mode) {
     ::fremovexattr(inode, "system.posix_acl_access");
     if (image.is_directory) ::fremovexattr(inode, "system.posix_acl_default");
@@ -116,7 +116,8 @@ Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image
       set("user." + label.name, label.value);
   for (const metadata::SecurityAttribute& attribute : protection.security)
     set("security." + attribute.name, attribute.value.value_or(""));
-  // Without its ACL, the mask would become the group's rights, and denied users would be others.
+  // If the ACL cannot be set, narrow the mode: the group would get the mask's rights, and denied
+  // users those of "other".
   if (!set_acl(inode, "system.posix_acl_access", complete_acl(protection.acl, mode))) {
     has_all = false;
     mode &= ~0070U;
@@ -124,7 +125,7 @@ Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image
   }
   if (!has_all)
     left_out_("extended attributes and ACLs that this file system refuses are left out");
-  // A disk with FAT, or a network share, still gets the bytes.
+  // Tolerate file systems that reject modes or times, such as FAT, so that the data is restored.
   const auto unless_refused = [this](int result, std::string_view name) {
     if (result == 0 || (errno != EPERM && errno != ENOTSUP && errno != ENOSYS))
       return checked_call(result, name);

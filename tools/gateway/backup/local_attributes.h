@@ -1,6 +1,7 @@
 #pragma once
-// LocalAttributes: gives a local inode the owner, mode, extended attributes, ACLs and times of an
-// image, as far as this user and this file system can. Owned by a local restore. Its calls block.
+// LocalAttributes: gives a local inode the owner, mode, extended attributes, ACLs and times of a
+// backed-up entry, as far as this user and this file system can. Owned by a local restore. Its
+// calls block.
 
 #include <cstdint>
 #include <functional>
@@ -20,17 +21,17 @@ class LocalAttributes {
   // `left_out` gets a note about each attribute that cannot be kept.
   explicit LocalAttributes(std::function<void(const std::string&)> left_out);
 
-  // For an open file or directory.
+  // Sets the saved attributes on an open file or directory, given by its descriptor.
   Result<void> apply(int inode, const metadata::EntryImage& image);
-  // For a symbolic link or a special file, which is not followed.
+  // Sets the saved attributes on a symbolic link or special file, without following it.
   Result<void> apply(int directory, const std::string& name, const metadata::EntryImage& image);
 
-  // The owner, group and mode of a local inode. Where an id is that of `saved`, so is the spelling.
+  // Returns a local inode's owner, group and mode. Ids that match `saved` keep its names for them.
   metadata::EntryImage rights_of(const struct stat& status, const metadata::EntryImage& saved);
 
  private:
   std::optional<uint32_t> id_of(const std::string& name, bool of_group);
-  // Returns the mode that the inode may have then.
+  // Sets owner and group if possible. Returns the saved mode without bits that would now be unsafe.
   uint32_t set_owner(int directory, const std::string& name, const metadata::EntryImage& image);
   bool set_acl(int inode, const char* attribute, const metadata::PosixAcl& acl);
 

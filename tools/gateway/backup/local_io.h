@@ -15,7 +15,7 @@ namespace dogfs::tool {
 // Owns a file descriptor.
 class LocalHandle {
  public:
-  // As openat(2). A new file is for its owner alone.
+  // Opens a file like openat(2). A newly created file is accessible only to its owner.
   static Result<LocalHandle> open(int directory, const std::string& name, int flags);
   ~LocalHandle();
   LocalHandle(LocalHandle&& other) noexcept
@@ -23,7 +23,7 @@ class LocalHandle {
   LocalHandle& operator=(LocalHandle&&) = delete;
 
   int number() const { return number_; }
-  // Fewer bytes only where the file ends.
+  // Reads `length` bytes, or fewer at the end of the file.
   Result<Buffer> read(uint64_t offset, size_t length) const;
   Result<void> write(uint64_t offset, std::string_view bytes) const;
   Result<void> sync() const;
@@ -35,7 +35,7 @@ class LocalHandle {
   std::string name_;
 };
 
-// For the result of a system call.
+// Turns a failed system call's errno into an error that mentions `name`.
 Result<void> checked_call(int result, std::string_view name);
 
 }  // namespace dogfs::tool

@@ -31,8 +31,8 @@ namespace {
 
 using backup::Record;
 
-// The mode of a directory that a restore has made and not finished. The sticky bit tells it from a
-// directory that somebody has closed.
+// The mode of a directory that a restore has made and not finished. The sticky bit distinguishes it
+// from a directory that a user has made private.
 constexpr mode_t kUnfinishedDirectoryMode = 01700;
 
 // Makes the directory if it is missing. A link or special file with its name is removed.
@@ -69,7 +69,7 @@ class LocalRestore {
         attributes_([this](const std::string& text) { note_once(text); }) {}
 
   Task<Result<backup::RestoreSummary>> run(backup::RestoreSelection selection) {
-    std::error_code ignored;  // opening it says why
+    std::error_code ignored;  // opening the directory below reports any error
     const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
     CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
     Record& record = selection.way.back();
@@ -80,7 +80,8 @@ class LocalRestore {
     if (selection.lacks_parents()) note_once(std::string(backup::kUnknownParentsNote));
     const auto present = present_rights(top.number(), ".", record);
     if (present) present_parents_ = {*present};
-    // An earlier restore has given the directory the saved mode together with the saved ACL.
+    // If the directory has the saved mode and an ACL, assume that an earlier restore set the saved
+    // ACL.
     if (present && present->attributes.mode == record.image.attributes.mode &&
         ::fgetxattr(top.number(), "system.posix_acl_access", nullptr, 0) > 0)
       present_parents_[0].attributes.protection = record.image.attributes.protection;
@@ -104,14 +105,15 @@ class LocalRestore {
   struct LocalFirstName {
     explicit LocalFirstName(Env& env) : written(env) {}
     Event written;
-    std::string path;  // empty: it has failed
+    std::string path;  // where the first hard link was restored; empty if that failed
   };
 
   void note_once(const std::string& text) {
     if (notes_.insert(text).second) repository_.options().notice(text);
   }
 
-  // Nothing if the entry is missing, or is a directory that a restore has not finished.
+  // Returns the local entry's owner and mode, or nothing if it is missing, a symbolic link, or a
+  // directory that a restore has not finished.
   std::optional<metadata::EntryImage> present_rights(int directory, const std::string& name,
                                                      const Record& record) {
     struct stat status{};
@@ -122,7 +124,7 @@ class LocalRestore {
     return attributes_.rights_of(status, record.image);
   }
 
-  // For the highest entries whose modes the restore sets.
+  // Narrows the mode of a topmost restored entry if its original parent directories kept users out.
   void protect(metadata::EntryImage& image) {
     if (procedures::keep_private(image, saved_parents_, present_parents_))
       note_once(
@@ -164,7 +166,7 @@ class LocalRestore {
     path += '/' + record.name;
     const auto before =
         is_history(record) ? std::nullopt : present_rights(directory, record.name, record);
-    // Newer files stay, and today's mode may be all that protects them.
+    // Never widen an existing directory's mode, which may be all that protects newer files in it.
     if (auto& mode = record.image.attributes.mode;
         before && before->is_directory && !options_.settings)
       mode = static_cast<uint16_t>(mode.value_or(0777) & (*before->attributes.mode | 07700));
@@ -228,7 +230,7 @@ class LocalRestore {
         S_ISDIR(status.st_mode))
       co_return fail(Code::kExists,
                      "a directory is in the place of this file; move the directory away");
-    // A repeated restore finds the same name, and removes it.
+    // The temporary name is deterministic, so that a repeated restore removes any leftover.
     const std::string partial =
         fmt::format(".dogfs-restore-{:016x}", Digest().add(record.name).value());
     ::unlinkat(directory, partial.c_str(), 0);

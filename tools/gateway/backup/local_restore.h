@@ -12,14 +12,14 @@
 namespace dogfs::tool {
 
 struct LocalRestoreOptions {
-  std::string directory;  // gets the entries of a tree, or a single file; it is made if missing
+  std::string directory;  // the destination, which is created if missing
   bool versions = false;  // noncurrent versions go to .dogfs-versions/ID/ of their directory
-  bool settings = false;  // existing directories get their saved modes, also wider modes
+  bool settings = false;  // also restore the modes of existing directories, even if more permissive
   backup::ProgressObserver observer = {};
   procedures::RestoreReport report = {};
 };
 
-// A file that fails is reported to the observer, and is no error.
+// Restores the selection. A file that fails is reported to the observer, and the restore continues.
 Task<Result<backup::RestoreSummary>> restore_locally(backup::Repository& repository,
                                                      backup::RestoreSelection selection,
                                                      LocalRestoreOptions options);

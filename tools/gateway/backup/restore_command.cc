@@ -110,7 +110,8 @@ Task<Result<void>> restore_into_directory(StoreSession& session, Output& output,
   co_return report_restore(session.repository().env(), output, printer, selection, done, false);
 }
 
-// A backup is one interval old when the next is due, and the next may take as long again.
+// Fails if a mirror's backup is stale: newer backups are incomplete, or it is two intervals old
+// (one until the next backup is due, and one for that to finish).
 Result<void> check_standby_is_current(const BackupRestoreRequest& request,
                                       const backup::RestoreSelection& from, WallTime now) {
   if (!request.mirror || request.number) return {};

@@ -37,7 +37,7 @@ Result<crypto::Key> read_backup_key(const StoreRequest& request) {
   TRY(bytes, read_small_file(file));
   const auto lines = parse_text_lines(bytes);
   if (!lines) return fail(lines.error().in(file));
-  std::string text;  // a key from paper comes in groups and lines
+  std::string text;  // join the lines, since a key typed from paper may span several
   for (const NumberedLine& line : *lines) text += trim_secret_value(without_comment(line.text));
   std::erase_if(text, [](char c) { return c == ' ' || c == '\t'; });
   if (const auto key = crypto::key_from(crypto::from_hex(text).value_or(""))) return *key;
@@ -108,7 +108,7 @@ Result<std::unique_ptr<StoreSession>> StoreSession::open(Env& env, Output& outpu
   return session;
 }
 
-// A terminal gets a bar, and a journal a line now and then.
+// Reports progress: as a bar on a terminal, and otherwise as a periodic line.
 void StoreSession::advance(uint64_t bytes) {
   if (!bar_) move_bar_ = bar_.emplace(env_, output_, total_).callback();
   done_ = std::min(done_ + bytes, total_.value_or(UINT64_MAX));
@@ -128,7 +128,7 @@ backup::ProgressObserver StoreSession::observer() {
 
 Task<Result<void>> with_store(Env& env, Output& output, StoreRequest request, StoreWork work) {
   CO_TRY(session, StoreSession::open(env, output, request));
-  // A script with CRLF line ends must not begin a store that nobody will find.
+  // Refuse to create a store whose address has a control character, such as a script's stray CR.
   if (std::ranges::any_of(request.address, [](unsigned char c) { return c < ' '; }) &&
       !co_await session->repository().open())
     co_return fail(Code::kInvalid, "the address {:?} has a control character; remove it",

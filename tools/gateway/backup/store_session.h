@@ -1,6 +1,6 @@
 #pragma once
-// StoreSession: the store that a command line names, with its key, and the command's progress and
-// failures on the terminal. Owned by one command of `dogfs backup`.
+// StoreSession: opens the backup store that the command line names, with its key, and prints the
+// command's progress and failures on the terminal. Owned by one command of `dogfs backup`.
 
 #include <functional>
 #include <memory>
@@ -33,7 +33,7 @@ inline constexpr const char* kStoreHelp =
 
 class StoreSession {
  public:
-  // Sends nothing yet. kInvalid: the request is wrong; the errors of the key file.
+  // Prepares the store without contacting it. Fails for an invalid request (kInvalid) or key file.
   static Result<std::unique_ptr<StoreSession>> open(Env& env, Output& output,
                                                     const StoreRequest& request);
   StoreSession(Env& env, Output& output);
@@ -41,7 +41,7 @@ class StoreSession {
 
   backup::Repository& repository() { return *repository_; }
   backup::ProgressObserver observer();
-  // Null for a local directory.
+  // The S3 store, or null if the backups are in a local directory.
   backup::S3Store* bucket() { return bucket_; }
   // "HOST:PORT/BUCKET/PREFIX" or an absolute path, however the user has spelled the store.
   const std::string& address() const { return address_; }
@@ -68,10 +68,10 @@ class StoreSession {
 
 using StoreWork = std::function<Task<Result<void>>(StoreSession&)>;
 Task<Result<void>> with_store(Env& env, Output& output, StoreRequest request, StoreWork work);
-// For a command without a cluster. It blocks, reports the error and sets the exit code.
+// Runs `work` on a backup store without a cluster. Blocks, prints any error and sets the exit code.
 void run_with_store(Output& output, const StoreRequest& request, const StoreWork& work);
 
-// kExists: no file is ever replaced.
+// Writes a new backup encryption key. Fails with kExists if the file exists.
 Result<void> create_backup_key(const std::string& file);
 
 }  // namespace dogfs::tool

@@ -24,8 +24,8 @@ struct UndeleteRequest {
   bool dry_run = false;
 };
 
-// A backup that ran while others were hidden has a number that is too low, so restores and prunes
-// would take it for old. That backup and all later backups get new numbers.
+// A backup that ran while delete markers hid others has a number that is too low, so restores and
+// prunes would take it for old. That backup and all later backups get new numbers.
 Task<Result<void>> renumber_later_backups(backup::Repository& repository) {
   CO_TRY(all, co_await repository.manifests());
   std::erase_if(all.intact,
@@ -51,8 +51,8 @@ Task<Result<void>> renumber_later_backups(backup::Repository& repository) {
   co_return Result<void>();
 }
 
-// Manifests come back before their packs. So a prune after an interruption finds damaged backups
-// and stops, instead of finding unused packs.
+// Undeletes the manifests before their data packs. After an interruption, a prune then sees damaged
+// backups and stops, instead of deleting packs that look unused.
 Task<Result<void>> remove_delete_markers(StoreSession& session, bool dry_run, uint64_t& objects) {
   backup::S3Store& bucket = *session.bucket();
   for (const char* name_prefix : {"format", "backups/", "packs/"}) {

@@ -49,7 +49,7 @@ struct ServerVolume {
   bool is_first = false;  // the volume of the server that creates the cluster
 
   std::string admission_file() const { return path + "/admission"; }
-  // The recovery file stays here until the store has it, too.
+  // Holds the new recovery file until it is also saved in the RecoveryStore.
   std::string pending_file() const { return path + "/admission.pending"; }
   bool is_member() const { return has_certificate(path + "/server"); }
   bool needs_token() const { return !is_member() && !may_create_cluster(admission_file()); }
@@ -94,7 +94,7 @@ class ServerAdmitter {
   Task<Result<void>> run() {
     if (volumes_.front().is_first && volumes_.front().needs_token())
       CO_TRY_VOID(co_await admit_first(volumes_.front()));
-    // The names have to be imported before other servers join.
+    // In a restore, admit no further servers: the metadata must be imported first.
     if (request_.restore) co_return Result<void>();
     for (RetryPause patience(env_, output_); has_work();) {
       CO_TRY(profile, root_profile(request_.root_key, target_.metadata));
@@ -139,7 +139,8 @@ class ServerAdmitter {
     output_.line(fmt::format("{}: {}", volume.path, admission));
   }
 
-  // Does nothing if the cluster exists: then the first server needs a token like any other.
+  // Lets the first server create the cluster. If the cluster exists, does nothing: that server then
+  // needs a join token like any other.
   Task<Result<void>> admit_first(ServerVolume volume) {
     CO_TRY(stored, co_await request_.recovery.read(env_));
     const std::string pending = volume.pending_file();
@@ -159,7 +160,8 @@ class ServerAdmitter {
     co_return Result<void>();
   }
 
-  // Chunk servers outlive the metadata in a restore. No server listens before it is admitted.
+  // Fails if a server already belongs to a cluster: it has a certificate, or it listens. In a
+  // restore, surviving chunk servers are allowed.
   Task<Result<void>> check_no_server_is_left() {
     std::string left;
     for (const ServerVolume& volume : volumes_)
@@ -205,8 +207,9 @@ class ServerAdmitter {
     co_return Result<void>();
   }
 
-  // The file is written last, so a key from an earlier attempt is replaced. All users may read the
-  // file, since Prometheus runs as a user of its own; only its container mounts that volume.
+  // Creates the access key for Prometheus. The file is written last, so a key from an earlier
+  // attempt is replaced. All users may read the file, since Prometheus runs as a user of its own;
+  // only its container mounts that volume.
   Task<Result<void>> add_metrics_key(Profile root, trust::RootKeys trusted) {
     nodes::Users users(env_, client_, root.credentials.secret, root.credentials.access_key);
     users.secrets().assume_root_keys(trusted);

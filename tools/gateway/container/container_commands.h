@@ -1,6 +1,7 @@
 #pragma once
-// `dogfs container`: the steps that shell scripts take in other images. Each is a short process
-// beside the servers, configured by the same variables (tools/containers/README.md).
+// `dogfs container`: admission, health probes and rolling upgrades for container deployments. Each
+// is a short process beside the servers, configured by the same variables
+// (tools/containers/README.md).
 
 namespace CLI {
 class App;

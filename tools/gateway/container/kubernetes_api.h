@@ -18,7 +18,8 @@ struct KubernetesCall {
   std::string body;      // JSON; for PATCH, a merge patch
 };
 
-// kNotFound and kDenied as the API server says; kInvalid outside of a pod; else kUnavailable.
+// Calls the API server. Passes on kNotFound and kDenied; fails with kInvalid outside a pod, and
+// with kUnavailable for other errors.
 Task<Result<nlohmann::json>> ask_kubernetes(Env& env, KubernetesCall call);
 
 // The value at a pointer such as "/metadata/name"; null if there is none.

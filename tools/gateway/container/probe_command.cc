@@ -22,7 +22,8 @@ namespace dogfs::tool {
 namespace {
 
 constexpr Duration kProbeAnswerLimit = waits::kDiskAnswer;
-// A busy follower always lags a little. A follower that replays its log lags by more.
+// The most log entries by which a ready follower may lag. Load causes less lag, and log replay
+// more.
 constexpr uint64_t kReadyLagEntriesMax = 10'000;
 
 struct ProbeRequest {
@@ -80,7 +81,7 @@ Task<Result<void>> probe_container(Env& env, ProbeRequest request) {
   if (request.data.empty())
     co_return co_await probe_gateway(
         env, address, request.tls_from_cluster || !request.tls_cert.empty(), request.live);
-  // A server of an open cluster has no certificate.
+  // Use the server's own certificate, if any. An unsecured cluster has none.
   if (auto own = read_own_key(request.data); own && !own->chain.empty())
     env.set_trust(trust::Trust::of_server(*std::move(own)));
   rpc::Client rpc(env, {});
@@ -105,11 +106,11 @@ void add_probe_command(CLI::App& container, Output& output) {
       .flag("--tls-from-cluster", request->tls_from_cluster, "Likewise")
       .flag("--live", request->live, "Only require an answer, whatever the state of the cluster")
       .on_run([&output, request] {
-        // The client is not used, but wants an address.
+        // A dummy address: run_command() creates a client, which the probe never uses.
         const ClusterTarget unused{.metadata = {Address{"127.0.0.1", 1}}};
         run_command(output, unused, std::nullopt,
                     [&](Env& env, nodes::Client&) { return probe_container(env, *request); });
-        // Docker reserves the exit code 2.
+        // Report every failure as exit code 1, because Docker reserves 2 in health checks.
         if (output.exit_code() == kOk) return output.line(request->live ? "live" : "ready");
         output.set_exit_code(kFailed);
       });

@@ -13,7 +13,7 @@ namespace dogfs::tool {
 
 struct RecoveryStore {
   std::string file;
-  std::string secret;  // used if `file` is empty
+  std::string secret;  // the name of a Kubernetes Secret, used if `file` is empty
 
   // The store's name, for messages.
   std::string name() const { return file.empty() ? "the Secret " + secret : file; }

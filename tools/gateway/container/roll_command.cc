@@ -34,7 +34,7 @@ struct RollRequest {
   std::array<std::string, kPodKinds> sets;
 };
 
-// A server has the name of its pod.
+// A pod's state during a rolling upgrade. The pod's name is also its server's name.
 struct RolledPod {
   std::string name;
   std::string uid;
@@ -54,7 +54,7 @@ RolledPod rolled_pod(const nlohmann::json& pod, const std::string& revision) {
   const auto says_ready = [](const nlohmann::json& condition) {
     return text_at(condition, "/type") == "Ready" && text_at(condition, "/status") == "True";
   };
-  // Other containers may have been injected beside the first one.
+  // Look only at the first container, since sidecars may have been injected.
   const auto is_running_server = [&](const nlohmann::json& status) {
     return json_at(status, "/name") == json_at(pod, "/spec/containers/0/name") &&
            !json_at(status, "/state/running").is_null();
@@ -83,13 +83,13 @@ Task<Result<RolledSet>> read_rolled_set(Env& env, std::string name) {
   for (const nlohmann::json& pod : json_at(list, "/items"))
     rolled.pods.push_back(rolled_pod(pod, text_at(set, "/status/updateRevision")));
   rolled.complete = json_at(set, "/spec/replicas") == rolled.pods.size();
-  // Pods that are not ready go first, as they cost the least.
+  // Replace unready pods first, since stopping them costs the least availability.
   std::ranges::sort(rolled.pods, {},
                     [](const RolledPod& pod) { return std::tie(pod.ready, pod.name); });
   co_return rolled;
 }
 
-// A new pod that never becomes ready halts the upgrade.
+// Fails while a pod is missing, stopping, or upgraded but not ready, which halts a bad upgrade.
 Result<void> check_settled(const RolledSet& set) {
   if (!set.complete) return fail(Code::kUnavailable, "{} does not have all its pods", set.name);
   for (const RolledPod& pod : set.pods) {
@@ -120,15 +120,15 @@ class RollingRestart {
   }
 
  private:
-  // False: no pod is left to replace. An error is the reason to wait.
+  // Evicts the next outdated pod, or returns false if none is left. An error says why it must wait.
   Task<Result<bool>> replace_next() {
     std::vector<RolledSet> sets;
     for (const std::string& name : request_.sets) {
       CO_TRY(set, co_await read_rolled_set(context_.env, name));
       sets.push_back(std::move(set));
     }
-    // A server that does not run may need the new revision to start, and the cluster may need that
-    // server to answer.
+    // Evict outdated pods that are not running without asking the cluster: they may need the new
+    // revision to start, and the cluster may need them to answer.
     for (const RolledSet& set : sets) {
       const auto idle = std::ranges::find_if(set.pods, [](const RolledPod& pod) {
         return pod.outdated && !pod.running && !pod.leaving;
@@ -143,7 +143,7 @@ class RollingRestart {
       const auto allowed =
           co_await (kind == kMetadataPods ? ask_of_metadata(next->name)
                                           : ask_of_chunk(next->name, sets[kind].pods.size()));
-      // The cluster does not know a server that has never joined.
+      // An unready server that the cluster does not know has never joined, so it is safe to stop.
       if (!allowed && (next->ready || !allowed.error().is(Code::kNotFound)))
         co_return fail(Code::kUnavailable, "it is not ok to stop {}: {}", next->name,
                        allowed.error().message);
@@ -165,8 +165,8 @@ class RollingRestart {
     if (!outlook.view.may_stop())
       co_return fail(Code::kPrecondition,
                      "files might not be read or stored; see: dogfs admin ok-to-stop {}", name);
-    // Stand-ins keep a cluster writable when its older blocks have no shard to spare. An unattended
-    // upgrade takes that risk only in a cluster that is too small to avoid it.
+    // Temporary replicas keep a cluster writable when its older blocks have no shard to spare. An
+    // unattended upgrade takes that risk only in a cluster that is too small to avoid it.
     CO_TRY(status, co_await context_.client.cluster_status());
     const size_t left = outlook.view.targets.size();
     if (left < status.settings.policy.min_shards() && left + 1 < pods)
@@ -175,7 +175,8 @@ class RollingRestart {
     co_return Result<void>();
   }
 
-  // An eviction, unlike a deletion, shares the disruption budget with the drains of nodes.
+  // Evicts the pod instead of deleting it, so that upgrades and node drains share a disruption
+  // budget.
   Task<Result<bool>> evict(RolledPod pod, std::string reason) {
     const nlohmann::json eviction{{"apiVersion", "policy/v1"},
                                   {"kind", "Eviction"},

@@ -9,7 +9,8 @@
 
 namespace dogfs::tool {
 
-// `root_key`: as for read_root_key(). kNotFound; kInvalid, also if the secret is too short.
+// Builds client credentials from the root key at this path (see read_root_key()). Errors:
+// kNotFound, or kInvalid, also for a secret that is too short.
 Result<Profile> root_profile(const std::string& root_key, std::vector<Address> servers);
 
 }  // namespace dogfs::tool

@@ -23,7 +23,7 @@ struct ShortAnswer {
   std::string body;
 };
 
-// `tls` may be null. Gives the answer, whatever its status. kUnavailable.
+// Sends the request, with TLS unless `tls` is null. Returns any HTTP response, or kUnavailable.
 Task<Result<ShortAnswer>> exchange_once(Env& env, net::TlsClient* tls, ShortRequest request);
 
 // Whether a process takes connections at this address.

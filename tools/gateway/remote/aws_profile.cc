@@ -30,7 +30,7 @@ Result<std::string> read_aws_text(std::FILE* stream, const std::string& name) {
   return text;
 }
 
-// `[ profile  "a b" ]` gives "profile a b".
+// Normalises an INI section header: `[ profile "a b" ]` becomes "profile a b".
 std::string ini_section_name(std::string_view line) {
   const std::string_view name = without_padding(line.substr(1, line.find(']') - 1));
   const size_t blank = name.find_first_of(" \t");
@@ -39,7 +39,7 @@ std::string ini_section_name(std::string_view line) {
                      trim_secret_value(without_padding(name.substr(blank))));
 }
 
-// A key without a value opens a group of the keys that are indented further.
+// Parses an AWS config file. A key without a value starts a nested group of indented keys.
 IniSections parse_aws_ini(std::string_view text) {
   IniSections sections;
   std::string section;
@@ -88,7 +88,7 @@ Result<AwsProfile> read_aws_profile(const std::string& name) {
                 "neither {} nor {} has the profile {:?}; check --aws-profile and AWS_PROFILE",
                 keys_file, config_file, name);
   AwsProfile profile{name, keys[name]};
-  // A token belongs to the access key of the same file.
+  // Never combine the credentials file's access key with the config file's session token.
   if (profile.settings.contains("aws_access_key_id"))
     profile.settings.try_emplace("aws_session_token");
   profile.settings.merge(config["profile " + name]);
@@ -136,7 +136,7 @@ Result<nodes::S3Credentials> find_aws_credentials(const std::string& chosen) {
 
 }  // namespace
 
-// A Secret of Kubernetes that was made from a file ends with a line feed.
+// Values are trimmed, because a Kubernetes Secret made from a file ends with a line feed.
 std::string first_setting(std::initializer_list<const char*> values) {
   for (const char* value : values)
     if (value != nullptr && !without_padding(value).empty())

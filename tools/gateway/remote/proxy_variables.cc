@@ -14,7 +14,7 @@
 namespace dogfs::tool {
 namespace {
 
-// The name in lower case wins even if its value is empty.
+// Reads a proxy variable. Its lower-case form takes precedence, even if empty.
 std::string proxy_variable(const char* upper_name) {
   const char* lower = std::getenv(http::lower_case(upper_name).c_str());
   return first_setting({lower != nullptr ? lower : std::getenv(upper_name)});

@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// Nothing: the connection is direct. kInvalid.
+// Returns the URL's proxy, or nothing for a direct connection. kInvalid for a malformed variable.
 Result<std::optional<nodes::HttpProxy>> proxy_for(const nodes::StoreUrl& url);
 
 }  // namespace dogfs::tool

@@ -39,7 +39,7 @@ class RemoteStore {
 
   Env& env_;
   std::string ca_file_;
-  std::map<std::string, net::TlsClient> tls_;  // by host
+  std::map<std::string, net::TlsClient> tls_;  // one TLS context per host name
 };
 
 }  // namespace dogfs::tool

@@ -1,4 +1,4 @@
-// `dogfs admin root-key replace`: the keys and files around nodes::RootKeyChange::replace.
+// `dogfs admin root-key replace`: handles the key files, and calls nodes::RootKeyChange::replace.
 
 #include <cerrno>
 
@@ -33,7 +33,7 @@ std::filesystem::path resolved_key_path(const std::filesystem::path& file) {
   return error ? file : resolved;
 }
 
-// An earlier run may have written the file, and the authority may have been replaced since.
+// Writes the recovery file, or checks that an earlier run's file still has the current CA.
 Result<void> write_or_confirm(const RecoveryFile& recovery, const std::filesystem::path& file) {
   if (!file_exists(file)) return recovery.write(file);
   TRY(written, RecoveryFile::read(file));
@@ -67,10 +67,10 @@ class RootKeyReplacement {
   Output& output_;
   const RootKeyOptions& options_;
   const ClusterTarget target_;
-  std::shared_ptr<trust::Trust> server_;  // with --data
-  nodes::RootKeyReport report_;           // from before the change
+  std::shared_ptr<trust::Trust> server_;  // a metadata server's credentials, set with --data
+  nodes::RootKeyReport report_;           // the cluster's root keys before the replacement
   std::optional<FoundRootKey> present_;
-  RootKey next_;  // if `made` is set, the key is not saved yet
+  RootKey next_;  // the new root key; not saved yet if its `made` is set
   std::filesystem::path recovery_file_;
 };
 
@@ -107,7 +107,7 @@ Result<void> RootKeyReplacement::look() {
   return exists ? check_existing_key() : Result<void>();
 }
 
-// Without --existing, only an earlier run of this command may have written the file.
+// Accepts an existing file as the new key only with --existing, or if an earlier run wrote it.
 Result<void> RootKeyReplacement::check_existing_key() const {
   const bool was_begun =
       report_.recorded.current || !report_.trusted.old.empty() || !options_.root_key.empty();
@@ -133,7 +133,8 @@ Result<void> RootKeyReplacement::choose_recovery_file() {
   const auto resolved = resolved_key_path(recovery_file_);
   if (resolved == resolved_key_path(options_.file))
     return fail(Code::kInvalid, "the root key and the recovery file need a file each");
-  if (!file_exists(recovery_file_)) {  // it is written only after the cluster has changed
+  // Check now that the file can be created, since it is written only after the cluster has changed.
+  if (!file_exists(recovery_file_)) {
     if (::access(resolved.parent_path().c_str(), W_OK | X_OK) == 0) return {};
     return fail_errno(errno, fmt::format("cannot write {}", recovery_file_.string()));
   }
@@ -143,7 +144,7 @@ Result<void> RootKeyReplacement::choose_recovery_file() {
               recovery_file_.string());
 }
 
-// With --lost, a key that turns up is used all the same, because it saves the users' secrets.
+// Finds the current root key. It is used even with --lost, since it can decrypt the users' secrets.
 Result<void> RootKeyReplacement::choose_present_key() {
   const auto found = find_root_key(options_.root_key, target_, report_);
   if (found) present_ = *found;
@@ -168,7 +169,8 @@ Task<Result<void>> RootKeyReplacement::enter_as_server(RootKeySession session) {
   co_return co_await session.calls.replace(report_, next_.key.id, next_.key.secret);
 }
 
-// A key that is no longer valid may still open secrets: after an import, or if it was lost.
+// Checks the old root key. A key that the cluster rejects may still decrypt users' secrets, after
+// an import or after it was declared lost.
 Task<Result<void>> RootKeyReplacement::check_present_key(RootKeySession session) {
   if (!present_) co_return Result<void>();
   const auto checked = co_await check_found_key(session, *present_);
@@ -188,14 +190,14 @@ Task<Result<void>> RootKeyReplacement::change(RootKeySession session) {
       present_ ? access_key_of(present_->root.key) : nodes::AccessKey();
   const nodes::AccessKey next = access_key_of(next_.key);
   CO_TRY(plan, co_await session.change.plan_replacement(present, next));
-  if (server_) plan.lines.erase(plan.lines.begin());  // enter_as_server() has told this step
+  if (server_) plan.lines.erase(plan.lines.begin());  // enter_as_server() already printed this step
   print_plan(output_, plan, options_.step.dry_run);
   if (options_.step.dry_run) co_return Result<void>();
   CO_TRY_VOID(write_next_key());
   co_return co_await session.change.replace(present, next);
 }
 
-// The login of a user stays as it is.
+// Saves the new root key as this machine's login, unless the login is an ordinary user's.
 Result<void> RootKeyReplacement::log_in() {
   auto profile = root_profile(target_, report_, next_.key);
   const auto file = find_login(report_.cluster, {});

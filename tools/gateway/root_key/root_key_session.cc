@@ -15,7 +15,8 @@ Task<Result<void>> fetch_root_keys(RootKeySession session, nodes::RootKeyReport&
   co_return Result<void>();
 }
 
-// The first authority knows one root key, so gateways with another key would end.
+// Refuses to enable security during a root key replacement. The new certificate authority would
+// accept only one root key, and gateways with the other would exit.
 Task<Result<void>> check_for_allow(RootKeySession session, FoundRootKey found) {
   const auto report = co_await session.calls.report();
   if (report && !report->authority && !report->recorded.old.empty())

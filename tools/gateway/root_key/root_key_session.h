@@ -39,7 +39,7 @@ Result<nodes::RootKeyReport> root_key_report(const ClusterTarget& target,
 
 struct FoundRootKey {
   RootKey root;
-  std::string source;  // for messages
+  std::string source;  // where the key was found, for messages
 };
 // Reads the root key from `file`; else from the profile, if that holds a root key; else from the
 // usual file. No key is made. kNotFound, and the errors of read_root_key.
@@ -54,7 +54,7 @@ Result<void> check_root_key(const ClusterTarget& target, const RootKey& root,
 // Asks with the user's profile, or else with the first of `keys` that the cluster takes. Blocks.
 Result<nodes::RootKeyReport> first_report(const ClusterTarget& target,
                                           const std::vector<RootKey>& keys);
-// Returns nothing for an open cluster.
+// Builds a client profile with this root key. Returns nothing for an unsecured cluster.
 std::optional<Profile> root_profile(const ClusterTarget& target, const nodes::RootKeyReport& report,
                                     const RootKey::KeyPair& key);
 

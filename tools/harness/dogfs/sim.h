@@ -33,9 +33,9 @@ struct Fault {
     kCutOff,        // partitioned from all other machines
     kHearsNothing,  // the victim receives nothing, but its own messages arrive
     kIsNotHeard,
-    kSlowLinks,   // adds 300 ms
+    kSlowLinks,   // adds 300 ms of network latency
     kSlowDisk,    // 50 times slower
-    kHungDisk,    // nothing completes
+    kHungDisk,    // no disk operation completes
     kDiskErrors,  // a tenth of the writes and syncs fail
     kDiskFull,
     kLostDisk,  // the server returns with an empty disk
@@ -50,14 +50,15 @@ struct Fault {
   std::chrono::milliseconds lasts{0};  // 0: permanent
 };
 
-// "metadata:leader is killed after 200 ms, for 1500 ms".
+// Prints, for example, "metadata:leader is killed after 200 ms, for 1500 ms".
 std::ostream& operator<<(std::ostream& out, const Fault& fault);
 
 // A fault of your own program. It comes at a call of a client, or at a request to an endpoint.
 struct ProgramFault {
   enum Kind : uint8_t {
     // A change is made, and its reply never comes: the call ends with Code::kUnknown, and an
-    // endpoint closes the connection. The two losses count only the calls that change something.
+    // endpoint closes the connection. For this and kLostRequest, `after_calls` counts only the
+    // calls that change something.
     kLostReply,
     kLostRequest,  // like kLostReply, but the change is not made
     kKill,         // this call and all later ones throw Killed; an endpoint drops the requests
@@ -69,7 +70,7 @@ struct ProgramFault {
   std::chrono::milliseconds lasts{0};
 };
 
-// "client:any is killed after 2 calls".
+// Prints, for example, "client:any is killed after 2 calls".
 std::ostream& operator<<(std::ostream& out, const ProgramFault& fault);
 
 class SimulatedCluster {
@@ -81,8 +82,8 @@ class SimulatedCluster {
     std::string policy = "rs-4-2";
     // After this time a client gives an operation up.
     std::chrono::milliseconds operation_limit{10'000};
-    bool record = false;                // for draw(); about halves the speed
-    int64_t date_unix = 1'700'000'000;  // of the servers' clocks at the start, in seconds
+    bool record = false;                // record the run for draw(), at about half the speed
+    int64_t date_unix = 1'700'000'000;  // the servers' initial wall time, in Unix seconds
   };
 
   // A real port on loopback that serves S3 and REST from this cluster.
@@ -93,7 +94,7 @@ class SimulatedCluster {
     std::string secret_key;
   };
 
-  class Stage;  // where the cluster runs; not for programs
+  class Stage;  // internal: the implementation of the simulated cluster
 
   // Returns when the cluster answers.
   explicit SimulatedCluster(uint64_t seed) : SimulatedCluster(seed, Options()) {}
@@ -116,9 +117,9 @@ class SimulatedCluster {
   // Simulated time since the servers were started.
   std::chrono::nanoseconds now() const;
   void sleep(std::chrono::nanoseconds time);
-  // Sleeps until all faults that end have ended, and the cluster answers again. Throws
-  // Code::kUnavailable if it does not within two minutes. Faults of programs that have not come
-  // never will, and the clients of killed programs work again.
+  // Sleeps until all temporary faults have ended and the cluster answers again. Throws
+  // Code::kUnavailable if it does not within two minutes. Cancels pending program faults, and
+  // revives the clients of killed programs.
   void heal();
   // Runs a program. False: a fault has killed it; disregard whatever it did from then on. Its
   // client works again, for the next run of the program.

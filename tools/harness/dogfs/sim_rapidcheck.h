@@ -34,13 +34,13 @@ inline rc::Gen<Fault> passing_fault(std::chrono::milliseconds within = std::chro
                        std::chrono::milliseconds lasts) {
     return Fault{what.first, what.second, after, lasts};
   };
-  // At its first sizes RapidCheck would keep all times near 0.
+  // Fix the size parameter, or RapidCheck's first test cases would have all times near 0.
   return gen::resize(rc::kNominalSize,
                      gen::apply(make, gen::oneOf(of_server, of_server, of_client),
                                 time(0, within.count()), time(kGrainMs, kLastsMaxMs)));
 }
 
-// A fault of any program, at one of its first calls.
+// Generates a fault that hits any client program within its first `within_calls` calls.
 inline rc::Gen<ProgramFault> program_fault(uint32_t within_calls = 10) {
   namespace gen = rc::gen;
   const auto make = [](ProgramFault::Kind kind, uint32_t calls, int seconds) {
@@ -54,7 +54,7 @@ inline rc::Gen<ProgramFault> program_fault(uint32_t within_calls = 10) {
                                 gen::inRange<uint32_t>(0, within_calls), gen::inRange(1, 61)));
 }
 
-// A smaller seed is no simpler run, so it does not shrink.
+// Generates a seed. Shrinking is off, because a smaller seed does not give a simpler run.
 inline rc::Gen<uint64_t> any_seed() {
   return rc::gen::noShrink(
       rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint64_t>(1, 1'000'000)));

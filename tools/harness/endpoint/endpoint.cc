@@ -9,7 +9,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The world runs this long at a time, and then new requests may enter.
+// The simulation advances in slices of this length, between which new requests are admitted.
 constexpr Duration kPumpSlice = 2ms;
 constexpr uint32_t kStepGrowth = 8;
 constexpr uint32_t kStepFactorMax = 64;
@@ -76,7 +76,8 @@ EndpointTotals Endpoint::totals() {
   return totals_;
 }
 
-// The world works on a copy, which it may still touch when the endpoint stops.
+// Hands the request to the simulation, and waits for the reply. The simulation gets its own object,
+// which it may still use after the endpoint stops.
 void Endpoint::pass(const std::shared_ptr<Exchange>& exchange) {
   const auto simulated = std::make_shared<Exchange>(std::exchange(*exchange, {}));
   std::unique_lock lock(mutex_);
@@ -158,8 +159,8 @@ void Endpoint::admit(PendingExchange passage) {
   under_way_.push_back(std::move(passage));
 }
 
-// Only the date moves. Timers use the monotonic clock, so the program's pauses do not change the
-// run.
+// Updates the wall clocks before a request. Timers use the monotonic clock, so real pauses of the
+// program do not change the run.
 void Endpoint::set_clocks(const Exchange& exchange) {
   World& world = stage_->world;
   const int64_t elapsed = world.now().time_since_epoch().count();

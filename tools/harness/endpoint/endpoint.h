@@ -1,6 +1,6 @@
 #pragma once
-// Endpoint: a real HTTP port on loopback, behind which the gateway of a stage answers. The program
-// at the port has a simulated machine of its own. One thread runs the world, and only while a
+// Endpoint: a real HTTP port on loopback, served by the gateway of a simulated cluster. The program
+// at the port has a simulated machine of its own. One thread runs the simulation, and only while a
 // request waits, so requests that come one after another give the same run each time.
 
 #include <chrono>
@@ -34,13 +34,14 @@ struct EndpointOptions {
   // program's retries grow.
   Duration step = 100ms;
   bool real_time = false;             // a reply takes as long as it took in the simulator
-  uint32_t lost_replies_percent = 0;  // of the requests that change something
+  uint32_t lost_replies_percent = 0;  // the share of mutating requests whose reply is dropped
   // Before each request, the cluster's date advances to the machine's if it has fallen behind.
   bool follows_machine_date = false;
-  // Called under the stage's lock, when a request leaves for the gateway and when it has ended.
+  // Called under the simulation's lock, when a request is sent to the gateway and when it ends.
   std::function<void(const std::string& method)> on_request = {};
   std::function<void(const FinishedRequest&)> on_finished = {};
-  // If set, POST /-/sim/heal calls this under the stage's lock, and no reply is lost from then on.
+  // If set, POST /-/sim/heal calls this under the simulation's lock, and no reply is lost from then
+  // on.
   std::function<void()> heal = {};
 };
 
@@ -48,14 +49,14 @@ struct EndpointTotals {
   uint64_t requests = 0;
   uint64_t server_errors = 0;  // responses with a status of 500 or more
   uint64_t slow = 0;           // requests that took a second or more
-  uint64_t lost_replies = 0;   // the gateway had sent the whole reply
+  uint64_t lost_replies = 0;   // complete replies that were dropped on purpose
   uint64_t broken = 0;         // other requests without a whole reply
-  uint64_t hash = 0;           // of each request's method, status and simulated times
+  uint64_t hash = 0;           // a digest of each request's method, status and simulated times
 };
 
 class Endpoint {
  public:
-  // Throws Failure. Neither this nor the destructor may be called under the stage's lock.
+  // Throws Failure. Do not construct or destroy an Endpoint while holding the simulation's lock.
   Endpoint(std::shared_ptr<Stage> stage, EndpointOptions options);
   ~Endpoint();
   Endpoint(const Endpoint&) = delete;
@@ -78,7 +79,7 @@ class Endpoint {
   void heal(Exchange& exchange);
   void admit(PendingExchange passage);
   void set_clocks(const Exchange& exchange);
-  // Runs the world for a slice. Adds the exchanges that have ended.
+  // Runs the simulation for one time slice, and appends the finished requests to `ended`.
   void advance(std::vector<std::shared_ptr<Exchange>>& ended);
   void conclude(PendingExchange& passage);
 
@@ -86,14 +87,14 @@ class Endpoint {
   const EndpointOptions options_;
   SimulatedCluster::Endpoint access_;
 
-  // Under the stage's lock. Only the pump touches the requests in flight.
+  // Guarded by the simulation's lock. Only the simulating thread touches the requests in flight.
   Host* host_ = nullptr;
   Address gateway_;
   Random random_;
   std::vector<PendingExchange> under_way_;
   uint32_t step_factor_ = 1;
   bool healed_ = false;
-  RealClock::time_point real_origin_;  // when simulated time would have been 0, at its real pace
+  RealClock::time_point real_origin_;  // for real-time pacing: the real time at simulated time 0
   EndpointTotals totals_;
   Digest digest_;
 

@@ -22,7 +22,7 @@ Task<> send_request(Stream& stream, Exchange& exchange) {
                                            asio::as_tuple(asio::use_awaitable));
 }
 
-// False: the connection has ended.
+// Appends received bytes to the reply. Returns false if the connection has ended.
 Task<bool> receive_more(Stream& stream, Exchange& exchange) {
   std::string piece(kReplyPieceBytes, '\0');
   const auto [error, count] =
@@ -31,7 +31,7 @@ Task<bool> receive_more(Stream& stream, Exchange& exchange) {
   co_return !error;
 }
 
-// The endpoint has said "100 Continue" itself, so the gateway's is dropped.
+// Reads the final reply. Drops the gateway's "100 Continue", since the endpoint has sent its own.
 Task<> receive_reply(Stream& stream, Exchange& exchange) {
   const auto of =
       exchange.method == "HEAD" ? Framing::MessageKind::kReplyToHead : Framing::MessageKind::kReply;
@@ -48,7 +48,7 @@ Task<> receive_reply(Stream& stream, Exchange& exchange) {
   }
 }
 
-// A gateway that refuses a request replies before it has read the body.
+// Sends and receives concurrently, since a gateway may reject a request before reading its body.
 Task<> exchange_with_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
   auto stream = co_await within(env, kGatewayAcceptsWithin, env.network().connect(gateway));
   if (!stream) co_return;
@@ -62,7 +62,7 @@ Task<> exchange_with_gateway(Env& env, Address gateway, std::shared_ptr<Exchange
 }  // namespace
 
 Task<> ask_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
-  // As a parameter this is destroyed with the frame, also if the task never runs.
+  // Marks the exchange as ended when the coroutine frame is destroyed, even if it never ran.
   std::shared_ptr<Exchange> ends(exchange.get(),
                                  [exchange](Exchange* ended) { ended->ended = true; });
   return exchange_with_gateway(env, std::move(gateway), std::move(ends));

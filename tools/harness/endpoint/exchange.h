@@ -21,7 +21,7 @@ struct Exchange {
   std::string date;  // the header X-Amz-Date, or Date
 
   std::string reply;  // the bytes received so far
-  int status = 0;     // 0: no whole reply came
+  int status = 0;     // the HTTP status; 0 if no complete reply arrived
   bool keeps_alive = false;
   bool ended = false;
 

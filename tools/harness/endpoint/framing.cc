@@ -8,7 +8,7 @@ namespace dogfs::sim {
 class Framing::Parser {
  public:
   virtual ~Parser() = default;
-  // Adds the bytes that it has taken to `taken`.
+  // Parses `bytes`, and adds the number of consumed bytes to `taken`.
   virtual State take(std::string_view bytes, size_t& taken) = 0;
 };
 

@@ -19,7 +19,7 @@ class Framing {
     std::string target;
     std::string date;  // the header X-Amz-Date, or Date
     bool expects_continue = false;
-    uint64_t length = 0;  // of the body, if the head states it
+    uint64_t length = 0;  // the body's Content-Length, if given
     int status = 0;       // replies only
     bool keeps_alive = false;
   };

@@ -37,7 +37,7 @@ bool receive_some(int socket, std::string& received) {
   return count > 0;
 }
 
-// The client may be sending still, and would miss the refusal if its bytes were not taken.
+// Sends EntityTooLarge, then drains the socket, or a client that is still sending would miss it.
 void refuse_as_too_large(int socket) {
   const std::string body =
       "<Error><Code>EntityTooLarge</Code><Message>The simulator holds a request in memory, and "
@@ -49,7 +49,7 @@ void refuse_as_too_large(int socket) {
   for (std::string dropped; receive_some(socket, dropped);) dropped.clear();
 }
 
-// Null when the connection ends first. A malformed request goes to the gateway, which refuses it.
+// Reads one request; null if the connection ends first. The gateway rejects malformed requests.
 std::shared_ptr<Exchange> receive_request(int socket, std::string& received) {
   Framing framing(Framing::MessageKind::kRequest);
   Framing::State state = Framing::State::kIncomplete;
@@ -68,7 +68,8 @@ std::shared_ptr<Exchange> receive_request(int socket, std::string& received) {
     invite();
     if (!receive_some(socket, received)) return nullptr;
   }
-  if (state == Framing::State::kComplete) invite();  // some clients wait even with an empty body
+  // Some clients wait for "100 Continue" even if the body is empty.
+  if (state == Framing::State::kComplete) invite();
   const size_t size = state == Framing::State::kComplete ? framing.size() : received.size();
   auto exchange = std::make_shared<Exchange>();
   exchange->method = framing.head().method;
@@ -79,7 +80,7 @@ std::shared_ptr<Exchange> receive_request(int socket, std::string& received) {
   return exchange;
 }
 
-// Several SDKs set the clock by which they sign to the Date of each reply.
+// Puts the real time into the reply's Date header, from which several SDKs set their signing clock.
 void show_real_date(std::string& reply) {
   constexpr std::string_view kDateLine = "\r\ndate: ";
   const std::string_view head = std::string_view(reply).substr(0, reply.find("\r\n\r\n"));
@@ -128,7 +129,7 @@ void LoopbackServer::accept_all() {
   while (!stopping_) {
     const int socket = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
     reap(false);
-    if (socket < 0) {  // such as no descriptor left
+    if (socket < 0) {  // for example, out of file descriptors
       if (!stopping_) std::this_thread::sleep_for(std::chrono::milliseconds(10));
       continue;
     }

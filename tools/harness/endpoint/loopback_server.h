@@ -1,7 +1,7 @@
 #pragma once
-// LoopbackServer: the real side of an endpoint. It takes HTTP connections on 127.0.0.1, each on a
-// thread of its own, and reads each request whole, so that the run does not depend on how the
-// kernel has cut it into pieces. Owned by an Endpoint.
+// LoopbackServer: the real TCP listener in front of a simulated gateway. It takes HTTP connections
+// on 127.0.0.1, each on a thread of its own, and reads each request whole, so that the run does not
+// depend on how the kernel has cut it into pieces. Owned by an Endpoint.
 
 #include <atomic>
 #include <cstdint>

@@ -31,7 +31,8 @@ WallTime machine_time() {
 void ProgramClock::observe(const Exchange& exchange, WallTime cluster_time) {
   for (const auto parse : {http::parse_compact_date, http::parse_http_date})
     if (const auto signed_at = parse(exchange.date)) return set(*signed_at);
-  // A presigned URL may be old and must then expire, so its date sets the clock only in two cases.
+  // An old presigned URL must still expire. So adopt its date only if it is in the future, or if it
+  // shows that the test has frozen its clock at the simulated cluster's date.
   const auto presigned_at = date_of_presigned_url(exchange.target);
   if (!presigned_at) return;
   const int64_t age = now().seconds() - *presigned_at;

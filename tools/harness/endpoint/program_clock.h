@@ -1,7 +1,7 @@
 #pragma once
-// ProgramClock: the time of the real programs at a stage's endpoints, against which the gateway
-// checks signatures. That is the machine's time, unless the dates of signed requests show that a
-// test has frozen or moved its clock. Owned by a Stage, and used under its lock.
+// ProgramClock: the wall time of the real programs that use a simulated cluster, against which the
+// gateway checks signatures. That is the machine's time, unless the dates of signed requests show
+// that a test has frozen or moved its clock. Owned by a Stage, and used under its lock.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +16,7 @@ WallTime machine_time();
 
 class ProgramClock {
  public:
-  // Call before the gateway receives the request.
+  // Updates the clock from the request's signing date. Call it before the gateway gets the request.
   void observe(const Exchange& exchange, WallTime cluster_time);
   WallTime now() const;
 

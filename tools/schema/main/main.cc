@@ -1,4 +1,4 @@
-// dogfs-schema: prints the .proto file of all described messages.
+// dogfs-schema: prints the .proto file of all messages that have a describe() function.
 #include <cstdio>
 
 #include "tools/schema/schema.h"

@@ -33,7 +33,7 @@ struct CampaignRequest {
   std::vector<std::string> merged;
 };
 
-// Part 2 of 8 has the seeds that leave 1 when divided by 8, so all parts take about as long.
+// One share of the seeds. Part 2 of 8 has those with seed % 8 == 1, so all parts take equally long.
 struct CampaignPart {
   uint64_t number = 1;
   uint64_t of = 1;
@@ -57,7 +57,7 @@ struct CampaignPart {
   std::string name() const { return fmt::format("{}-of-{}", number, of); }
 };
 
-// On a terminal a line that is drawn over; elsewhere a line each minute.
+// Shows progress: one updating line on a terminal, and otherwise a new line each minute.
 class CampaignProgress {
  public:
   CampaignProgress(Output& output, uint64_t seeds) : output_(output), seeds_(seeds) {}
@@ -116,8 +116,8 @@ Result<CampaignParameters> campaign_parameters_of(const CampaignRequest& request
   return terms;
 }
 
-// A seed that failed on another build gets another chance. So does a crash, since the kernel or a
-// person may have killed its worker.
+// Whether a seed's result is final. A failure on another build is rerun, and so is a crash, since
+// the kernel or a person may have killed the worker.
 bool is_settled(const Ledger::Entry& entry, const std::string& build) {
   return entry.violations.empty() ||
          (entry.build == build && entry.violations.front().oracle != sim::Oracle::kCrash);
@@ -182,7 +182,7 @@ Result<void> run_campaign(Output& output, const CampaignRequest& request) {
   const auto ranges = request.seeds.empty() ? ledger.ranges() : std::vector{terms.seeds};
   TRY(failed, run_part(output, options, ranges, part, ledger, file));
   if (request.part.empty()) return report_campaign(output, ledger, report);
-  // A job runner would take a nonzero exit code for a reason to run the part again.
+  // Exit with 0 even if seeds failed, or a job runner would retry this part.
   output.object({{"type", "part"}, {"part", request.part}, {"failed", failed}});
   output.line(
       fmt::format("part {} is done, and {} failed; dogfs sim campaign merge gives the verdict",

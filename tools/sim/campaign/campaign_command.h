@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs sim campaign`: many seeds, resumable, on one machine or in parts on many; and
-// `campaign merge`, which joins the parts.
+// `dogfs sim campaign`: a resumable simulation of many seeds, on one machine or in parts on many;
+// and `campaign merge`, which joins the parts.
 
 namespace CLI {
 class App;

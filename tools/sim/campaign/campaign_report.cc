@@ -23,7 +23,7 @@ constexpr size_t kCausesShrunkMax = 10;
 
 struct FailureGroup {
   std::string cause;
-  sim::Violation violation;  // of the first seed
+  sim::Violation violation;  // the violation of the group's first seed
   std::vector<uint64_t> seeds;
 };
 
@@ -90,7 +90,8 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
   const CampaignParameters& terms = *ledger.terms();
   SelectedRun subject{.file = {}, .seed = {}, .mutant = terms.mutant};
   const std::vector<FailureGroup> groups = group_failures(ledger);
-  if (!terms.scenario.empty() && !groups.empty()) {  // the file may be on another machine
+  // Write a local copy of the scenario, since the original file may be on another machine.
+  if (!terms.scenario.empty() && !groups.empty()) {
     subject.file = report.directory / "runs-scenario.json";
     TRY_VOID(replace_file(subject.file, terms.scenario));
   }

@@ -1,6 +1,6 @@
 #pragma once
-// The final report of a campaign: its failures by cause, a shrunk scenario for each cause, the
-// seeds that are still missing, and the floors of its figures.
+// The final report of a multi-seed simulation: its failures by cause, a minimised scenario for each
+// cause, the seeds that have not run, and the check of its coverage minimums.
 
 #include <filesystem>
 
@@ -12,12 +12,13 @@ namespace dogfs::tool {
 class Output;
 
 struct CampaignReport {
-  std::filesystem::path directory;  // for the shrunk scenarios
+  std::filesystem::path directory;  // receives the minimised failing scenarios
   uint32_t workers = 1;
-  ShrinkBudget shrink_budget{.runs = 0};  // for each cause; zero: none is shrunk
+  ShrinkBudget shrink_budget{.runs = 0};  // the limit per failure cause; zero disables shrinking
 };
 
-// `ledger` must have its terms. Sets a failing exit code unless all seeds have run and passed.
+// Prints the report; `ledger.terms()` must be set. The exit code is 0 only if all seeds ran and
+// passed.
 Result<void> report_campaign(Output& output, const Ledger& ledger, const CampaignReport& report);
 
 }  // namespace dogfs::tool

@@ -88,8 +88,8 @@ Result<void> LedgerFile::open(const std::filesystem::path& directory, const std:
   path_ = directory / fmt::format("runs-{}.jsonl", part);
   descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (descriptor_ < 0) return fail_errno(errno, path_);
-  // Some shared file systems have no locks; then the job runner keeps the parts apart. Workers
-  // share the lock, and outlive a campaign that was stopped by a moment.
+  // Retry the lock, since a stopped campaign's workers hold it for a moment longer. On a shared
+  // file system without locks, rely on the job runner to start each part once.
   constexpr int kTriesMax = 20;
   for (int tries = 1; ::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
        ++tries) {
@@ -102,7 +102,7 @@ Result<void> LedgerFile::open(const std::filesystem::path& directory, const std:
   return {};
 }
 
-// A crash may have left the previous line unfinished.
+// Writes the header line after a newline, since a crash may have left the last line unfinished.
 Result<void> LedgerFile::write(const CampaignParameters& terms) {
   const nlohmann::json line = {
       {"type", "campaign"},

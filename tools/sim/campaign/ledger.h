@@ -37,9 +37,9 @@ class Ledger {
   Result<void> merge_parameters(const CampaignParameters& terms, const std::string& where);
   void add(const RunLine& line, Entry entry);
 
-  // Returns nothing until some part of the campaign has begun.
+  // The campaign's parameters, or nothing if no part of it has begun.
   const std::optional<CampaignParameters>& terms() const { return terms_; }
-  // All seeds that some part was asked for: in order, and with gaps between them.
+  // The seeds that any part was asked to run, as sorted, non-adjacent ranges.
   const std::vector<SeedRange>& ranges() const { return ranges_; }
   const std::map<uint64_t, Entry>& seeds() const { return seeds_; }
   // The totals of the seeds that have passed.
@@ -65,7 +65,7 @@ class LedgerFile {
   LedgerFile(const LedgerFile&) = delete;
   LedgerFile& operator=(const LedgerFile&) = delete;
 
-  // Makes the directory if need be. kExists: that part runs already.
+  // Opens and locks the file, creating the directory if needed. kExists if this part is running.
   Result<void> open(const std::filesystem::path& directory, const std::string& part);
   Result<void> write(const CampaignParameters& terms);
   Result<void> write(const RunLine& line, const Ledger::Entry& entry);

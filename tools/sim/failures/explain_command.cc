@@ -1,4 +1,4 @@
-// `dogfs sim explain`: the moment from which a failure nearly always follows.
+// `dogfs sim explain`: finds the moment in a run after which its failure is nearly inevitable.
 #include <algorithm>
 #include <memory>
 

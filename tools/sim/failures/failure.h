@@ -1,6 +1,6 @@
 #pragma once
-// The failure that shrink and explain begin with: a run, and the violated invariant that they
-// follow. A run may break several invariants, and a smaller run need not break the others.
+// Finds the failing run and the one violated invariant that `sim shrink` and `sim explain` track. A
+// run may break several invariants, and a smaller run need not break the others.
 
 #include <optional>
 #include <string>

@@ -1,5 +1,5 @@
 #pragma once
-// The commands that follow one run: `dogfs sim show`, `shrink`, `explain` and `view`.
+// The commands that examine one simulated run: `dogfs sim show`, `shrink`, `explain` and `view`.
 // Each blocks until it is done, and makes its runs in worker processes.
 
 namespace CLI {

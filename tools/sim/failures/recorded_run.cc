@@ -15,7 +15,8 @@ namespace dogfs::tool {
 Result<std::string> render_run(const SelectedRun& subject, const sim::Reproducer& capsule,
                                const sim::RunResult& known,
                                const std::optional<sim::Violation>& first, const Render& render) {
-  // The worker inherits this file, and its position.
+  // The forked worker returns the rendered text through this in-memory file, whose offset is
+  // shared.
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> shared(
       ::fdopen(::memfd_create("recording", MFD_CLOEXEC), "w+"), std::fclose);
   if (!shared) return fail_errno(errno, "memory for the recording");
@@ -34,7 +35,7 @@ Result<std::string> render_run(const SelectedRun& subject, const sim::Reproducer
     }
     const std::string text = render(recording);
     if (std::fwrite(text.data(), 1, text.size(), shared.get()) == text.size())
-      std::ignore = std::fputc('\0', shared.get());  // the text is whole
+      std::ignore = std::fputc('\0', shared.get());  // a final NUL marks the text as complete
     std::ignore = std::fflush(shared.get());
   };
   TRY(line, run_guarded([&] { return run_capsule(capsule, subject.mutant, options); }));

@@ -1,6 +1,6 @@
 #pragma once
-// Records a run in a worker process, and brings back a text that was made of the recording. Of a
-// run that crashes, the recording ends just before the crash.
+// Records a simulated run in a worker process, and returns the rendered recording. If the run
+// crashes, the recording ends just before the crash.
 
 #include <functional>
 #include <optional>
@@ -14,8 +14,8 @@ namespace dogfs::tool {
 // Turns a recording into text. Called in the worker process.
 using Render = std::function<std::string(const sim::Recording&)>;
 
-// `known`: the result of an earlier run of the capsule, whose violations the recording gets, with
-// `first` in front. If that is of the drill, the drill is recorded.
+// Reruns `capsule` and renders its recording, with the violations of the earlier result `known`,
+// led by `first`. If `first` arose in the operator drill after the run, the drill is recorded.
 Result<std::string> render_run(const SelectedRun& subject, const sim::Reproducer& capsule,
                                const sim::RunResult& known,
                                const std::optional<sim::Violation>& first, const Render& render);

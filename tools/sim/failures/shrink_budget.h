@@ -1,6 +1,6 @@
 #pragma once
-// How much work a shrink may do. A count of runs gives the same result on every machine.
-// A time limit does not, so it applies only when the user asks for it.
+// Limits the work of minimising a failing scenario. A count of runs gives the same result on every
+// machine. A time limit does not, so it applies only when the user asks for it.
 
 #include <chrono>
 #include <cstdint>
@@ -17,7 +17,7 @@ struct ShrinkBudget {
   uint64_t runs = kDefaultRuns;
   std::optional<std::chrono::seconds> time = {};
 
-  // From the command line. A time replaces the default count, but not a given count. kInvalid.
+  // Parses the options, or fails with kInvalid. A time limit lifts only the default limit on runs.
   static Result<ShrinkBudget> parse(std::optional<uint64_t> runs,
                                     const std::optional<std::string>& time);
 

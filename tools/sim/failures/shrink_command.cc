@@ -25,7 +25,7 @@ struct ShrinkRequest {
   std::optional<uint64_t> jobs;
 };
 
-// A run that crashed left no counts.
+// The size of a failing scenario, as JSON. A run that crashed has no operation counts.
 nlohmann::ordered_json size_json(const sim::FailingRun& finding) {
   const sim::Scenario& scenario = finding.capsule.scenario;
   uint32_t clients = 0;

@@ -22,8 +22,8 @@ class WorkerCandidateRunner final : public sim::CandidateRunner {
       deadline_ = std::chrono::steady_clock::now() + *shrinking.budget.time;
   }
 
-  // The lowest index wins whichever run ends first, and runs beyond that index are not counted.
-  // So the number of workers changes no result.
+  // Returns the failing candidate with the lowest index, whichever ends first. Later candidates are
+  // not counted, so the result does not depend on the number of workers.
   std::optional<Verdict> first_failing(const std::vector<sim::Reproducer>& capsules,
                                        const sim::FailingRun& best) override {
     std::map<uint64_t, RunLine> ended;
@@ -60,7 +60,7 @@ class WorkerCandidateRunner final : public sim::CandidateRunner {
   uint64_t runs() const { return runs_; }
 
  private:
-  // A candidate that takes far more events than the best so far is no progress.
+  // The event limit for a candidate: a run much longer than the best so far is no improvement.
   static uint64_t events_max(const sim::FailingRun& best) {
     constexpr uint64_t kSpareEvents = 300'000;
     const uint64_t usual = sim::RunOptions().events_max;

@@ -24,7 +24,7 @@ struct ShrinkOutcome {
   bool finished = false;  // the shrink completed within its budget
 };
 
-// Shows its progress on a terminal. Errors as replace_file().
+// Minimises the failing scenario into a file, with progress on a terminal. Fails if a write fails.
 Result<ShrinkOutcome> shrink_to_file(Output& output, const ShrinkSettings& shrinking,
                                      const sim::FailingRun& failing);
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view kPrefixes = "KMGTP";
 
-// The number is 0 if the text begins with none.
+// Splits text into its leading number, or 0 if there is none, and the unit.
 std::pair<double, std::string_view> split_number(std::string_view text) {
   double number = 0;
   const auto [end, error] =

@@ -1,6 +1,6 @@
 #pragma once
-// Amounts as the makers of disks write them: "20TB", "2%". Pure; errors are kInvalid and name the
-// option.
+// Parses sizes and rates as disk data sheets give them: "20TB", "2%". Pure; errors are kInvalid and
+// name the option.
 
 #include <string>
 #include <string_view>
@@ -11,9 +11,9 @@ namespace dogfs::tool {
 
 // kB, MB, GB, TB and PB are powers of 1000; KiB to PiB of 1024. The size must be above 0.
 Result<double> parse_size_with_unit(std::string_view option, std::string_view text);
-// "2%" is 0.02. Above 0, and at most 100 %.
+// Parses "2%" as 0.02. The value must be above 0% and at most 100%.
 Result<double> parse_percent(std::string_view option, std::string_view text);
-// "14.0 TB".
+// Formats a size in decimal units, such as "14.0 TB".
 std::string decimal_size_text(double bytes);
 
 }  // namespace dogfs::tool

@@ -18,7 +18,7 @@ namespace {
 using nodes::GroupAdmin;
 
 constexpr size_t kServersAskedAtOnce = 32;
-// The metadata have no length for a block that is still open.
+// The assumed shard size of an open block, whose length the metadata do not record.
 constexpr uint64_t kOpenShardBytes = 4 << 10;
 
 sim::Rehearsal::Fate fate_of(placement::NodeState state) {
@@ -43,7 +43,7 @@ Task<Result<void>> count_shards(GroupAdmin& admin, sim::Rehearsal& cluster) {
       if (told.silent) server->fate = sim::Rehearsal::Fate::kLost;
     }
   }
-  // The plan of a drain sums up the limits of its targets.
+  // Derive the repair rate per server from a drain plan, whose rate is the sum over its targets.
   CO_TRY(plan, co_await admin.change_servers(std::vector(1, cluster.servers.front().name),
                                              GroupAdmin::ServersAction::kTell));
   if (!plan.targets.empty() && plan.bytes_per_second >= plan.targets.size())
@@ -70,7 +70,7 @@ Task<Result<void>> fetch_cluster_scan(nodes::Client& client, GroupAdmin& admin,
                                   .fate = fate_of(node.state),
                                   .capacity_bytes = node.capacity_bytes,
                                   .used_bytes = node.used_bytes};
-    // The map lags behind what a server said last.
+    // Prefer the server's latest disk report, which is newer than the cluster map.
     const auto said = std::ranges::find(group.disks, id, &proto::DiskReports::node);
     if (said != group.disks.end() && !said->disks.empty()) {
       server.capacity_bytes = server.used_bytes = 0;

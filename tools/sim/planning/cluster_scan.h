@@ -1,6 +1,6 @@
 #pragma once
-// ClusterScan: a read-only scan of a real cluster, as the input of a rehearsal. It takes several
-// requests, so the figures are not a consistent snapshot.
+// ClusterScan: a read-only scan of a real cluster, as the input for simulating a drain, loss or
+// addition of servers. It takes several requests, so the figures are not a consistent snapshot.
 
 #include <cstdint>
 #include <map>
@@ -24,7 +24,7 @@ struct ClusterScan {
 // `cluster` is as for --cluster. Prints any error and returns nothing. Leaves no thread behind.
 std::optional<ClusterScan> scan_cluster(Output& output, const std::string& cluster);
 
-// The real cluster's forecast for a step. Unlike the simulation, it knows each block's placement.
+// The real cluster's forecast for draining or losing servers, from the actual block placement.
 struct StepImpact {
   uint64_t blocks_lost = 0;
   std::string obstacle;  // why the step cannot be finished

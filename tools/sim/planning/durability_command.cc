@@ -105,7 +105,7 @@ nlohmann::json loss_json(const char* type, const PolicyLoss& loss) {
           {"episodes", loss.estimate.episodes}};
 }
 
-// To rebuild a shard, k are read and one is written.
+// Prints a row per policy. The repair traffic counts k reads and one write per rebuilt shard.
 void print_losses(Output& output, const PlannedCluster& cluster,
                   const std::vector<PolicyLoss>& losses) {
   constexpr auto kRight = Table::Align::kRight;
@@ -150,7 +150,7 @@ Result<void> compare_with_markov(Output& output, const PlannedCluster& cluster,
     nlohmann::json row = loss_json("markov", {loss.policy, estimate});
     row["markov"] = exact;
     output.object(row);
-    // Without redundancy nothing is sampled, and the interval is a point.
+    // Allow for rounding: without redundancy, the confidence interval is a single point.
     constexpr double kRounding = 1.0001;
     const bool within = estimate.low <= exact * kRounding && exact <= estimate.high * kRounding;
     table.add({loss.policy.text(), fmt::format("{:.2e}", estimate.yearly), interval_text(estimate),

@@ -9,14 +9,14 @@
 namespace dogfs::tool {
 namespace {
 
-// A multiple of four, so that the axis has four whole steps.
+// The axis length in nines, rounded up to a multiple of four for whole-numbered ticks.
 int nines_shown(const std::vector<PolicyLoss>& losses) {
   double most = 1;
   for (const PolicyLoss& loss : losses) most = std::max(most, -std::log10(loss.estimate.low));
   return 4 * static_cast<int>(std::ceil(most / 4));
 }
 
-// "if 10 nodes die at once: 100 % risk of a loss, 1068 blocks on average"
+// Returns text like "if 10 nodes die at once: 100 % risk of a loss, 1068 blocks on average".
 std::string describe_burst(const sim::BurstLoss& burst) {
   const std::string when = burst.servers == 1
                                ? "if 1 node dies"

@@ -16,7 +16,7 @@ struct PolicyLoss {
   sim::LossEstimate estimate;
   sim::BurstLoss burst = {};
 
-  // 0.001 a year is three nines.
+  // The durability in nines: a yearly loss probability of 0.001 gives 3.
   double nines() const;
   // Stored bytes for each byte of a file.
   double space() const { return static_cast<double>(policy.width()) / policy.data_shards(); }

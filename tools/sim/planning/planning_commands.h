@@ -1,5 +1,5 @@
 #pragma once
-// The commands that look ahead: `dogfs sim durability`, and `dogfs admin rehearse`, which is a
+// The capacity planning commands: `dogfs sim durability`, and `dogfs admin rehearse`, which is a
 // command of the program dogfs-sim, too.
 
 namespace CLI {

@@ -45,7 +45,7 @@ std::string verdict_of(const std::string& step, const RehearsalOutcome& calm) {
                      time_in_words(calm.ms));
 }
 
-// The first outcome is that without faults.
+// Adds each metric to the table and the JSON. outcomes[0] must be the run without faults.
 void add_measures(const std::vector<RehearsalOutcome>& outcomes, Table& table,
                   nlohmann::json& out) {
   struct Measure {

@@ -15,8 +15,9 @@ struct StepImpact;
 // Prints the reason and returns true if the cluster says that the step loses data or cannot end.
 bool report_objection(Output& output, const std::string& step, const StepImpact& outlook);
 
-// `runs`: by seed, with seed 1 among them. `step`: "draining chunk-3". False: the step cannot be
-// finished, or some run lost data or violated an invariant.
+// Prints the simulated results of `step`, such as "draining chunk-3". `runs` is keyed by seed, and
+// must include seed 1. Returns false if the step cannot finish, or a run lost data or violated an
+// invariant.
 bool report_rehearsal(Output& output, const std::string& step, const sim::Rehearsal& rehearsal,
                       const std::map<uint64_t, sim::RunResult>& runs);
 

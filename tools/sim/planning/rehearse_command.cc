@@ -1,4 +1,4 @@
-// `dogfs admin rehearse drain|lose|add`: a step of an operator, played on a copy of the cluster.
+// `dogfs admin rehearse drain|lose|add`: simulates that operation on a model of the real cluster.
 #include <algorithm>
 #include <memory>
 
@@ -38,7 +38,7 @@ struct RehearseRequest {
   std::string rebuild_after = "10m";
 };
 
-// Marks the servers, and returns the step in words.
+// Marks the named servers as drained or lost, and returns a description of that operation.
 Result<std::string> choose_servers(const RehearseRequest& request, Fate fate, ClusterScan& survey) {
   for (const std::string& name : request.names) {
     const bool of_server = std::ranges::count(survey.nodes, name, &placement::Node::name) > 0;
@@ -98,7 +98,8 @@ Result<void> set_speeds(const RehearseRequest& request, ClusterScan& survey) {
   return {};
 }
 
-// The run without faults takes its time; the others get what is left of kAnswerWithin.
+// Runs the simulations. The fault-free run always finishes; the others stop after kAnswerWithin,
+// unless their number was given.
 Result<std::map<uint64_t, sim::RunResult>> play(const RehearseRequest& request,
                                                 const sim::Rehearsal& rehearsal) {
   std::map<uint64_t, sim::RunResult> results;

@@ -26,7 +26,7 @@ constexpr TransientFault kSlowReplies[] = {
 constexpr TransientFault kMissingShards[] = {{sim::FaultKind::kKill, "chunk:any"},
                                              {sim::FaultKind::kDiskStall, "chunk:any"},
                                              {sim::FaultKind::kKill, "chunk-1,chunk-2,chunk-3"}};
-// A change that waits in a hung or paused server may be made after its refusal.
+// Faults that fail requests. A write queued in a hung or paused server may still be applied later.
 constexpr TransientFault kOutages[] = {{sim::FaultKind::kPowerLoss, "metadata:all"},
                                        {sim::FaultKind::kPause, "metadata:all"},
                                        {sim::FaultKind::kDiskStall, "metadata:all"}};
@@ -44,8 +44,9 @@ constexpr FaultFamily kFaultFamilies[] = {
     {kOutages, EndlessFaults::kOperationLimit + 1s, EndlessFaults::kOperationLimit + 3s},
     {kBrokenConnections, 300ms, 3s}};
 
-// A short program may meet only the first fault, so that fault comes early and usually fails a
-// request. Missing shards are left out, because small objects have no shards.
+// The categories for the first fault. A short program may meet only the first fault, so that fault
+// comes early and usually fails a request. Missing shards are left out, because small objects have
+// no shards.
 constexpr size_t kFirstFaultFamilies[] = {0, 2, 2, 3, 3};
 constexpr uint64_t kSuccessesBeforeFirstFault[] = {0, 0, 1, 2};
 // The longest gap between two faults grows with each fault, up to the maximum.
@@ -83,7 +84,7 @@ void EndlessFaults::before_request(const std::string& method) {
   const Duration lasts = generate_time(family.least, family.most);
   latest_ = {
       .kind = trouble.kind, .victim = trouble.victim, .amount = trouble.amount, .duration = lasts};
-  // Earlier requests tell how long this request will be in flight.
+  // Delay the fault by at most the fastest such request so far, so that it hits this one in flight.
   Duration delay = 0s;
   if (const auto fastest = fastest_by_method_.find(method); fastest != fastest_by_method_.end())
     delay = Duration(random_.between(0, static_cast<uint64_t>(fastest->second.count())));

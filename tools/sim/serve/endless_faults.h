@@ -38,7 +38,7 @@ class EndlessFaults {
   sim::World& world_;
   sim::Injector& injector_;
   Random random_;
-  std::vector<size_t> families_to_come_;  // each round has a fault of each family
+  std::vector<size_t> families_to_come_;  // the fault categories not yet used in this round
   std::map<std::string, Duration> fastest_by_method_;
   uint64_t faults_ = 0;
   uint64_t successes_until_fault_ = 0;

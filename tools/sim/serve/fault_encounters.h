@@ -26,7 +26,7 @@ class FaultEncounters {
   // Faults with the same name are counted together, and may overlap.
   void begin(const std::string& fault) { ++faults_[fault].active; }
   void end(const std::string& fault, Instant now);
-  // Call when the request ends.
+  // Counts a request for each fault that overlapped it. Call it when the request ends.
   void count(const sim::FinishedRequest& request);
 
   bool has_begun(const std::string& fault) const { return faults_.contains(fault); }

@@ -27,7 +27,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint64_t kLostRepliesOfSeed = 5;  // percent
+constexpr uint64_t kLostRepliesOfSeed = 5;  // the default percentage, without a scenario
 constexpr const char* kServedBucket = "test";
 
 struct ServeRequest {
@@ -70,7 +70,7 @@ Result<sim::EndpointOptions> endpoint_of_serve(const ServeRequest& request) {
   return options;
 }
 
-// The picture is drawn at the end, when a mistake in its name would cost the whole run.
+// Validates the timeline's output path early, since the file is written only after the whole run.
 Result<void> check_picture_of_serve(const ServeRequest& request) {
   if (request.picture.empty()) return {};
   TRY_VOID(renderer_for(request.picture));
@@ -144,8 +144,8 @@ void announce_endpoint(Output& output, const ServedRun& run,
   std::fflush(stdout);
 }
 
-// Waits a moment for one of the signals that HeldSignals holds. A terminal signals the command
-// itself.
+// Waits briefly for a stop signal, and forwards it to the user's command, unless it came from the
+// terminal, which signals the command too.
 void on_stop_signal(const std::optional<UserProgram>& program, int& last_signal) {
   sigset_t held;
   sigemptyset(&held);
@@ -194,14 +194,14 @@ nlohmann::json report_served_faults(Output& output, uint64_t seed, ServedCluster
   return {{"met", met}, {"not_injected", not_injected}};
 }
 
-// Empty if the command passed.
+// Describes why the user's command failed the test, or returns "" if it passed.
 std::string failure_of_served_command(int exit_code, const sim::EndpointTotals& totals) {
   if (exit_code != 0) return fmt::format("ended with exit code {}", exit_code);
   if (totals.requests > 0) return "";
   return "sent no request, so nothing was tested; make it use the endpoint in AWS_ENDPOINT_URL";
 }
 
-// Whether the run passed.
+// Serves a simulated cluster with one seed, and returns whether the run passed.
 Result<bool> serve_one_seed(Output& output, const ServeRequest& request, const ServedRun& run,
                             int& signal) {
   ServedCluster served(run);

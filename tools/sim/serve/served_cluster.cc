@@ -31,8 +31,8 @@ std::string name_of_served_fault(const sim::Fault& fault) {
                      fault.victim.empty() ? "cluster" : fault.victim);
 }
 
-// Requests fail sooner than on a real cluster, so that short faults show. Removed bytes leave the
-// disks sooner, because these are memory.
+// A cluster with short timeouts, so that brief faults fail requests, and with early garbage
+// collection, because simulated disks take up memory.
 sim::Scenario cluster_for_random_faults() {
   sim::Scenario scenario;
   scenario.cluster.operation_limit = EndlessFaults::kOperationLimit;
@@ -66,7 +66,7 @@ Result<sim::Scenario> as_served(sim::Scenario scenario) {
     for (sim::Fault& fault : *faults)
       for (std::string* nodes : {&fault.victim, &fault.peer})
         *nodes = sim::list_of(with_gateway_for_clients(sim::names_in(*nodes)));
-  bool placed = false;  // the gateway, in the first site that names a client or a gateway
+  bool placed = false;  // the gateway goes to the first site that has a client or a gateway
   for (sim::NetworkSite& site : served.cluster.sites) {
     site.nodes = with_gateway_for_clients(site.nodes);
     if (placed) std::erase(site.nodes, kServedGateway);

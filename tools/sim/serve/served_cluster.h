@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 struct ServedRun {
   uint64_t seed = 0;
-  std::optional<sim::Scenario> scenario = {};  // from as_served()
+  std::optional<sim::Scenario> scenario = {};  // from as_served(); absent: random faults
   WallTime date = {};
   std::string bucket = {};  // a bucket to create before the faults begin
   bool record = false;
@@ -24,13 +24,13 @@ struct ServedRun {
   sim::EndpointOptions endpoint = {};
 };
 
-// The cluster and the faults of a scenario. The gateway suffers the faults of its clients, mounts
-// and gateways. kInvalid: the cluster has a version that the gateway cannot serve.
+// Reduces a scenario to its cluster and faults, and redirects faults of clients, mounts and
+// gateways to the one gateway. kInvalid if the gateway does not support the cluster's version.
 Result<sim::Scenario> as_served(sim::Scenario scenario);
 
 class ServedCluster {
  public:
-  // Throws Failure.
+  // Starts the simulated cluster and its HTTP endpoint. Throws Failure on an error.
   explicit ServedCluster(ServedRun run);
 
   sim::Stage& stage() { return *stage_; }
@@ -50,7 +50,8 @@ class ServedCluster {
   std::vector<std::string> events_;
   FaultEncounters encounters_;
   std::optional<EndlessFaults> endless_;
-  std::optional<sim::Endpoint> endpoint_;  // ends first, so that nothing runs the world any more
+  // Destroyed first, since its thread drives the simulation.
+  std::optional<sim::Endpoint> endpoint_;
 };
 
 }  // namespace dogfs::tool

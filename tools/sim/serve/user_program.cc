@@ -45,7 +45,7 @@ std::vector<pid_t> process_tree_of(pid_t head) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
        entry.increment(error)) {
-    // "pid (name) state parent ...", where the name may hold any character.
+    // /proc/PID/stat reads "pid (name) state parent ...", where the name may hold any character.
     std::string line;
     std::getline(std::ifstream(entry->path() / "stat"), line, '\0');
     pid_t child = 0;
@@ -79,8 +79,8 @@ Result<UserProgram> UserProgram::start(const std::string& command,
                                        std::vector<std::string> variables) {
   for (const char* name : {"no_proxy=", "NO_PROXY="})
     variables.push_back(name + hosts_without_proxy());
-  // Native clients would otherwise use the last real cluster. Python's _isolation.py knows this
-  // text.
+  // Set an invalid cluster, or native clients would use the last real one. Python's _isolation.py
+  // matches this exact text.
   variables.emplace_back("DOGFS_CLUSTER=/dev/null/a simulated test cannot use a real cluster");
   std::vector<char*> environment;
   for (char** own = environ; *own != nullptr; ++own)

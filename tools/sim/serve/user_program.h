@@ -19,8 +19,8 @@ std::vector<std::string> variables_for(const SimulatedCluster::Endpoint& endpoin
 
 class UserProgram {
  public:
-  // Other endpoints and credentials of AWS are withheld, so that no request leaves the machine.
-  // kIo.
+  // Starts the command without the user's AWS endpoints and credentials, so that no request leaves
+  // the machine. Fails with kIo.
   static Result<UserProgram> start(const std::string& command, std::vector<std::string> variables);
 
   // The exit code as a shell gives it, once the command has ended.

@@ -29,7 +29,7 @@ enum {
   DOGFS_INVALID = 1,
   DOGFS_NOT_FOUND = 2,
   DOGFS_EXISTS = 3,
-  DOGFS_PRECONDITION = 4,  // such as another version than "if_version"
+  DOGFS_PRECONDITION = 4,  // for example, the file's version differs from "if_version"
   DOGFS_DENIED = 5,
   DOGFS_UNAVAILABLE = 6,  // try again later
   DOGFS_UNKNOWN = 7,
@@ -55,7 +55,7 @@ typedef struct dogfs_entry {
   uint64_t size;
   int64_t modified_ns;  // since 1970
   int directory;
-  // Only in libraries that have dogfs_entry_size():
+  // The members below exist only in library versions that export dogfs_entry_size().
   int special;              // a named pipe, socket or device that was made on a mount
   const char* link_target;  // empty unless this is a symbolic link; no function follows links
 } dogfs_entry;
@@ -116,13 +116,14 @@ dogfs_call* dogfs_append(dogfs_client* client, const char* path, const void* byt
 
 // --- Reading ---
 
-// dogfs_number() says how many bytes dogfs_copy_bytes() has. A negative offset counts from the end.
-// Options: customer_key, snapshot.
+// Reads a range of a file. dogfs_number() says how many bytes dogfs_copy_bytes() has. A negative
+// offset counts from the end. Options: customer_key, snapshot.
 dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, uint64_t length,
                       dogfs_options options);
-// Opens one version of a file. The number is a handle for any reads at once, and for dogfs_close().
-// The one entry has the size, and two opens with the same text and size read the same bytes.
-// The text differs for any two files, and after a write in place. Options: customer_key, snapshot,
+// Opens one version of a file. dogfs_number() is a handle for concurrent reads and for
+// dogfs_close(). Entry 0 has the size, and two opens with the same dogfs_text() and size read the
+// same bytes. The text differs for any two files, and after a write in place. Options:
+// customer_key, snapshot,
 //   hold  a flag: keeps the bytes readable while the file is open, even if it is replaced
 dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options options);
 // dogfs_number() is the count of bytes read: fewer than `size` only at the end of the file.
@@ -142,8 +143,8 @@ dogfs_call* dogfs_make_directory(dogfs_client* client, const char* path, dogfs_o
 // As rename() of POSIX. dogfs_text() may hold a warning. Options: if_absent, parents.
 dogfs_call* dogfs_rename(dogfs_client* client, const char* from, const char* to,
                          dogfs_options options);
-// Copies a file; bytes move only into a stronger storage policy. Options: if_absent, if_version
-// (both of `to`), parents.
+// Copies a file; the blocks are shared unless `to` has a stronger storage policy. Options:
+// if_absent, if_version (both of `to`), parents.
 dogfs_call* dogfs_copy(dogfs_client* client, const char* from, const char* to,
                        dogfs_options options);
 // Removes a file or an empty directory. Options: if_version, and the flag recursive.
@@ -151,7 +152,7 @@ dogfs_call* dogfs_remove(dogfs_client* client, const char* path, dogfs_options o
 
 // --- Snapshots ---
 
-// Reads take the name of a snapshot, and use the nearest at or above their path. "" is the present.
+// These calls read the nearest snapshot of that name at or above the path; "" reads the live tree.
 dogfs_call* dogfs_stat_at(dogfs_client* client, const char* path, const char* snapshot);
 dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* snapshot,
                           const char* after, size_t count);

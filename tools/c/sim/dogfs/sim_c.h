@@ -14,7 +14,7 @@ extern "C" {
 
 typedef struct dogfs_sim dogfs_sim;
 
-// As Fault::Kind.
+// The faults of servers and links. See Fault::Kind in dogfs/sim.h.
 enum {
   DOGFS_FAULT_KILL,
   DOGFS_FAULT_POWER_LOSS,
@@ -29,7 +29,7 @@ enum {
   DOGFS_FAULT_DISK_FULL,
   DOGFS_FAULT_LOST_DISK,
 };
-// As ProgramFault::Kind.
+// The faults of the program under test. See ProgramFault::Kind in dogfs/sim.h.
 enum {
   DOGFS_PROGRAM_LOST_REPLY,
   DOGFS_PROGRAM_LOST_REQUEST,
@@ -69,7 +69,8 @@ dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index)
 
 // dogfs_text() has a line for each invariant of DogFS that was violated.
 dogfs_call* dogfs_sim_broken_promises(dogfs_sim* sim);
-// `verdict` says how your program has failed, as the headline of the picture; NULL if it has not.
+// Writes a timeline of the run to `file`. `verdict` is its headline if your program failed, or
+// NULL.
 dogfs_call* dogfs_sim_draw(dogfs_sim* sim, const char* file, const char* verdict);
 
 #ifdef __cplusplus

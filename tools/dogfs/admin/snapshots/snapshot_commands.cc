@@ -25,7 +25,7 @@ namespace {
 
 constexpr int64_t kKeptSecondsMax = int64_t{100} * 366 * 86'400;
 
-// Which fields count depends on the command.
+// The arguments of all snapshot subcommands; each uses only some fields.
 struct TreeSnapshotRequest {
   std::string cluster;
   std::string path;
@@ -35,7 +35,8 @@ struct TreeSnapshotRequest {
   std::optional<std::string> keep_until;
 };
 
-// A bare number is refused: "2027" would mean a time span, which nobody could take back.
+// Parses a date, or a time span with a unit. A bare "2027" is rejected: it would be read as a span,
+// and a retention time cannot be taken back.
 Result<WallTime> parse_keep_until(const std::string& text, WallTime now) {
   auto until = http::parse_iso_date(text.contains('T') ? text : text + "T00:00:00Z");
   const auto span = parse_age(text, 's');
@@ -137,7 +138,8 @@ Task<Result<void>> gather_snapshot_change(std::vector<metadata::SnapshotChange>&
   co_return Result<void>();
 }
 
-// Prints only after its own snapshot is deleted, because a closed pipe ends the program.
+// Compares a snapshot with the live tree, through a temporary snapshot. That is deleted before
+// printing, because SIGPIPE would otherwise leave it behind.
 Task<Result<void>> diff_with_present(Context context, std::string path,
                                      metadata::SnapshotNumber earlier) {
   std::string directory = path;
@@ -171,7 +173,7 @@ Task<Result<void>> print_snapshot_diff(Context context, TreeSnapshotRequest requ
       [&](auto change) { return print_snapshot_change(context.output, std::move(change)); });
 }
 
-// The command's first path says which directory's snapshot is meant.
+// Adds --snapshot. The name is looked up for the command's first path argument.
 void add_snapshot_option(CLI::App& command) {
   const auto choose = [&command](const std::string& name) {
     const auto places = command.get_options([](CLI::Option* one) { return one->get_positional(); });

@@ -1,4 +1,4 @@
-// `dogfs snapshot restore`.
+// `dogfs snapshot restore`: restores files from a snapshot of a directory tree.
 
 #include <nlohmann/json.hpp>
 

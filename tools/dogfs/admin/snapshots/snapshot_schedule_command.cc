@@ -1,4 +1,4 @@
-// `dogfs snapshot schedule`.
+// `dogfs snapshot schedule`: shows and sets the schedules for periodic snapshots.
 
 #include <algorithm>
 

@@ -18,7 +18,7 @@ struct OriginDirectory {
   std::string path;
   uint64_t device = 0;
   uint64_t inode = 0;
-  int64_t born = 0;  // in nanoseconds of wall time; 0 where the file system does not tell
+  int64_t born = 0;  // the birth time in nanoseconds; 0 if the file system has none
 
   // Reads the directory's identity. Errors: kNotFound, kDenied, kIo.
   static Result<OriginDirectory> of(const std::filesystem::path& directory);

@@ -28,13 +28,13 @@ constexpr std::string_view kVariablePrefix = "DOGFS_";
 
 constexpr std::array<std::string_view, 3> kServerCommands{"dogfs meta", "dogfs chunk",
                                                           "dogfs gateway"};
-// A server checks these itself, since it knows whether it has run under them before.
+// Variables that the server validates itself, since it accepts values that it has run with before.
 constexpr std::array<std::string_view, 3> kCheckedByServers{"DOGFS_NAME", "DOGFS_ZONE",
                                                             "DOGFS_DATA"};
 // The values of these variables have no separators, so a separator means a list.
 constexpr std::array<std::string_view, 4> kSingleWords{"DOGFS_DOMAIN", "DOGFS_REGION",
                                                        "DOGFS_LISTEN", "DOGFS_ADVERTISE"};
-// Users set these for their whole session.
+// Variables that users set for a whole shell session, so commands that ignore them do not warn.
 constexpr std::array<std::string_view, 7> kSessionVariables{
     "DOGFS_CLUSTER",     "DOGFS_JSON",    "DOGFS_ACCESS_KEY",     "DOGFS_SECRET_KEY",
     "DOGFS_FINGERPRINT", "DOGFS_PROFILE", "DOGFS_BACKUP_KEY_FILE"};
@@ -60,15 +60,16 @@ std::string check_setting(const CLI::App& command, const CLI::Option& option, st
   const char* value = std::getenv(variable.c_str());
   const bool from_variable = value != nullptr && text == value;
   if (!from_variable && !is_server_command(command)) return "";
-  // CLI11 would read 010 as an octal number.
+  // Strip leading zeros, because CLI11 would read 010 as an octal number.
   if (option.get_type_name().starts_with("UINT"))
     while (text.size() > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9') text.erase(0, 1);
   if (file_exists(text)) return "";
-  if (option.get_delimiter() != '\0') {  // "a, b"
+  if (option.get_delimiter() != '\0') {  // trim the blanks around a list item, as in "a, b"
     text.erase(0, text.find_first_not_of(' '));
     text.erase(text.find_last_not_of(' ') + 1);
   }
-  const std::filesystem::path path(text);  // a new file: its directory's name is not a typo
+  // If the value is a path in an existing directory, check only its last component for typos.
+  const std::filesystem::path path(text);
   std::string flaw =
       setting_error(file_exists(path.parent_path().string()) ? path.filename().string() : text);
   if (flaw.empty() && std::ranges::count(kSingleWords, variable) > 0 && list_items(text).size() > 1)
@@ -98,7 +99,7 @@ void add_value_checks(CLI::App& command) {
 }
 
 // CLI11 reads the variables of all commands, and would refuse `dogfs chunk` for a value that does
-// not suit `dogfs cluster up`. So a command gets its variables back only when it is chosen.
+// not suit `dogfs cluster up`. So each command's variables are bound only once it is selected.
 void defer_variables(CLI::App& command, std::set<std::string>& all) {
   std::vector<std::pair<CLI::Option*, std::string>> named;
   for (CLI::Option* option : command.get_options()) {
@@ -120,7 +121,7 @@ std::set<std::string> variables_of_command(const CLI::App& command) {
   for (const CLI::App* level = &command; level != nullptr; level = level->get_parent())
     for (const CLI::Option* option : level->get_options())
       if (!option->get_envname().empty()) variables.insert(option->get_envname());
-  // A secret has no option, because ps shows command lines.
+  // The client secret has only a variable and no option, because ps would show an option.
   if (variables.contains("DOGFS_OIDC_ISSUER")) variables.insert("DOGFS_OIDC_CLIENT_SECRET");
   return variables;
 }

@@ -61,7 +61,7 @@ Result<nlohmann::json> parse_settings(const std::string& text) {
     if (root.is_object()) return root;
     return fail(Code::kInvalid, "the file must hold one JSON object, in braces");
   } catch (const nlohmann::json::exception& error) {
-    const std::string_view what = error.what();  // "[json.exception.parse_error.101] parse error"
+    const std::string_view what = error.what();  // begins with a tag like "[json.exception...]"
     return fail(Code::kInvalid, "the file is not valid JSON: {}",
                 visible_setting(what.substr(what.find("] ") + 2)));
   }
@@ -226,7 +226,7 @@ Result<std::vector<std::string>> SettingsFile::finish() const {
   if (unknown > kUnknownKeysMax)
     warnings.push_back(fmt::format("{} unknown keys are ignored in all", unknown));
   if (error_.empty()) return warnings;
-  // A key is often missing because it is misspelt.
+  // Mention the unknown keys, since one may be a misspelling of the missing key.
   if (lacks_key_ && !warnings.empty())
     return fail(Code::kInvalid, "{} ({})", error_, fmt::join(warnings, "; "));
   return fail(Code::kInvalid, "{}", error_);

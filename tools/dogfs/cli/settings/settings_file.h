@@ -50,7 +50,7 @@ class Settings {
 
   std::optional<uint64_t> optional_number(const std::string& key, NumberRange range = {}) const;
 
-  // The value of a parser's result. Its error becomes the error of the key.
+  // Returns the parsed value. On failure, records the error for `key` and returns `otherwise`.
   template <class T>
   T parsed(const std::string& key, Result<T> result, T otherwise = {}) const {
     if (result) return *std::move(result);
@@ -68,13 +68,13 @@ class Settings {
   void refuse(const std::string& key, const std::string& why) const;
 
   SettingsFile* file_;
-  size_t index_;  // in the file's objects
+  size_t index_;  // this object's index in SettingsFile::objects_
 };
 
 class SettingsFile {
  public:
-  // kNotFound, kDenied, kIo: the file cannot be read. kInvalid, without the path: it is not one
-  // JSON object, or has a key twice.
+  // Reads and parses the file. I/O errors are kNotFound, kDenied or kIo. kInvalid, whose message
+  // omits the path, means a duplicate key or anything but one JSON object.
   static Result<std::unique_ptr<SettingsFile>> read(const std::filesystem::path& path);
 
   explicit SettingsFile(nlohmann::json root);
@@ -91,7 +91,7 @@ class SettingsFile {
   friend class Settings;
   struct Object {
     const nlohmann::json* value;
-    std::string place;  // "metadata[0]."; empty for the root
+    std::string place;  // the key prefix for messages, such as "metadata[0]."; empty for the root
     std::vector<std::string> known;
   };
   Settings add(const nlohmann::json* value, std::string place);

@@ -25,10 +25,10 @@ Result<void> remove_durably(const std::filesystem::path& path);
 Result<std::string> read_small_file(const std::filesystem::path& path);
 // Reads a small JSON file and normalises its text (core/base/saved_text.h), without parsing it.
 Result<std::string> read_json_text(const std::filesystem::path& path);
-// kInvalid: `output` is the file `input`, under any name.
+// Fails with kInvalid if writing `output` would overwrite `input`, even under another name.
 Result<void> check_spares_input(const std::filesystem::path& output,
                                 const std::filesystem::path& input);
-// Also returns false if the check fails.
+// Whether the path exists. An error, such as denied access, counts as false.
 bool file_exists(const std::filesystem::path& path);
 
 }  // namespace dogfs::tool

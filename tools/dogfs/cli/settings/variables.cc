@@ -13,7 +13,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Commands whose options all have variables, with those below them.
+// Every option of these commands and their subcommands also has an environment variable.
 constexpr std::array<std::string_view, 8> kGroups{"dogfs gateway", "dogfs meta",     "dogfs chunk",
                                                   "dogfs cluster", "dogfs admin",    "dogfs sim",
                                                   "dogfs bench",   "dogfs container"};
@@ -30,7 +30,7 @@ constexpr std::array<std::string_view, 24> kOptions{
     "dogfs quota --entries",   "dogfs rm --forever",       "dogfs rm --recursive"};
 
 bool has_variable(const std::string& command, const std::string& option) {
-  // DOGFS_DIR names the directory of a cluster or a server.
+  // This --dir gets no variable, because DOGFS_DIR means the directory of a cluster or server.
   if (command == "dogfs sim campaign" && option == "dir") return false;
   const auto is_above = [&](std::string_view group) {
     return (command + " ").starts_with(std::string(group) + " ");

@@ -17,7 +17,7 @@ std::string utc(WallTime time) {
 }
 
 std::string mode_text(const metadata::Attributes& attributes) {
-  constexpr std::string_view kTypeLetters = "-lpscb";  // by FileType
+  constexpr std::string_view kTypeLetters = "-lpscb";  // as in `ls -l`, indexed by FileType
   const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
   std::string text(1, directory ? 'd' : kTypeLetters[static_cast<size_t>(attributes.type)]);
   if (!attributes.inode.mode) return text;

@@ -12,22 +12,22 @@
 
 namespace dogfs::tool {
 
-// "2026-12-18T07:40:00Z".
+// Formats the time like "2026-12-18T07:40:00Z".
 std::string utc(WallTime time);
-// "-rw-r-----"; only the first letter if no mode is set.
+// Formats the mode like "-rw-r-----". Returns only the type letter if no mode is set.
 std::string mode_text(const metadata::Attributes& attributes);
-// "0640".
+// Formats the mode like "0640".
 std::string octal_mode(uint16_t mode);
-// A name as one line, if stdout is a terminal. Output escapes all controls but line breaks itself;
-// this is for lists, where a line break would forge an entry, and for text that bypasses Output.
+// Escapes control characters and line breaks if stdout is a terminal. Use it in lists, where a line
+// break would forge an entry, and for text that bypasses the escaping of Output.
 std::string printable(std::string name);
-// Printable: "photos/", "latest -> v2" for a symbolic link, or else the name alone.
+// The escaped name for a listing: "photos/" for a directory, "latest -> v2" for a symbolic link.
 std::string marked_name(const std::string& name, const metadata::Attributes& attributes);
 // Only valid UTF-8 can be put into JSON.
 using metadata::is_utf8;
 
-// {"type", "bytes", "blocks", "inline", "policy", "modified"}, and "appending", "owner", "group",
-// "mode", "file_type", "target", "links" where they apply.
+// An entry's JSON fields: {"type", "bytes", "blocks", "inline", "policy", "modified"}, and
+// "appending", "owner", "group", "mode", "file_type", "target", "links" where they apply.
 Row entry_row(const metadata::Attributes& attributes);
 
 }  // namespace dogfs::tool

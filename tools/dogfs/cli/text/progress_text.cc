@@ -32,7 +32,7 @@ std::optional<double> share_done(const TransferState& state) {
   return std::min(1.0, static_cast<double>(done) / static_cast<double>(total));
 }
 
-// The most important part comes first.
+// The parts of the progress line, most important first, since a narrow terminal drops the last.
 std::vector<std::string> progress_parts(const TransferState& state) {
   const double seconds = std::max(1e-3, static_cast<double>(state.elapsed.count()) / 1e9);
   const auto share = share_done(state);

@@ -12,8 +12,8 @@
 namespace dogfs::tool {
 
 struct TransferState {
-  uint64_t bytes = 0;                   // so far
-  std::optional<uint64_t> total_bytes;  // absent: unknown, or with `total_files`: no bytes move
+  uint64_t bytes = 0;                   // bytes transferred so far
+  std::optional<uint64_t> total_bytes;  // absent if unknown, or if only files are counted
   uint64_t files = 0;
   uint64_t total_files = 0;  // 0: a single-file transfer
   Duration elapsed{};

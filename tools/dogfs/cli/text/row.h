@@ -1,6 +1,6 @@
 #pragma once
-// Row: one line of --json output, made without the JSON library's headers, which cost seconds in
-// every file. A key is given once; the order does not count.
+// Row: one line of --json output, made without the JSON library's headers, which are slow to
+// compile. Each key may be set once, in any order.
 
 #include <cstdint>
 #include <string>
