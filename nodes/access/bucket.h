@@ -26,11 +26,11 @@ struct Bucket {
   s3::Acl acl;
   std::optional<s3::Policy> policy;
   s3::PublicAccessBlock block;
-  std::string ownership;  // a value that s3::is_ownership() accepts, or empty
+  std::string ownership;  // S3's Object Ownership setting (s3::is_ownership()), or empty
   metadata::Versioning versioning = metadata::Versioning::kNever;
   std::optional<s3::Lifecycle> lifecycle;
-  // Names the key that is in force, which a native command may have changed since the S3 document
-  // was stored.
+  // The bucket's default encryption. It names the key that is in force, which a native command may
+  // have changed since the S3 document was stored.
   s3::BucketEncryption encryption;
   // Not 0: requests read this tree snapshot of the bucket. The settings are today's, unless the
   // bucket was removed since.

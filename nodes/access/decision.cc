@@ -19,7 +19,8 @@ using FactValues = std::vector<std::string>;
 
 constexpr auto kBucketPolicyActions = std::to_array<std::string_view>(
     {"s3:GetBucketPolicy", "s3:PutBucketPolicy", "s3:DeleteBucketPolicy"});
-// The settings that CreateBucket can make. Its caller could make them afterwards, as the owner.
+// The policy actions for settings that CreateBucket can make, and that the new owner may make
+// anyway.
 constexpr auto kNewBucketActions = std::to_array<std::string_view>(
     {"s3:PutBucketAcl", "s3:PutBucketObjectLockConfiguration", "s3:PutBucketOwnershipControls",
      "s3:PutBucketTagging", "s3:PutBucketVersioning", "s3:TagResource"});
@@ -242,7 +243,8 @@ bool may_list_key(const AccessQuestion& question) {
                                           .now = question.now,
                                           .basis = question.basis != nullptr ? &listing : nullptr})
                             .allowed();
-  // The listing has the facts of the question, and the whole key as its prefix.
+  // The listing's check used this request's condition keys, and its whole key as the prefix. Record
+  // those inputs for the verdict cache.
   for (const AccessBasis::Fact& fact : listing.facts) {
     (void)condition_values_of(question, fact.key);
     if (fact.key == "s3:prefix") question.basis->key_bytes = question.key.size();

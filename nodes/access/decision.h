@@ -25,13 +25,13 @@
 
 namespace dogfs::nodes {
 
-// A fact that no policy can name: the id of the user who began the request's multipart upload. That
-// user may list its parts and abort it, unless the bucket has ACLs disabled.
+// An internal condition key, which policies cannot use: the id of the user who began the request's
+// multipart upload. That user may list its parts and abort it, unless the bucket has ACLs disabled.
 inline constexpr std::string_view kInitiatorFact = "dogfs:initiator";
-// Another fact that no policy can name: the ACL label of the object.
+// An internal condition key, which policies cannot use: the object's stored ACL.
 inline constexpr std::string_view kObjectAclFact = "dogfs:acl";
 
-// The parts of a question's key, time, facts and labels that a decision has read.
+// The inputs that an access decision has read. A cached verdict holds while they are unchanged.
 struct AccessBasis {
   struct Fact {
     std::string key;
@@ -60,7 +60,7 @@ struct AccessQuestion {
   Object object = Object::kNotLookedUp;
   const metadata::Labels* labels = nullptr;  // the object's labels, if it was found
   int64_t now = 0;                           // seconds since 1970
-  // With kNotLookedUp: the verdict is to hold only if the object exists.
+  // If the object was not looked up: decide on the assumption that it exists.
   bool assumes_object = false;
   AccessBasis* basis = nullptr;  // if set, records which inputs the decision read
 
@@ -97,13 +97,13 @@ struct AccessVerdict {
 };
 
 AccessVerdict decide_access(const AccessQuestion& question);
-// The values of a condition key, which are noted in the question's basis. The decision reads the
-// time, the facts and the labels in no other way. `key`: as of s3::policy_key().
+// Returns the values of a condition key, and records the read in `question.basis` for the verdict
+// cache. All reads of time, facts and labels go through here. `key` comes from s3::policy_key().
 std::vector<std::string> condition_values_of(const AccessQuestion& question, std::string_view key);
 // The action to authorise: its per-version variant if the question names an object version.
 std::string_view effective_action(const AccessQuestion& question);
-// The decision takes this condition key from the question, and ignores its value in the facts.
-// `key`: as of s3::policy_key().
+// Whether the access decision computes this condition key itself, and ignores a value that the
+// request supplies. `key` comes from s3::policy_key().
 bool is_supplied_by_decision(std::string_view key);
 
 }  // namespace dogfs::nodes

@@ -21,7 +21,7 @@ inline constexpr std::string_view kUserKind = "users";
 inline constexpr std::string_view kKeyKind = "keys";
 inline constexpr std::string_view kGroupKind = "groups";
 inline constexpr std::string_view kPolicyKind = "policies";
-// The one record of this kind is the text of a trust::RootKeys.
+// The record kind under /.users whose only record lists the cluster's root keys (trust::RootKeys).
 inline constexpr std::string_view kRootKind = "root";
 inline constexpr std::string_view kRootRecord = "keys";
 inline constexpr std::string_view kDisabledListPath = metadata::kDisabledUsersFile;

@@ -21,10 +21,10 @@ class VerdictCache {
  public:
   static constexpr size_t kEntriesMax = 64;       // beyond this, the least recently used is evicted
   static constexpr size_t kEntryBytesMax = 1024;  // limit on an entry's key and facts
-  // The most entries that may differ only in their facts. This bounds the work of a cache miss.
+  // The most cache entries that differ only in condition values. This bounds the cost of a miss.
   static constexpr size_t kVariantsMax = 4;
 
-  // `bucket` is the question's bucket, and is not null.
+  // Returns the cached outcome, or computes it. `bucket` is the question's bucket, and is not null.
   AccessVerdict::Outcome decide(const AccessQuestion& question, const BucketPointer& bucket);
   size_t size() const { return entries_.size(); }
 
