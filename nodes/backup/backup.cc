@@ -78,8 +78,9 @@ class BackupRun {
     co_return previous;
   }
 
-  // This run has the lock, so older snapshots for this store and address are of runs that have
-  // ended. Under another address, the same id may be a copy of the store with a run in progress.
+  // Takes this run's snapshot. Since it holds the lock, older snapshots for this store id and
+  // address are leftovers. Those for another address may belong to a running backup into a copy of
+  // the store.
   Task<Result<void>> take_snapshot() {
     const auto& notice = repository_.options().notice;
     const std::string of_store = fmt::format("backup-{:.8}-", repository_.id());
@@ -129,7 +130,7 @@ class BackupRun {
     co_return Result<void>();
   }
 
-  // A prune that takes over the lock after confirm() finds the pending manifest.
+  // Stores the manifest, first under pending/, where a prune that breaks the lock will find it.
   Task<Result<void>> commit() {
     const std::string name = fmt::format("{:010}-{}", out_.manifest.number, repository_.new_name());
     const std::string bytes = encode_manifest(out_.manifest);

@@ -15,7 +15,8 @@ struct BackupOptions {
   std::string path;
   bool read_all = false;  // also reads the files that seem unchanged
   ProgressObserver observer = {};
-  // Tells copies of one store apart, so that their runs leave each other's snapshots alone.
+  // The store's address. It tells copies of one store apart, so that a backup into one copy does
+  // not delete the snapshot of a backup into another.
   std::string store_address = {};
 };
 

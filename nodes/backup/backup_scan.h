@@ -15,12 +15,12 @@ class BackupScan {
  public:
   explicit BackupScan(Repository& repository);
 
-  // Without some records of a backup, it is unknown which blobs the backup needs.
+  // With kLacksRecords, directory listings are lost, so it is unknown which blobs the backup needs.
   enum class Health : uint8_t { kIntact, kLacksData, kLacksRecords };
   // The observer gets each entry that cannot be restored. Errors: those of the Store.
   Task<Result<Health>> walk(Manifest manifest, ProgressObserver observer);
 
-  // Both are indexed by blob number. The caller marks unreadable blobs before the first walk.
+  // `readable` and `needed` are indexed by blob number. The caller fills `readable` before a walk.
   std::vector<bool> readable;
   std::vector<bool> needed;
 

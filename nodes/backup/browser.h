@@ -34,16 +34,17 @@ class Browser {
   Task<Result<void>> list(const Manifest* backup, std::string path, Record directory);
 
  private:
-  // The entries of a directory with the name of `wanted`, from the same part of the listing.
+  // Appends the directory's entries that are named like `wanted`: from its current names, or from
+  // its version history, whichever `wanted` belongs to.
   Task<Result<void>> collect(Record directory, Record wanted, std::string path,
                              std::vector<Record>& into);
   Task<Result<std::vector<Record>>> read(BlobId blob);
-  // Empty after damage, which it reports.
+  // Reads a blob of directory records. Reports a damaged blob, and returns no records for it.
   Task<Result<std::vector<Record>>> read_or_report(BlobId blob, std::string path);
 
   Repository& repository_;
   const BrowseOptions options_;
-  std::vector<bool> without_match_;  // by the blob's number in the index
+  std::vector<bool> without_match_;  // by blob number: the blob is known to hold no match
   uint64_t reports_ = 0;             // results and damaged blobs so far
   uint64_t backup_number_ = 0;
 };

@@ -34,7 +34,7 @@ Result<std::vector<std::string>> saved_names(std::string_view path);
 // uploads and the list of root keys.
 bool stays_with_cluster(std::string_view path);
 
-// The directory of the store, if the path has the form of a store's object; otherwise empty.
+// If the path looks like an object of a backup store, returns that store's directory; else "".
 std::string store_directory_of(std::string_view path);
 // Whether the path names an object of the store in the directory `store_path`, which may be empty.
 inline bool is_store_object(std::string_view store_path, std::string_view path) {

@@ -15,7 +15,7 @@ using Holes = std::vector<metadata::FileRange>;
 // A file of more chunks gets chunks of eight times the size, which keeps the index small.
 constexpr uint64_t kSmallChunksMax = 1024;
 
-// Cuts at multiples of the chunk size within the file, so a filled hole moves no later cut.
+// Splits a file into chunks at fixed file offsets, so that filling a hole shifts no later chunk.
 class ChunkSink final : public nodes::ByteSink {
  public:
   using Consumer = std::function<Task<Result<void>>(Buffer)>;
@@ -77,7 +77,7 @@ Task<Result<Holes>> holes_of(nodes::Client& client, metadata::ImageFound file) {
   co_return holes;
 }
 
-// Without these two members of the location, the client does not decrypt.
+// Reads a file without decrypting it, by clearing the encryption fields of its location.
 Task<Result<void>> read_as_stored(nodes::Client& client, metadata::FileHandle file,
                                   ChunkSink& sink) {
   CO_TRY(location, co_await client.locate(file, 0));

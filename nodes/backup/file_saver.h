@@ -14,11 +14,11 @@ struct FileSaver {
   const ProgressObserver& observer;
   uint64_t chunk_bytes = 0;
 
-  // Sets the blobs and the holes of the record. It may be repeated after an error.
+  // Uploads the file's data, and lists its blobs and holes in `record`. Safe to retry.
   Task<Result<void>> save(metadata::ImageFound file, Record& record) const;
 };
 
-// Reads a file of the record's length. kPrecondition: its holes or chunks differ from the record's.
+// Compares a cluster's file with a backup record of equal length. kPrecondition: they differ.
 Task<Result<void>> check_saved_bytes(Repository& repository, nodes::Client& client,
                                      metadata::ImageFound file, Record record);
 

@@ -9,7 +9,7 @@
 namespace dogfs::backup {
 namespace {
 
-// 48 small files at a time, or three large files.
+// The memory for concurrent file jobs: enough for 48 small files, or three large files.
 constexpr uint64_t kCrewMemory = 48 * limits::kMiB;
 constexpr size_t kCrewDirectoriesMax = 8;
 constexpr int kCrewAttemptsMax = 4;

@@ -68,7 +68,7 @@ class Rotation {
       if (!pruned) pruned = co_await prune_series(status.settings.cluster);
       if (!pruned) notice("the prune failed: " + pruned.error().message);
       if (!pruned && pruned.error().is(Code::kNoSpace)) may_gain_space_ = true;
-      // Even a prune that fails halfway may have freed enough.
+      // Retry the backup even if the prune failed halfway: it may have freed enough space.
       auto saved = co_await save();
       if (saved || !saved.error().is(Code::kNoSpace)) co_return saved;
       full = saved.error();

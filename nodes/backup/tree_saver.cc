@@ -15,11 +15,13 @@ namespace dogfs::backup {
 namespace {
 
 constexpr size_t kRecordsPerBatch = 1024;
-// Blobs of records end at hashed names, so a changed entry changes one small blob.
+// The average number of directory records in a blob. Hashes of names choose the boundaries, so a
+// changed entry changes only one small blob.
 constexpr uint64_t kRecordsPerBlob = 8;
 constexpr size_t kRecordBlobBytes = 64 * limits::kKiB;
 
-// An empty record if there is none. Damage to the previous backup only makes this run read more.
+// Returns the entry's record in the previous backup, or an empty record. Damage to that backup is
+// no error: this run just reads more files.
 Task<Result<Record>> previous_record(SavedEntries& saved, metadata::ImageFound entry) {
   for (;;) {
     const auto next = co_await saved.peek();
@@ -52,7 +54,7 @@ struct TreeSaver::Directory {
   std::string path;
   procedures::LiveEntries live;
   SavedEntries previous;
-  std::deque<Record> batch;      // a record without a name has failed
+  std::deque<Record> batch;      // a record without a name stands for an entry that failed
   std::string other_store = {};  // the last directory that look_for_own_store() has ruled out
 };
 
@@ -73,7 +75,8 @@ Task<Result<void>> TreeSaver::save_root_and_parents() {
   co_return Result<void>();
 }
 
-// Only the store itself holds the lock of this run. A copy of the store is saved like other files.
+// Checks whether `directory` is the store that this backup writes to, by looking for this run's
+// lock object in it. A copy of the store lacks that lock, and is saved like other files.
 Task<Result<void>> TreeSaver::look_for_own_store(std::string directory) {
   const std::string lock = procedures::path_below(directory, lock_name_);
   if (procedures::exceeds_path_limits(lock)) co_return Result<void>();
@@ -116,7 +119,7 @@ Task<> TreeSaver::save_directory(std::string path, InodeId id, std::vector<BlobI
 }
 
 Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record) {
-  std::vector<std::string> blobs(1);  // the last is open
+  std::vector<std::string> blobs(1);  // the last blob is still being filled
   const auto start = [&](Nursery& children) { return start_batch(children, directory); };
   for (bool more = true; more;) {
     directory.batch.clear();

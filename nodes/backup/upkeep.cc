@@ -14,7 +14,7 @@ namespace dogfs::backup {
 namespace {
 
 constexpr size_t kPacksVerifiedAtOnce = 4;
-// A run that has announced its manifest this long before a later backup will not store it.
+// A pending manifest counts as abandoned if it is this much older than a later backup.
 constexpr int64_t kPendingSecondsMax = int64_t{7} * 86'400;
 
 // Whether a download that failed its check may have been damaged in transit: the store's checksum
@@ -208,7 +208,8 @@ class PruneRun {
     co_return Result<void>();
   }
 
-  // Lost data in another series do not stop the prune.
+  // Marks the blobs that a kept backup needs. Lost file data stop the prune only if its keep rules
+  // apply to this backup.
   Task<Result<void>> keep_blobs_of(Manifest manifest, BackupScan& survey) {
     const bool is_covered = keep_rules_cover(options_, manifest);
     const ProgressObserver observer = is_covered ? options_.observer : ProgressObserver();
@@ -252,10 +253,11 @@ class PruneRun {
       ++out_.kept;
       CO_TRY_VOID(co_await keep_blobs_of(manifest, survey));
     }
-    // An older backup may be the last that is intact. Damaged backups can be removed one by one.
+    // Refuse to expire backups while a kept backup is damaged: an older one may be the last intact
+    // one. Removing a single backup by its number is still allowed.
     if (damaged_ && (!options_.remove || !options_.keep.empty()))
       co_return fail(unreadable(*damaged_));
-    // A store that shows no manifest may be hiding them, unless its catalog agrees.
+    // An empty listing of manifests may be wrong, so believe it only if the catalog is empty, too.
     const bool knows_backups =
         !stored.intact.empty() || !stored.damaged.empty() || co_await has_empty_catalog();
     if (!knows_backups && !repository_.index().packs().empty())
@@ -287,7 +289,7 @@ class PruneRun {
       CO_TRY_VOID(co_await repository_.store().remove(object));
     CO_TRY_VOID(co_await confirm_removals());
     if (sweeps_) CO_TRY_VOID(co_await sweep_.run(children));
-    // An outdated catalog only costs reads.
+    // Ignore a failure to update the catalog: a stale catalog only causes extra reads.
     if (!out_.removed.empty() && co_await lock_.confirm()) (void)co_await repository_.put_catalog();
     co_return co_await lock_.remove_released();
   }

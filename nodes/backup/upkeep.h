@@ -22,7 +22,7 @@ struct VerifyOptions {
 };
 struct VerifySummary {
   uint64_t backups = 0;
-  std::vector<uint64_t> damaged_backups = {};  // their numbers
+  std::vector<uint64_t> damaged_backups = {};  // the numbers of the damaged backups
   uint64_t damaged_objects = 0;
   bool is_intact() const { return damaged_backups.empty() && damaged_objects == 0; }
 };

@@ -39,7 +39,7 @@ struct EnclosingDirectory {
   placement::Policy policy;
   RestoreMode mode = RestoreMode::kAsPut;
   bool keeps_versions = false;
-  std::string dormant_path;  // of the highest dormant directory of the path; empty: there is none
+  std::string dormant_path;  // the highest parent that holds only noncurrent versions, or empty
   bool is_leaving = false;   // the backup has no such directory
   bool keeps_own_object = false;
 };
@@ -103,7 +103,8 @@ class ClusterRestore {
     return wanted_.cluster.settings.cluster == selection_.manifest.cluster;
   }
 
-  // A removed key or a disabled user was a decision, like a deleted policy.
+  // Whether the restore leaves users and keys alone. In the same cluster, it must not undo a
+  // deliberate removal of a key or disabling of a user, unless settings are restored, too.
   bool keeps_all_users() const {
     return is_same_cluster() && to_ == "/" && !wanted_.rules.settings;
   }
@@ -129,14 +130,15 @@ class ClusterRestore {
     co_return co_await plan_parents();
   }
 
-  // If the backup lacks its parents, a parent that still exists counts as unchanged.
+  // Plans the directories above the target. Older backups do not record them, so a parent that
+  // still exists is assumed to be unchanged.
   Task<Result<void>> plan_parents() {
     bool is_private = selection_.lacks_parents() && (wanted_.rules.in_place() || !options_.mirror);
     if (is_private && wanted_.rules.in_place()) {
       const std::string parent = procedures::parent_path(selection_.manifest.path);
       CO_TRY(found, co_await procedures::live_entry_if_any(client_, parent));
       is_private = !found;
-      wanted_.rules.allow_public = true;  // the saved bucket is unknown
+      wanted_.rules.allow_public = true;  // the backup does not say if its bucket was public
     }
     if (is_private) note_once(std::string(kUnknownParentsNote));
     CO_TRY(parents, co_await procedures::plan_parents(client_, wanted_.rules, options_.report,
@@ -229,7 +231,7 @@ class ClusterRestore {
     return holds_users(path) || (selection_.path == "/" && holds_users(saved_path));
   }
 
-  // A store inside the saved tree may have made more folders since the backup.
+  // Whether the path is a folder of the backup store itself, perhaps made after the backup.
   bool is_folder_of_store(const std::string& path) const {
     return wanted_.rules.in_place() &&
            procedures::parent_path(path) == selection_.manifest.store_path;
@@ -340,7 +342,7 @@ class ClusterRestore {
     return has_bytes && images_match(file.saved->image, file.present->image);
   }
 
-  // For a pair with a file on at least one side.
+  // Adds a differing name to the restore's plan. It is a file in the backup, the target, or both.
   void count_difference(const EnclosingDirectory& around, const RecordPair& pair, bool has_bytes) {
     has_changes_ = true;
     needs_space_ = true;
@@ -350,7 +352,8 @@ class ClusterRestore {
     if (!pair.saved) ++plan_.removed;
     const metadata::ImageFound& present = *pair.present;
     offer(pair, around.keeps_versions);
-    // The lifecycle rules of a standby add delete markers.
+    // A mirror needs --force to discard a file that no restore wrote. Delete markers are exempt,
+    // because the standby's own lifecycle rules add them.
     if (!options_.mirror || has_bytes || !present.fingerprint.empty() ||
         has_label(present.image.attributes.labels, metadata::kMarkerLabel) ||
         (present.sequence != 0 && is_locked(present)))
@@ -358,7 +361,7 @@ class ClusterRestore {
     demand_force(pair.path, "was not written by a restore");
   }
 
-  // For a mirror that would discard somebody's work.
+  // Stops a mirror that would discard changes made in the target, unless --force is given.
   void demand_force(const std::string& path, std::string_view cause) {
     discards_work_ = true;
     if (options_.force) return;
@@ -377,7 +380,7 @@ class ClusterRestore {
   FileToWrite plan_write(const EnclosingDirectory& around, RecordPair pair, bool has_bytes) {
     const bool is_same = is_as_saved(pair, has_bytes);
     FileToWrite file{.path = pair.path, .mode = around.mode};
-    // A file waits inside a directory that has its name, until that directory is removed.
+    // If a directory has the file's name, store the file inside it until the mirror removes it.
     if (pair.has_directory() && options_.mirror)
       file.path = procedures::path_below(pair.path, metadata::kOwnObject);
     file.put_path = around.dormant_path.empty() ? file.path : around.dormant_path;
@@ -397,7 +400,8 @@ class ClusterRestore {
            (retention && retention->until > repository_.env().wall_now().seconds());
   }
 
-  // The backup may have this version in another place, so it is offered like a removed file.
+  // Reports a version that object lock keeps a mirror from removing. Its bytes are offered for
+  // reuse, because the backup may have the same version in another place.
   void keep_locked(const RecordPair& pair) {
     if (pass_ == RestorePass::kCompare) offer(pair, true);
     if (!reports(pair)) return;
@@ -472,8 +476,8 @@ class ClusterRestore {
         {.path = within.path, .mode = within.mode, .image = std::move(image)});
   }
 
-  // Since the listing, removals and moves may have changed the directory's times, and an
-  // administrator its settings.
+  // Gives a restored directory its final attributes. Since it was listed, removals and moves may
+  // have changed its times, and an administrator its settings.
   Task<Result<void>> close(EnclosingDirectory within, RecordPair& directory, bool has_moved) {
     const auto is_done = [&] {
       return directory.present &&
@@ -488,7 +492,7 @@ class ClusterRestore {
   }
 
   // Current versions come first, because writing them changes the history. A directory that is
-  // removed from a bucket leaves its history as a dormant directory, which is visited later.
+  // removed from a bucket leaves its history in a hidden directory, which is visited later.
   Task<Result<void>> visit_entries(EnclosingDirectory within, RecordPair& directory) {
     SavedEntries saved(repository_,
                        within.is_leaving ? std::vector<BlobId>() : directory.saved->blobs);
@@ -527,7 +531,7 @@ class ClusterRestore {
       auto pair = co_await names.next();
       if (!pair && !is_damage(pair.error())) co_return fail(pair.error());
       if (!pair) {
-        // Damaged records are named once, and the entries behind them are restored.
+        // Report a damaged part of the saved listing in one pass only, and go on with the rest.
         if (pass_ == RestorePass::kCompare || crew_.failures() == 0)
           crew_.note_failure(within.path, pair.error().in("a part of its listing"));
         may_remove_ = false;

@@ -75,13 +75,14 @@ Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry
   if (stored || step.sequence == 0 ||
       !(stored.error().is(ErrorReason::kIsDirectory) || stored.error().is(Code::kDenied)))
     co_return stored;
-  // No upload can begin at a directory or a locked file. This name is never made.
+  // An upload cannot start at a directory or a locked file, so use a dummy name. It is never
+  // created.
   co_return co_await put(
       procedures::path_below(procedures::parent_path(file.put_path), "%s3-restore"), file.record,
       step);
 }
 
-// A file that has the record's fingerprint, or none.
+// Finds an existing file whose bytes the restored file can share. Returns an empty handle if none.
 Task<Result<metadata::FileHandle>> EntryWriter::find_donor(FileToWrite& file) {
   const PresentFile* donor =
       file.to_adopt ? &*file.to_adopt : present_.find_offered(file.path, file.record);
@@ -89,7 +90,7 @@ Task<Result<metadata::FileHandle>> EntryWriter::find_donor(FileToWrite& file) {
   if (donor->fingerprint == present_.fingerprint_of(file.record)) co_return donor->file;
   if (file.mode != metadata::RestoreMode::kMirror) co_return metadata::FileHandle();
   if (!co_await present_.compare(*donor, file.record)) co_return metadata::FileHandle();
-  // After a refusal the cluster finds no fingerprint, and the bytes are stored again.
+  // Label the file as matching the backup. If that is refused, the bytes are uploaded instead.
   const auto adopted =
       co_await crew_.with_retries([&] { return present_.adopt(*donor, file.record); });
   if (!adopted && is_transient(adopted.error())) co_return fail(adopted.error());
@@ -120,7 +121,7 @@ Task<Result<void>> EntryWriter::write_at_valid_path(FileToWrite file) {
   bool repeated = false;
   auto written = co_await crew_.with_retries(
       [&] { return attempt(file, step, std::exchange(repeated, true)); });
-  // The key has this version in another place.
+  // For a noncurrent version, kExists is no failure: the key has that version at another position.
   if (!written && (step.sequence == 0 || !written.error().is(Code::kExists))) co_return written;
   ++(written && !file.unchanged.file ? counts.files : counts.unchanged);
   co_return Result<void>();

@@ -18,12 +18,13 @@ namespace dogfs::backup {
 
 struct FileToWrite {
   std::string path;
-  std::string put_path = {};  // where the upload begins: `path`, or its highest dormant directory
+  // Where the upload begins: `path`, or its highest parent that holds only noncurrent versions.
+  std::string put_path = {};
   Record record = {};
   metadata::RestoreMode mode = metadata::RestoreMode::kAsPut;
   // The file at the path, if it equals the record in everything but its hard links.
   metadata::FileHandle unchanged = {};
-  // The file at the path, if it has the record's bytes but not its fingerprint.
+  // The existing file, if its bytes match the backup but no restore has labelled it as matching.
   std::optional<PresentFile> to_adopt = {};
   bool separates = false;  // the file at the path has hard links that the record must not share
 };
@@ -40,7 +41,7 @@ class EntryWriter {
         deep_(deep) {}
 
   Task<Result<void>> write_file(FileToWrite file);
-  // Also enables mounts and creates the key, if the step's image needs them.
+  // Applies one restore operation. Enables mounts or creates the encryption key if it needs them.
   Task<Result<void>> take_step(metadata::RestoreEntry step);
 
   RestoreSummary counts;
@@ -67,7 +68,7 @@ class EntryWriter {
   const ProgressObserver& observer_;
   PresentFiles& present_;
   procedures::DeepPaths& deep_;
-  std::map<uint64_t, FirstName> first_names_;  // by link group
+  std::map<uint64_t, FirstName> first_names_;  // keyed by Record::link_group
   std::set<std::string> keys_;
   bool serves_mounts_ = false;
 };

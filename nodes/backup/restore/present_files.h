@@ -16,7 +16,7 @@
 
 namespace dogfs::backup {
 
-// The part of an ImageFound that adoption needs.
+// A file that exists in the restore's target, with the fields needed to reuse its bytes.
 struct PresentFile {
   PresentFile(std::string where, const metadata::ImageFound& found, bool is_versioned);
 
@@ -37,30 +37,33 @@ class PresentFiles {
   PresentFiles(Repository& repository, nodes::Client& client)
       : repository_(repository), client_(client) {}
 
-  // Equal for records whose files can share their bytes and their inode.
+  // Returns a digest that is equal for saved files that can share their bytes and their inode.
   std::string fingerprint_of(const Record& record);
 
   // Remembers a file that will be replaced or removed. The backup may have it under another name.
   void offer(const PresentFile& file, const metadata::EntryImage& image);
-  // An offered file with the record's ETag and length; if possible, the same version of that path.
+  // Finds a file from offer() with the record's ETag and length; prefers the same version of
+  // `path`.
   const PresentFile* find_offered(const std::string& path, const Record& record) const;
 
-  // Reserves a file for the record's fingerprint. False: another fingerprint has it. So two saved
-  // files never end as hard links of one file.
+  // Claims an existing file as the source of this record's bytes. Returns false if a record with
+  // another fingerprint has claimed it, so that two saved files never become hard links of one
+  // file.
   bool reserve(const PresentFile& file, const Record& record);
-  // Reads the file, at most once, and reserves it if it is equal. An unreadable file is not equal.
+  // Whether the existing file has the record's bytes; if so, calls reserve(). The file is read at
+  // most once, and counts as different if it is unreadable.
   Task<bool> compare(PresentFile file, Record record);
   // Labels a file that compare() has found equal. Any write since its listing voids the label.
   Task<Result<void>> adopt(PresentFile file, Record record);
 
  private:
-  // By contents and length, so that a write voids an earlier comparison.
+  // A file's content id and length. A write changes this key, and so voids an earlier comparison.
   using FileState = std::pair<uint64_t, uint64_t>;
   BlobId bytes_id_of(const Record& record);
 
   Repository& repository_;
   nodes::Client& client_;
-  // By the digests of ETag and form, and of key and version id.
+  // The files from offer(), keyed by digests of (ETag, PresentFile::form) and (key, version id).
   std::map<std::pair<uint64_t, uint64_t>, PresentFile> offered_;
   std::map<FileState, BlobId> reserved_;
   std::set<std::pair<FileState, BlobId>> unequal_;

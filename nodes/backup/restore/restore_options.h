@@ -15,7 +15,7 @@ namespace dogfs::backup {
 using RecordPair = procedures::NamePair<Record>;
 
 struct RestoreOptions {
-  std::string to = {};  // empty: the path that the entry had
+  std::string to = {};  // the target path; empty: restore to the original path
   bool mirror = false;  // restores all settings, and removes the entries that the backup lacks
   bool force = false;   // a mirror may replace and remove files that no restore has written
   bool dry_run = false;
@@ -24,7 +24,7 @@ struct RestoreOptions {
   bool allow_public = false;           // private files may go into a public bucket
   bool saves_target = true;            // takes a snapshot before it changes an existing target
   nodes::AccessKey root_key = {};      // of the target cluster; it encrypts users' secrets
-  nodes::AccessKey old_root_key = {};  // of the saved cluster
+  nodes::AccessKey old_root_key = {};  // the root key of the cluster that was backed up
   ProgressObserver observer = {};
   procedures::RestoreReport report = {};
 };

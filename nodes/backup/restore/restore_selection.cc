@@ -31,7 +31,7 @@ Result<Manifest> choose_manifest(const Manifests& all, std::optional<uint64_t> n
     if (chosen != nullptr && chosen->cluster != manifest.cluster) of_other_cluster = chosen;
     chosen = &manifest;
   }
-  // The newest backup may be that of an empty cluster that is waiting for this restore.
+  // Do not guess between clusters: the newest backup may be of the empty cluster being restored.
   if (!number && of_other_cluster != nullptr)
     return fail(Code::kInvalid,
                 "the store has backups of several clusters; give --backup {} for cluster {:016x}, "
@@ -48,7 +48,7 @@ Result<Manifest> choose_manifest(const Manifests& all, std::optional<uint64_t> n
               path.empty() ? "" : " of " + metadata::shown(path));
 }
 
-// Damage to the records of other names does not matter.
+// Looks up `name` in a saved directory. Damage to the records of other names is ignored.
 Task<Result<Record>> saved_entry(Repository& repository, Record directory, std::string name,
                                  Error missing) {
   if (!directory.image.is_directory) co_return fail(missing);

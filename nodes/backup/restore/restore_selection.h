@@ -52,7 +52,7 @@ class SavedBytes final : public nodes::ByteSource {
   Repository& repository_;
   const Record& record_;
   size_t next_blob_ = 0;
-  std::vector<Buffer> chunks_;  // in reverse order
+  std::vector<Buffer> chunks_;  // fetched chunks not yet read; the next chunk is last
   Result<void> state_;
 };
 

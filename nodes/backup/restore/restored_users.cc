@@ -81,7 +81,8 @@ bool RestoredUsers::keeps(const RecordPair& record) const {
   if (!record.present) return false;
   if (callers_paths_.contains(record.path)) return true;
   if (!options_.mirror || options_.force || !record.present->fingerprint.empty()) return false;
-  // A group or policy cannot stay for a namesake, whose users would get its rights.
+  // A standby's own record stays if the backup lacks it, or has another user of that name. A group
+  // or policy with a saved name is replaced, or restored users would gain its rights.
   return !record.saved ||
          (is_record_of_kind(record, nodes::kUserKind) && !has_same_subject(record));
 }

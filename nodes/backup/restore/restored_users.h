@@ -19,10 +19,11 @@ class RestoredUsers {
   // Finds the caller's own records. Call it first.
   Task<Result<void>> find_caller();
 
-  // The pairs below are files for which procedures::holds_users() is true.
-  // Changes the saved record of an access key so that the key works in the target.
+  // Rewrites the saved record of an access key so that the key works in the target cluster. Here
+  // and below, `record` is a file for which procedures::holds_users() is true.
   void adapt_key(RecordPair& record);
-  // Whether the present record belongs to the caller, or to a standby's own user.
+  // Whether the restore must keep the target's record: it gives the caller access, or was created
+  // on the standby cluster itself.
   bool keeps(const RecordPair& record) const;
   // Whether both sides describe the same user, key, group or policy, not just the same name.
   static bool has_same_subject(const RecordPair& record);

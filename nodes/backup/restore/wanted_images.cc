@@ -16,7 +16,7 @@ using metadata::EntryImage;
 
 namespace {
 
-// On a directory that a restore has made, and that still lacks its saved quota.
+// This label marks a directory that a restore has created, until it gets its saved quota.
 constexpr std::string_view kQuotaDueLabel = "s3.restore-quota";
 constexpr std::string_view kUnfitPolicyLabel = "s3.restore-policy";
 
@@ -35,7 +35,7 @@ EntryImage with_settings_of(const EntryImage& present, EntryImage saved) {
   return saved;
 }
 
-// The cluster never weakens a retention, also if the source has bypassed it.
+// Keeps the target's retention if it is longer. It cannot be shortened, even if the source's was.
 void keep_longer_retention(const metadata::Labels& present, metadata::Labels& labels,
                            WallTime now) {
   const auto running = retention_of(present);

@@ -1,7 +1,7 @@
 #pragma once
-// WantedImages: the image that an entry of the target should get, given its record and its present
-// image. It adds to procedures::RestoreRules the cases that only backups have: mirrors, versions,
-// and clusters of another size. Owned by a restore; it sends nothing.
+// WantedImages: computes the image (attributes and settings) that a restored entry should get, from
+// its backup record and its present state. It extends procedures::RestoreRules with mirrors, object
+// versions, and target clusters of another size. Owned by a restore; it sends no requests.
 
 #include <functional>
 #include <string>
@@ -12,7 +12,7 @@
 namespace dogfs::backup {
 
 struct WantedImages {
-  procedures::RestoreRules rules;  // `removes` means a mirror
+  procedures::RestoreRules rules;  // `rules.removes` is set if the restore is a mirror
   WallTime now = {};
   nodes::ClusterStatus cluster = {};
   bool is_new_cluster = false;  // the target is the empty root of another cluster
@@ -31,7 +31,8 @@ struct WantedImages {
 
 // "null" for a file without a version id.
 std::string version_id_of(const metadata::EntryImage& image);
-// Compares two images, but for the members that a fingerprint covers or a cluster chooses.
+// Whether two entries have equal metadata. Ignores the fields that the content fingerprint covers,
+// and those that a cluster assigns itself.
 bool images_match(metadata::EntryImage one, metadata::EntryImage other);
 
 }  // namespace dogfs::backup

@@ -18,7 +18,7 @@ struct PackedBlob {
   BlobId id{};
   uint32_t pack = 0;
   uint32_t offset = 0;
-  uint32_t length = 0;  // encrypted
+  uint32_t length = 0;  // the blob's size after encryption
 };
 
 struct Pack {
@@ -27,7 +27,7 @@ struct Pack {
   // The pack's blobs have the numbers [first, end). The range is empty for a pack of this run.
   size_t first = 0;
   size_t end = 0;
-  bool cached = false;  // an object of index/ repeats its table
+  bool cached = false;  // the pack's table of blobs is also stored under index/
   bool doomed = false;  // a prune that was interrupted may still delete it
   bool deleted = false;
   bool damaged = false;  // some of its blobs cannot be found or read
@@ -35,7 +35,7 @@ struct Pack {
   bool spared = false;   // its damage is not proven, so it must not be deleted
 };
 
-// A pack's table has such a row for each blob.
+// Encodes one blob's row in a pack's table of contents.
 std::string table_row(const BlobId& id, size_t length);
 
 class BlobIndex {
@@ -48,7 +48,7 @@ class BlobIndex {
   uint64_t stored_bytes() const;
 
   void add(const PackedBlob& blob);
-  // Adds the blobs of the table that end within the pack.
+  // Indexes the blobs in a pack's table of contents, except those that extend past the pack's end.
   void add_table(size_t pack, std::string_view table);
   std::string table_of(const Pack& pack) const;
 

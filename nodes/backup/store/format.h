@@ -30,7 +30,7 @@ BlobId blob_id_at(std::string_view bytes);
 struct Record {
   std::string name = {};
   uint64_t sequence = 0;  // not 0: a noncurrent version or a delete marker
-  bool dormant = false;   // a directory that holds only such versions
+  bool dormant = false;   // a directory that holds only noncurrent versions and delete markers
   metadata::EntryImage image = {};
   uint64_t contents = 0;           // names the file's bytes in the source cluster
   uint64_t link_group = 0;         // the same for all hard links of a file; 0: it has one name
@@ -71,7 +71,7 @@ struct Manifest {
   std::vector<metadata::EntryImage> parents = {};
   std::string store_path =
       {};                   // where the cluster held the store itself, whose objects are left out
-  std::string object = {};  // its name in the store, which is not encoded
+  std::string object = {};  // the manifest's object name in the store; not serialised
 
   bool is_complete() const { return unreadable == 0; }
   void describe(auto& fields) {

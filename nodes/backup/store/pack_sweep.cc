@@ -14,7 +14,8 @@ namespace {
 constexpr uint64_t kFirstRoundBytes = 512;
 constexpr uint64_t kRoundBytesMax = 512 * limits::kMiB;
 constexpr uint64_t kDoomedEntryBytes = 48;
-constexpr uint64_t kBookkeepingBytes = 64 * limits::kKiB;  // for the lock, tables and doomed list
+// For the lock, pack tables, deletion list.
+constexpr uint64_t kBookkeepingBytes = 64 * limits::kKiB;
 constexpr size_t kPackDeletionsAtOnce = 8;
 
 }  // namespace
@@ -55,7 +56,7 @@ Task<Result<void>> PackSweep::copy_kept_blobs(Pack pack) {
   for (size_t number = pack.first; number < pack.end; ++number) {
     const PackedBlob blob = index[number];
     if (!stays_[number]) {
-      // A second copy is dropped only if the first is intact.
+      // Drop a duplicate of a blob only after checking that the copy that stays is intact.
       const size_t first = *index.find(blob.id);
       if (stays_[first] && !index.packs()[index[first].pack].deleted)
         CO_TRY_VOID(co_await repository_.read(blob.id));

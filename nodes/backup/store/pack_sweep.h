@@ -15,8 +15,8 @@ class PackSweep {
   PackSweep(Repository& repository, StoreLock& lock)
       : repository_(repository), lock_(lock), writer_(repository) {}
 
-  // Chooses the packs that are doomed, damaged, or at least a quarter unused. `stays` is indexed by
-  // blob number. Returns the bytes that will be freed.
+  // Chooses the packs to delete: those that an interrupted prune has marked, that are damaged, or
+  // at least a quarter unused. `stays` is indexed by blob number. Returns the bytes to be freed.
   uint64_t plan(std::vector<bool> stays);
   // Needs free space only for the kept blobs of one pack. kNoSpace says how much that is.
   Task<Result<void>> run(Nursery& children);

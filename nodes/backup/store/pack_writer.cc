@@ -49,7 +49,7 @@ Task<Result<void>> PackWriter::add_sealed(BlobKind kind, BlobId id, Buffer seale
   co_return state_;
 }
 
-// Packs of data grow with the store, so that its reserve can hold the copy of a pack.
+// Data packs grow with the store, so that the space set aside for prunes can hold a pack's copy.
 size_t PackWriter::full_pack_bytes(BlobKind kind) {
   const size_t largest = repository_.options().pack_bytes;
   if (!stored_before_) stored_before_ = repository_.index().stored_bytes();

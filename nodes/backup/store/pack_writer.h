@@ -26,7 +26,7 @@ class PackWriter {
   // Names the nursery that runs the uploads. Call it before the first blob is added.
   void upload_in(Nursery& children) { children_ = &children; }
 
-  // Skips a blob that the index has.
+  // Encrypts a blob and adds it to a pack, unless the store has the blob already. Returns its id.
   Task<Result<BlobId>> add(BlobKind kind, Buffer plain);
   // Copies an encrypted blob from another pack.
   Task<Result<void>> add_sealed(BlobKind kind, BlobId id, Buffer sealed);
@@ -52,7 +52,7 @@ class PackWriter {
   Repository& repository_;
   Nursery* children_ = nullptr;
   std::array<OpenPack, 2> open_;
-  std::optional<uint64_t> stored_before_;  // the bytes of the store at the first blob
+  std::optional<uint64_t> stored_before_;  // the store's size when the first blob was added
   size_t uploads_ = 0;
   Event uploaded_;
   Result<void> state_;

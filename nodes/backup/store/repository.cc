@@ -25,7 +25,7 @@ constexpr size_t kStoreReadsAtOnce = 8;
 constexpr uint64_t kWindowBytes = 256 * limits::kKiB;
 constexpr size_t kWindowsMax = 96;
 constexpr size_t kIndexObjectBytes = 4 * limits::kMiB;
-// A download can be bad while the object is intact.
+// An object counts as damaged only after this many bad reads, since a download can be corrupted.
 constexpr int kReadsBeforeDamage = 3;
 constexpr int kDownloadsMax = 8;
 constexpr uint64_t kPausesForSpaceMax = 5;
@@ -101,7 +101,8 @@ Task<Result<Buffer>> Repository::get_format(std::string head) {
   });
 }
 
-// A manifest that opens proves the key, so a damaged `format` locks nobody out.
+// A damaged `format` object is tolerated if a manifest decrypts, which proves that the key is
+// right.
 Task<Result<void>> Repository::open() {
   const std::string head = fmt::format("{}{}\nkey {}\nstore ", kFormatWords, kBackupFormat,
                                        key_fingerprint(options_.key));
@@ -138,7 +139,8 @@ Task<Result<void>> Repository::create() {
     if (auto opened = co_await open(); !opened && !opened.error().is(Code::kNotFound))
       co_return opened;
   if (!id_.empty()) co_return Result<void>();
-  // With these objects, a prune can undo a first backup that has filled the store.
+  // Write the catalog and set space aside now, so a prune can undo a first backup that fills the
+  // store.
   CO_TRY(packs, co_await list("packs"));
   if (packs.empty() && catalog_.empty() && co_await put_catalog()) co_await adjust_reserve(*this);
   id_ = new_name();
@@ -164,7 +166,7 @@ Task<Result<void>> Repository::put(std::string name, Buffer bytes) {
   const bool is_first = !std::exchange(has_put_, true);
   auto stored = co_await store_.put(name, bytes);
   if (stored || !stored.error().is(Code::kNoSpace) || !may_use_reserve_) co_return stored;
-  // Later, the folder may hold uploads of this run.
+  // Delete partial objects only at the first put: later they may be this run's own uploads.
   if (is_first) CO_TRY_VOID(co_await remove_partial_objects(*this));
   CO_TRY_VOID(co_await release_reserve(*this));
   // Some stores free the space of deleted objects only after a moment.
@@ -187,7 +189,8 @@ Task<Result<void>> Repository::put_catalog() {
 
 Task<Result<void>> Repository::put_manifest(std::string name, std::string plain) {
   catalog_.push_back(name);
-  // A store may forbid overwriting. Its backups then depend on its listings alone.
+  // Tolerate a store that forbids overwriting the catalog. Its backups are then found by listing
+  // alone.
   if (auto entered = co_await put_catalog(); !entered && !entered.error().is(Code::kDenied))
     co_return entered;
   CO_TRY_VOID(co_await put_document(std::move(name), std::move(plain)));
@@ -244,7 +247,7 @@ Task<Result<void>> Repository::read_manifest(StoredObject object, Manifests& int
   const std::string& name = object.name;
   const auto bytes = co_await get_document(object);
   if (!bytes && !is_damage(bytes.error())) co_return fail(bytes.error());
-  // A prune deletes the data of every backup that is left out here, so the listing must agree.
+  // Skip a missing manifest only if the listing agrees, because a prune will delete its data.
   if (!bytes && bytes.error().is(Code::kNotFound)) {
     if (object.bytes == kUnlistedSize) co_return Result<void>();
     CO_TRY(listed, co_await list(name.substr(0, name.find('/'))));
@@ -284,7 +287,7 @@ Pack* Repository::find_pack(std::string_view name, size_t* number) {
   return &*found;
 }
 
-// A list of doomed packs is deleted after its packs, so it is read before they are listed.
+// Reads the lists of packs marked for deletion first, since a prune deletes a list after its packs.
 Task<Result<void>> Repository::list_packs() {
   CO_TRY(lists, co_await list("doomed"));
   doomed_lists_ = lists;
@@ -351,13 +354,13 @@ Task<Result<void>> Repository::load_table(size_t number) {
       has_table(end->text().substr(0, used + zeros));
   }
   pack.missing = !end;
-  pack.spared = !table && lacks_cache_;  // the missing cache may have the table
+  pack.spared = !table && lacks_cache_;  // a missing index object may have the pack's table
   if (table) index_.add_table(number, table->text());
   pack.damaged = pack.damaged || is_damaged;
   co_return Result<void>();
 }
 
-// Doomed packs come last, so that the index prefers other copies of their blobs.
+// Packs marked for deletion come last, so that the index prefers other copies of their blobs.
 Task<Result<void>> Repository::load_index(Doomed doomed) {
   index_ = {};
   lacks_cache_ = false;

@@ -28,8 +28,8 @@ struct RepositoryOptions {
 };
 
 struct Manifests {
-  std::vector<Manifest> intact;   // by number
-  std::vector<Manifest> damaged;  // only their numbers and objects
+  std::vector<Manifest> intact;   // sorted by backup number
+  std::vector<Manifest> damaged;  // unreadable manifests; only `number` and `object` are set
   uint64_t last_number = 0;
   bool some_missing = false;  // `damaged` has a manifest that is listed, but was never read
 };
@@ -57,7 +57,7 @@ class Repository {
   Task<Result<void>> open();
   // Under the lock: writes the object `format` unless it is intact.
   Task<Result<void>> create();
-  // Random; empty while `format` is missing or damaged.
+  // The store's random id; empty while the store's `format` object is missing or damaged.
   const std::string& id() const { return id_; }
 
   // 32 random hexadecimal digits.
@@ -72,7 +72,7 @@ class Repository {
                                    std::function<bool(std::string_view)> is_intact);
   Task<Result<Manifests>> manifests(std::string folder = "backups");
 
-  // From now on, a put into a full store deletes the reserve (reserve.h) and tries again.
+  // From now on, a put into a full store deletes the filler objects (reserve.h) and tries again.
   void allow_use_of_reserve() { may_use_reserve_ = true; }
   Task<Result<void>> put(std::string name, Buffer bytes);
   Task<Result<void>> put_document(std::string name, std::string plain);
@@ -82,15 +82,15 @@ class Repository {
   // Under the lock: stores the names of the backups that manifests() has found last.
   Task<Result<void>> put_catalog();
 
-  // A new backup must not rely on doomed packs.
+  // Whether to index the packs that a prune has marked for deletion. A new backup must ignore them.
   enum class Doomed : uint8_t { kRead, kIgnored };
   Task<Result<void>> load_index(Doomed doomed);
   // Copies the tables of uncached packs into index/, if there are at least `packs_min` such packs.
   static constexpr size_t kUncachedPacksMax = 16;
   Task<Result<void>> cache_index(size_t packs_min = kUncachedPacksMax);
-  // The objects of doomed/ that load_index() has read.
+  // The lists of packs marked for deletion (the folder doomed/) that load_index() has read.
   const std::vector<StoredObject>& doomed_lists() const { return doomed_lists_; }
-  // `end`: the last bytes of the pack. Nothing: they do not hold its intact table.
+  // Extracts the table of blobs from `end`, the pack's last bytes. Returns nothing if not intact.
   std::optional<Buffer> table_in(const Pack& pack, std::string_view end);
 
   Task<Result<Buffer>> read(BlobId id);

@@ -8,9 +8,10 @@ namespace {
 
 constexpr uint64_t kFillerBytesMax = limits::kMiB;
 constexpr uint64_t kFillerBytesStep = 16 * limits::kKiB;
-constexpr uint64_t kReserveBytesMin = limits::kKiB;  // for a lock and a short doomed list
+constexpr uint64_t kReserveBytesMin = limits::kKiB;  // fits a lock and a short deletion list
 
-// A pack ends with a chunk that may be half its size, and a prune copies up to three quarters.
+// The space to set aside for prunes. The cap is 9/8 of a pack: the last chunk can make a pack half
+// as large again, and a prune copies up to three quarters of it.
 uint64_t wanted_reserve_bytes(Repository& repository) {
   const uint64_t bytes = std::min(repository.index().stored_bytes() / kStoreBytesPerReserveByte,
                                   repository.options().pack_bytes * 9 / 8);
@@ -37,7 +38,7 @@ Task<> adjust_reserve(Repository& repository) {
     const std::string name = "reserve/" + repository.new_name();
     const std::string zeros(std::min(wanted - held, kFillerBytesMax), '\0');
     held += zeros.size();
-    // Encrypted bytes take their space also in a store that compresses.
+    // Encrypt the filler, so that it takes up its space even in a store that compresses.
     if (!co_await repository.store().put(name, repository.sealer().seal_document(name, zeros)))
       co_return;
   }

@@ -10,7 +10,7 @@ namespace dogfs::backup {
 
 inline constexpr uint64_t kStoreBytesPerReserveByte = 16;
 
-// Fits the reserve to the size of the store, as far as the store allows. Needs the loaded index.
+// Resizes the space set aside for prunes to match the store's size, if it can. Needs load_index().
 Task<> adjust_reserve(Repository& repository);
 Task<Result<void>> release_reserve(Repository& repository);
 // Deletes the unfinished objects that killed runs have left in a local directory.

@@ -33,7 +33,7 @@ bool is_asked_range(const nodes::S3Answer& answer, ObjectRange range) {
          (size == range.length || (ends_object && (size < range.length || range.length == 0)));
 }
 
-// Web servers give their pages an ETag too, but a type of text.
+// Tells an S3 object from a web server's page, which may have an ETag too, but has a text type.
 bool looks_like_object(const nodes::S3Answer& answer) {
   return answer.status == 200 && answer.headers.has("etag") &&
          answer.headers.has("content-length") &&
@@ -95,7 +95,7 @@ Task<Result<std::optional<uint64_t>>> S3Store::listed_size(std::string name) {
                                                     : listed.error());
 }
 
-// The ETag is no MD5 in a bucket that encrypts with KMS.
+// Checks that a put reached the store. The ETag may not prove it: with KMS it is not the MD5.
 Task<Result<void>> S3Store::check_put(const nodes::S3Answer* answer, StoredObject object,
                                       std::string md5) {
   if (answer->headers.get("etag").contains(s3::to_hex(md5)) ||
@@ -117,7 +117,8 @@ Task<Result<void>> S3Store::put(std::string name, Buffer bytes) {
   co_return Result<void>();
 }
 
-// Some proxies replace every NoSuchKey with their own page. Then the listing speaks for the store.
+// Checks that a GET's response is the store's own. Some proxies replace NoSuchKey with their own
+// page, so a doubtful response is compared with the bucket's listing.
 Task<Result<void>> S3Store::check_get(const nodes::S3Answer* answer, std::string name,
                                       ObjectRange range) {
   if (answer->status == 206) co_return believe_if(is_asked_range(*answer, range));

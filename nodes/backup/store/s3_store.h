@@ -28,7 +28,7 @@ class S3Store final : public Store {
   // An object that still has a version, but whose current version is a delete marker.
   struct HiddenObject {
     std::string name;
-    std::vector<std::string> markers;  // their version ids
+    std::vector<std::string> markers;  // the version ids of the delete markers
   };
   Task<Result<std::vector<HiddenObject>>> list_hidden(std::string name_prefix);
   Task<Result<void>> remove_markers(HiddenObject object);

@@ -28,7 +28,7 @@ struct ObjectRange {
   uint64_t offset = 0;
   uint64_t length = 0;  // 0: the whole object
   uint64_t object_bytes =
-      0;  // the listed size, which tells the object from a proxy's page; 0: unknown
+      0;  // The object's size in the listing, to detect a proxy's error page; 0 if unknown.
 };
 
 class Store {

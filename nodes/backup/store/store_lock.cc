@@ -61,7 +61,7 @@ Task<Result<void>> StoreLock::renew() {
   return repository_.put_document(name_, fmt::format("{} {}", ++renewals_, holder_));
 }
 
-// Of two runs that each write and then list, at least one sees the other.
+// Writes a lock object and then lists all locks. Of two racing runs, at least one sees the other.
 Task<Result<void>> StoreLock::acquire() {
   Env& env = repository_.env();
   for (int attempt = 0; attempt < kLockAttemptsMax; ++attempt) {

@@ -24,11 +24,11 @@ class StoreLock {
   // lock. kPrecondition: another run has it. A cancelled call leaves the lock to be broken.
   using Work = std::function<Task<Result<void>>(Nursery&)>;
   Task<Result<void>> hold(std::string holder, Work work);
-  // kPrecondition: another run has broken the lock.
+  // Checks that this run still holds the lock. kPrecondition: another run has broken it.
   Task<Result<void>> confirm();
   // The name of the lock's object, while the lock is held.
   const std::string& name() const { return name_; }
-  // For a prune: removes the locks that runs without the right to delete have emptied.
+  // Deletes empty lock objects. A run that may not delete releases its lock by emptying it.
   Task<Result<void>> remove_released();
 
  private:
