@@ -19,13 +19,14 @@ struct CapabilityUse {
   Operation operation = Operation::kRead;
   chunk::ShardName shard;
   ec::ByteRange range{};  // a range of the shard; for kRebuild, of the block
-  // Must match the capability's terms; for kRebuild, the places. Ignored for kRead and kStat.
+  // Must match Capability::terms. For kRebuild: the encoded shard locations. Unused by kRead,
+  // kStat.
   std::string_view terms{};
 };
 
 class CapabilityGuard {
  public:
-  // `trust` is null in an open cluster.
+  // `trust` is null in a cluster that runs without authentication.
   CapabilityGuard(const trust::Trust* trust, const trust::Principal& caller)
       : trust_(trust), client_(holder_of(caller)), checks_(caller.role == trust::Role::kStranger) {}
 
@@ -36,11 +37,12 @@ class CapabilityGuard {
 
   // Whether the caller must present capabilities to this server.
   bool checks() const { return checks_; }
-  // The result of holder_of(). It is set even while the cluster does not require capabilities yet.
+  // The client's key, from holder_of(). It is set even before the cluster requires capabilities.
   const std::optional<crypto::Key>& client() const { return client_; }
-  // Whether `hidden` stands for this checksum, under any key of the server.
+  // Whether `hidden` is the mask_checksum() of this checksum under any key of this server.
   bool hides(uint32_t hidden, const chunk::ShardName& shard, uint32_t checksum) const;
-  // The checksum as the leader hid it when it gave this capability; 0 for a wrong capability.
+  // Masks the checksum with the key that signed the capability. Returns 0 for an invalid
+  // capability.
   uint32_t hide(std::string_view capability, const chunk::ShardName& shard,
                 uint32_t checksum) const;
 

@@ -1,6 +1,7 @@
 #pragma once
-// Places: all that a chunk server must know of a block to rebuild bytes of it, in canonical bytes.
-// A capability for a part covers their digest, so its holder cannot send the server elsewhere.
+// A canonical encoding of a block's shard locations, which a chunk server needs for a degraded
+// read. A capability for part of a block covers their digest, so its holder cannot send the server
+// elsewhere.
 
 #include <string>
 #include <string_view>
