@@ -17,7 +17,7 @@ constexpr std::string_view kAppendsDirectory = "appends";  // as in core/chunk/a
 constexpr std::string_view kMagic = "DOGSTART";
 constexpr uint32_t kFormat = 1;
 constexpr size_t kNumberBytes = 24;
-// The number is stored twice, so far apart that one bad sector cannot destroy both copies.
+// The file offsets of a number's two copies, far enough apart that one bad sector spares one.
 constexpr uint64_t kPlaces[] = {0, 4096};
 
 std::string encode(uint64_t number) {

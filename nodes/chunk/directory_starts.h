@@ -37,8 +37,8 @@ class DirectoryStarts {
   // Raises the count durably in each directory, and returns the new counts. A directory where that
   // fails is left out.
   Task<std::vector<placement::DirectoryStart>> count();
-  // Like count(), for one disk that was reopened after a failure. It gets a life (a random id) of
-  // its own, because the cluster takes a known count with the same life for a repeated request.
+  // Like count(), for one disk that was reopened after a failure. It uses a new random id, because
+  // the cluster treats a known count with a known id as a retried request.
   Task<Result<placement::DirectoryStart>> count_return(size_t disk);
   // Whether this process recorded `start`.
   bool is_own(const placement::DirectoryStart& start) const;

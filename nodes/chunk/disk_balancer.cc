@@ -97,7 +97,7 @@ Task<bool> DiskBalancer::perform(Move move) {
   const chunk::ShardName name = from.next(tried_last_[move.from]).value_or(*from.next({}));
   tried_last_[move.from] = name;
   if (!disks.draining(move.from)) {
-    // A shard that is large for these disks would go back and forth.
+    // Skip a shard that would make the target the fuller disk, or it would move back and forth.
     const auto facts = co_await from.stat(name);
     if (!facts || used_permille(disks.space(move.to), facts->file_bytes()) >=
                       used_permille(disks.space(move.from)))

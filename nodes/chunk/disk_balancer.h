@@ -59,8 +59,9 @@ class DiskBalancer {
 
   Env& env_;
   const Parts parts_;
-  std::vector<chunk::ShardName> tried_last_;  // per disk; a failing shard blocks no other
-  std::vector<std::string> last_failure_;     // by disk: the error of the last move
+  // Per disk: the last shard tried, to get past failures.
+  std::vector<chunk::ShardName> tried_last_;
+  std::vector<std::string> last_failure_;  // by disk: the error of the last move
 };
 
 }  // namespace dogfs::nodes

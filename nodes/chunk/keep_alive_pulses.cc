@@ -57,7 +57,8 @@ void KeepAlivePulses::answered(const proto::HeartbeatRequest& heartbeat,
 bool KeepAlivePulses::can_replace(const proto::HeartbeatRequest& heartbeat) const {
   if (!gatherer_ || env_.now() < avoided_until_) return false;
   const auto [capacity, used] = proto::disk_totals(heartbeat);
-  // Placement weighs free space, and balancing compares shares of the capacity.
+  // Send a full heartbeat once used space has changed by 1/16 of the free space, which placement
+  // depends on, or by 1/256 of the capacity, which balancing depends on.
   const uint64_t taken =
       used + placement::reserved_bytes_for(placement::SpaceUse::kNewData, capacity,
                                            static_cast<uint32_t>(heartbeat.disks.size()));

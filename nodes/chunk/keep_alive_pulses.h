@@ -32,7 +32,7 @@ class KeepAlivePulses {
   void begin() { round_begun_ = env_.now(); }
   // Records that the root group's leader has answered this round's heartbeat.
   void answered(const proto::HeartbeatRequest& heartbeat, const proto::HeartbeatReply& reply);
-  // No pulse replaces a heartbeat until the next one is answered.
+  // Forces full heartbeats, instead of keep-alives, until the leader answers a heartbeat.
   void pause() { gatherer_.reset(); }
 
   // Whether the heartbeat would tell the leader nothing that it needs now.
@@ -40,7 +40,7 @@ class KeepAlivePulses {
   bool due() const;
   // Sends a pulse; requires can_replace(). After an error, full heartbeats are used for a while.
   Task<Result<proto::HeartbeatReply>> send(proto::HeartbeatRequest heartbeat);
-  // Shortens the time from this round to the next, so that no pulse is late.
+  // Shortens the wait before the next heartbeat round, so that the next keep-alive is not late.
   Duration shorten(Duration wait) const;
 
  private:

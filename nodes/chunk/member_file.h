@@ -16,10 +16,10 @@ namespace dogfs::nodes {
 
 class MemberFile {
  public:
-  // No file is written as long as all members are among `given`.
+  // `given`: the servers of --join. No file is written while they include all metadata servers.
   MemberFile(Env& env, chunk::Disks& disks, std::vector<Address> given);
 
-  // The servers that any copy names for this cluster. The result refers to this object.
+  // Reads this cluster's metadata servers from the file on each disk. The result refers to `this`.
   Task<SavedMembers> read(ClusterId cluster);
   // Saves each change of the member list, until cancelled. The disks must be open.
   Task<> run();

@@ -98,7 +98,7 @@ Task<> Rebuilder::run() {
   });
 }
 
-// The leader hands a failed task out again.
+// Runs the queued repairs. A failed repair is not retried here: the leader assigns it again.
 Task<> Rebuilder::drain_queue() {
   for (;;) {
     while (tasks_.empty()) co_await changed_.wait();
@@ -138,9 +138,8 @@ void Rebuilder::reported(const std::vector<BlockId>& blocks) {
   for (const BlockId block : blocks) unsalvageable_.erase(block);
 }
 
-// Marks the block unsalvageable if a salvage failed. A salvage has a damaged shard as both source
-// and target, so it tried all that is left. Other repairs had no damaged sources, and prove
-// nothing.
+// Marks the block unsalvageable if the repair failed although it also read the damaged shards'
+// intact cells. Other failed repairs have not tried all that is left, and prove nothing.
 void Rebuilder::note_failure(const Work& work, const Error& error) {
   const auto is_source = [&](const metadata::RepairShard& wanted) {
     return std::ranges::any_of(work.block.shards, [&](const metadata::LocatedShard& source) {
@@ -336,7 +335,7 @@ Task<Result<void>> Rebuilder::verify_rebuilt(Work& work) {
   co_return Result<void>();
 }
 
-// Gives the checksums of the shards whose row has none.
+// Decodes again the shards that have no checksum in the metadata, and returns their checksums.
 Task<Result<std::map<uint32_t, uint32_t>>> Rebuilder::recompute_shards(
     Work& work, metadata::LocatedBlock sources) {
   std::vector<uint32_t> unproven;

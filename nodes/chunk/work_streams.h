@@ -29,8 +29,8 @@ class WorkStreams {
 
   // The next start() calls this server.
   void want(const Address& server) { streams_[server].wanted = true; }
-  // Calls the wanted servers, those with more work and, while `repairing`, those that gave repairs.
-  // A failed call is not repeated until the server is wanted again.
+  // Asks for work at the servers passed to want(), at those that reported more work and, while
+  // `repairing`, at those that gave repairs. A failed call is retried only after another want().
   void start(Nursery& children, bool repairing);
 
  private:

@@ -57,11 +57,13 @@ class AppendPrimary {
   };
   struct Record {
     chunk::AppendedRecord head;
-    // The writer's name under the other mode of security, which an earlier try may have had.
+    // The id that this writer had before authentication was switched on or off, to recognise a
+    // retry.
     uint64_t alias = 0;
     uint64_t first_tried = 0;
     Buffer data;
-    std::optional<crypto::Key> receipt_for{};  // a user who wants a receipt
+    // The key of a client that wants signed proof of its append.
+    std::optional<crypto::Key> receipt_for{};
   };
 
   AppendPrimary(const Parts& parts, Place place);

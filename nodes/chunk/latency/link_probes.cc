@@ -113,7 +113,7 @@ Task<> LinkProbes::ping(Address peer) {
   const Instant begun = env_.now();
   const auto reply =
       co_await rpc_.call(std::move(peer), rpc::Method::kChunkPing, Buffer(), kPingLimit);
-  // An older build does not know the method, and that is an answer, too.
+  // kUnsupported, from an older build without pings, still measures a round trip.
   if ((!reply && !reply.error().is(Code::kUnsupported)) || answered_.is_set()) co_return;
   peer_answered_ = env_.now();
   quickest_peer_ = peer_answered_ - begun;

@@ -31,7 +31,7 @@ constexpr Duration kFarPing = 5ms;
 constexpr Duration kTrainsApart = 2s;
 constexpr Duration kSuspectTrainsApart = 400ms;
 constexpr Duration kTrainHoldsFor = 4s;
-// A slow train has filled its link for kTrainLasts, so this leaves 95 % of the link to others.
+// The pause after a slow test transfer, which fills its link. It leaves 95 % of the link to others.
 constexpr Duration kSlowTrainsApart = 20 * kTrainLasts;
 constexpr int kHurriedRoundsMax = 12;  // the leader needs Outliers::kReportsMin reports
 constexpr Duration kPaddedPingEvery = 20s;
@@ -70,7 +70,8 @@ Task<> TransferProbes::run() {
   }
 }
 
-// Where large packets are dropped, a writer's report is stuck behind its shard.
+// Waits until a test transfer is requested, or a periodic large ping gets stuck. The ping is needed
+// because a link that drops large packets also blocks the writers' reports of late shards.
 Task<> TransferProbes::await_reason() {
   while (!co_await wanted_.wait_for(kPaddedPingEvery)) {
     const std::vector<Address> peers = links_.peers();
@@ -122,7 +123,8 @@ Task<> TransferProbes::test_peer(Address peer, Buffer load) {
 // The usual round trip is taken off each ping, since LinkProbes measures distance. The time for the
 // bytes and for retransmissions is left.
 Task<std::optional<Duration>> TransferProbes::time_packet_train(Address peer, Buffer load) {
-  // The first ping may have to connect. It gets stuck behind certificates or an earlier load.
+  // An untimed first ping connects. If large packets are dropped, even this ping gets stuck behind
+  // the TLS certificates or an earlier payload.
   const Instant asked = env_.now();
   if (const auto first =
           co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit);
@@ -132,7 +134,7 @@ Task<std::optional<Duration>> TransferProbes::time_packet_train(Address peer, Bu
     if (!co_await rpc::probe_with_hello(env_, peer, kTrainPingLimit)) co_return std::nullopt;
     co_return placement::Outliers::kEndless;
   }
-  // A first load opens TCP's window, which takes round trips.
+  // On a long link, send one untimed payload first, so that TCP's slow start is not measured.
   const Instant opened = env_.now();
   if (opened - asked >= kFarPing &&
       !co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit, load)) {
@@ -154,8 +156,8 @@ Task<std::optional<Duration>> TransferProbes::time_packet_train(Address peer, Bu
   std::ranges::sort(empty);
   Duration usual = empty[(empty.size() - 1) / 2];
   const Duration pair = (env_.now() - begun) / std::ssize(empty);
-  // The few empty pings of a short train may all have been retransmitted. That looks like distance
-  // and would hide the loss, so further pings check a long round trip beside a quick path.
+  // The few empty pings of a short test may all have been retransmitted, so that packet loss looks
+  // like distance. Recheck a long round trip with more pings if another path is known to be quick.
   for (int i = 0; i < kControlPingsMax; ++i) {
     if (usual < placement::Outliers::kMargin || links_.round_trip() >= kQuickTrain) break;
     const Instant sent = env_.now();

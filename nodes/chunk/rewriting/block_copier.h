@@ -50,7 +50,7 @@ class BlockCopier {
     bool needs_all_shards = true;
   };
 
-  // Sends a BeginConversion or a ReserveBlock.
+  // Allocates servers for a new block, by sending `operation`: a BeginConversion or a ReserveBlock.
   Task<Result<metadata::ConversionBegun>> place(metadata::Operation operation);
   Task<Result<std::vector<metadata::DurableShard>>> write(Copy copy);
   // Writes the next generation of a block, and commits it.

@@ -180,7 +180,8 @@ Task<Result<void>> ByteMover::store() {
   co_return Result<void>();
 }
 
-// The rows of many files of other groups may be too much for one transaction.
+// Commits the ranges' new locations in batches. After a failure it sends them one by one, since
+// many files of other metadata groups may be too much for one transaction.
 Task<Result<void>> ByteMover::commit(metadata::MoveBytes move, Ranges ranges) {
   std::ranges::sort(ranges, {},
                     [](const auto& range) { return std::tuple(range.file, range.to_offset); });

@@ -1,7 +1,7 @@
 #pragma once
-// ByteMover: carries out one task that moves bytes. It gathers them in memory, stores them as a
-// new block, and tells the log which ranges that block has. Bytes that several files share are
-// stored once. A mover that fails or is killed leaves only garbage behind.
+// ByteMover: runs one compaction task. It reads the live ranges of old blocks into memory, stores
+// them as a new block, and commits their new locations to the metadata. Bytes that several files
+// share are stored once. A mover that fails or is killed leaves only garbage behind.
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,8 @@
 #pragma once
-// Rewriter: the chunk server's side of the rewriter (core/namespace/rules/rewriting/README.md). It
-// recodes several blocks at a time at the pace of repair, and runs one move at a time at a pace of
-// its own. The leader hands a failed task out again. Owned by the chunk node, which runs run().
+// Rewriter: runs a chunk server's background rewrites (core/namespace/rules/rewriting/README.md).
+// It re-encodes several blocks at a time under the repair rate limit, and runs one compaction at a
+// time under a separate limit. The leader reassigns failed tasks. Owned by the chunk node, which
+// runs run().
 
 #include <cstdint>
 #include <deque>
