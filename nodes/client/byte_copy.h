@@ -1,13 +1,14 @@
 #pragma once
-// A copy that moves its bytes, because the cluster refuses to share the source's blocks.
-// It runs on the client's thread, and the target appears only after the last byte is stored.
+// Copies a file by reading and rewriting its bytes, for when the cluster refuses to share the
+// source's blocks. It runs on the client's thread, and the target appears only after the last byte
+// is stored.
 
 #include "nodes/client/client.h"
 #include "nodes/client/open_file.h"
 
 namespace dogfs::nodes {
 
-// All bytes of an open file, which outlives the source.
+// Reads an OpenFile from start to end. The OpenFile must outlive this source.
 class OpenFileSource final : public ByteSource {
  public:
   explicit OpenFileSource(OpenFile& file) : file_(file) {}

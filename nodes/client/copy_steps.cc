@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Between groups, the rows of these blocks share a log entry with the row of the copy.
+// Blocks per step of a copy. Across groups, their rows and the file's must fit in one log entry.
 constexpr uint32_t kCopyStepBlocks = 256;
 constexpr int kCopyBeginningsMax = 8;
 
@@ -35,7 +35,7 @@ Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Se
       co_await lease->abandon();
     if (lease) lease->hand_over();
     if (more == nullptr) co_return answer;
-    // A step begins again if the file has changed, or the lease was lost.
+    // The cluster restarts the copy if the source file has changed, or the lease was lost.
     ++beginnings;
     steps.upload = more->file;
     lease.emplace(leases, more->file, more->epoch).keep();
@@ -53,7 +53,8 @@ Task<Result<Session::At<metadata::Reply>>> execute_in_steps(LeaseParts leases, S
   if (step_blocks == 0) {
     auto at_once = co_await session.execute(operation);
     if (at_once || !at_once.error().is(Code::kTooLarge)) co_return at_once;
-    // A leader of an earlier release would overlook the steps, and its followers would not.
+    // Check the cluster version first: an older leader would ignore the split into steps, while its
+    // newer followers would apply it.
     Session questions(session, {});
     CO_TRY(status, co_await questions.query_for<metadata::ClusterStatus>(metadata::StatusQuery{}));
     if (status.value.settings.cluster_version < metadata::kLocalGroupsVersion) co_return at_once;

@@ -24,7 +24,7 @@ metadata::FileHandle OpenFile::file() const { return places_->file(); }
 
 uint64_t OpenFile::length() const { return places_->plain_length(); }
 
-// The leader does not name the contents of an inline file, but sends all its bytes.
+// For an inline file the leader sends the bytes but no content id, so their hash serves as the id.
 uint64_t OpenFile::contents() const {
   const uint64_t named = places_->hold_request().contents;
   return named != 0 ? named : Digest().add(places_->head().text()).value();

@@ -34,7 +34,7 @@ class OpenFile {
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
 
-  // Names this file whatever becomes of its path, as in OpenOptions.
+  // A handle that identifies this file even after its path changes; see OpenOptions::file.
   metadata::FileHandle file() const;
   uint64_t length() const;
   // With file() and length(), identifies these bytes. Changes when the file is written in place.

@@ -1,5 +1,5 @@
 #pragma once
-// ReadCounts, under the path that programs include. The lower layers of the client need the
-// definitions, too, so those are in api/.
+// The public include path of ReadCounts. The definition is in api/, because the lower layers of the
+// client need it, too.
 
 #include "nodes/client/api/read_counts.h"

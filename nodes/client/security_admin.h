@@ -67,7 +67,7 @@ class SecurityAdmin {
   // These fetch the secrets for a new recovery file. Both need the root key, and change nothing.
   Task<Result<trust::BootstrapSecrets>> bootstrap_secrets();
   Task<Result<trust::BootstrapSecrets>> next_bootstrap_secrets();
-  // Ends the trust in all authorities but the newest.
+  // Makes the cluster distrust all certificate authorities but the newest.
   Task<Result<SecurityPlan>> retire_authorities(SecurityStep step = {});
   // The old root key stops working at once. Only the root key may ask.
   Task<Result<SecurityPlan>> replace_root_key(std::string access_key, std::string secret,
@@ -82,7 +82,8 @@ class SecurityAdmin {
 
   // HTTPS (core/trust/https_authority.h). The certificates that clients trust, in PEM.
   Task<Result<std::string>> https_authorities();
-  // Only for a gateway. The chain is empty if `issuers` are still those of the cluster.
+  // Issues a gateway's HTTPS certificate; only gateways may ask. The returned chain is empty if
+  // `issuers` are still the cluster's issuers.
   Task<Result<GatewayCertificate>> certify_gateway(std::string public_key,
                                                    std::vector<std::string> names,
                                                    std::string issuers);

@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kStepsAtOnce = 16;
 
-// The file of the key that ends with the directory's slash.
+// The path of the file that stores the S3 object "DIRECTORY/", whose key ends with a slash.
 std::string directory_marker_of(std::string_view directory) {
   return fmt::format("{}/{}", directory, metadata::kLastPiece);
 }
@@ -47,7 +47,7 @@ class TreeSteps {
     const auto quota = co_await client_.use(from);
     if (!to.empty()) CO_TRY_VOID(co_await make_target(from, to, *source));
     CO_TRY_VOID(co_await take_entries(from, to));
-    // A file that others stored meanwhile stays, and is an error: no key is taken twice.
+    // Fail if others have stored files in the directory meanwhile, so that no key is handled twice.
     metadata::Remove removal{.path = from, .forever = true};
     if (slashes_taken_.erase(directory_marker_of(from)) > 0) removal.version.emplace();
     CO_TRY_VOID(note(co_await client_.remove(std::move(removal))));
@@ -56,13 +56,14 @@ class TreeSteps {
                                                quota ? quota->use.quota : metadata::Quota());
   }
 
-  // A directory that exists only for its keys stays so, and the object of its slash moves along.
+  // Creates the target directory of a move. If S3 keys merely implied the source, the target is
+  // implied, too, and the marker object "DIRECTORY/" moves along.
   Task<Result<void>> make_target(std::string from, std::string to, metadata::Attributes source) {
     const bool implied =
         has_label(source.inode.labels, metadata::kImpliedLabel) && to.rfind('/') > 0;
     CO_TRY_VOID(note(co_await client_.make_directory(
         {.path = to, .parents = true, .policy = {}, .implied = implied})));
-    // A private directory is private before its files arrive.
+    // Set the permissions before the files arrive, so that private files are never exposed.
     if (source.inode.mode) {
       *source.inode.mode |= 0700;
       CO_TRY_VOID(co_await copy_attributes(to, std::move(source)));

@@ -1,8 +1,8 @@
 #pragma once
-// Removes or moves a tree file by file, where a bucket keeps versions and one log entry cannot
-// (core/namespace/rules/objects/native.h). Each step is whole, so it is safe to stop anywhere:
-// every file is where it was or where it was to go. After the first change, an error says that a
-// part is done.
+// Removes or moves a tree file by file, since in a versioned bucket a single log entry cannot do
+// that (core/namespace/rules/objects/native.h). Each step is atomic, so it is safe to stop
+// anywhere: every file is where it was or where it was to go. After the first change, an error says
+// that a part is done.
 
 #include <string>
 

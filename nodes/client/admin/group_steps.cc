@@ -19,7 +19,7 @@ bool may_retry_request(const Result<GroupsView>& answer) {
 }  // namespace
 
 Task<Result<GroupsView>> change_groups_patiently(Env& env, GroupAdmin& admin, GroupsChange change) {
-  std::optional<Error> doubt;  // a later refusal says nothing of an earlier attempt
+  std::optional<Error> doubt;  // an earlier kUnknown, which a later refusal must not hide
   for (const Instant end = env.now() + kGroupStepLimit;; co_await env.sleep(kAskGroupsEvery)) {
     auto answer = co_await admin.change_groups(change);
     if (!may_retry_request(answer)) co_return answer;

@@ -11,8 +11,8 @@ namespace {
 constexpr Duration kImportStepPatience = waits::kSurvey;
 constexpr Duration kImportStepPause = 100ms;
 
-// Repeats a step that surely was not applied. With `until_served` also a FinishImport whose group
-// still waits.
+// Sends one import command, and retries while it has certainly not been applied. With
+// `until_served`, also repeats a FinishImport while its group still waits for the root group.
 Task<Result<void>> send_import_step(Env& env, Session& session, metadata::Operation step,
                                     bool until_served) {
   for (const Instant end = env.now() + kImportStepPatience;; co_await env.sleep(kImportStepPause)) {

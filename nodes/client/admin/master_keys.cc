@@ -24,7 +24,7 @@ Task<> ask_earlier_release(Env& env, KeyHolder& holder) {
                    [&](Nursery& children) { return read_keys_of_ring(children, client, holder); });
 }
 
-// The newest version of each name, if that version was given up.
+// Returns the newest version of each named key, if its master key was abandoned as lost.
 std::map<std::string, metadata::RingKey> keys_to_renew(const std::vector<metadata::RingKey>& ring) {
   std::map<std::string, metadata::RingKey> newest;
   for (const metadata::RingKey& row : ring) newest[row.name] = row;
@@ -41,7 +41,7 @@ std::unexpected<Error> ring_is_empty() {
 Task<Result<KeyInventory>> collect_key_inventory(Env& env, Client& client, GroupAdmin& admin) {
   KeyInventory census;
   std::vector<uint64_t> masters;
-  // The query waits for a leader, who may hand over before the view is asked for.
+  // Retry, because the leader that answers key_ring() may step down before view() reaches it.
   for (int attempt = 1; census.holders.empty(); ++attempt) {
     CO_TRY(ring, co_await client.key_ring());
     const auto view = co_await admin.view();

@@ -17,13 +17,14 @@ struct MasterKeyRotation {
   std::vector<std::string> servers = {};  // names of the servers that the rotation checked
 };
 
-// Wraps the ring with the first key of the servers. kPrecondition: the ring is empty, the servers
-// have different first keys, or a server does not answer and `force` is not set.
+// Re-encrypts the key ring with the master key that the servers list first. kPrecondition: the ring
+// is empty, the servers list different keys first, or one does not answer and `force` is not set.
 Task<Result<MasterKeyRotation>> rotate_master_key(Env& env, Client& client, GroupAdmin& admin,
                                                   bool force);
 
-// Moves the ring to the first key of the servers without its master key, and adds a new version of
-// each named key. Older files stay unreadable. kPrecondition: a server may hold the master key.
+// Abandons a lost master key: switches the key ring to the key that the servers list first, and
+// adds a new version of each named key. Older files stay unreadable. kPrecondition: a server may
+// still hold the lost key.
 Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, GroupAdmin& admin,
                                                    bool dry_run);
 

@@ -31,7 +31,7 @@ struct ClientOptions {
       waits::kOperation;  // the limit while all metadata servers refuse connections
   // A put's memory for uncommitted blocks, which are kept so they can be rewritten elsewhere.
   size_t write_memory = 72 * limits::kMiB;
-  // A server this far behind the others is given up for the block.
+  // A put stops writing a block to a server that lags this far behind the block's other servers.
   Duration shard_lag = waits::kShardLag;
   // The bytes that a get prefetches; at least two pieces of 2 MiB, or of a stripe. With 4 MiB or
   // more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB. A long, fast link gets up to
@@ -50,8 +50,8 @@ struct ClientOptions {
   size_t cache_bytes = 16 * limits::kMiB;
   // The read cache also keeps ranges of up to 1 MiB that are read more than once.
   bool cache_repeats = false;
-  // Every copy shares at most so many blocks by one log entry, which needs cluster version 14.
-  // 0: only a copy that is too large for one entry takes steps.
+  // If not 0, each copy is split into log entries of at most this many blocks, which needs cluster
+  // version 14. If 0, only a copy that is too large for one log entry is split.
   uint32_t copy_step_blocks = 0;
   // If not 0, the client reads this tree snapshot, as with Client::at_snapshot().
   uint64_t snapshot = 0;
@@ -62,10 +62,11 @@ struct ClientOptions {
 // the lower position came first; a read sees all changes up to its own. In a partitioned cluster
 // that holds within a group (core/namespace/api/slots.h); a read of several groups has 0.
 
-// How a put is encrypted. An encrypted directory takes every kind, and never stores plain bytes.
+// How a put is encrypted. An encrypted directory accepts any kind of key, and never stores plain
+// bytes.
 struct PutEncryption {
-  // A key of the ring. Empty: as the directory says, unless there is a customer's key. The key
-  // metadata::kDefaultKeyName is created at its first use.
+  // The name of a key in the cluster's key ring. If empty and there is no customer key, the
+  // directory's setting applies. The key metadata::kDefaultKeyName is created at its first use.
   std::string key_name = {};
   std::string customer_key = {};  // 32 bytes, which the cluster never sees; readers need them
 };
@@ -75,7 +76,8 @@ struct PutOptions {
   uint64_t block_bytes = 0;                 // 0: use the directory's block size
   uint32_t cell_bytes = 0;
   bool overwrite = true;  // false: kExists when there is a file
-  // kPrecondition unless the file that is there has this version, by stat().
+  // If set, the put fails with kPrecondition unless the existing file has this version (see
+  // stat()).
   std::optional<metadata::FileVersion> version;
   metadata::InodeAttributes attributes;  // the new file's attributes
   // The new file's mtime. If absent, or below cluster version 6, the time of the put is used.
@@ -124,11 +126,11 @@ struct GetOptions {
   std::string customer_key = {};
 };
 struct OpenOptions {
-  std::optional<metadata::FileHandle> file = {};  // as in GetOptions
+  std::optional<metadata::FileHandle> file = {};  // opens this file, whatever the path names by now
   // Takes a lease that keeps the file's bytes while it is open, even if it is replaced or removed.
   // That costs a log entry every ten seconds.
   bool hold = false;
-  std::string customer_key = {};  // as in GetOptions
+  std::string customer_key = {};  // the customer-provided key that the file was put with
 };
 struct GetResult {
   uint64_t bytes = 0;

@@ -88,7 +88,7 @@ class ExistingFiles {
 
   bool has_rotations() const { return names_.size() > newest_.size(); }
 
-  // `required`: the name that the key must have; empty: any.
+  // Whether a file with this key must be re-encrypted. `required` is a key name, or empty for any.
   bool is_outdated(uint32_t key, const std::string& required) const {
     const auto name = names_.find(key);
     if (name == names_.end()) return false;
@@ -226,8 +226,8 @@ class ExistingFiles {
     co_return holes;
   }
 
-  // A location does not say that its block is a pack. So a small file that was appended to or
-  // truncated may count, too.
+  // Returns the block that a small file shares with other files, if any. This is a guess, which may
+  // also match a small file that was appended to or truncated.
   Task<Result<std::optional<BlockId>>> pack_of(StoredFile file) {
     if (file.length > limits::kPackedBytesMax) co_return std::nullopt;
     CO_TRY(location, co_await client_.locate(file.handle, 0));
@@ -236,7 +236,7 @@ class ExistingFiles {
     co_return std::nullopt;
   }
 
-  // Gives an error if all other files would fail, too.
+  // Handles one file's failure. Returns an error only if all other files would fail, too.
   Task<Result<void>> handle_file_failure(StoredFile file, Error error) {
     CO_TRY_VOID(co_await client_.check_key(key_for(file)));
     const auto now = co_await reload_stored_file(client_, file);

@@ -15,9 +15,10 @@
 namespace dogfs::nodes {
 
 struct EncryptionOptions {
-  // Files in the directories of this key get it even if they have a key of another name.
+  // In directories that are encrypted with this key, files with any other key are re-encrypted,
+  // too.
   std::string key_name;
-  // Called before a file is read. Gives the PutOptions::progress of its rewrite, or nothing.
+  // Called before each file is rewritten. Returns a progress callback for it, which may be empty.
   std::function<std::function<void(uint64_t)>(const std::string& path)> begins;
 };
 

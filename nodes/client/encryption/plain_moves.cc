@@ -38,7 +38,7 @@ Task<Result<PlainFiles>> find_plain_files(Client& client, std::string path) {
   co_return found;
 }
 
-// Empty: the directory of `path` is not encrypted.
+// Returns the top of the encrypted tree around `path`, or "" if its directory is not encrypted.
 Task<Result<std::string>> encryption_root_above(Client& client, std::string path) {
   CO_TRY(directory, co_await client.attributes(directory_of(path)));
   if (directory.encryption_key.empty()) co_return std::string();

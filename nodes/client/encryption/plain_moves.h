@@ -1,7 +1,7 @@
 #pragma once
-// Plain files in trees that enter an encrypted directory. The log entry refuses such a move, but
-// cannot walk the tree. So commands and gateways look for the file to name, and warn after a
-// restore or an import. Each warning is an empty text if there is nothing to say.
+// Finds unencrypted files in a tree that enters an encrypted directory. The metadata leader refuses
+// such a move, but cannot walk the tree. So clients find a file to name in the error, and warn
+// after a restore or an import. An empty string means no warning.
 
 #include <string>
 

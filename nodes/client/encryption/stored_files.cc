@@ -31,7 +31,7 @@ StoredFile stored_file_at(std::string path, const metadata::Attributes& file,
                  .special = file.type != metadata::FileType::kRegular,
                  .linked = file.more_names > 0};
   if (file.policy != directory.policy) out.layout.policy = file.policy;
-  // A put that names these sizes is not packed.
+  // Leave the sizes unset for a small file, or its rewrite could not share a block with others.
   if (file.length > limits::kPackedBytesMax) {
     out.layout.block_bytes = file.block_bytes;
     out.layout.cell_bytes = file.cell_bytes;

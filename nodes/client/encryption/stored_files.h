@@ -39,7 +39,7 @@ Result<StoredFile> stored_version(const std::string& bucket,
 Task<Result<std::optional<StoredFile>>> reload_stored_file(Client& client, StoredFile file);
 
 struct StoredFileVisitor {
-  // An error ends the walk.
+  // Called with each page of files. An error ends the walk.
   std::function<Task<Result<void>>(std::vector<StoredFile>)> files;
   // Called for a directory that renames have nested too deeply for any valid path.
   std::function<void(const std::string& path, const Error&)> buried;

@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 
 struct LeaseParts {
   Env& env;
-  const Session& session;      // a lease makes its own view, and leaves last_position() alone
+  const Session& session;      // a lease uses its own copy, so last_position() is unaffected
   Nursery* const& background;  // owned by Client::run(); null while that is not running
 };
 
@@ -37,8 +37,8 @@ class Lease {
   metadata::FileHandle id() const { return id_; }
   Epoch epoch() const { return epoch_; }
 
-  // Renews the lease in the background until it ends. A short lease pays for a timer, and for no
-  // task. Call it once; `on_failure` hears of each renewal that the cluster did not confirm.
+  // Renews the lease in the background until it ends. No task starts before the first renewal. Call
+  // it once; `on_failure` is called for each renewal that the cluster did not confirm.
   void keep(std::function<void()> on_failure = {});
   // Call when a log entry has, or may have, ended the lease and taken over its blocks.
   void hand_over();

@@ -26,16 +26,16 @@ struct ContinuedPut {
   uint64_t deduplicated_bytes = 0;
 };
 
-// Of `options`, `overwrite` and `version` must be left as they are. kInvalid: no regular file, or
-// pieces under kPutPieceBytesMin; kUnavailable: the local file was changed meanwhile. Errors of a
-// put, a concatenation and a rename.
+// Starts or resumes the put. `options.overwrite` and `options.version` must keep their defaults.
+// kInvalid: no regular file, or pieces under kPutPieceBytesMin; kUnavailable: the local file was
+// changed meanwhile. Errors of a put, a concatenation and a rename.
 Task<Result<ContinuedPut>> put_further(nodes::Client& client, FileSource& source, std::string path,
                                        uint64_t piece_bytes, nodes::PutOptions options);
 
 // Whether the path is in a bucket that keeps versions.
 Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path);
-// As partial_file_prefix(), for a path of the cluster. Where versions are kept, parts have a
-// reserved name: it is no key, so they leave no versions and get no lock.
+// Like partial_file_prefix(), for a path in the cluster. In a versioned bucket, partial files get a
+// reserved name that is no S3 key, so they leave no versions and get no object lock.
 Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path);
 
 // Removes the part files that resumable puts left for `path`, once the file is complete.

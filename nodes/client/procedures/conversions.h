@@ -11,7 +11,8 @@
 
 namespace dogfs::procedures {
 
-// An estimate. Each copy of a file counts, and the trash and snapshots do not.
+// The estimated effect of a new storage policy. Each copy of a file counts; trash and snapshots do
+// not.
 struct ConversionPlan {
   uint64_t files = 0;  // includes noncurrent versions
   uint64_t bytes = 0;
@@ -23,7 +24,7 @@ struct ConversionPlan {
 Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string path,
                                              placement::Policy policy);
 
-// Errors as for metadata::ConvertTree.
+// Starts converting a tree's files to their directories' storage policies (metadata::ConvertTree).
 Task<Result<void>> convert_tree(nodes::Client& client, std::string path,
                                 std::optional<uint64_t> bytes_per_second = {});
 

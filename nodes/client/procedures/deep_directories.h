@@ -17,8 +17,8 @@ inline bool exceeds_path_limits(std::string_view path) {
          std::cmp_greater(std::ranges::count(path, '/'), limits::kPathDepthMax);
 }
 
-// A verbatim listing whose images are never partial. The image of a directory has the directory's
-// id in `file.file`. Servers of older releases answer kInvalid.
+// Builds a query that lists a directory by its id, with the complete metadata of each entry. A
+// subdirectory's id is in `file.file`. Servers of older releases answer kInvalid.
 inline metadata::ListQuery listing_by_id(InodeId directory) {
   constexpr uint32_t kPageEntries = 32;  // each entry may need a row of another metadata group
   return {.path = "", .after = "", .limit = kPageEntries, .directory = directory, .verbatim = true};

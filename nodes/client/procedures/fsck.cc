@@ -44,7 +44,7 @@ class Fsck {
   }
 
  private:
-  // Every server says what it has; the leader compares it with the rows of all blocks.
+  // Has each chunk server report its shards, which the leader compares with the metadata.
   Task<Result<void>> compare_servers() {
     CO_TRY(status, co_await client_.cluster_status());
     std::vector<std::string> servers;
@@ -72,14 +72,15 @@ class Fsck {
                        "some chunk servers have not told what they have within {} minutes",
                        to_ms(kReportsLimit) / 60'000);
       co_await env_.sleep(kLookForReports);
-      // Another leader knows nothing of the question.
+      // Repeat the request now and then, because a newly elected leader does not know of it.
       if (env_.now() - asked < kAskAgain) continue;
       asked = env_.now();
       CO_TRY_VOID(co_await admin_.change_servers(servers, GroupAdmin::ServersAction::kReport));
     }
   }
 
-  // A leader counts from 0; `before` follows it.
+  // Whether each responsive server has reported since `before`. A new leader restarts the counts of
+  // reports at 0, so the counts in `before` are lowered to match.
   static bool all_reported(nodes::ServersView& before, const nodes::ServersView& now) {
     bool all = true;
     for (size_t i = 0; i < std::min(before.servers.size(), now.servers.size()); ++i) {
@@ -185,7 +186,7 @@ class Fsck {
     co_return std::exchange(failed_, {});
   }
 
-  // Without an id: the file of that path. A file that is removed meanwhile is no trouble.
+  // Checks one version, or the current file if `file.id` is empty. Skips a file removed meanwhile.
   Task<> check(NoncurrentVersion file) {
     if (!failed_) co_return;
     const bool by_path = file.id.empty() && !exceeds_path_limits(file.path);
@@ -213,7 +214,7 @@ class Fsck {
   void check_policy(const NoncurrentVersion& file, const nodes::FileShards& shards) {
     if (file.path.starts_with("/.trash/")) return;
     nodes::StoredPolicy policy;
-    // The directories of a noncurrent version may be hidden.
+    // Use the nearest known ancestor's policy: a noncurrent version's directories may be hidden.
     for (std::string above = file.path; !policy.demanded && above.contains('/');) {
       above.resize(above.rfind('/'));
       policy.demanded = policy_at(above);
@@ -232,7 +233,7 @@ class Fsck {
     if (there == block.shards.size()) return;
     const bool readable = there >= block.needed();
     const bool lost = there + silent < block.needed();
-    // A block that repair will complete is not named again for each snapshot.
+    // Report a degraded but readable block once, not again for each snapshot that has it.
     if (!named_.insert(block.block.block).second && view_ && readable) return;
     std::string name =
         file.id.empty() ? file.path : fmt::format("{} (version {})", file.path, file.id);
@@ -246,8 +247,8 @@ class Fsck {
   GroupAdmin& admin_;
   const FsckRequest request_;
   nodes::KnownShards known_;
-  metadata::TreeSnapshot snapshot_;      // that is being checked
-  std::unique_ptr<nodes::Client> view_;  // of it; null during the check of the present
+  metadata::TreeSnapshot snapshot_;      // the snapshot that is being checked
+  std::unique_ptr<nodes::Client> view_;  // reads snapshot_; null while live files are checked
   std::set<BlockId> named_;
   std::map<std::string, placement::Policy> policies_;  // by path; the root is ""
   Result<void> failed_;

@@ -23,7 +23,7 @@ struct WrongInventory {
 };
 
 struct IncompleteBlock {
-  const NoncurrentVersion& file;  // without an id: the current file
+  const NoncurrentVersion& file;  // an empty `file.id` means the current version
   std::string name;               // the path, and the version if there is one
   const nodes::BlockShards& block;
   bool readable = false;
@@ -46,7 +46,7 @@ struct FsckReport {
   uint64_t files = 0;
   uint64_t blocks = 0;
   uint64_t weak_files = 0;
-  uint64_t missing = 0;  // the sums of all WrongInventory
+  uint64_t missing = 0;  // shards missing on all servers together; `unknown` is summed likewise
   uint64_t unknown = 0;
   std::set<std::string> lost, unreadable, degraded;  // names of files
   std::vector<std::string> unresponsive_servers;

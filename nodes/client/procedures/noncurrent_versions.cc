@@ -8,7 +8,8 @@
 namespace dogfs::procedures {
 namespace {
 
-// `whole_key`: the prefix is the only key that counts.
+// Passes a bucket's noncurrent versions to `take`. With `whole_key`, `below` is a key, not a
+// prefix.
 Task<Result<void>> take_from_bucket(nodes::Client& client, metadata::BucketKey below,
                                     bool whole_key, VersionPageHandler take) {
   CO_TRY(bucket,

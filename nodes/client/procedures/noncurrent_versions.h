@@ -1,6 +1,6 @@
 #pragma once
-// The noncurrent versions below a path, which no walk of the tree meets. Versions that come or go
-// meanwhile may be left out.
+// Lists the noncurrent object versions below a path, which directory listings do not show. Versions
+// that are created or removed meanwhile may be left out.
 
 #include <functional>
 #include <string>

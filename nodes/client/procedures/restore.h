@@ -21,7 +21,8 @@ struct TrashRestore {
 // The entries of the trash, the oldest first.
 Task<Result<std::vector<metadata::ListEntry>>> removed_entries(nodes::Client& client);
 
-// Where `entry` would hold `path`, which is an original path or a path in the trash.
+// Plans the restore of `path`, an original path or a path in the trash, from this trash entry.
+// Returns nothing if the path is outside the entry.
 std::optional<TrashRestore> plan_trash_restore(const metadata::ListEntry& entry,
                                                std::string_view path);
 // Returns the attributes at `path`, or nothing if the path does not exist.
@@ -43,7 +44,7 @@ struct RestoreOptions {
   std::function<void(const Error&)> on_failure = [](const Error&) {};
 };
 
-// Creates the missing parents, and moves the name.
+// Moves an entry out of the trash, after creating the missing parents of its destination.
 Task<Result<void>> restore(nodes::Client& client, TrashRestore what, RestoreOptions options);
 
 }  // namespace dogfs::procedures

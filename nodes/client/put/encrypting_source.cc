@@ -40,7 +40,7 @@ Task<Result<Buffer>> EncryptingSource::read(size_t max) {
   co_return piece;
 }
 
-// One byte beyond the frames shows that the last of them is not the last of the segment.
+// Reads one byte more than `frames` hold, to learn whether the last of them ends the segment.
 Task<Result<void>> EncryptingSource::encrypt(uint64_t frames) {
   const size_t wanted = frames * metadata::kPlainFrameBytes;
   while (source_ != nullptr && plain_.size() <= wanted) {

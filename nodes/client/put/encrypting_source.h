@@ -1,6 +1,6 @@
 #pragma once
-// EncryptingSource: the stored bytes of one segment, made from a source of plain bytes. Each read
-// is filled, in one piece, so the writer copies nothing. Made for one put; one thread.
+// EncryptingSource: encrypts a source of plain bytes under one data key. Each read returns one full
+// buffer, so the writer copies nothing. Made for one put; one thread.
 
 #include "core/encryption/data_keys.h"
 #include "core/env/env.h"
@@ -9,7 +9,7 @@
 
 namespace dogfs::nodes {
 
-// The segment of a small file. A key must encrypt the same bytes each time it is used.
+// Encrypts a small file in one call. A key must never be used for two different contents.
 Task<Buffer> encrypt_whole(Env& env, encryption::DataKey key, Buffer plain);
 
 class EncryptingSource final : public ByteSource {

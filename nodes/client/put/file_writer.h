@@ -90,7 +90,7 @@ class FileWriter {
 
   const PutParts& parts_;
   PutSource& source_;
-  const StoreOptions& options_;  // its size counts stored bytes
+  const StoreOptions& options_;  // `options_.size` counts bytes after encryption
   const metadata::UploadStarted& upload_;
   BlockFormat format_;                        // the format of the latest allocated blocks
   size_t batch_bytes_ = 0;                    // a whole number of stripes

@@ -30,7 +30,7 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
   auto answer = co_await parts_.session.execute_for<metadata::BlocksAllocated>(
       metadata::PlaceLateShards{upload_.file, upload_.epoch, id, late,
                                 parts_.health.doubtful_servers(parts_.env.now()), needed});
-  // The row may name spares now, so the first servers' shards must not be committed.
+  // The metadata may already name spare servers, so give up the late shards on the old servers.
   if (!answer && answer.error().is(Code::kUnknown)) co_return late;
   if (!answer) co_return std::vector<uint32_t>();
   if (answer->value.blocks.size() != 1 || answer->value.blocks.front().block != id) co_return late;

@@ -32,7 +32,7 @@ PendingPut::PendingPut(const PutParts& parts, std::string path, ByteSource& sour
   options_.pack &= parts.options.pack;
 }
 
-// A put that went on after a failed read would publish a part of its source.
+// Asserts that the put is still usable. After a failed read, it would publish a truncated file.
 void PendingPut::begin_call() {
   CHECK(takes_calls_, "the put of {} has ended, or another call of it is under way", path_);
   takes_calls_ = false;
@@ -129,7 +129,7 @@ Task<Result<Session::At<metadata::Reply>>> PendingPut::start(PutTarget& target) 
                                   .cell_bytes = options_.cell_bytes,
                                   .object = target.object,
                                   .encrypted = key_ || options_.sealed_by};
-  // To StartUpload, a version id is that of a version to be made.
+  // Clear the rewritten version's id, which StartUpload would take for the id of a new version.
   if (target.in_place && operation.object) operation.object->name.version.clear();
   return parts_.session.execute(std::move(operation));
 }

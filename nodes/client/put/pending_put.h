@@ -24,8 +24,8 @@ class PendingPut {
  public:
   PendingPut(const PutParts& parts, std::string path, ByteSource& source, StoreOptions options);
 
-  // kDone: the source was read to its end. The target lets the cluster refuse a long put before its
-  // bytes are sent. Never kUnknown. A call after kDone does nothing.
+  // Stores the source's bytes, and returns kDone at its end; later calls do nothing. `target` lets
+  // the cluster refuse a long put before its bytes are sent. Never fails with kUnknown.
   Task<Result<metadata::ObjectOutcome>> store(PutTarget target);
   // After store(). A refusal is in `object.outcome` of the result. If the cluster cannot take a
   // small file in the way that it was stored, this call stores the bytes in another way.

@@ -18,7 +18,8 @@ bool is_refused_object(const PutResult& result) {
 
 }  // namespace
 
-// Each pass but the last adds a key or falls back to the next method, so there are at most four.
+// Each retry adds encryption or falls back to the next storage method, so there are at most four
+// passes.
 Task<Result<PutResult>> PendingPut::publish(Publication publication) {
   begin_call();
   std::optional<PutResult> result;
@@ -67,7 +68,7 @@ Task<Result<PutResult>> PendingPut::make_file(Operation operation, Publication& 
   co_return out;
 }
 
-// A small file makes all its progress when it is published.
+// Completes the result of an inline or packed put, and reports all its bytes as progress at once.
 PutResult PendingPut::small_result(PutResult made) const {
   if (is_refused_object(made)) return made;
   made.bytes = bytes_.small()->size();
@@ -134,7 +135,7 @@ PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
     co_return *std::move(made);
   }
   co_await lease.abandon();
-  // The next put encrypts, so S3 clients must get an error after which they try again.
+  // If the directory now demands encryption, return a retryable error: the next put will encrypt.
   if (const auto again = co_await must_encrypt_after_all(publication.target, made.error());
       !again || *again)
     co_return fail(Code::kUnavailable, made.error(), "nothing was stored: {}",

@@ -22,7 +22,7 @@ class PutSource {
   Task<Result<std::optional<Buffer>>> read_small(size_t limit);
   // At least `batch_bytes`, unless the source ends; empty at its end.
   Task<Result<Buffer>> read_batch(size_t batch_bytes);
-  // The next batch begins with these bytes.
+  // Pushes bytes back, so that the next read_batch() returns them first.
   void carry(Buffer bytes) { carried_ = std::move(bytes); }
 
   // Encrypts all batches, including bytes that were already read. Call it before the first batch.
@@ -31,7 +31,7 @@ class PutSource {
   // How many of the caller's bytes are in the first `stored_bytes` of the batches.
   uint64_t plain_bytes(uint64_t stored_bytes) const;
 
-  // The answer to a put that failed before anything was published.
+  // Converts `error` into the error of a put that has certainly published nothing.
   Error refusal(const Error& error) const;
 
  private:

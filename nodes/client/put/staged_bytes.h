@@ -1,8 +1,9 @@
 #pragma once
 // StagedBytes: the bytes of one put, or of one write of a mount, until they are published. It alone
-// chooses between the log entry, a pack and an upload, encrypts the bytes, and writes the blocks.
-// The owner knows the target: it supplies the key, the pack and the upload, and then publishes the
-// bytes. One thread; one call at a time, in the order of their declarations.
+// chooses between inline storage, a pack (a block that small files share) and an upload, encrypts
+// the bytes, and writes the blocks. The owner knows the target: it supplies the key, the pack and
+// the upload, and then publishes the bytes. One thread; one call at a time, in the order of their
+// declarations.
 
 #include <memory>
 #include <optional>

@@ -21,7 +21,7 @@ struct StoreOptions {
   uint64_t trace = 0;
   std::optional<size_t> write_memory = {};
   PutEncryption encryption = {};
-  // The source gives segments that a customer's key has encrypted; the first has this reference.
+  // Set if the source is already encrypted with a customer key: its first segment's key reference.
   std::optional<metadata::KeyReference> sealed_by = {};
 };
 
@@ -40,7 +40,8 @@ struct Publication {
   PutTarget target = {};
   metadata::InodeAttributes attributes = {};
   std::optional<WallTime> modified = {};
-  std::vector<metadata::RestoreEntry> restored = {};  // as in metadata::Publish
+  // Set by restores; passed on to metadata::Publish.
+  std::vector<metadata::RestoreEntry> restored = {};
 };
 
 StoreOptions store_options_of(const PutOptions& options);

@@ -75,7 +75,7 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   co_return rest;
 }
 
-// A fetch from other servers than the reader knows now may be waiting for servers that are gone.
+// How long to wait for a prefetch. If the shards have moved since, its servers may be gone.
 Instant CellCache::awaited_until(const CachedRange& data_range, const Wanted& wanted) const {
   if (data_range.reader->block().shards != wanted.reader->block().shards &&
       !data_range.reader->is_congested())
@@ -87,7 +87,7 @@ Instant CellCache::awaited_until(const CachedRange& data_range, const Wanted& wa
                                                                   : Instant::min();
 }
 
-// Moves the beginning of `wanted` to `out`. A stream does not come back for what it has read.
+// Moves the cached start of `wanted` to `out`. A sequential reader will not need those bytes again.
 void CellCache::take(CachedRange& data_range, Wanted& wanted, BlockBytes& out) {
   if (data_range.bytes.pieces.empty()) return erase(data_range);
   uint64_t skipped = wanted.key.offset - data_range.key.offset;

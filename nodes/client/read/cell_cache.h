@@ -1,8 +1,8 @@
 #pragma once
-// CellCache: bytes of blocks that were read ahead or guessed, or are asked for again and again.
-// They are kept by block, generation and offset, under which bytes never change, so nothing here is
-// ever stale. Holds at most the bytes that it is given, those in flight included. Owned by the
-// Client; one thread.
+// CellCache: caches ranges of blocks that were prefetched, or are read repeatedly. They are kept by
+// block, generation and offset, under which bytes never change, so nothing here is ever stale.
+// Holds at most the bytes that it is given, those in flight included. Owned by the Client; one
+// thread.
 
 #include <array>
 #include <compare>
@@ -20,7 +20,7 @@ namespace dogfs::nodes {
 
 class CellCache {
  public:
-  // Where the first byte of a range is kept.
+  // The cache key of a range: its block, and the offset of its first byte.
   struct Key {
     BlockId block;
     Generation generation;

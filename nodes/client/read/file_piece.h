@@ -28,8 +28,9 @@ struct FilePiece {
   std::optional<metadata::SegmentSlice> sealed = {};
   std::string data_key = {};
   bool is_hole = false;
-  // Stored offsets count through `head`, and then through the extents. A piece that was written in
-  // place has its own of both; other pieces share those of their file (FilePlaces).
+  // Where the piece's stored bytes begin, counted over the inline `head` and then `extents`. A
+  // piece that was written in place has its own head and extents; others use their file's
+  // (FilePlaces).
   uint64_t stored_offset = 0;
   Buffer head = {};
   std::vector<std::shared_ptr<const KnownExtent>> extents = {};

@@ -18,7 +18,7 @@ bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
   return offset >= extent.file_offset && offset - extent.file_offset < extent.length;
 }
 
-// The state of a server says nothing about where its shards are.
+// Whether the shards of both blocks are on the same servers, ignoring the servers' states.
 bool same_locations(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
   const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
     return x.index == y.index && x.node == y.node && x.address == y.address &&
@@ -28,7 +28,7 @@ bool same_locations(const metadata::LocatedBlock& a, const metadata::LocatedBloc
          std::ranges::equal(a.shards, b.shards, same);
 }
 
-// A user gets only those bytes of a block that the file has now.
+// Whether the new capabilities cover the old range. They cover only bytes that the file has now.
 bool still_covers(const metadata::LocatedBlock& now, const metadata::LocatedBlock& before) {
   const auto is_open = [](const metadata::LocatedShard& shard) { return shard.capability.empty(); };
   return std::ranges::all_of(now.shards, is_open) ||
@@ -187,7 +187,7 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
   co_return fail(changed_meanwhile("removed or replaced"));
 }
 
-// The file may have been truncated and have grown again.
+// Checks the leader's answer against this version: the file may have been truncated and regrown.
 Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
   if (in_pieces_) co_return fail(Code::kCorrupt, "a piece of the file has too few blocks");
   CO_TRY(location, co_await ask(stored_offset));
@@ -199,7 +199,7 @@ Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
   co_return fail(Code::kCorrupt, "the file has no block at offset {}", stored_offset);
 }
 
-// The answer goes beyond a short range, for readahead.
+// For a file that was written in place, locates at least a readahead window, to save later lookups.
 Task<Result<void>> FilePlaces::find_piece(ec::ByteRange range) {
   metadata::LocateQuery query{
       .file = file_, .offset = range.offset, .reading = metadata::Reading::kPlain};
@@ -216,7 +216,8 @@ Task<Result<bool>> FilePlaces::relocate(FailedPosition failed) {
                     : relocate_extent(std::move(failed.extent), failed.stored_offset);
 }
 
-// A merge may have stored the same bytes as other pieces, under other keys.
+// Locates a failed piece again. A merge may have rewritten its bytes as other pieces, with new
+// keys.
 Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
   const auto has_moved = [&] {
     const auto same = [](const Extent& a, const Extent& b) { return same_locations(*a, *b); };
@@ -229,8 +230,8 @@ Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
   co_return has_moved();
 }
 
-// The bytes of a block never change, so the same block will do, whatever became of the file. The
-// bytes of a pack may move to another block, which has them if the file's bytes are still the same.
+// Locates a failed extent again. Blocks are immutable, so the same block is valid even if the file
+// has changed. Another block, as after compaction, is valid only if the file's content is the same.
 Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
   if (auto newer = known(offset); newer && !same_locations(*newer, *failed)) co_return true;
   ++path_.counts.relocations;

@@ -34,7 +34,7 @@ class FilePlaces {
 
   metadata::FileHandle file() const { return file_; }
   const metadata::Opening& opening() const { return opening_; }
-  uint64_t length() const { return length_; }  // stored bytes, unless it was written in place
+  uint64_t length() const { return length_; }  // in stored bytes, unless written in place
   uint64_t plain_length() const { return plain_length_; }
   // How the file is encrypted. The key name is not filled in.
   const std::optional<metadata::FileEncryption>& encryption() const { return encryption_; }
@@ -59,8 +59,8 @@ class FilePlaces {
   // The piece with this plain byte, and the extent with a stored byte of a piece; null if unknown.
   Piece known_piece(uint64_t offset) const;
   Extent known_extent(const FilePiece& piece, uint64_t stored_offset) const;
-  // These ask the leader, and make the piece with the first byte of the range, or the extent,
-  // known. kUnavailable: the file was changed, or no leader answers.
+  // These two ask the leader for the piece at the range's start, or the extent at the offset, and
+  // cache it. kUnavailable: the file was changed, or no leader answers.
   Task<Result<void>> find_piece(ec::ByteRange range);
   Task<Result<void>> find_extent(uint64_t stored_offset);
 
@@ -95,7 +95,7 @@ class FilePlaces {
   Session session_;
   const metadata::FileHandle file_;
   const metadata::Opening opening_;
-  const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
+  const uint64_t contents_;  // the content id of this version; 0 if the leader sent none
   Buffer head_;
   const bool incomplete_;
   uint64_t located_ahead_ = 0;

@@ -19,7 +19,7 @@
 
 namespace dogfs::nodes {
 
-// The state of reads that continue each other.
+// The state that consecutive FileReaders of one download share.
 struct ReadSeries {
   BlockCheck check;                      // verifies the digests of the delivered blocks
   std::optional<uint64_t> reached = {};  // the stored offset of the part that was delivered last
@@ -88,7 +88,7 @@ class FileReader {
   std::optional<FrameDecrypter> decrypter_;  // for the piece that is being delivered
   Result<void> outcome_;                     // the result of the last pass over the pieces
   std::optional<Part> failed_;               // the part whose failure ended the last pass
-  int relocations_ = 0;                      // like denials_, counted since the last delivery
+  int relocations_ = 0;  // repeated location lookups since the sink last got bytes
   int denials_ = 0;
   GetResult result_;
 };

@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A fast receiver takes such a range in one round, so it is not worth the log entries of a pin.
+// Reads up to this size take no lease on the file: they end too soon to be worth its log entries.
 // Amazon's tools fetch large objects in ranges of this size.
 constexpr uint64_t kUnpinnedBytesMax = 8 * limits::kMiB;
 // How long a read waits out an outage. A receiver with part of the file would rather wait than

@@ -1,6 +1,7 @@
 #pragma once
-// PacedReader: one get for a PacedSink. Each round is a read of the same version of the file; the
-// pin on the file and the check of its blocks span all rounds. Made for one get. One thread.
+// PacedReader: downloads a file in rounds whose lengths a slow receiver (PacedSink) chooses. Each
+// round is a read of the same version of the file; the pin on the file and the check of its blocks
+// span all rounds. Made for one get. One thread.
 //
 // A file is pinned before the sink gets its first byte, unless one short round fetches the whole
 // range. That round pins the file only if the sink ends it, and goes on if the file is gone by

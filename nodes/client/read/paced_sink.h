@@ -16,12 +16,13 @@ class PacedSink {
   virtual ~PacedSink() = default;
   // Waits until the sink can take bytes. Returns how many of `rest` to fetch now; at least one.
   virtual Task<Result<uint64_t>> next_round(ec::ByteRange rest) = 0;
-  // Whether this round may hold so many more bytes, which a long link needs in flight.
+  // Asks for more buffer memory in this round, to fill a high-latency link. Returns true if
+  // granted.
   virtual bool lend_memory(uint64_t /*bytes*/) { return false; }
-  // Takes bytes from the front. Bytes that it leaves end the round: the get drops all that it has
-  // fetched, and fetches them again later.
+  // The sink consumes what it can from the front of `bytes`. If it leaves any, the round ends: the
+  // get drops its buffered bytes, and fetches them again later.
   virtual Task<Result<void>> offer(PieceQueue& bytes) = 0;
-  // Takes all bytes, however long that lasts, and the round goes on: they cannot be fetched again.
+  // The sink must consume all of `bytes`, however long it takes: they cannot be fetched again.
   virtual Task<Result<void>> take_all(Buffer bytes) = 0;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
-// ReadPath: what all reads of one Client share: its frames to chunk servers, the readers of blocks,
-// the cache, the streams of readahead and the recent locations of names. Owned by the Client; one
-// thread.
+// ReadPath: what all reads of one Client share: its batched requests to chunk servers, the readers
+// of blocks, the cache, the streams of readahead and the recent locations of names. Owned by the
+// Client; one thread.
 
 #include <utility>
 
@@ -37,8 +37,8 @@ struct ReadPath {
   // The bytes to fetch ahead of a sink: ClientOptions::read_ahead, or more on a long, fast link.
   uint64_t readahead_bytes();
 
-  // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
-  // the cache, where the read finds them if the leader names the same blocks.
+  // Prefetches from the file's last known blocks, before the leader is asked for the current
+  // blocks. If they are unchanged, the read finds its bytes in the cache.
   void prefetch_likely_range(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);
 
   const AppendSealer::Parts calls;

@@ -16,7 +16,7 @@ class Readahead {
   // Prefetches at most `window_max` bytes past the end of a read.
   explicit Readahead(uint64_t window_max) : window_max_(window_max) {}
 
-  // Streams follow the new bound with their next reads.
+  // Sets the largest readahead window. Running streams adopt it with their next reads.
   void set_window_max(uint64_t bytes) { window_max_ = bytes; }
   // Records a read. Returns the range of the file to prefetch now, which is usually empty.
   ec::ByteRange after(InodeId file, ec::ByteRange read);
@@ -32,7 +32,7 @@ class Readahead {
   Stream& slot(InodeId file, uint64_t offset);
 
   uint64_t window_max_;
-  std::array<Stream, 256> streams_{};  // by a hash; a stream that is pushed out begins anew
+  std::array<Stream, 256> streams_{};  // a hash table; an evicted stream restarts its readahead
 };
 
 }  // namespace dogfs::nodes

@@ -81,7 +81,7 @@ void RecentLocations::forget(PlacesName name) {
   files_.erase(found);
 }
 
-// Empty if a segment is not known.
+// Maps a plaintext range to stored offsets. The result is empty if an encrypted segment is unknown.
 ec::ByteRange RecentLocations::File::stored_range_of(ec::ByteRange plain) const {
   if (segments.empty()) return plain;
   const auto* first = entry_starting_by(segments, plain.offset);

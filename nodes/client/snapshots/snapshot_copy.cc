@@ -1,4 +1,4 @@
-// copy_from_snapshot() of tree_snapshots.h.
+// Implements copy_from_snapshot(), which tree_snapshots.h declares.
 
 #include <optional>
 #include <utility>

@@ -1,5 +1,5 @@
-// diff_tree_snapshots() of tree_snapshots.h. The groups name the changes. Only a directory that
-// came, went or was replaced is walked.
+// Implements diff_tree_snapshots() of tree_snapshots.h. The metadata groups list the changed paths,
+// so only directories that were added, removed or replaced are walked.
 
 #include <algorithm>
 #include <cstdint>
@@ -66,7 +66,7 @@ class SnapshotDiff {
       const auto asked = co_await ask_groups(path);
       for (auto at = changes_.begin(); asked && at != changes_.end(); at = changes_.erase(at))
         CO_TRY_VOID(co_await (at->second.in_place ? tell(at->second) : walk(at->second)));
-      // A user is not told the changes, but may compare the listings.
+      // Ordinary users may not query the changes, so fall back to comparing directory listings.
       if (asked || !asked.error().is(Code::kDenied)) co_return asked;
     }
     co_return co_await compare(std::move(path), before ? Found(*before) : Found(),
@@ -100,7 +100,8 @@ class SnapshotDiff {
     co_return Result<void>();
   }
 
-  // A name that leads to another file outweighs a change of the file that it led to.
+  // Collects all pages of changes. If a path's file was both modified and replaced, the latter
+  // wins.
   Task<Result<void>> ask_pages(metadata::SnapshotChangesQuery query) {
     for (Session& session = earlier_->put_parts().session;;) {
       CO_TRY(page, co_await session.query_for<metadata::SnapshotChanges>(query));
@@ -156,7 +157,8 @@ class SnapshotDiff {
   const bool is_backwards_;
   const ChangeFound found_;
   std::map<std::string, metadata::SnapshotChange> changes_;
-  std::map<std::string, std::set<uint64_t>> unnamed_;  // files, by their directory
+  // Ids of changed files without a known name, by directory.
+  std::map<std::string, std::set<uint64_t>> unnamed_;
 };
 
 }  // namespace

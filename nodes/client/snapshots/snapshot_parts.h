@@ -1,6 +1,6 @@
 #pragma once
-// The parts of tree snapshots that are at or below a path, for the checks and lists that are asked
-// about that path. Errors of list_tree_snapshots().
+// Finds the tree snapshots that overlap a path, and the subtree where they overlap, for commands
+// that check or list that path. Errors are those of list_tree_snapshots().
 
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@ namespace dogfs::nodes {
 
 struct SnapshotPart {
   metadata::TreeSnapshot snapshot;
-  std::string top;  // the deeper of the two paths; the snapshot may lack it
+  std::string top;  // the deeper of the snapshot's path and the given path; may not exist
 };
 
 // Returns the parts of all snapshots at or below `path`, oldest first.

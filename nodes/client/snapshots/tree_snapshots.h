@@ -16,7 +16,7 @@
 
 namespace dogfs::nodes {
 
-// For administrators. Errors as for the operations; kUnknown.
+// Takes a snapshot of a directory tree. For administrators. Errors: the operation's, or kUnknown.
 Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
     Client& client, metadata::CreateTreeSnapshot wanted);
 Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number);

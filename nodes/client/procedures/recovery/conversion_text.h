@@ -1,6 +1,6 @@
 #pragma once
-// The marks of conversions and the generations of blocks in the lines of an export. The readers
-// throw as those of row_text.h do.
+// Writes and parses the fields of a namespace export that track storage policy conversions and
+// block generations. On bad input the parsers throw Malformed (row_text.h) or a JSON exception.
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -14,7 +14,7 @@ void add_conversion(const metadata::BlockRow& row, nlohmann::json& line);
 void read_conversion(const Line& line, metadata::DirectoryRow& row);
 void read_conversion(const Line& line, metadata::BlockRow& row);
 
-// The generation of a recoded block is a text, since tools round such large numbers.
+// A re-encoded block's generation becomes a string, since JSON tools round such large numbers.
 nlohmann::json generation_to_json(Generation generation);
 Generation generation_of(const nlohmann::json& value);
 

@@ -44,7 +44,7 @@ size_t ExportLines::pending() const {
   return (bytes_.size() - at_) / std::max<size_t>(line_feed_.size(), 1);
 }
 
-// The bytes of a line feed may also stand across two characters.
+// In UTF-16 and UTF-32, skips matches of the line feed's bytes that straddle two characters.
 size_t ExportLines::find_line_end() const {
   size_t end = bytes_.find(line_feed_, at_);
   while (end != std::string::npos && (end - at_) % line_feed_.size() != 0)

@@ -17,16 +17,16 @@ struct ExportedText {
   std::string master_key;  // the fingerprint of the ring's master key; empty without a ring
 };
 
-// May add fields to the first line.
+// A callback that may add fields to the export's header line.
 using AmendHeader = std::function<void(nlohmann::json&)>;
-// `snapshot`: as for Client::export_namespace().
+// Writes the namespace to `file` as JSON lines. For `snapshot`, see Client::export_namespace().
 Task<Result<ExportedText>> export_text(nodes::Client& client, nodes::ByteSink& file,
                                        AmendHeader amend = {}, std::string snapshot = {});
 
 struct ImportOptions {
   std::string name;           // the export file's name, for messages
   uint64_t stripe_names = 0;  // as for ImportPlan::finish
-  // Sees the first line before anything is changed. An error ends the import.
+  // Called with the export's header line before anything is changed. An error ends the import.
   std::function<Task<Result<void>>(const nlohmann::json&)> check_header = {};
 };
 

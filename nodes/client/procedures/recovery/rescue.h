@@ -35,7 +35,7 @@ struct RescuedBlock {
 // Gives the bytes of a block to `write`, with their offset in it, as far as any k of its shards, or
 // one log, have them. kCorrupt: none has any.
 using WriteBytes = std::function<Result<void>(uint64_t offset, ByteView bytes)>;
-// `begin` gets what is known of the block, before its first byte.
+// Recovers one block. `begin` is called with the block's description before the first `write`.
 Result<RescuedBlock> rescue_block(BlockId block, const BlockFiles& files,
                                   const std::function<Result<void>(const RescuedBlock&)>& begin,
                                   const WriteBytes& write);

@@ -55,7 +55,7 @@ Id id_at(const Object& line, const char* key) {
   return Id(number_of(line.at(key).template get<std::string>()));
 }
 
-// A negative number comes in two's complement.
+// Reads an integer in [least, most], or throws. A negative result is returned in two's complement.
 uint64_t integer_within(const json& value, int64_t least, uint64_t most);
 
 // Checks the range, because get<T>() alone would silently truncate the value.

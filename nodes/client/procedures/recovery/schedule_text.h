@@ -1,6 +1,6 @@
 #pragma once
-// A schedule as a line of an export (namespace_text.h), and back.
-// The reader throws as those of row_text.h do.
+// Converts a snapshot or backup schedule to and from a line of a namespace export
+// (namespace_text.h). On bad input the parser throws Malformed (row_text.h) or a JSON exception.
 
 #include <string_view>
 

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kHolderOriginLabel = "s3.restore-origin";
 
-// Empty: the path is too short to have an anchor.
+// Returns the path's first directory beyond half of the path limits; empty for a shorter path.
 std::string_view anchor_of_path(std::string_view path) {
   for (size_t end = 0, depth = 1; end < path.size(); ++depth) {
     end = std::min(path.find('/', end + 1), path.size());
@@ -61,7 +61,7 @@ Task<Result<void>> DeepPaths::reach(Paths paths, Step step) {
   Paths anchors;
   auto done = co_await shorten(paths, anchors);
   if (done) done = co_await step(paths);
-  // This code ends the restore, which would otherwise go on in a tree that lacks a directory.
+  // If a directory cannot be moved back, kUnknown stops the restore, since the tree is incomplete.
   for (const std::string& anchor : anchors)
     if (const auto back = co_await move_back(anchor); !back)
       done = fail(back.error().as(Code::kUnknown));
@@ -69,7 +69,7 @@ Task<Result<void>> DeepPaths::reach(Paths paths, Step step) {
   co_return done;
 }
 
-// Adds the anchor of each move to `anchors`.
+// Moves directories up until `paths` are within the limits. `anchors` gets where each move went.
 Task<Result<void>> DeepPaths::shorten(Paths& paths, Paths& anchors) {
   for (;;) {
     const auto deep = std::ranges::find_if(paths, exceeds_path_limits);
@@ -100,7 +100,7 @@ Task<Result<void>> DeepPaths::shorten(Paths& paths, Paths& anchors) {
   }
 }
 
-// The last move is undone first.
+// Undoes the temporary moves into the directory `anchor`, the last move first.
 Task<Result<void>> DeepPaths::move_back(std::string anchor, size_t number) {
   const std::string holder = holder_path(anchor, number);
   CO_TRY(found, co_await live_entry_if_any(client_, holder));

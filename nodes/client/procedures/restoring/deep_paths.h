@@ -24,15 +24,18 @@ class DeepPaths {
 
   static bool is_below_anchor(std::string_view path);
 
-  // Runs the walk of a directory. Only one anchor is walked at a time.
+  // Runs `walk` for a directory. Subtrees near the path limits are walked one at a time.
   Task<Result<void>> visit(std::string directory, std::function<Task<Result<void>>()> walk);
 
-  // Calls `step` with valid paths of the same entries. The first path is the step's own.
+  // reach() moves directories up until `paths` are within the path limits, calls `step` with the
+  // shortened paths, and moves the directories back. The first path is the entry that `step`
+  // changes.
   using Paths = std::vector<std::string>;
   using Step = std::function<Task<Result<void>>(const Paths&)>;
   Task<Result<void>> reach(Paths paths, Step step);
 
-  // Each move changes the times of the directories on its path.
+  // The number of temporary directory moves so far. Each changes the times of its parent
+  // directories.
   uint64_t moves() const { return moves_; }
 
  private:
@@ -42,7 +45,7 @@ class DeepPaths {
   nodes::Client& client_;
   const std::string top_;
   const bool dry_run_;
-  ByteBudget turn_;  // a mutex
+  ByteBudget turn_;  // used as a mutex: one deep subtree is worked on at a time
   uint64_t moves_ = 0;
 };
 

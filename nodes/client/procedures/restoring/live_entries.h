@@ -1,6 +1,7 @@
 #pragma once
-// LiveEntries: reads the images of one directory's entries from a cluster or a tree snapshot,
-// sorted by rank_of(). It holds one page in memory. For administrators; one call at a time.
+// LiveEntries: reads the full metadata (images) of one directory's entries from a cluster or a tree
+// snapshot, sorted by rank_of(). It holds one page in memory. For administrators; one call at a
+// time.
 
 #include <cstdint>
 #include <functional>
@@ -14,9 +15,9 @@ namespace dogfs::procedures {
 
 class LiveEntries {
  public:
-  // May repeat the request for a page. Empty: each page is requested once.
+  // A wrapper that retries the request for a page. If empty, each page is requested once.
   using Retry = std::function<Task<Result<void>>(std::function<Task<Result<void>>()>)>;
-  enum class From : uint8_t { kStart, kHistory };  // kHistory skips the visible names
+  enum class From : uint8_t { kStart, kHistory };  // kHistory starts at the noncurrent versions
   // A directory whose path exceeds the limits needs `id`, which its entry has in `file.file`.
   LiveEntries(nodes::Client& client, Retry retry, std::string path, From from = From::kStart,
               InodeId id = {});
@@ -38,11 +39,11 @@ class LiveEntries {
   std::vector<metadata::ImageFound> page_;  // the next entry is last
 };
 
-// One entry of the cluster; with a sequence, that noncurrent version. kNotFound.
+// Reads the entry at `path` or, if `sequence` is not 0, that noncurrent version of it. kNotFound.
 Task<Result<metadata::ImageFound>> live_entry(nodes::Client& client, std::string path,
                                               uint64_t sequence = 0);
 
-// Nothing: the path does not exist.
+// Like live_entry(), but returns nothing if the path does not exist.
 Task<Result<std::optional<metadata::ImageFound>>> live_entry_if_any(nodes::Client& client,
                                                                     std::string path);
 

@@ -14,10 +14,10 @@
 
 namespace dogfs::procedures {
 
-// A name that is saved, present, or both.
+// One name with its entry in the snapshot or backup, its entry in the target, or both.
 template <class Saved>
 struct NamePair {
-  std::string path;  // in the target
+  std::string path;  // the entry's path in the restore's target
   std::optional<Saved> saved = {};
   std::optional<metadata::ImageFound> present = {};
 
@@ -26,15 +26,15 @@ struct NamePair {
   bool has_directory() const { return present && present->image.is_directory; }
   bool has_file() const { return present && !present->image.is_directory; }
   const metadata::EntryImage* saved_image() const { return saved ? &saved->image : nullptr; }
-  // Null also if a file is in the place of a saved directory, or the reverse.
+  // The target's entry. Null if it is missing, or only one of the two sides is a directory.
   const metadata::EntryImage* present_image() const {
     return present && (!saved || saves_directory() == has_directory()) ? &present->image : nullptr;
   }
 };
 
 struct NamePairsOptions {
-  bool history = false;   // noncurrent versions and dormant directories instead of visible names
-  bool new_names = true;  // also the names that are only present
+  bool history = false;   // compare noncurrent versions, and directories with only those
+  bool new_names = true;  // also return the names that exist only in the target
   LiveEntries::Retry retry = {};
 };
 
@@ -52,8 +52,8 @@ class NamePairs {
                  directory.has_directory() ? directory.present->file.file : InodeId()),
         is_present_(directory.has_directory() || !exceeds_path_limits(path_)) {}
 
-  // Nothing at the end. The caller may change the names that it has been given, and may go on
-  // after an error of the saved side.
+  // Returns the next name, or nothing at the end. The caller may change the entries that were
+  // already returned, and may continue after an error of the snapshot's or backup's reader.
   Task<Result<std::optional<Pair>>> next() {
     for (;;) {
       CO_TRY(saved, co_await saved_.peek());
@@ -86,7 +86,7 @@ class NamePairs {
   const std::string path_;
   const NamePairsOptions options_;
   LiveEntries present_;
-  bool is_present_;  // the present side may have more entries
+  bool is_present_;  // the target directory may have more entries
 };
 
 }  // namespace dogfs::procedures

@@ -1,6 +1,6 @@
 #pragma once
 // Keeps a restore from putting private files into a public bucket. "Public" has the meaning of S3,
-// and is judged for the whole bucket, with its public access block. Pure.
+// and is evaluated for the whole bucket, with its public access block. Pure.
 
 #include <string>
 
@@ -10,8 +10,8 @@
 
 namespace dogfs::procedures {
 
-// kPrecondition: `path` is a bucket that is public with the image `wanted`, and `saved_bucket`, the
-// top-level directory that held the files, was not as public.
+// Returns kPrecondition if the bucket `path`, with the settings `wanted`, would be more public than
+// `saved_bucket`, the top-level directory that held the files when they were saved.
 Result<void> check_stays_private(const RestoreRules& rules, const std::string& path,
                                  const metadata::EntryImage& wanted,
                                  const metadata::EntryImage& saved_bucket);

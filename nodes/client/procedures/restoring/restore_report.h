@@ -14,7 +14,7 @@ namespace dogfs::procedures {
 struct SettingChange {
   std::string path;
   std::string setting;  // "mode", "lifecycle", "user"
-  std::string present;  // both values are text; empty: not set
+  std::string present;  // the setting's value now, as text; empty if it is not set
   std::string saved;
   bool kept = false;  // the saved value is not applied
 };
@@ -27,7 +27,7 @@ struct RestoreReport {
   // Names the user in the record of an access key. The record itself is never reported.
   std::function<std::string(std::string_view)> key_holder = {};
 
-  // Null: the entry does not exist in that state.
+  // One entry as it is now, as it will be, and as it was saved. Null where it does not exist.
   struct States {
     const metadata::EntryImage* present;
     const metadata::EntryImage* wanted;  // after the restore

@@ -23,7 +23,7 @@ bool enables_versions(const metadata::Label& label) {
          label.name == metadata::kLockConfigurationLabel;
 }
 
-// Nobody is refused by an inode without owner, group and mode.
+// Whether the inode has no owner, group or mode, and so allows access to everybody.
 bool is_unprotected(const metadata::InodeAttributes& inode) {
   return !inode.mode && inode.owner.empty() && inode.group.empty();
 }
@@ -88,7 +88,7 @@ metadata::EntryImage RestoreRules::directory(std::string_view path, metadata::En
       return !settings && label.name != metadata::kPublicAccessLabel &&
              !(versions && enables_versions(label));
     });
-    // An exemption from encryption was not meant for another place.
+    // A directory that is restored to another place loses its exemption from encryption.
     if (!settings && saved.layout.encryption_key == "") saved.layout.encryption_key.reset();
   }
   if (present == nullptr) return saved;
@@ -96,7 +96,7 @@ metadata::EntryImage RestoreRules::directory(std::string_view path, metadata::En
   if (settings) return saved;
   saved.layout = present->layout;
   saved.quota = present->quota;
-  // Newer files stay, and today's rights may be all that protects them.
+  // If files newer than the saved state stay, do not widen the permissions that protect them.
   if (!removes) grant_no_more(present->attributes, saved.attributes);
   return saved;
 }
@@ -136,7 +136,7 @@ void grant_no_more(const metadata::InodeAttributes& present, metadata::InodeAttr
     else if (entry.is_named())
       entry.rights &= mode;
   }
-  // A user or group that loses its entry falls under the mode's bits.
+  // A user or group whose ACL entry is dropped falls back to the mode, so narrow the mode to match.
   for (const metadata::AclEntry& entry : present_acl)
     if (std::ranges::find(acl, whom(entry), whom) == acl.end())
       allowed &= 07700 | entry.rights << 3 | (entry.is_named() ? entry.rights : 7);

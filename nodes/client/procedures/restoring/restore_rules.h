@@ -20,12 +20,13 @@ struct RestoreRules {
   bool allow_public = false;  // private files may go into a public bucket
 
   bool in_place() const { return from == to; }
-  // In all three, `path` is at or below `to`, or is a parent of a restore in place.
+  // Maps a path in the target to its saved path. Here and below, `path` is at or below `to`, or is
+  // a parent of `to` in a restore to the original place.
   std::string saved_path(std::string_view path) const;
-  // The image that the directory should get. `present` is null if the directory is missing.
+  // The attributes and settings to restore. `present` is null if the directory is missing.
   metadata::EntryImage directory(std::string_view path, metadata::EntryImage saved,
                                  const metadata::EntryImage* present) const;
-  // Without `settings`, a file's S3 ACL does not leave its bucket.
+  // The attributes to restore. Unless `settings` is set, a file loses its S3 ACL in another bucket.
   metadata::InodeAttributes file(std::string_view path, metadata::InodeAttributes saved) const;
 };
 
@@ -36,8 +37,8 @@ bool is_s3_setting(std::string_view directory, const metadata::Label& label);
 // Whether a directory exists, and differs from `wanted` in its times at most.
 bool has_settings(const metadata::EntryImage* present, const metadata::EntryImage& wanted);
 
-// If a saved parent kept users out whom all present parents let in, takes their rights from the
-// entry itself. True: the entry has changed.
+// Narrows the entry's permissions to exclude users whom its saved parent directories kept out, but
+// whom its present parents let in. Returns true if the entry has changed.
 bool keep_private(metadata::EntryImage& entry, std::span<const metadata::EntryImage> saved_parents,
                   std::span<const metadata::EntryImage> present_parents);
 // Takes from `wanted` the rights of group and others that the present directory does not give.

@@ -64,7 +64,7 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
   const metadata::CreateTreeSnapshot wanted{.path = directory,
                                             .name = is_routine ? "before-mirror" : "before-restore",
                                             .origin = metadata::SnapshotOrigin::kRestore};
-  // Deleting comes first, so that a full list of snapshots cannot stop a standby.
+  // Delete the old snapshots first, so that the limit on snapshots cannot stop a standby's mirror.
   if (is_routine && !MUTANT("M6715", "the snapshots of a standby pile up")) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(client));
     for (const metadata::TreeSnapshot& old : all) {

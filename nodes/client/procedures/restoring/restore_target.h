@@ -13,7 +13,7 @@ namespace dogfs::procedures {
 
 struct TargetParent {
   std::string path;
-  metadata::EntryImage image;  // as it is, or as the restore has to make it
+  metadata::EntryImage image;  // the parent's attributes, or those to create it with
   bool is_missing = false;
 };
 

@@ -10,13 +10,13 @@
 
 namespace dogfs::procedures {
 
-// A standby records its mirrors like backups, under a name that begins with this word.
+// The prefix of the schedule names under which a standby cluster records its mirror restores.
 inline constexpr std::string_view kStandbyScheduleName = "standby";
 
 // kNotFound, kPrecondition: the path is no directory; kInvalid.
 Task<Result<void>> schedule_snapshots(nodes::Client& client, metadata::ScheduleSnapshots schedule);
 Task<Result<void>> remove_schedule(nodes::Client& client, metadata::RemoveSchedule schedule);
-// Call it when a run begins and when it ends. Long texts are cut.
+// Records the start or the end of a backup run in the cluster. Long texts are truncated.
 Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBackupRun run);
 
 Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& client);

@@ -30,7 +30,7 @@ namespace dogfs::procedures {
 namespace {
 
 constexpr size_t kSnapshotCopiesAtOnce = 16;
-constexpr uint64_t kSnapshotCopyMemory = 128 * limits::kMiB;  // a copy may have to move its bytes
+constexpr uint64_t kSnapshotCopyMemory = 128 * limits::kMiB;  // for copies that cannot share blocks
 constexpr size_t kSnapshotNamesAtOnce = 1000;
 
 // The attributes of a copy: without the lock and the version id.
@@ -57,7 +57,8 @@ class SnapshotRestorer {
       const std::string directory = top.has_directory() ? top.path : parent_path(top.path);
       CO_TRY(saved, co_await save_target(now_, directory));
       request_.report.saved(done_.saved.emplace(std::move(saved)));
-      CO_TRY(sealed, co_await live_entry_if_any(now_, top.path));  // appended records count now
+      // Read the target again: the snapshot has sealed its appends, which changes its length.
+      CO_TRY(sealed, co_await live_entry_if_any(now_, top.path));
       top.present = std::move(sealed);
     }
     for (const auto& [path, image, is_missing] : parents) {
@@ -80,7 +81,7 @@ class SnapshotRestorer {
   using Change = Task<Result<void>> (SnapshotRestorer::*)(Pair&, std::string);
   struct FirstName {
     std::string path;
-    metadata::FileHandle kept;  // its file, if that was not replaced
+    metadata::FileHandle kept;  // the existing file at this name, if it was not replaced
   };
 
   static bool has_links(const Found& file) { return file && file->more_names > 0; }
@@ -136,14 +137,14 @@ class SnapshotRestorer {
     co_return Result<void>();
   }
 
-  // Gives the change a path of the pair that is within the limits.
+  // Calls `change` with the entry's path, temporarily shortened if it exceeds the path limits.
   Task<Result<void>> apply(Change change, Pair& pair) {
     if (request_.dry_run) co_return Result<void>();
     co_return co_await deep_.reach(
         {pair.path}, [&](const auto& paths) { return (this->*change)(pair, paths[0]); });
   }
 
-  // A name that has failed is left alone from then on.
+  // Runs one step for an entry and records its failure. Later steps skip an entry that has failed.
   Task<> attempt(Work work, Pair& pair) {
     if (stopped_) co_return;
     const auto outcome = co_await (this->*work)(pair);
@@ -159,7 +160,7 @@ class SnapshotRestorer {
       stopped_ = true;
   }
 
-  // Removals come first, since they make room under a quota.
+  // Removals come first, since they free space under a quota.
   Task<> restore_all(std::vector<Pair> pairs) {
     const bool is_deep = !pairs.empty() && DeepPaths::is_below_anchor(pairs.front().path);
     co_await run_concurrently(
@@ -177,14 +178,15 @@ class SnapshotRestorer {
       else
         files.push_back(&pair);
     }
-    // Each wave ends before the next begins, so that no copy loses its conflicts for ever.
+    // Finish each batch before the next, so that new copies cannot starve one that hit a conflict.
     for (size_t first = 0; first < files.size(); first += kSnapshotCopiesAtOnce)
       co_await run_concurrently(
           env_, kSnapshotCopiesAtOnce, std::min(kSnapshotCopiesAtOnce, files.size() - first),
           [&](size_t i) { return attempt(&SnapshotRestorer::restore_file, *files[first + i]); });
   }
 
-  // A guess that the copy is a transaction. Those of one directory would undo each other's rounds.
+  // Guesses whether the copy needs a transaction across metadata groups. Such copies run one at a
+  // time, because in one directory they would keep aborting each other.
   bool crosses_groups(const Pair& pair) const {
     const nodes::Routes& routes = now_.put_parts().session.calls().routes();
     return pair.saved->image.length > inline_bytes_ &&
@@ -213,7 +215,7 @@ class SnapshotRestorer {
     co_return Result<void>();
   }
 
-  // The rights come before the files, and the times after them.
+  // Sets a directory's permissions before restoring its files, and its times afterwards.
   Task<Result<void>> restore_directory(Pair& pair) {
     const auto wanted = rules_.directory(pair.path, pair.saved->image, pair.present_image());
     if (rules_.to == "/")
@@ -263,7 +265,7 @@ class SnapshotRestorer {
   Task<Result<void>> restore_link(Pair& pair) {
     const auto first = first_names_.find(pair.saved->file);
     if (first == first_names_.end() || MUTANT("M4604", "a restore separates hard links")) {
-      // Two files of the snapshot must not stay one file.
+      // If two separate files of the snapshot are now hard links of one file, rewrite the second.
       if (is_unchanged(pair) && !kept_.insert(pair.present->file).second) pair.present.reset();
       CO_TRY_VOID(co_await restore_file(pair));
       first_names_[pair.saved->file] = {
@@ -330,7 +332,7 @@ class SnapshotRestorer {
     co_return co_await correct_protection(pair, path);
   }
 
-  // A copy that had to move its bytes is a put, which inherits ACLs and drops a capability.
+  // Corrects a file that was copied by a put, which inherits ACLs and drops file capabilities.
   Task<Result<void>> correct_protection(Pair& pair, std::string path) {
     const metadata::InodeAttributes& wanted = pair.saved->image.attributes;
     if (!may_inherit_acls_ && wanted.protection.empty()) co_return Result<void>();
@@ -366,7 +368,8 @@ class SnapshotRestorer {
                             .allow_public = request_.allow_public};
   DeepPaths deep_{env_, now_, request_.to, request_.dry_run};
   ByteBudget memory_{env_, kSnapshotCopyMemory};
-  std::map<metadata::FileHandle, FirstName> first_names_;  // by the files of the snapshot
+  // Keyed by the file's handle in the snapshot.
+  std::map<metadata::FileHandle, FirstName> first_names_;
   std::set<metadata::FileHandle> kept_;
   SnapshotRestored done_;
   uint32_t inline_bytes_ = 0;

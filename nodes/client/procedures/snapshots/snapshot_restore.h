@@ -31,15 +31,16 @@ struct SnapshotRestore {
 };
 
 struct SnapshotRestored {
-  uint64_t files = 0;  // that were restored
+  uint64_t files = 0;  // the number of files that were restored
   uint64_t bytes = 0;
   uint64_t directories = 0;
-  uint64_t removed = 0;  // a tree counts once
+  uint64_t removed = 0;  // removed names; a whole tree counts as one
   uint64_t unchanged = 0;
   uint64_t separated_links = 0;  // hard links that the target refused, and that became copies
   uint64_t failures = 0;
-  std::optional<Error> failure;                 // the first
-  std::optional<metadata::TreeSnapshot> saved;  // has the number, the name and the path
+  std::optional<Error> failure;  // the error of the first failure
+  // The snapshot that undoes this restore. Only its number, name and path are set.
+  std::optional<metadata::TreeSnapshot> saved;
 };
 
 // An error means that no file was changed: kNotFound, kInvalid, kPrecondition, or the target could
