@@ -12,13 +12,14 @@ namespace {
 
 constexpr Duration kAskAgain = 1s;
 
-// A stored page gets an origin of its own, so that its scripts cannot use a session of the console.
-// Every read carries the header, because a cache may give any answer to a browser later.
-// A bucket's own host never serves the console, so its pages keep their origin.
+// A Content-Security-Policy that gives a stored web page an origin of its own, so that its scripts
+// cannot use a session of the console. Every read carries the header, because a cache may give any
+// answer to a browser later. A bucket's own host never serves the console, so its pages keep their
+// origin.
 constexpr std::string_view kSandbox =
     "sandbox allow-scripts allow-forms allow-popups allow-downloads";
 
-// Many clients ask for the same small objects, and for the footers of the same files.
+// Caches repeated reads, since many clients read the same small objects and file footers.
 ClientOptions with_cache(ClientOptions options) {
   options.cache_repeats = true;
   return options;
@@ -91,7 +92,7 @@ Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> li
   });
 }
 
-// Waits until the cluster answers.
+// Checks that the cluster's version supports a gateway, and retries until the cluster answers.
 Task<Result<void>> Gateway::check_version(RootKeyWatch& root_key) {
   for (;; co_await env_.sleep(kAskAgain)) {
     const auto status = co_await client_.cluster_status();
@@ -128,7 +129,7 @@ Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
   co_await s3_.serve(exchange);
 }
 
-// With a virtual-hosted bucket all paths are keys.
+// Whether the Host header names a bucket. All paths are then object keys.
 bool Gateway::names_bucket(const HttpRequest& request) const {
   return !s3::read_host(request.headers.get("host"), options_.s3.domains).bucket.empty();
 }

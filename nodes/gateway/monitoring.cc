@@ -16,13 +16,13 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kProbeLimit = waits::kAnswer;
-constexpr int kRoundTripsOfProbe = 10;  // a new connection, a redirect, and a few questions
+constexpr int kRoundTripsOfProbe = 10;  // for a new connection, a redirect and a few queries
 constexpr size_t kWatchersMax = 1000;
 constexpr Duration kMapCountsFor = 10s;
 constexpr Duration kForwardEvery = 250ms;
 constexpr std::string_view kMetricsOfServer = "/-/metrics/servers/";
 
-// `header`: "Basic ...", with an access key and its secret.
+// Authorises a metrics scraper. `header` is "Basic ...", with an access key and its secret.
 Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchange& exchange) {
   constexpr std::string_view kBasic = "basic ";
   const std::string pair =
@@ -41,7 +41,7 @@ Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchang
 
 }  // namespace
 
-// The files of the console are below /-/, too.
+// Paths below /-/ that contain a dot are files of the web console, except for servers' metrics.
 bool Monitoring::serves(std::string_view path) {
   return path.starts_with(kMetricsOfServer) || (path.starts_with("/-/") && !path.contains('.'));
 }
@@ -150,7 +150,7 @@ Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
   co_return checked;
 }
 
-// In the format of Prometheus's HTTP service discovery.
+// Lists the scrape targets, in the format of Prometheus's HTTP service discovery.
 Task<Result<std::string>> Monitoring::targets(std::string host) {
   if (const auto now = co_await status(); !now && map_.nodes().empty()) co_return fail(now.error());
   auto all = nlohmann::json::array();

@@ -50,7 +50,7 @@ class Monitoring {
   std::string own_metrics() const;
 
   const Parts parts_;
-  // The last known map: metrics of servers are needed most when there is no leader.
+  // The last known cluster map, so that servers can be scraped even while there is no leader.
   placement::ClusterMap map_;
   Instant map_due_{};
   // Digests of the hosts and keys of authorised scrapers, so that scrapes work without a leader.

@@ -25,7 +25,8 @@ Task<> PathMonitor::run() {
     if (cut_off_ || env.now() >= servers_due_) co_await learn_servers();
     Duration rest = kPathSampleEvery;
     if (!co_await confirm(sample(round))) {
-      // A server that has stopped is no fault of this gateway, and the leader will know of it.
+      // Wait until the leader has noticed any stopped servers, before blaming this gateway's
+      // network.
       co_await env.sleep(waits::kSuspectAfter + waits::kSearch);
       co_await learn_servers();
       paths_.all = co_await probe_paths(env, parts_.admin, paths_.all);

@@ -108,7 +108,8 @@ Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
 Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_key,
                                                             std::string session_token) {
   if (const auto parent = parent_key_of(session_token)) {
-    // Bypass the cache, or a session could outlive its parent by twice the cache's lifetime.
+    // Bypass the cache, or a session could outlive the key that issued it by twice the cache's
+    // lifetime.
     auto holder = co_await (roots_.contains(*parent) ? find_key(*parent, "") : read_key(*parent));
     if (const auto known = keys_.find({*parent, ""});
         MUTANT("M341", "temporary credentials outlive their access key") && known != keys_.end())

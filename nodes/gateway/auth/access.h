@@ -29,7 +29,7 @@ AccessFacts http_facts(const HttpRequest& request);
 
 class Access {
  public:
-  // `roots`: each may do everything. Secrets of users are wrapped with the first.
+  // `roots` are the root keys, which may do everything. The first one encrypts the users' secrets.
   Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
          SignOnRules sign_on, std::function<WallTime()> signers_clock = {});
 
@@ -46,7 +46,7 @@ class Access {
   // The holder of an access key, which is temporary if it comes with one of our session tokens.
   // kInvalidAccessKeyId; for a temporary key kInvalidToken, kExpiredToken, kAccessDenied.
   Task<s3::Result<Holder>> find_key(std::string access_key, std::string session_token);
-  // Logs in with the secret of a long-term access key. kAccessDenied, whichever half is wrong.
+  // Logs in with the secret of a long-term access key. kAccessDenied, for a wrong id or secret.
   Task<s3::Result<Caller>> log_in(std::string access_key, std::string secret);
 
   // Within ObjectRequest::admit: whether the caller may do `action` ("s3:GetObject") with the

@@ -19,7 +19,8 @@ constexpr Duration kFirstLoginDelay = 100ms;
 constexpr int64_t kLoginDoublings = 5;
 constexpr Duration kLoginLineEvery = 1s;
 
-// One subscriber has a whole /64 of IPv6.
+// The network by which failed logins are counted. For IPv6 it is the /64, which one subscriber
+// owns.
 std::string network_of(std::string_view host) {
   constexpr size_t kPrefixBytes = 8;
   error_code error;

@@ -38,7 +38,8 @@ std::optional<std::string> parent_key_of(std::string_view token) {
   return mark == token.npos ? std::nullopt : oidc::from_base64url(token.substr(mark + 1));
 }
 
-// A parent can seal any content, so the content may only narrow the parent's rights.
+// The issuing key's holder can put anything into a token, so a token may only narrow that key's
+// rights.
 s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
                                             std::string_view access_key, std::string_view token,
                                             WallTime now) {

@@ -22,8 +22,8 @@ KeySession make_key_session(Env& env, const Access::Holder& parent, const Sessio
 // The access key that the token names as its parent. Nothing: it is no token of a key session.
 std::optional<std::string> parent_key_of(std::string_view token);
 
-// `parent`: the result of looking that access key up. kInvalidToken, kExpiredToken, or the failure
-// of the lookup.
+// Verifies a session token. `parent` is the lookup result for the access key that issued it.
+// Errors: kInvalidToken, kExpiredToken, or the error in `parent`.
 s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
                                             std::string_view access_key, std::string_view token,
                                             WallTime now);

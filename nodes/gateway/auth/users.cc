@@ -238,7 +238,8 @@ Task<Result<void>> Users::remove_key(std::string id) {
   co_return Result<void>();
 }
 
-// Frees the ids of the keys that were removed while a group was lost.
+// Deletes the records of keys that could only be listed as disabled while a metadata group was
+// down.
 Task<Result<void>> Users::remove_listed_keys() {
   CO_TRY(disabled, co_await disabled_.read());
   for (const std::string& id : listed_as_disabled(disabled, kKeyKind)) {

@@ -60,7 +60,7 @@ class Users {
   // Removes the user's keys, too. Its buckets and objects stay, owned by an id that nobody has.
   Task<Result<void>> remove_user(std::string name);
 
-  // `given`: a key that clients have already; else a new key is made.
+  // Adds an access key for the user: `given`, if clients already have a key, or else a new key.
   Task<Result<UserKey>> add_key(std::string user, std::optional<AccessKey> given,
                                 std::optional<int64_t> expires = {});
   // No `expires`: the key never expires. An expired key works again when it gets a later time.
@@ -73,8 +73,10 @@ class Users {
   // kPrecondition: this client has not reached the cluster over TLS. kInvalid: no root secret.
   struct Published {
     size_t changed = 0;
-    std::vector<UserKey> short_secrets = {};  // these serve S3 only; both lists have no secrets
-    std::vector<UserKey> unreadable = {};     // wrapped with another root key
+    // Keys whose secrets are too short for native clients, and serve S3 only. Both lists omit
+    // secrets.
+    std::vector<UserKey> short_secrets = {};
+    std::vector<UserKey> unreadable = {};  // wrapped with another root key
   };
   Task<Result<Published>> publish_keys();
 

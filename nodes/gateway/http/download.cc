@@ -8,7 +8,7 @@ namespace {
 // The least that a download fetches at once: checksums and encryption work on units of this size.
 constexpr uint64_t kRoundUnit = 32 * limits::kKiB;
 constexpr uint64_t kRoundBytesMax = limits::kMiB;
-// Each write ends with a short packet and wakes the client, so cells are written together. Longer
+// The most bytes per socket write. Gathering saves short packets and client wake-ups, but longer
 // writes would keep other connections waiting.
 constexpr size_t kGatheredBytesMax = limits::kMiB;
 // An answer up to this length is fetched at once.
@@ -47,8 +47,8 @@ Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
     CO_TRY_VOID(co_await await_send_space(std::nullopt));
   streams_ = rest.length > kShortAnswerMax && begin_stream();
   const uint64_t length = streams_ ? rest.length : round_length(rest);
-  // A round of a long answer is fetched with the memory of the longest round. That bounds the
-  // rounds in progress: hundreds of them would queue at the chunk servers, and time out there.
+  // Long downloads reserve memory for a full-sized fetch, even for a short one. That limits
+  // concurrent fetches: hundreds would queue at the chunk servers, and time out there.
   const uint64_t least = answer_.length > kShortAnswerMax ? kRoundBytesMax : 0;
   if (!streams_) CO_TRY_VOID(co_await reserve(kept_ + 2 * std::max(length, least)));
   // A round that was shortened to fit the socket must not hold its memory waiting for the client.
@@ -57,8 +57,8 @@ Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
   co_return length;
 }
 
-// A new client is presumed fast while memory is ample. Among many slow clients that would mostly
-// fetch bytes in vain.
+// Whether to prefetch for this client. A new client is presumed fast while memory is ample, unless
+// many others are slow: the prefetched bytes would then mostly be wasted.
 bool Download::begin_stream() {
   constexpr size_t kSlowCrowd = 16;
   if (!exchange_.answered())
@@ -72,7 +72,7 @@ uint64_t Download::round_length(ec::ByteRange rest) const {
   return rest.length <= length ? rest.length : length - (rest.offset + length) % kRoundUnit;
 }
 
-// An answer that has begun cannot become a refusal, so it waits as long as it must.
+// Reserves memory. A response that has begun cannot become an error, so it waits without a limit.
 Task<Result<void>> Download::reserve(uint64_t bytes) {
   for (;;) {
     auto reserved = co_await memory_.reserve(bytes);

@@ -6,10 +6,10 @@
 namespace dogfs::nodes {
 namespace {
 
-// The lag that is tolerated of a tenant above its fair share, and of any other tenant.
+// How far a client may lag before eviction: if its user is above the fair share, and otherwise.
 constexpr Duration kStalledAfter = 500ms;
 constexpr Duration kSlowAfter = 5s;
-// After this time in the queue, a user also displaces transfers that keep up with the modest rate.
+// A request that has waited this long for memory may also evict transfers that are not lagging.
 constexpr Duration kPreemptAfter = 5s;
 
 Duration delay_of(const ConnectionUsage& occupant) {
@@ -36,7 +36,7 @@ ConnectionUsage* choose_victim(std::span<ConnectionUsage> occupants, const Tenan
   return victim;
 }
 
-// The memory of a snapshot, apart from the bytes that evicted connections will give back.
+// The connections' memory use, without the bytes that evicted connections will give back.
 struct MemoryUsageSnapshot {
   explicit MemoryUsageSnapshot(std::span<const ConnectionUsage> occupants) {
     for (const ConnectionUsage& occupant : occupants)

@@ -21,13 +21,14 @@ namespace {
 
 namespace beast_http = boost::beast::http;
 
-// Per read of a body; a put encodes as much at once.
+// The most bytes per read of a request body. A put erasure-codes as much at once.
 constexpr size_t kReadBytes = 2 * limits::kMiB;
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // the most that Beast returns at once
-constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second
-constexpr uint64_t kCrawlRate = 2 * limits::kKiB;      // a hundred transfers on 2 Mbit/s
+constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second; a slower client is lagging
+// Bytes a second, as with 100 transfers on 2 Mbit/s.
+constexpr uint64_t kCrawlRate = 2 * limits::kKiB;
 constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
-// The rest of a body is read and dropped, so that the client sees the answer before the end.
+// The most unread body bytes that are drained, so that the client gets the response before a close.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
 constexpr Duration kAnswerPause = waits::kHttpReader;
 constexpr Duration kStuckAfter = 2s;  // for a write that blocks although the socket reported space
@@ -35,8 +36,8 @@ constexpr uint64_t kUnflushedMax = 64 * limits::kKiB;  // fits a client's receiv
 
 Error closed(std::string_view what) { return {Code::kClosed, std::string(what)}; }
 
-// Returns nothing if the client is gone. `unparsed` begins with the request line if that was not
-// parsed.
+// Turns a parse error into a refusal; returns nothing if the client is gone. `unparsed` begins with
+// the request line if that was not parsed.
 std::optional<http::HeadRefusal> framing_refusal(error_code error, const RequestCodec& parser,
                                                  std::string_view unparsed) {
   using beast_http::error::end_of_stream, beast_http::error::partial_message;
@@ -94,24 +95,24 @@ struct HttpConnection::Input {
   std::string_view unparsed() const {
     return {static_cast<const char*>(buffer.data().data()), buffer.size()};
   }
-  // Between bodies a connection keeps little, because the memory budget does not cover it.
+  // Shrinks the read buffer between bodies, because the memory budget does not cover it.
   void shrink() {
     if (buffer.capacity() > kHeadReadBytes && buffer.size() <= kHeadReadBytes)
       buffer.shrink_to_fit();
   }
 
-  // Bounded, because the line before a chunk might never end.
+  // The read buffer is bounded, because a client might send an endless chunk-size line.
   boost::beast::flat_buffer buffer{kChunkReadBytes};
   std::optional<RequestCodec> parser;
 };
 
-// A wait for the client: it has a limit, and its time counts against the client.
+// Guards a wait for the client with a timeout, and adds the time waited to the client's lag.
 class HttpConnection::ClientWait {
  public:
   ClientWait(HttpConnection& connection, Duration limit)
       : connection_(connection), limit_(connection.env_, connection.stream_, limit) {
     connection_.waits_since_ = connection.env_.now();
-    // A form names its user only within its body.
+    // Update whom the memory is charged to: a POST form names its user only in its body.
     if (connection_.memory_) connection_.memory_->assign(connection_.request_.tenant());
   }
   ~ClientWait() {
@@ -208,7 +209,7 @@ Task<> HttpConnection::flush() {
   unflushed_ = 0;
 }
 
-// True when another request may follow.
+// Serves one request. Returns true if the connection can take another.
 Task<bool> HttpConnection::serve_next() {
   if (!co_await await_request() || !co_await read_head()) co_return false;
   if (auto refusal = take_head()) {
@@ -245,7 +246,7 @@ Task<bool> HttpConnection::await_request() {
   co_return false;
 }
 
-// False when the client is gone, or was refused.
+// Reads the request line and headers. Returns false if the client is gone, or was refused.
 Task<bool> HttpConnection::read_head() {
   RequestCodec& parser = input_->parser.emplace(bounds_.header_bytes);
   error_code error;
@@ -367,7 +368,7 @@ Task<Result<void>> HttpConnection::begin(HttpResponse response, uint64_t length)
   co_return Result<void>();
 }
 
-// HTTP/1.0 has no chunks: there the answer ends with the connection.
+// Begins a chunked response. The caller checks takes_chunks() first, since HTTP/1.0 has no chunks.
 Task<Result<void>> HttpConnection::begin_chunks(HttpResponse response) {
   co_await prepare_answer();
   answered_ = true;
@@ -391,7 +392,7 @@ Task<Result<void>> HttpConnection::write_pieces(std::vector<Buffer> pieces) {
   const bool chunk = sends_chunks_ && size > 0;
   if (chunk) head_ += fmt::format("{:x}\r\n", size);
   CO_TRY_VOID(co_await send(std::exchange(head_, {}), std::move(pieces)));
-  if (chunk) head_ = "\r\n";  // goes out with the next bytes
+  if (chunk) head_ = "\r\n";  // the chunk's terminator goes out with the next write
   answer_left_ -= size;
   co_return Result<void>();
 }
@@ -498,7 +499,7 @@ Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
   input_->buffer.reserve(memory_ ? kChunkReadBytes : kHeadReadBytes);
   RequestCodec& parser = *input_->parser;
   parser.room = {into.data(), into.size()};
-  // The buffer is filled, or many tiny chunks would each keep a whole buffer.
+  // Fill the buffer before returning, or each tiny HTTP chunk would occupy a whole buffer.
   while (!parser.room.empty() && !parser.is_done()) {
     const size_t room = parser.room.size();
     const ClientWait limit(*this, bounds_.pause);
@@ -525,12 +526,12 @@ Result<void> HttpConnection::check_rate(uint64_t bytes) {
   return fail(closed("the client sends too slowly"));
 }
 
-// True when the next request can follow.
+// Reads and discards the rest of the request body. Returns true if another request can follow.
 Task<bool> HttpConnection::drop_body() {
   if (body_ended_) co_return true;
   if (awaits_continue_) co_return false;
   for (uint64_t dropped = 0; !body_ended_ && dropped < kDroppedMax;) {
-    // A client that has sent on after the answer probably reads only when all is sent.
+    // Wait longer for a client that keeps sending: it probably reads the response only afterwards.
     const Deadline limit(env_, stream_, dropped == 0 ? waits::kAnswer : waits::kConnectionSilence);
     const auto bytes = co_await read(kChunkReadBytes / 4);
     if (!bytes) co_return false;

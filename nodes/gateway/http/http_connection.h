@@ -24,7 +24,7 @@ class HttpConnection final : public HttpExchange {
   // Returns after the stream is closed.
   Task<> run();
   ConnectionUsage connection_usage() const;
-  // Closes the stream and ends a hold or a wait for memory; run() returns soon after.
+  // Closes the stream, and interrupts hold() or a wait for memory; run() returns soon after.
   void evict();
 
   const HttpRequest& request() const override { return request_; }

@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 
 // The facts that handlers learn about a request, for metrics, logs and the audit log.
 struct RequestNote {
-  std::string operation = "other";  // one of few names, never a client's text
+  std::string operation = "other";  // from a fixed set of names, never a client's text
   std::string user;  // set after authentication; the request's memory and connection count for it
   std::string path;
   std::string detail;
@@ -86,8 +86,8 @@ class HttpExchange : public ByteSource, public ByteSink {
     co_return co_await request().memory->reserve(bytes);
   }
 
-  // Lets the client wait. The time counts against the client, so that a held connection is closed
-  // early when others need its place.
+  // Delays the response. The delay counts as the client's lag, so this connection is evicted early
+  // when connections run short.
   virtual Task<> hold(Duration time) = 0;
 
   // Sends a whole answer. Its Content-Length is that of `body`, unless the headers have one, as

@@ -12,8 +12,8 @@ namespace {
 constexpr Duration kAcceptPause = 100ms;  // after an accept that failed: descriptors may be short
 constexpr Duration kShortageCheckEvery = 50ms;
 constexpr Duration kEvictionPause = 2ms;  // bounds the time that choosing victims takes
-// Slow clients are replaced one by one. If all were new at once, none would count as stalled when
-// another user needs memory.
+// Slow clients are evicted one per interval. If all were replaced at once, none would count as
+// stalled yet when another user needs memory.
 constexpr Duration kSlowEvictionEvery = 100ms;
 
 HttpBounds effective_bounds(HttpBounds bounds, Env& env) {

@@ -6,7 +6,8 @@
 namespace dogfs::nodes {
 namespace {
 
-// A kernel takes megabytes at once, and the time in which it sends them would look like a stall.
+// Limits the socket's unsent bytes. While a kernel drained megabytes, the upload would seem
+// stalled.
 constexpr size_t kUnsentRequestBytesMax = 128 * limits::kKiB;
 
 }  // namespace

@@ -152,8 +152,8 @@ MemoryBudget::Reservation* MemoryBudget::next_admitted() const {
   // budget, or reservations that grow would wait for each other.
   if (first == nullptr || used_ == used_by_queued_ || bytes_missing_for(*first) == 0) return first;
   if (!large_first || small == nullptr || bytes_missing_for(*small) > 0) return nullptr;
-  // Beyond the part that is kept for them, small reservations would starve a lighter tenant's
-  // transfer. The endless rounds of downloads would starve their own tenant's, too.
+  // Small reservations may overtake a large one only within an eighth of the budget. Otherwise they
+  // would starve a lighter tenant's transfer, and repeated download rounds their own tenant's.
   const bool starves = (large->tenant_ != small->tenant_ || small->yielding_) &&
                        used_by_small_ + small->wanted_ > bytes_ / 8;
   return starves ? nullptr : small;

@@ -87,7 +87,7 @@ class MemoryBudget {
   };
   // Returns the next small and the next large request that wait for memory.
   std::vector<BlockedRequest> blocked_requests() const;
-  // The charged bytes that have to be given back, because they overdraw the budget too far.
+  // The bytes taken by charge() that must be freed, because they exceed the budget by too much.
   uint64_t overdraft() const;
 
   uint64_t used() const { return used_; }

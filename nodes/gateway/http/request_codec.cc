@@ -16,7 +16,7 @@ void RequestCodec::on_request_impl(boost::beast::http::verb, Text method, Text t
   head = {.method = method, .target = target, .http_1_0 = version == 10};
 }
 
-// Beast applies its limit only to the bytes of one read.
+// Enforces the limit on header bytes here, since Beast applies its own only to a single read.
 void RequestCodec::on_field_impl(boost::beast::http::field, Text name, Text value,
                                  Failure& failure) {
   if (head_ended_) return;

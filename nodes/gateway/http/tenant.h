@@ -24,7 +24,7 @@ struct Tenant {
 // How much of one resource each tenant holds.
 class TenantUsage {
  public:
-  // The lighter load is served first, and the heavier load is evicted first.
+  // The amount that a tenant and its user hold. Light loads are served first, heavy evicted first.
   struct Load {
     uint64_t of_user = 0;
     uint64_t of_tenant = 0;

@@ -26,7 +26,7 @@ Task<Result<PutOptions>> copy_options(HttpExchange& exchange, uint64_t size) {
   co_return put_options(exchange.request(), size);
 }
 
-// The object's length is not known yet. Only a suffix begins elsewhere in a shorter object.
+// The object's length is unknown, so parse with two lengths: only a suffix range's offset differs.
 metadata::WantedBytes wanted_bytes(const http::Headers& headers) {
   const std::string_view header = headers.get("range");
   const auto range = http::parse_range(header, UINT64_MAX).range;

@@ -20,7 +20,7 @@ constexpr size_t kErrorBytesMax = 64 * limits::kKiB;  // a longer body is no err
 constexpr int kCorrectionsMax = 8;                    // redirects and new signatures in one attempt
 constexpr uint32_t kFirstHandshakesMax = 3;
 constexpr int64_t kToleratedSkewSeconds = 60;
-// Routers forget idle connections without telling either end.
+// Longer-idle connections are not reused, since routers drop them without telling either end.
 constexpr Duration kConnectionIdleMax = 20s;
 // An attempt uses up at most this much of the retry time, so a long transfer is retried too.
 constexpr Duration kAttemptChargeMax = 10s;
@@ -249,7 +249,7 @@ bool BucketClient::may_retry(const S3Failure& failure, uint32_t attempts, Durati
   if (!has_answered_ && attempts >= kFirstHandshakesMax && options_.tls_failure &&
       !options_.tls_failure().empty())
     return false;
-  // The requests that clean up after a failure do not wait as long again.
+  // If an earlier request used up its retries, give up early, so that clean-up ends quickly.
   if (exhausted_ == failure.retry && waited > waits::kAnswer) return false;
   return options_.attempts_max ? attempts < *options_.attempts_max
                                : waited <= retry_time_of(failure.retry);

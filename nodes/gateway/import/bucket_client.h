@@ -23,13 +23,14 @@ struct S3Credentials {
   std::string session_token;
 };
 
-// Each function may be empty.
+// How to reach a bucket of a remote S3 store. All callbacks are optional.
 struct RemoteOptions {
   S3Endpoint endpoint;
   std::string bucket;
-  std::string prefix = {};                              // of the keys that the command works on
-  bool virtual_hosted = false;                          // the endpoint's host names the bucket
-  std::optional<uint32_t> attempts_max = {};            // of one request; replaces the retry times
+  std::string prefix = {};      // the common prefix of the keys that the command works on
+  bool virtual_hosted = false;  // the endpoint's host names the bucket
+  // If set, limits a request's retries by count, not time.
+  std::optional<uint32_t> attempts_max = {};
   std::function<void(const std::string&)> notice = {};  // reports long waits and corrections
   // Sets the endpoint's address, TLS and proxy for the target of a redirect.
   std::function<Result<void>(S3Endpoint&, const StoreUrl&)> point_at = {};
@@ -47,7 +48,7 @@ struct BucketCall {
 
 class BucketClient {
  public:
-  // `silence` bounds the time without a moving byte. An answer may have `answer_max` bytes.
+  // `silence` is the idle timeout of a transfer. `answer_max` limits a response's size in bytes.
   BucketClient(Env& env, RemoteOptions options, Duration silence, uint64_t answer_max);
 
   const RemoteOptions& options() const { return options_; }
@@ -75,7 +76,7 @@ class BucketClient {
   Task<Result<S3Answer>> send(Route route, S3Request request);
   Task<Result<S3Answer>> send_with_corrections(S3Request request);
   Result<void> point_at(Route& route, const StoreUrl& url) const;
-  // These four return whether they have changed the route.
+  // These four correct the endpoint, region, clock or key. They return true if `route` has changed.
   Result<bool> follow_location(Route& route, const S3Request& request, const S3Answer& answer);
   Result<bool> follow_region(Route& route, const S3Answer& answer);
   bool adopt_time(Route& route, const S3Answer& answer);
@@ -89,7 +90,7 @@ class BucketClient {
   const RemoteOptions options_;
   const Duration silence_;
   const uint64_t answer_max_;
-  Route route_;  // where each request begins
+  Route route_;  // the endpoint that each request tries first
   std::vector<IdleConnection> idle_;
   bool has_answered_ = false;
   // A request has used up the retries for this kind of failure, and no request has succeeded since.

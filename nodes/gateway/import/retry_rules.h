@@ -30,7 +30,7 @@ struct S3Failure {
 S3Failure classify_s3_error(int status, std::string_view code);
 bool is_expired_key_error(std::string_view code);
 
-// The time for the retries of one request.
+// How long a request is retried after this kind of failure.
 Duration retry_time_of(S3Retry retry);
 // The header Retry-After (RFC 9110, 10.2.3), or zero. `now` counts if the answer has no date.
 Duration retry_after_of(const S3Answer& answer, WallTime now);

@@ -33,7 +33,7 @@ std::string query_text(const http::Query& query) {
   return out;
 }
 
-// Proxies drop a default port from this header, which would break the signature.
+// Omits a default port from the Host header: proxies drop it, which would break the signature.
 std::string host_header_of(const S3Endpoint& endpoint) {
   std::string host = endpoint.address.to_string();
   if (host.ends_with(endpoint.secure ? ":443" : ":80")) host.erase(host.rfind(':'));
@@ -81,7 +81,7 @@ Task<bool> read_final_answer(IdleTimeoutStream& stream, boost::beast::flat_buffe
   co_return false;
 }
 
-// RFC 9110, 9.3.6. In TLS the client speaks first, so no byte follows the proxy's answer.
+// Sends CONNECT (RFC 9110, 9.3.6). In TLS the client speaks first, so no byte follows the answer.
 Task<Result<void>> open_tunnel(Env& env, Stream& to_proxy, S3Endpoint endpoint, Duration limit) {
   const std::string head =
       fmt::format("CONNECT {0} HTTP/1.1\r\nhost: {0}\r\n{1}\r\n", endpoint.address.to_string(),
@@ -107,7 +107,7 @@ struct S3Client::Connection {
   explicit Connection(Stream s) : stream(std::move(s)) {}
   Stream stream;
   boost::beast::flat_buffer buffer;
-  bool reusable = false;  // the last answer was whole, and did not announce the end
+  bool reusable = false;  // the last response was complete, and allows keep-alive
   bool stale = false;     // the server closed it before any byte of the last answer
 };
 
@@ -177,7 +177,7 @@ Task<Result<S3Answer>> S3Client::ask(S3Request request) {
   auto answer = co_await exchange(request);
   if (may_resend && connection_->stale) {
     connection_.reset();
-    // If this fails, the outcome of the first attempt is still unknown.
+    // If reconnecting fails, keep the first attempt's error, since its outcome is unknown.
     if (co_await connect()) answer = co_await exchange(request);
   }
   if (connection_ && !connection_->reusable) connection_.reset();

@@ -30,7 +30,7 @@ struct S3Endpoint {
   AccessKey key;
   std::string region = "us-east-1";
   std::function<Stream(Stream)> secure = {};  // puts TLS on a connection; empty: plain HTTP
-  std::string session_token = {};             // of a temporary key
+  std::string session_token = {};             // set only for temporary credentials
   std::optional<HttpProxy> proxy = {};
   int64_t clock_offset_seconds = 0;  // added to this machine's time in signatures
 };
@@ -59,7 +59,7 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
 
 class S3Client {
  public:
-  // `limit` bounds the time without a moving byte. An answer may have `answer_max` bytes.
+  // `limit` is the idle timeout of a transfer. `answer_max` limits a response's size in bytes.
   S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answer_max);
   ~S3Client();
 

@@ -42,7 +42,7 @@ class RemoteObject final : public ByteSource {
   uint64_t offset_ = 0;
 };
 
-// As bytes. The ETag is no MD5 after a multipart upload, or with SSE-KMS or SSE-C.
+// The raw MD5 from the ETag; nothing after a multipart upload, or with SSE-KMS or SSE-C.
 std::optional<std::string> md5_of(const s3::ListedObject& object, const http::Headers& headers) {
   if (object.tag.size() != 32 ||
       headers.get("x-amz-server-side-encryption").starts_with("aws:kms") ||
@@ -116,7 +116,8 @@ Task<Result<bool>> S3Import::wants_versions(RemoteBucket& remote) const {
   if (request_.latest_only) co_return false;
   const auto versions = co_await remote.has_versions();
   if (versions || remote.fatal_error()) co_return versions;
-  CO_TRY_VOID(co_await remote.list(request_.from.prefix, false, {}));  // its error says more
+  // If listing fails too, report that error, which is more helpful.
+  CO_TRY_VOID(co_await remote.list(request_.from.prefix, false, {}));
   co_return fail(versions.error().code,
                  "cannot tell whether {} has versions ({}); give --latest to do without them",
                  request_.from.bucket, versions.error().message);
@@ -158,7 +159,7 @@ Task<> S3Import::copy_keys(RemoteBucket& remote, std::vector<Versions>& keys, si
   }
 }
 
-// Oldest first. A failure ends the key, so that the order of its versions stays.
+// Copies a key's missing versions, oldest first. Stops at a failure, to preserve their order.
 Task<Result<void>> S3Import::copy_key(RemoteBucket& remote, Versions versions) {
   CO_TRY(missing, co_await count_missing(versions));
   counts_.left_alone += versions.size() - missing;
@@ -181,7 +182,7 @@ Task<Result<size_t>> S3Import::count_missing(Versions versions) {
   for (size_t i = 0; i < versions.size(); ++i) {
     CO_TRY(here, co_await is_already_imported(versions[i]));
     if (!here) continue;
-    // A null version may have come alone, as with --latest.
+    // An import with --latest copies a null version without the older ones, so check the next, too.
     if (versions[i].version != metadata::kNullVersion || i + 1 == versions.size()) co_return i;
     CO_TRY(older_here, co_await is_already_imported(versions[i + 1]));
     if (older_here) co_return i;
@@ -205,8 +206,8 @@ Task<Result<S3Import::Found>> S3Import::find(std::string key, std::string versio
   co_return fail(from_s3(found.error()));
 }
 
-// A new null version replaces the null version here for good. Gives the conditions that keep the
-// decision true until the put.
+// Refuses to overwrite a newer object with the version id "null", which would be lost for good.
+// Returns preconditions that make the put fail if that object changes meanwhile.
 Task<Result<metadata::ObjectConditions>> S3Import::protect_newer(s3::ListedObject object) {
   const bool replaces =
       versioning_here_ != Versioning::kEnabled || object.version == metadata::kNullVersion;

@@ -14,16 +14,16 @@
 namespace dogfs::nodes {
 
 struct ImportRequest {
-  RemoteOptions from;  // the copied keys keep their prefix
+  RemoteOptions from;  // the source bucket; copied keys keep their prefix
   std::string to;      // the bucket here; created if it is missing
   uint32_t at_once = 8;
   bool latest_only = false;
 };
 
 struct ImportCounts {
-  uint64_t objects = 0;  // that were copied
+  uint64_t objects = 0;  // the number of objects that were copied
   uint64_t bytes = 0;
-  uint64_t left_alone = 0;            // that were here already
+  uint64_t left_alone = 0;            // objects skipped because this cluster has them already
   uint64_t without_digest = 0;        // copied, and compared by length only
   std::vector<std::string> failures;  // "key: reason", for the first failed keys
   uint64_t failed = 0;
@@ -36,11 +36,11 @@ class S3Import {
   S3Import(Env& env, Client& client, ImportRequest request)
       : env_(env), objects_(env, client), request_(std::move(request)) {}
 
-  // An error: the import could not go on. Keys that failed by themselves are in the counts.
+  // Runs the import. Fails only if it cannot continue; failures of single keys are in the counts.
   Task<Result<ImportCounts>> run();
 
  private:
-  using Versions = std::vector<s3::ListedObject>;  // of one key, as the other store lists them
+  using Versions = std::vector<s3::ListedObject>;  // one key's versions, in the source's order
   using Found = std::optional<metadata::ObjectVersion>;
 
   Task<Result<bool>> wants_versions(RemoteBucket& remote) const;

@@ -1,6 +1,6 @@
 #pragma once
-// What the files of ObjectStore share: how a request is named to the cluster, and how the cluster's
-// refusals become those of S3. Internal to this folder.
+// Functions that the sources of ObjectStore share. They convert S3 requests to metadata names, and
+// the cluster's refusals to S3 errors. Internal to this folder.
 
 #include "nodes/gateway/objects/object_store.h"
 
@@ -10,16 +10,16 @@ namespace dogfs::nodes {
 inline constexpr int kStaleAttemptsMax = 32;
 
 metadata::BucketName bucket_name_of(const ObjectRequest& request);
-// If `admit` looked at the object, the name has that version as a precondition.
+// Names the request's object. A version that the authorisation looked at becomes a precondition.
 metadata::ObjectName object_name_of(const ObjectRequest& request);
 s3::Result<> check_key(std::string_view key);
 // S3's error for an outcome. kStale becomes a SlowDown that is_stale() recognises.
 s3::Error refusal_of(metadata::ObjectOutcome outcome);
 bool is_stale(const s3::Error& error);
 ChangedVersion version_of(metadata::ObjectChanged changed);
-// to_s3_error() for a call that named a key of the ring: kNotFound then means that key.
+// Like to_s3_error(), for a call that named an encryption key: kNotFound then refers to that key.
 s3::Error translate_with_key(const Error& error);
-// The request's labels, and those that its decision granted.
+// Returns `labels` plus those that the request's authorisation added, such as the ACL.
 Labels with_granted(Labels labels, const ObjectRequest& request);
 // Whether the cluster's version is below metadata::kObjectRowsVersion.
 bool is_on_old_cluster(const Bucket& bucket);

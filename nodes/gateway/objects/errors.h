@@ -1,6 +1,6 @@
 #pragma once
-// Errors of the cluster in the words of S3, and back. Plain functions, which keep the cause in the
-// message.
+// Converts the cluster's errors to S3 errors, and back. Plain functions, which keep the cause in
+// the message.
 
 #include <type_traits>
 #include <utility>

@@ -18,7 +18,7 @@ namespace {
 // A gateway whose clock is further behind than this leaves the sweeps to other gateways.
 constexpr int64_t kSweeperBehindSecondsMax = 900;
 
-// One pass over one bucket.
+// One pass of the lifecycle rules over one bucket.
 class BucketSweep {
  public:
   struct Clock {
@@ -62,7 +62,7 @@ class BucketSweep {
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
     if (examined != nullptr && !MUTANT("M483", "a delayed sweeper deletes a newer object"))
       request.seen = *examined;
-    // A second call means that the bucket or the object has changed. That is left to the next pass.
+    // A second authorisation means that the bucket or object changed. Leave it to the next sweep.
     if (std::exchange(decided_, true) && examined != nullptr)
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");
     co_return s3::Result<>();
@@ -129,7 +129,7 @@ class BucketSweep {
     return rules.expiry_of_current(chosen, object.modified.seconds());
   }
 
-  // A refused version stays for the next pass: it is locked, or was changed meanwhile.
+  // Deletes a version if it has expired. A locked or changed version is left to the next sweep.
   Task<> expire(metadata::ObjectVersion object, size_t newer) {
     const s3::LifecycleExpiry expiry = expiry_of(object, newer);
     if (expiry.at > clock_.now) co_return;
@@ -167,7 +167,8 @@ class BucketSweep {
   bool decided_ = false;
 };
 
-// An older cluster has no time of its own. Its refusal depends on its build.
+// Returns the cluster's time, or this machine's if the cluster is too old to have one. Old builds
+// refuse with different errors, so the cluster version decides.
 Task<Result<ClusterTime>> time_for_sweep(Env& env, Client& client) {
   const auto time = co_await client.cluster_time();
   if (time || time.error().is(Code::kUnavailable)) co_return time;

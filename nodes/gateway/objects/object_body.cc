@@ -99,7 +99,7 @@ Task<s3::Result<>> ObjectBody::fetch(size_t max) {
 Task<> ObjectBody::add(std::vector<Buffer> pieces) {
   size_t bytes = 0;
   for (const Buffer& piece : pieces) bytes += piece.size();
-  // A list of tiny chunks would be larger than their bytes.
+  // Join tiny pieces, whose bookkeeping would take more memory than their bytes.
   if (pieces.size() > 1 + bytes / kPieceBytesMin) pieces = std::vector{Buffer::join(pieces)};
   const auto sum = [sums = sums_, pieces] {
     for (const Buffer& piece : pieces) sums->add(piece.text());

@@ -16,9 +16,9 @@ using s3::EncryptionKind;
 // Labels of an upload: the name of its ring key, or the seed that verifies a customer's key.
 constexpr std::string_view kRingKeyLabel = "s3.ring-key";
 constexpr std::string_view kCustomerSeedLabel = "s3.customer-seed";
-// A header with the prefix of checksums, so that the cluster drops it when the bytes change.
+// The label of an encrypted checksum. Its prefix makes the cluster drop it when the bytes change.
 constexpr std::string_view kSealedChecksumLabel = "x-amz-checksum-sealed";
-// Stands between the sizes and the checksums of a list of parts, in place of an algorithm.
+// Replaces the algorithm's name in a stored list of parts whose checksums are encrypted.
 constexpr std::string_view kSealedPartsMark = ":sealed:";
 
 crypto::Key checksum_key(const s3::Encryption& encryption) {

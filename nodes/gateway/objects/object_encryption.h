@@ -32,7 +32,7 @@ void set_kms_label(Labels& labels, const s3::Encryption& encryption);
 // kInvalidRequest: the customer's key is missing, is wrong, or is not needed.
 s3::Result<> check_customer_key(const StoredEncryption& stored, const s3::Encryption& offered);
 
-// The labels of an upload fix the key of its parts.
+// Records a multipart upload's encryption in its labels, so that all its parts use that key.
 void set_upload_encryption(Env& env, Labels& labels, const s3::Encryption& encryption);
 StoredEncryption upload_encryption(const metadata::BegunUpload& upload);
 

@@ -19,13 +19,15 @@ void ObjectFileSource::expect(std::string bucket, const metadata::ObjectVersion&
   expected_ = object;
 }
 
-// True only on proof. A file that is gone may have been written first, and a writer can set times.
+// Whether the file provably still has the expected bytes. A deleted file may have been written
+// first, and times prove nothing, since writers can set them.
 Task<Result<bool>> ObjectFileSource::has_expected_bytes() {
   if (!expected_) co_return true;
   const metadata::ObjectVersion& expected = *expected_;
   CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
   if (now.object && now.object->file == file_) co_return has_kept_bytes(expected, *now.object);
-  // A mount can write to a file that has lost its name. Servers without this query have no mounts.
+  // Check by id, since a mount can write to an unlinked file. Servers without this query have no
+  // mounts.
   const auto found = co_await client_.ask_objects<metadata::InodeFound>(
       metadata::InodeQuery{.inode = {file_, {}}});
   if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))

@@ -20,7 +20,7 @@ class ObjectFileSource final : public ByteSource {
         customer_key_(std::move(customer_key)),
         offset_(offset),
         left_(length) {}
-  // The bytes must be those of the object's ETag. A mount may write between a lookup and a read.
+  // Makes the read fail unless the file still matches `object`: a mount may write after the lookup.
   void expect(std::string bucket, const metadata::ObjectVersion& object);
 
   // kUnavailable: the file was replaced or changed meanwhile.

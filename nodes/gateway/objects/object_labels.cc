@@ -25,7 +25,8 @@ constexpr std::array<std::string_view, 7> kKept = {"cache-control",
                                                    "content-type",
                                                    "expires",
                                                    "x-amz-website-redirect-location"};
-// These headers frame the answer or set cookies. A native client can store a label with any name.
+// Stored headers that are never sent, since they would frame the response or set cookies. A native
+// client can store a header with any name.
 constexpr std::array<std::string_view, 11> kNeverSent = {
     "connection",       "content-length",    "content-range", "keep-alive",
     "proxy-connection", "set-cookie",        "set-cookie2",   "te",
@@ -33,7 +34,7 @@ constexpr std::array<std::string_view, 11> kNeverSent = {
 constexpr std::string_view kStandardClass = "STANDARD";
 constexpr std::string_view kDefaultType = "binary/octet-stream";
 
-// How the body was sent is no property of the object.
+// Removes aws-chunked from Content-Encoding: it describes the upload, not the object.
 std::string without_chunking(std::string_view encodings) {
   std::string out;
   while (!encodings.empty()) {

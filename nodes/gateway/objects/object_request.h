@@ -34,11 +34,12 @@ struct ObjectRequest {
   std::optional<metadata::BegunUpload> upload = {};
   bool may_read_snapshot = false;  // the request changes nothing, and may name BUCKET--snap-NAME
 
-  // Set before each call of `admit`, and valid after any call of the store that succeeded.
+  // The bucket's settings. Set before each `admit`, and valid after any successful ObjectStore
+  // call.
   BucketPointer bucket = {};
   // Labels that `admit` gives the new object or upload, such as its ACL. Cleared before each call.
   metadata::Labels granted = {};
-  // After ObjectStore::find(), for GetOptions::location; it may be absent.
+  // The object's block locations, if ObjectStore::find() got them. They save the get a lookup.
   std::optional<metadata::FileLocation> location = {};
 
   // The ObjectStore sets this once the request is authorised.

@@ -238,7 +238,7 @@ Task<s3::Result<>> ObjectStore::change_bucket(ObjectRequest& request, BucketChan
     return metadata::ChangeBucket{bucket_name_of(request), std::move(made.labels),
                                   made.replace_tags, std::move(made.encryption_key)};
   }));
-  // With the cached settings, the next put would send plain bytes before it is refused.
+  // Refresh the cached settings, or the next put would send plain bytes before it is refused.
   if (new_key) (void)co_await bucket(request.bucket_name);
   co_return s3::Result<>();
 }

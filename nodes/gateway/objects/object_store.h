@@ -38,7 +38,8 @@ struct NewObject {
   // Headers, tags, and a lock (kInvalidRequest in a bucket without object lock). The store adds
   // the body's checksum and, unless one is given, its ETag; the cluster adds the default retention.
   Labels labels = {};
-  // kPreconditionFailed; kNoSuchKey when `match` finds no object.
+  // If-Match and If-None-Match. They fail with kPreconditionFailed, or kNoSuchKey without an
+  // object.
   metadata::ObjectConditions conditions = {};
   PutOptions transfer = {};  // size, trace, memory; for imports the time of modification
   std::string version = {};  // for imports: the id that the new version gets
@@ -60,14 +61,15 @@ struct ObjectCopy {
   // tried. The source's checksum, and its ETag and parts, stay unless these have their own.
   std::function<Task<s3::Result<Labels>>(metadata::ObjectVersion source)> labels;
   metadata::ObjectConditions conditions = {};  // preconditions on the target object
-  bool move = false;                           // the source is deleted in the same entry
+  bool move = false;                           // the same log entry also deletes the source
   // The copy keeps the encryption key of its source, and the request need not send that key. Else
   // the copy is encrypted like any new object. A copy that gets a new key is read and written, and
   // is not one entry.
   bool keeps_key = true;
   // The copy gets a checksum of all its bytes. If the source lacks that, it is read.
   std::optional<s3::Algorithm> checksum = {};
-  // Called before so many bytes are read: reserves the memory, and gives NewObject::transfer.
+  // Called before a copy reads and rewrites `length` bytes. Reserves memory; returns the put
+  // options.
   std::function<Task<Result<PutOptions>>(uint64_t length)> transfer = {};
   // A source version that is a delete marker counts as missing. S3 calls it an invalid request.
   bool marker_is_missing = false;
@@ -171,7 +173,8 @@ class ObjectStore {
 
   // --- Multipart uploads; kNoSuchUpload, and kInvalidRequest for a key that does not fit ---
 
-  // `labels`: as of NewObject. Gives the id, and sets `request.encryption` to that of the upload.
+  // Starts a multipart upload with `labels` as in NewObject, and returns its id. Sets
+  // `request.encryption` to the upload's encryption.
   Task<s3::Result<std::string>> begin_upload(ObjectRequest& request, Labels labels,
                                              std::optional<s3::ChecksumKind> checksum);
   // With a limit of 0 it gives only the upload. With a customer key, parts show their checksums
@@ -226,7 +229,7 @@ class ObjectStore {
   Task<s3::Result<BucketPointer>> bucket_or_snapshot(ObjectRequest& request);
   Task<s3::Result<>> check_hides_no_snapshot(std::string name);
 
-  // In object_store_legacy.cc. submit() is send() with the errors of the cluster.
+  // Like send(), but returns the cluster's errors, not S3's. Defined in object_store_legacy.cc.
   Task<Result<metadata::ObjectChanged>> submit(BucketPointer settings,
                                                metadata::Operation operation);
   Task<Result<PutResult>> put_on_old_cluster(BucketPointer settings, metadata::ObjectWrite object,

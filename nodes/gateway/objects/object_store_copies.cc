@@ -59,8 +59,7 @@ Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length
   co_return PutOptions{.size = length};
 }
 
-// The owner, group, mode and ACL that a copy has if it shares the blocks. Earlier servers tell
-// none.
+// The source's owner, group, mode and ACL, which a copy keeps. Older servers do not report them.
 Task<Result<metadata::InodeAttributes>> rights_of_source(Client& client,
                                                          metadata::ObjectVersion source) {
   metadata::InodeAttributes out;
@@ -74,7 +73,7 @@ Task<Result<metadata::InodeAttributes>> rights_of_source(Client& client,
     co_return out;
   out.owner = found->status.owner;
   out.group = found->status.group;
-  // The copy is a regular file, which the mode 0777 of a link would open to everybody.
+  // Do not pass on a symbolic link's mode 0777, which would open the copy to everybody.
   if (found->status.type != metadata::FileType::kRegular) co_return out;
   out.mode = static_cast<uint16_t>(found->status.mode);
   out.protection.acl = found->status.protection.acl;
@@ -132,7 +131,7 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   file.expect(copy.from.bucket->name, source);
   ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
   NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
-  // A change of an object's key must not undo a put that came meanwhile.
+  // Re-encrypting an object by a copy onto itself must not overwrite a concurrent put.
   const bool in_place = is_in_place(copy.from, copy.to) &&
                         object.conditions == metadata::ObjectConditions() &&
                         source.etag.size() <= limits::kLabelNameBytesMax;

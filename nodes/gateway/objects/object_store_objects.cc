@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// No key is longer than a path, so the rest of a longer text decides nothing.
+// Truncates a listing's parameters. No key is longer than a path, so the result stays the same.
 metadata::KeyRange within_bounds(metadata::KeyRange range) {
   for (std::string* text : {&range.prefix, &range.delimiter, &range.after})
     text->resize(std::min(text->size(), limits::kPathBytesMax));
@@ -27,7 +27,7 @@ s3::Result<std::vector<std::string>> condition_etags(std::string_view header, bo
     std::string_view etag = http::trimmed(header.substr(at, comma - at));
     at = comma + 1;
     if (etag.starts_with("W/") && !strong) etag.remove_prefix(2);
-    // Clients of S3 leave the quotes out. In quotes a star is an ETag like any other.
+    // Strip the quotes, which S3 clients may omit. A quoted "*" stays quoted: it is no wildcard.
     if (etag.size() >= 2 && etag.starts_with('"') && etag.ends_with('"') && etag != "\"*\"")
       etag = etag.substr(1, etag.size() - 2);
     if (out.size() == limits::kConditionTagsMax || etag.size() > limits::kLabelNameBytesMax)
@@ -63,9 +63,8 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
                                            : metadata::ObjectOutcome::kNoSuchVersion));
 }
 
-// A lookup brings no location of a file in pieces or with an open block, and a file keeps its id
-// when it is written. So a second lookup has to show that the located bytes still belong to the
-// answer's ETag.
+// The first lookup does not locate a file that is written in place or appended to, and writes keep
+// a file's id. So a second lookup must confirm that the located bytes still match the ETag.
 Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::ObjectVersion object,
                                           PacedSink& sink, GetOptions range) {
   range.location = std::exchange(request.location, {});

@@ -26,7 +26,7 @@ class ObjectStore::Put {
   Task<s3::Result<ChangedVersion>> run() {
     CO_TRY(chosen, co_await store_.admit_new_object(request_, object_.labels, asked_));
     chosen_ = std::move(chosen);
-    // A part that is sent again keeps its ETag.
+    // Salt the ETag with the upload id, so that a part that is sent again gets the same ETag.
     salt_ = write_.upload;
     if (salt_.empty() && !chosen_.customer_key.empty())
       salt_ = crypto::view(store_.env_.secret_key());
@@ -41,7 +41,7 @@ class ObjectStore::Put {
       const bool same_key = next && (have_same_key(chosen_, *next) ||
                                      MUTANT("M268", "a put keeps its bucket's former key"));
       if (next) chosen_ = *next;
-      // A put on an old cluster leaves no bytes pending, and has rewound the body.
+      // Retry as is if the key is unchanged, or no bytes are stored yet, as on an old cluster.
       if (next && (same_key || !pending_)) continue;
       co_await abandon();
       CO_TRY_VOID(next);
@@ -78,7 +78,7 @@ class ObjectStore::Put {
     return store_.put_on_old_cluster(request_.bucket, write(), body_, std::move(options));
   }
 
-  // Gives the encryption that the object gets by the new decision, or the error that ends the put.
+  // Authorises the put again after a refusal, and returns the encryption that the object now gets.
   Task<s3::Result<s3::Encryption>> reauthorise(metadata::ObjectOutcome outcome, int attempt) {
     CO_TRY_VOID(co_await store_.recover(request_, outcome, attempt));
     co_return co_await store_.admit_new_object(request_, object_.labels, asked_);
@@ -93,7 +93,7 @@ class ObjectStore::Put {
     pending_.reset();
   }
 
-  // The object or part, with the preconditions of the last decision.
+  // The object or part to write, with the preconditions of its latest authorisation.
   metadata::ObjectWrite write() const {
     metadata::ObjectWrite out = write_;
     out.name = object_name_of(request_);

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kSpareLabelBytes = 2 * limits::kKiB;
 constexpr size_t kSpareObjectLabelBytes = 32 * limits::kKiB;
 
-// An id that is too long names no upload.
+// Replaces an overlong upload id with an id that matches no upload.
 std::string bounded_id(std::string id) { return id.size() <= limits::kNameBytesMax ? id : "-"; }
 
 // Checks the encryption headers of a request for an existing upload. The request need not name the
@@ -114,7 +114,7 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   if (fixed.customer_key.empty() &&
       MUTANT("M269", "a part is stored without the key of its upload"))
     fixed = {};
-  // Only blocks can be joined without moving bytes.
+  // Store each part in blocks of its own, so that the completion can join parts without copying.
   transfer.in_blocks = true;
   transfer.pack = false;
   co_return co_await store(request, body,
@@ -187,7 +187,8 @@ Task<s3::Result<>> ObjectStore::abort_upload(ObjectRequest& request, std::string
   if (began_on_old_cluster(upload)) {
     ObjectRequest lookup{request.bucket_name, request.key};
     const auto found = co_await list_parts(lookup, upload, 0, 0);
-    // The lookup removes an upload that was completed. The abort reports a missing upload.
+    // list_parts() cleans up an upload that was already completed. The abort then reports it
+    // missing.
     if (!found && found.error().code != s3::ErrorCode::kNoSuchUpload) CO_TRY_VOID(found);
   }
   CO_TRY_VOID(co_await perform(request, [&] {

@@ -48,7 +48,8 @@ Task<Result<std::vector<UsersRecord>>> UsersRecords::list(std::string kind) {
   co_return out;
 }
 
-// Native clients whose permissions are checked cannot enter the directory.
+// Creates the directory for a kind of record, closed to native clients whose permissions are
+// checked.
 Task<Result<void>> UsersRecords::make_home(std::string kind) {
   CO_TRY_VOID(co_await client_.make_directory(home_of_kind(kind), true, std::nullopt));
   metadata::SetAttributes closed;

@@ -35,7 +35,7 @@ Task<Result<BucketPointer>> read_settings(RestCall& call, std::string action) {
   co_return request.bucket;
 }
 
-// A change whose caller was admitted, so that nobody else learns whether a document is valid.
+// A change of a bucket, authorised first so that only permitted callers learn if its body is valid.
 struct BucketChange {
   ObjectRequest request;
   json body;

@@ -91,7 +91,7 @@ int64_t sample_in(std::string_view metrics, std::string_view name) {
   return http::parse_integer(metrics.substr(0, metrics.find('\n'))).value_or(0);
 }
 
-// A server that does not answer is left out.
+// Adds one server's traffic counters to `servers`, unless it does not answer.
 Task<> add_traffic(RestCall& call, placement::Node node, json& servers) {
   const auto address = Address::parse(node.address);
   if (!address) co_return;
@@ -139,7 +139,7 @@ Task<Result<void>> plan_removal(RestCall& call) {
   co_return co_await call.answer(plan_json(view));
 }
 
-// A plan may be minutes old when its button is pressed, so the losses are counted again.
+// Recounts the data at risk before the removal: the plan that the operator saw may be minutes old.
 Task<Result<void>> remove_server(RestCall& call) {
   std::vector<std::string> servers = {call.path.substr(1)};
   const bool lost = call.flag("lost");

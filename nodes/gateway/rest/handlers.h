@@ -30,7 +30,7 @@ Task<Result<void>> download_archive(RestCall& call);
 Task<Result<void>> show_rights(RestCall& call);
 
 Task<Result<void>> list_trash(RestCall& call);
-// Every later entry of the trash has a higher index in its name.
+// Returns a log index such that all later trash entries have a higher index in their names.
 Task<Result<uint64_t>> latest_removal(RestCall& call);
 Task<Result<void>> purge_trash(RestCall& call);
 Task<Result<void>> restore_path(RestCall& call);

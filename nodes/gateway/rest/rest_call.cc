@@ -75,7 +75,7 @@ Result<void> RestCall::require_admin(std::string_view action) const {
 Task<Result<void>> RestCall::answer(nlohmann::json body, http::Headers headers) {
   headers.set("content-type", "application/json");
   headers.set("cache-control", "no-store");
-  // An error means that the client is gone.
+  // Ignore a failure to send, which only means that the client is gone.
   (void)co_await exchange.answer(
       {.status = 200, .headers = std::move(headers)},
       body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n');

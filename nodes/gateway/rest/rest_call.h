@@ -57,14 +57,14 @@ struct RestCall {
   // The condition keys that every request supplies. A session counts as a signature of version 4.
   AccessFacts facts() const;
 
-  // Access policies speak of buckets and keys, so all other paths are for the root key. kDenied.
+  // Returns kDenied unless the caller is the root key. Policies cover no path outside buckets.
   Result<void> require_root(std::string_view of_path) const;
-  // "admin:ServerInfo" and the like, which only the caller's own policies can allow.
+  // Whether the caller's own policies allow an admin action, such as "admin:ServerInfo".
   bool is_admin(std::string_view action) const;
   Result<void> require_admin(std::string_view action) const;
 
   Task<Result<void>> answer(nlohmann::json body, http::Headers headers = {});
-  // The bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.
+  // Returns kInvalid if the request signs a digest of its body, which file uploads do not verify.
   Result<void> check_body_unsigned() const;
   // Reads the whole body. Returns kTooLarge if it exceeds `most` bytes.
   Task<Result<std::string>> read_body(size_t most);

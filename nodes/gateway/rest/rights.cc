@@ -40,7 +40,7 @@ constexpr auto kRights = std::to_array<Right>({
     {"write_versioning", "s3:PutBucketVersioning", Scope::kBucket},
 });
 
-// Stands for any key of a folder.
+// A placeholder name for checking the rights on an arbitrary key in a folder.
 constexpr std::string_view kAnyName = "*";
 
 struct RequestedResource {

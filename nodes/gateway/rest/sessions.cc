@@ -20,7 +20,7 @@ constexpr std::string_view kConsoleHeader = "x-dogfs-console";
 constexpr int64_t kSsoLoginSeconds = 900;
 constexpr size_t kCookieBytesMax = 4000;  // browsers drop longer cookies
 
-// A hint for which buttons a page offers.
+// The admin actions that the caller may do, so that the console can show only those buttons.
 std::vector<std::string_view> admin_actions(const RestCall& call) {
   std::vector<std::string_view> held = all_admin_actions();
   std::erase_if(held, [&](std::string_view action) { return !call.is_admin(action); });
@@ -52,7 +52,7 @@ http::Headers cookie_headers(const RestCall& call, std::string_view name, std::s
   return headers;
 }
 
-// Of two cookies with the name neither counts: a page on a bucket's host has planted the second.
+// Returns "" if the cookie occurs twice: a page on a bucket's host has then planted one of them.
 std::string cookie_value(const RestCall& call, std::string_view name) {
   std::vector<std::string_view> values;
   for (std::string_view left = call.headers().get("cookie"); !left.empty();) {

@@ -1,6 +1,6 @@
 #pragma once
-// The headers and elements that the answers of several operations share. Plain functions; those
-// that take a call need its bucket, so they follow a call of the store that succeeded.
+// The response headers and XML elements that several S3 operations share. Plain functions. Those
+// that take an S3Call need its bucket, which is set only after a successful ObjectStore call.
 
 #include <optional>
 #include <string>
@@ -32,8 +32,8 @@ void add_expiration_header(const S3Call& call, const Labels& labels, uint64_t le
 // The version, expiry and encryption of an object that the call has stored with `call.labels`.
 void add_new_object_headers(const S3Call& call, const ChangedVersion& stored);
 
-// kPreconditionFailed, naming the header of a read that failed. `prefix` as of
-// http::evaluate_read_preconditions().
+// Builds the kPreconditionFailed error of a conditional read, which names the failed header. For
+// `prefix`, see http::evaluate_read_preconditions().
 std::unexpected<s3::Error> read_condition_failed(const S3Call& call,
                                                  const metadata::ObjectVersion& object,
                                                  std::string_view prefix = "");

@@ -16,7 +16,8 @@ namespace {
 
 using s3::ErrorCode;
 
-// The region that CreateBucket named, unless it is the gateway's. Signatures of any region count.
+// The label with the region that CreateBucket named, if it is not the gateway's. Signatures are
+// accepted for any region.
 constexpr std::string_view kLocationLabel = "s3.location";
 
 std::string region_of(const S3Call& call, const Bucket& bucket) {
@@ -61,7 +62,8 @@ Task<s3::Result<Labels>> new_bucket_labels(S3Call& call, s3::Acl acl) {
   co_return out;
 }
 
-// As in Amazon's first region, to create a bucket again is no error if it is as asked for.
+// Whether an existing bucket has the requested settings. As in us-east-1, CreateBucket then
+// succeeds.
 bool matches_requested_bucket(const Bucket& bucket, const s3::Acl& acl, const Labels& labels) {
   const auto has = [&](std::string_view name) { return has_label(labels, name); };
   const auto ownership = find_label(labels, metadata::LabelKind::kXattr, metadata::kOwnershipLabel);
@@ -104,7 +106,7 @@ Task<s3::Result<bool>> is_listed(S3Call& call, Bucket& bucket, AccessFacts& fact
   co_return whole&& region_of(call, **whole) == region;
 }
 
-// Gives the continuation token; empty behind the last bucket.
+// Writes a page of buckets, and returns the continuation token, which is empty on the last page.
 Task<s3::Result<std::string>> write_buckets(S3Call& call, s3::XmlWriter& xml, uint32_t most) {
   constexpr uint64_t kEntryMemory = 512;
   AccessFacts facts = request_facts(call);
@@ -179,7 +181,7 @@ Task<Done> delete_bucket(S3Call& call) {
   co_return co_await call.answer(204);
 }
 
-// S3 gives its first region as an empty text.
+// As in Amazon S3, the region us-east-1 is reported as an empty string.
 Task<Done> get_location(S3Call& call) {
   CO_TRY_VOID(co_await call.objects.admit_with_fresh_settings(call.request));
   const std::string region = region_of(call, call.bucket());

@@ -22,7 +22,7 @@ KeyValue signature_age(const S3Call& call) {
   return std::to_string(std::max<int64_t>(0, now - call.signature.time.value_or(0) * 1000));
 }
 
-// "bucket/key", however the header encodes it.
+// The source of a copy as "bucket/key", however x-amz-copy-source encodes it.
 KeyValue copy_source_name(const S3Call& call) {
   const auto source = read_copy_source(call.headers.get("x-amz-copy-source"));
   if (!source) return std::nullopt;
@@ -42,7 +42,7 @@ KeyValue value_of_key(const S3Call& call, std::string_view key) {
   if (name == "x-amz-copy-source") return copy_source_name(call);
   if (name == "LocationConstraint") return unless_empty(call.location);
   if (name == "ObjectCreationOperation") return creates_object(call) ? "true" : "false";
-  // Only the star keeps every object from being overwritten, which is why policies demand the key.
+  // Policies demand If-None-Match to prevent overwrites, so only "*", which does that, counts.
   if (name == "if-none-match" && call.headers.get(name) != "*") return std::nullopt;
   const bool in_header = name.starts_with("x-amz-") || name.starts_with("if-");
   const auto value = in_header ? call.headers.find(name) : http::find(call.query, name);

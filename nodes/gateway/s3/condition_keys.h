@@ -9,7 +9,7 @@
 
 namespace dogfs::nodes::s3api {
 
-// The facts of every request: its connection and its signature.
+// The policy condition keys that every request has: those of its connection and its signature.
 AccessFacts request_facts(const S3Call& call);
 // Returns request_facts() plus the condition keys that the operation supplies.
 AccessFacts operation_facts(const S3Call& call);

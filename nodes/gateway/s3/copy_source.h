@@ -12,7 +12,7 @@ namespace dogfs::nodes::s3api {
 s3::Result<ObjectRequest> read_copy_source(std::string_view header);
 
 struct CopySource {
-  ObjectRequest request;  // its `admit` refers to the call
+  ObjectRequest request;  // its authorisation callback holds a reference to the S3Call
   metadata::ObjectVersion object;
 };
 // Finds the source, and checks the right to read it, its customer key and its preconditions.

@@ -76,7 +76,7 @@ Task<s3::Result<ChangedVersion>> delete_listed(S3Call& call, s3::DeletedKey key)
   co_return co_await call.objects.remove(request, std::move(how));
 }
 
-// The request's own line in the audit log names no keys.
+// Writes an audit record for one key of DeleteObjects, whose own record names no keys.
 void audit_deletion(const S3Call& call, const s3::DeletedKey& key,
                     const s3::Result<ChangedVersion>& result) {
   Telemetry* telemetry = call.env.telemetry();
@@ -165,7 +165,7 @@ Task<Done> delete_objects(S3Call& call) {
   CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kResultsMemory));
   CO_TRY(asked, s3::read_deletion(body));
   const size_t count = asked.keys.size();
-  // The answer tells the client how the bucket's names are spread over the groups.
+  // This lookup teaches the client which metadata groups hold the bucket's keys.
   if (call.client.groups() > 1 && count > kDeletionsAtOnce)
     (void)co_await call.client.attributes("/" + call.bucket_name());
   std::vector<s3::Result<ChangedVersion>> results(count);

@@ -76,7 +76,7 @@ Task<Done> get_encryption(S3Call& call) {
   co_return co_await call.answer(setting.document());
 }
 
-// A document that only blocks customer keys leaves the key of the bucket alone.
+// A configuration that only blocks SSE-C leaves the bucket's default encryption key unchanged.
 Task<Done> put_encryption(S3Call& call) {
   CO_TRY(body, co_await admit_document(call));
   CO_TRY(setting, s3::read_bucket_encryption(body));

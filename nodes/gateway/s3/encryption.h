@@ -11,7 +11,7 @@ namespace dogfs::nodes::s3api {
 Task<Done> read_encryption_headers(S3Call& call);
 void add_encryption_headers(const S3Call& call, const s3::Encryption& encryption);
 
-// For a request that reads an object: checks its customer key, and opens the checksums with it.
+// For a request that reads an object: checks its customer key, and decrypts its checksums.
 Done unlock_object(const S3Call& call, metadata::ObjectVersion& object);
 
 }  // namespace dogfs::nodes::s3api

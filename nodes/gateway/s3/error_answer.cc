@@ -72,7 +72,7 @@ Task<> answer_error(S3Call& call, s3::Error error) {
   if (call.exchange.answered()) co_return;
   error = with_names(std::move(error), call.request);
   add_call_details(call, error);
-  // Only a delete marker refuses a method.
+  // kMethodNotAllowed arises only for a delete marker, which allows only DELETE.
   if (error.code == ErrorCode::kMethodNotAllowed) {
     call.add_header("allow", "DELETE");
     call.add_header("x-amz-delete-marker", "true");

@@ -63,7 +63,7 @@ size_t written_key_bytes(const Listing& listing) {
   return bytes;
 }
 
-// Escapes can make keys six times as long; such a page is read again, shorter.
+// Reads a page of keys. If XML escapes (up to sixfold) make it too large, reads a shorter page.
 Task<s3::Result<Listing>> list_keys(S3Call& call, Listed listed, std::string after,
                                     std::string after_id = {}) {
   CO_TRY(listing, read_listing(call, listed, std::move(after), std::move(after_id)));

@@ -11,8 +11,8 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// These classes differ only in Amazon's prices, so an object keeps the name. The others promise
-// archives that have to be restored, or other hardware.
+// Accepts the storage classes that differ only in Amazon's prices; an object just keeps the name.
+// The other classes promise archives that must be restored, or other hardware.
 Done check_storage_class(const S3Call& call) {
   constexpr std::array<std::string_view, 6> kKept = {
       "STANDARD",   "STANDARD_IA",         "ONEZONE_IA",

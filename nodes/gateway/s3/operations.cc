@@ -85,10 +85,10 @@ constexpr decltype(Operation::keys) kPutKeys = {kWriteKeys, kAclKeys, kTagKeys, 
 constexpr std::string_view kAclHeaders =
     "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp "
     "x-amz-grant-full-control";
-// These headers describe a new object. No object has annotations. Clients repeat these headers with
-// the parts of a multipart upload, send directives without a copy, and send back the tag count, the
-// expiration and the part count when they change an object's metadata. A bucket key saves only
-// calls to Amazon's key service.
+// The headers accepted for a new object. Some have no effect: annotations, which no object has, and
+// bucket keys, which only save calls to Amazon's key service. Clients also repeat these headers
+// with multipart parts, send copy directives without a copy, and echo the tag count, expiration and
+// part count when they change an object's metadata.
 constexpr std::string_view kObjectHeaders =
     "x-amz-meta-* x-amz-tagging x-amz-storage-class x-amz-website-redirect-location "
     "x-amz-object-lock-mode x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold "
@@ -112,7 +112,7 @@ constexpr std::string_view kReadParameters =
     "versionId partNumber response-cache-control response-content-disposition "
     "response-content-encoding response-content-language response-content-type response-expires";
 
-// The first row that fits is the operation.
+// The table of S3 operations. A request gets the first row that matches.
 // clang-format off
 constexpr auto kOperations = std::to_array<Operation>({
     // name, target, method, selector, handler,
@@ -198,7 +198,7 @@ constexpr auto kOperations = std::to_array<Operation>({
      {kAclHeaders, "x-amz-bucket-object-lock-enabled x-amz-object-ownership "
                    "x-amz-bucket-namespace=global"}},
     {"DeleteBucket", kBucket, "DELETE", "", delete_bucket, needs("s3:DeleteBucket")},
-    // A browser asks with OPTIONS for the address of any request, and nothing is changed.
+    // A CORS preflight may carry the parameters of any request, and changes nothing, so all pass.
     {"Preflight", kBucket, "OPTIONS", "", answer_preflight, {}, {}, "*", {"*"}, nullptr, false},
     {"Preflight", kObject, "OPTIONS", "", answer_preflight, {}, {}, "*", {"*"}, nullptr, false},
 

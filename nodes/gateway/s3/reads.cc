@@ -61,7 +61,7 @@ HttpResponse not_modified(const http::Headers& headers) {
   return response;
 }
 
-// Parts whose sizes do not add up describe bytes that a native command has changed since.
+// Ignores the stored parts if their sizes do not add up: a native command has changed the object.
 ObjectParts parts_of_object(const ObjectVersion& object) {
   ObjectParts parts = parts_of(object.labels);
   if (std::accumulate(parts.sizes.begin(), parts.sizes.end(), uint64_t{0}) != object.length)
@@ -171,7 +171,7 @@ Task<s3::Result<ObjectRead>> begin_reading(S3Call& call) {
   co_return ObjectRead{std::move(object), std::move(selection)};
 }
 
-// The list of an object's parts can be long.
+// The memory that an object's labels take, which can be large with a long list of parts.
 uint64_t memory_of_labels(const ObjectVersion& object) {
   uint64_t bytes = 0;
   for (const auto& label : object.labels) bytes += label.value.size();

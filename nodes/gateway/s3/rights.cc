@@ -12,7 +12,7 @@ bool is_needed(const S3Call& call, const RequiredRight& right) {
   return !right.action.empty() && (right.needed == nullptr || right.needed(call));
 }
 
-// Tools send the bypass header with every deletion, so the right counts only where it is used.
+// Tools ask to bypass governance with every deletion, so demand that right only if a lock needs it.
 Task<Done> check_bypass(S3Call& call, std::string action, ObjectRequest& request,
                         AccessFacts& facts) {
   if (request.version.empty()) co_return Done();

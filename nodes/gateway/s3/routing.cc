@@ -10,8 +10,8 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// Headers that every operation accepts. Nobody pays for requests. Some clients send their customer
-// key with every request, and all operations on an object's bytes use it.
+// Headers that every operation accepts. x-amz-request-payer is ignored, since requests are free.
+// Some clients send their SSE-C key with every request; all operations on an object's bytes use it.
 constexpr std::string_view kCommonHeaders =
     "x-amz-expected-bucket-owner x-amz-request-payer x-amz-server-side-encryption-customer-key "
     "x-amz-server-side-encryption-customer-algorithm x-amz-server-side-encryption-customer-key-md5";
@@ -55,7 +55,7 @@ std::string parameters_of(const Operation& operation) {
   return fmt::format("{} {}", operation.selector, operation.parameters);
 }
 
-// The result refers to `parameters`.
+// The parameters and headers that an operation accepts. `parameters` must outlive the result.
 s3::KnownParameters vocabulary_of(const Operation& operation, std::string_view parameters) {
   const auto& own = operation.headers;
   return {http::trimmed(parameters),
@@ -75,7 +75,8 @@ bool ignores_parameter(const Operation& operation, std::string_view name, std::s
                                                       : s3::bucket_read_ignores(name);
 }
 
-// SDKs name the operation in x-id. Applications also make links for parts from links for PutObject.
+// Finds an x-id parameter that names another operation. Applications build part URLs from PutObject
+// URLs, so that mismatch is allowed.
 std::optional<s3::UnknownName> find_other_id(const S3Call& call, const Operation& operation) {
   for (const auto& [name, value] : call.query)
     if (http::lower_case(name) == "x-id" && value != operation.name && value != "PutObject")
@@ -91,7 +92,8 @@ std::optional<s3::UnknownName> find_unknown_in(const S3Call& call, const Operati
   return find_other_id(call, operation);
 }
 
-// "PutBucketWebsite", or "PUT on a bucket with the query parameter abac".
+// Names a request for errors: "PutBucketWebsite", or "PUT on a bucket with the query parameter
+// abac".
 std::string describe_request(const S3Call& call, const std::optional<s3::UnknownName>& unknown) {
   const std::string& method = call.method();
   const bool has_verb = method == "GET" || method == "PUT" || method == "DELETE";

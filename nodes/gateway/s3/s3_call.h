@@ -50,7 +50,7 @@ struct S3Call {
   const Operation* operation = nullptr;
   SignatureDetails signature = {};
   Caller caller = {};
-  // Bucket, key and version. Every call of the store with it checks the operation's rights.
+  // The bucket, key and version. Each ObjectStore call with this request checks the permissions.
   ObjectRequest request = {};
   s3::Encryption source_encryption = {};  // the customer key for the source of a copy
 

@@ -25,7 +25,7 @@ std::string_view signature_place(bool in_query) {
   return in_query ? "REST-QUERY-STRING" : "REST-HEADER";
 }
 
-// Version 2 signs the x-amz-* parameters of a link as headers.
+// Signature version 2 signs the x-amz-* parameters of a presigned URL as if they were headers.
 Task<Done> authenticate_v2(S3Call& call, s3::AuthorizationV2 authorization) {
   const HttpRequest& request = call.exchange.request();
   CO_TRY(holder, co_await call.access.find_key(authorization.access_key, call.session_token()));

@@ -23,7 +23,7 @@ struct S3Options {
   std::string region = "us-east-1";
   // The domains for virtual-hosted addressing, as in "photos.s3.example.org".
   std::vector<std::string> domains;
-  // Further names of the gateway. Below them, a host that begins with a bucket gets an error.
+  // Further host names of the gateway. A request to BUCKET.NAME gets an error for these names.
   std::vector<std::string> own_names = {};
 };
 

@@ -37,8 +37,9 @@ bool is_type_of_file(std::string_view header) {
                              [&](std::string_view known) { return type.starts_with(known); });
 }
 
-// Content-MD5 is no sign: MinIO's SDKs send it with CreateBucket, too. Metadata, tags, a storage
-// class and a copy source never get here, because check_understood() refuses them.
+// Whether a header shows that a PUT uploads an object. Content-MD5 does not: MinIO's SDKs send it
+// with CreateBucket. check_understood() has already refused metadata, tags, classes and copy
+// sources.
 bool is_sign_of_upload(const http::Header& header) {
   constexpr auto kNames = std::to_array<std::string_view>(
       {"x-amz-trailer", "x-amz-decoded-content-length", "content-disposition", "content-language"});
@@ -48,7 +49,8 @@ bool is_sign_of_upload(const http::Header& header) {
          std::ranges::find(kNames, header.name) != kNames.end();
 }
 
-// SDKs name operations on objects in x-id.
+// Whether a request without a key looks like an object operation, such as by the x-id that SDKs
+// add.
 bool is_meant_for_object(const S3Call& call) {
   if (!call.key().empty()) return false;
   if (call.parameter("x-id").ends_with("Object")) return true;
@@ -70,7 +72,7 @@ bool may_come_from_host(const S3Call& call, ErrorCode code) {
     case ErrorCode::kMalformedXml:
     case ErrorCode::kMaxMessageLengthExceeded:
     case ErrorCode::kNotImplemented: return call.key().empty();
-    case ErrorCode::kSignatureDoesNotMatch:  // version 2 signs the bucket of the host
+    case ErrorCode::kSignatureDoesNotMatch:  // SigV2 also signs a bucket in the host name
       return call.has("AWSAccessKeyId") || call.headers.get("authorization").starts_with("AWS ");
     default: return false;
   }
@@ -80,7 +82,7 @@ bool may_come_from_host(const S3Call& call, ErrorCode code) {
 
 // A gateway at files.example.org has to go on serving when a user creates the bucket "files". So
 // only the creation and the deletion of buckets are refused, and only if the host's bucket exists.
-// In front of a name of the gateway, either of the two suffices.
+// If the rest of the host is a known name of the gateway, either condition suffices.
 Task<Done> check_unknown_host(S3Call& call, std::vector<std::string> own_names) {
   const std::vector<std::string> names = buckets_of_host(call);
   if (names.empty() || s3::is_own_name(call.host, own_names)) co_return Done();
@@ -103,7 +105,7 @@ Task<Done> check_unknown_host(S3Call& call, std::vector<std::string> own_names) 
 }
 
 s3::Error with_host_advice(const S3Call& call, s3::Error error) {
-  // The missing bucket of a copy may be its source.
+  // Give no hint about the host for a copy, whose missing bucket may be its source.
   if (error.code == ErrorCode::kNoSuchBucket && !call.host.bucket.empty() &&
       !call.headers.has("x-amz-copy-source"))
     error.message = fmt::format(

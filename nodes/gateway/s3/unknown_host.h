@@ -10,11 +10,11 @@
 
 namespace dogfs::nodes::s3api {
 
-// kInvalidRequest for a request whose bucket is probably the beginning of a key. `own_names` are
-// those of S3Options.
+// Returns kInvalidRequest if the client probably put the bucket into an unknown host name, so that
+// the start of its key would be taken for the bucket. For `own_names`, see S3Options.
 Task<Done> check_unknown_host(S3Call& call, std::vector<std::string> own_names);
 
-// Names --domain in an error that a bucket in the host would cause.
+// Adds a hint about --domain to an error that a virtual-hosted request may have caused.
 s3::Error with_host_advice(const S3Call& call, s3::Error error);
 
 }  // namespace dogfs::nodes::s3api

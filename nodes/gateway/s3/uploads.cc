@@ -184,7 +184,7 @@ void add_abort_headers(const S3Call& call, WallTime begun) {
   call.add_header("x-amz-abort-rule-id", http::percent_encode(expiry.rule));
 }
 
-// The Completion without its parts, which are in the body.
+// Reads the headers of CompleteMultipartUpload. The list of parts comes later, from the body.
 s3::Result<Completion> completion_in_headers(const S3Call& call) {
   TRY(conditions, write_conditions(call));
   Completion out{.parts = {},
@@ -234,13 +234,13 @@ Task<Done> store_copied_part(S3Call& call, ObjectRequest& lookup) {
 }
 
 Task<Done> join_parts(S3Call& call, ObjectRequest& lookup) {
-  constexpr uint64_t kPartMemory = 600;  // see ObjectStore::complete_upload()
+  constexpr uint64_t kPartMemory = 600;  // bytes of memory that a completion needs per part
   CO_TRY(id, upload_id(call));
   // A repeated completion finds no upload, and still succeeds.
   const auto upload = co_await admit_upload(call, lookup);
   if (!upload && upload.error().code != ErrorCode::kNoSuchUpload) CO_TRY_VOID(upload);
   CO_TRY(completion, completion_in_headers(call));
-  // The store reads all parts of the upload, however few the document names.
+  // Reserve memory for the most parts: all uploaded parts are read, however few the request lists.
   CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kPartMemory * limits::kPartsMax));
   CO_TRY(parts, s3::read_completion(body));
   completion.parts = std::move(parts);

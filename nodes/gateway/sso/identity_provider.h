@@ -40,7 +40,7 @@ class IdentityProvider {
     std::string redirect;  // the URL to which the browser returns
   };
   std::string make_seed();
-  // The provider's page for this login.
+  // Returns the URL of the identity provider's page to which the browser is sent to log in.
   Task<Result<std::string>> login_url(Login login);
   Task<Result<oidc::SsoIdentity>> finish_login(Login login, oidc::AuthorizationAnswer answer);
 

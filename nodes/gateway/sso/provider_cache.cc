@@ -25,8 +25,8 @@ Task<Result<ProviderCache::Pointer>> ProviderCache::current() {
   co_return published_;
 }
 
-// The token may be younger than any earlier fetch, so it waits for the next fetch instead of being
-// refused: else a stranger's tokens could use up the fetches.
+// A token with an unknown signing key waits for the next fetch of keys, since the key may be new.
+// If it were refused instead, forged tokens could use up the rate-limited fetches.
 Task<Result<void>> ProviderCache::verify(oidc::Signature signature) {
   const Instant arrived = env_.now();
   CO_TRY(published, co_await current());

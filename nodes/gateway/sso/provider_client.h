@@ -27,7 +27,7 @@ class ProviderClient {
     unsigned status = 0;
     std::string body;
   };
-  // Gives the answer, whatever its status. kUnavailable.
+  // Sends the request and returns the response, whatever its HTTP status; or kUnavailable.
   Task<Result<Answer>> ask(oidc::ProviderRequest request);
   // The body of an answer with the status 200. kUnavailable.
   Task<Result<std::string>> fetch(oidc::ProviderRequest request);

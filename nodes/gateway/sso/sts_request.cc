@@ -27,7 +27,7 @@ std::unexpected<StsError> invalid_parameter(std::string message) {
   return std::unexpected(StsError{.code = "ValidationError", .message = std::move(message)});
 }
 
-// The signature of a presigned URL; and session tags, on which no policy can depend.
+// Ignores the signature parameters of a presigned URL, and session tags, which no policy can test.
 bool is_ignored_parameter(std::string_view name) {
   return name.starts_with("X-Amz-") || name == "Tags" || name.starts_with("Tags.member.") ||
          name == "TransitiveTagKeys" || name.starts_with("TransitiveTagKeys.member.");
@@ -41,7 +41,7 @@ StsResult<> check_names(const http::Query& parameters, std::set<std::string_view
   return {};
 }
 
-// A caller who names another role expects other rights than those of all its groups.
+// Accepts only the role "sso". A caller who names another expects other rights than it would get.
 StsResult<> check_role(std::string_view arn) {
   constexpr std::string_view kBefore = "arn:aws:iam::";
   const size_t account_end = arn.find_first_not_of("0123456789", kBefore.size());
@@ -79,7 +79,8 @@ bool concerns_other_services(const nlohmann::json& statement) {
          });
 }
 
-// Catalogs add statements for other services of Amazon, which match no request here.
+// Drops a policy's statements for other AWS services. Data catalogs add them; they match nothing
+// here.
 std::string without_other_services(std::string_view text) {
   auto policy = oidc::read_object(text, "the policy");
   if (!policy || !(*policy)["Statement"].is_array()) return std::string(text);
@@ -102,7 +103,7 @@ StsResult<std::string> read_session_policy(std::optional<std::string_view> text)
       StsError{.code = "MalformedPolicyDocument", .message = policy.error().message});
 }
 
-// A file with a token often ends with a line break, and SDKs send that.
+// Trims a token. SDKs send a token file as it is, often with a final line break.
 std::string without_blanks(std::string_view token) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   constexpr std::string_view kBlanks = " \t\r\n";

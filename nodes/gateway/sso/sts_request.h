@@ -35,8 +35,8 @@ struct StsRequest {
   SessionRequest wish = {};
 };
 
-// Refuses each action and parameter that it does not understand. `seconds_max` is that of single
-// sign-on.
+// Parses an STS request, and refuses unknown actions and parameters. `seconds_max` is the longest
+// single sign-on session.
 StsResult<StsRequest> read_sts_request(const http::Query& parameters, int64_t seconds_max);
 
 }  // namespace dogfs::nodes

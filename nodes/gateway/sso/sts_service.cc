@@ -13,7 +13,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kStsBodyBytesMax = 32 * limits::kKiB;  // a token, and a policy that is encoded
+constexpr size_t kStsBodyBytesMax = 32 * limits::kKiB;  // enough for a token and an encoded policy
 constexpr std::string_view kStsNamespace = "https://sts.amazonaws.com/doc/2011-06-15/";
 
 std::unexpected<StsError> bad_credential_error(int status, std::string_view code,
@@ -118,7 +118,7 @@ std::string caller_identity(const HttpExchange& exchange, const Access::Holder& 
 
 }  // namespace
 
-// S3 has no POST on the service itself, and its GET has neither of these parameters.
+// Tells STS from S3 at "/": S3 has no POST there, and its GET has no STS parameters.
 bool StsService::serves(const HttpRequest& request) {
   if (request.path != "/") return false;
   if (request.method == "GET") {
@@ -198,7 +198,7 @@ Task<StsResult<std::string>> StsService::exchange_token(HttpExchange& exchange,
   });
 }
 
-// A session gains no right, so its parent needs no Allow. A Deny is obeyed.
+// Temporary credentials add no rights, so issuing them needs no Allow. An explicit Deny applies.
 StsResult<std::string> StsService::begin_key_session(const HttpExchange& exchange,
                                                      const Access::Holder& parent,
                                                      const StsRequest& request) {

@@ -24,10 +24,11 @@ struct RootKeyReport {
   trust::RootKeys trusted{};                      // the root keys in the trust state
   trust::RootKeys recorded{};                     // the root keys in the record in /.users
   std::map<Address, crypto::Key> gateways{};      // the running gateways, with their root keys
-  bool heard_all = false;          // false: the leader is new, and may not know all gateways
-  std::optional<bool> withdraw{};  // whether a cut-off gateway should go unready, if known
+  bool heard_all = false;  // false: the leader is new, and may not know all gateways
+  // Whether a gateway that reaches no chunk server should report itself not ready, if known.
+  std::optional<bool> withdraw{};
 
-  // Empty for an open cluster whose root key was never replaced.
+  // The root keys in force. Empty if the cluster has no security and never replaced its root key.
   const trust::RootKeys& keys() const { return authority ? trusted : recorded; }
 };
 
@@ -43,7 +44,8 @@ class RootKeyCalls {
   // Announces a gateway's root key. The report lists no gateways. `cut_off`: the gateway reaches no
   // chunk server.
   Task<Result<RootKeyReport>> announce(crypto::Key key, uint16_t port, bool cut_off = false);
-  // These change the state of trust. kPrecondition: the current root key has changed meanwhile.
+  // These two change a secure cluster's root keys. kPrecondition: the current key changed
+  // meanwhile.
   Task<Result<void>> replace(RootKeyReport seen, std::string access_key, std::string secret);
   Task<Result<void>> retire_all_but(crypto::Key current);
 

@@ -33,8 +33,8 @@ Result<void> check_is_current(const RootKeyReport& report, const crypto::Key& ke
               "root-key replace FILE");
 }
 
-// A secure cluster's record follows its state of trust. A record that names other keys came with an
-// import, or was written by somebody who had no right to a root key.
+// Adds `next` to the root keys recorded in /.users. A secure cluster first resets the record to the
+// keys that it trusts: others came with an import, or from an unauthorised writer.
 Result<void> record_replacement(const RootKeyReport& report, const AccessKey& present,
                                 const crypto::Key& next, trust::RootKeys& keys) {
   if (report.authority) {

@@ -1,7 +1,7 @@
 #pragma once
-// RootKeyChange: an operator's steps to another root key, in an open or a secure cluster. Each step
-// may be cut off anywhere, and is then repeated. In a secure cluster the Env has the trust of a
-// root key. One thread.
+// RootKeyChange: replaces the root key of a cluster, with or without security. Each step may be cut
+// off anywhere, and is then repeated. In a secure cluster the Env has the trust of a root key. One
+// thread.
 
 #include "nodes/client/security_admin.h"
 #include "nodes/gateway/auth/root_key/root_key_calls.h"
@@ -22,15 +22,15 @@ class RootKeyChange {
   // root key was never replaced, only the users' secrets and the running gateways can show that.
   Task<Result<void>> check(AccessKey root);
 
-  // `present` opens the users' secrets; it is empty if it is lost.
+  // `present` is the root key that decrypts the users' secrets now; empty if that key is lost.
   Task<Result<SecurityPlan>> plan_replacement(AccessKey present, AccessKey next);
-  // Afterwards `next` is the current key, and reads all secrets that `present` reads.
+  // Makes `next` the current root key, and lets it decrypt all secrets that `present` decrypts.
   Task<Result<void>> replace(AccessKey present, AccessKey next);
 
   // If `patient`, it waits some seconds for the leader to know which gateways run. kDenied:
   // `current` is not the current key.
   Task<Result<SecurityPlan>> plan_retirement(AccessKey current, bool patient);
-  // Afterwards no other root key is valid, or opens a secret that `current` opens.
+  // Invalidates all other root keys, and drops their copies of the secrets that `current` decrypts.
   Task<Result<void>> retire(AccessKey current);
 
  private:

@@ -18,11 +18,11 @@ class RootKeyWatch {
 
   // Checks the root key once. False: no leader answered in time. kDenied: the gateway must stop.
   Task<Result<bool>> check();
-  // Repeats check(), and returns only with its kDenied.
+  // Repeats check() until the root key is no longer valid, and then returns kDenied.
   Task<Result<void>> run();
 
-  // Further announcements say that the gateway reaches no chunk server, and `withdraw` hears
-  // whether it shall call itself not ready. An empty function ends that.
+  // Starts telling the leader that this gateway reaches no chunk server. `withdraw` is called with
+  // the answer: whether to report not ready. An empty function stops these reports.
   void announce_isolation(std::function<void(bool)> withdraw) { withdraw_ = std::move(withdraw); }
 
  private:

@@ -18,7 +18,7 @@ crypto::Key root_identity(const AccessKey& root);
 
 class SecretStore {
  public:
-  // `root` may be empty.
+  // `root` is the caller's root key, or empty if the caller has none.
   SecretStore(Env& env, Client& client, AccessKey root)
       : env_(env), records_(client), root_(std::move(root)) {}
 
@@ -35,14 +35,15 @@ class SecretStore {
 
   struct SecretScan {
     size_t readable = 0;
-    std::vector<std::string> unreadable{};  // "the key AKIA... of alice"
+    std::vector<std::string> unreadable{};  // descriptions such as "the key AKIA... of alice"
     bool decrypts_no_secret() const { return readable == 0 && !unreadable.empty(); }
   };
-  // A secret that the root key `other` opens counts as readable, too.
+  // Checks which users' secrets can be decrypted, with this store's root key or that of `other`.
   Task<Result<SecretScan>> scan_secrets(const SecretStore* other = nullptr);
   // Changes the record of root keys; `change` is called again after a concurrent change.
   Task<Result<void>> change_root_keys(std::function<Result<void>(trust::RootKeys&)> change);
-  // Stores each secret that this root key opens for the recorded root keys, and for no other.
+  // Re-encrypts each secret that this root key decrypts, for exactly the cluster's recorded root
+  // keys.
   Task<Result<void>> rewrap_all_secrets();
 
  private:

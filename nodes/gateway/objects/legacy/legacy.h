@@ -27,8 +27,8 @@ class OldCluster {
 
   // Whether the id is that of an upload which began below cluster version 11.
   static bool has_begun(std::string_view upload);
-  // Takes the last step of a completion that was cut off, also after the upgrade. False: the upload
-  // has not become an object.
+  // Cleans up a multipart upload whose completion was interrupted after it made the object, even if
+  // the cluster was upgraded since. Returns false if the upload has not become an object.
   Task<Result<bool>> remove_if_completed(metadata::BegunUpload upload);
 
  private:

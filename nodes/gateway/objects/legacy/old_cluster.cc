@@ -1,4 +1,4 @@
-// OldCluster: objects and their versions.
+// The part of OldCluster that handles objects and versions below cluster version 11.
 #include <algorithm>
 
 #include "core/env/env.h"
@@ -17,9 +17,9 @@ using metadata::ObjectChanged;
 using metadata::ObjectVersion;
 using metadata::PublishCondition;
 
-constexpr int kPlacingsMax = 8;  // others may remove the directories that were just made
+constexpr int kPlacingsMax = 8;  // retries, as others may remove newly made parent directories
 constexpr size_t kPrunedAtOnce = 16;
-constexpr Duration kPruneSpacing = 1ms;  // calls that begin together are sent in any order
+constexpr Duration kPruneSpacing = 1ms;  // staggers concurrent calls, to keep their order
 
 bool conditions_hold(const metadata::ObjectConditions& conditions, const ObjectVersion& object) {
   const auto names = [&](const std::string& etag) { return etag == "*" || etag == object.etag; };
@@ -44,7 +44,7 @@ metadata::SetAttributes make_implied(std::string directory) {
 
 struct PrunedLevel {
   std::string path;
-  size_t below = 0;     // levels that are removed with it
+  size_t below = 0;     // how many directories below `path` are removed with it
   bool passed = false;  // whether the latest step succeeded for this level
 };
 using PruneStep = Task<> (*)(Env&, Client&, PrunedLevel&);
@@ -148,7 +148,7 @@ metadata::Labels OldCluster::labels_of_version(metadata::Labels labels, const Wr
   return sorted_labels(std::move(labels));
 }
 
-// Makes the directories of the key when the attempt misses them, and leaves one null version.
+// Runs `attempt`, creates missing parent directories, and removes a superseded "null" version.
 OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write, Attempt attempt) {
   const metadata::ObjectName null{
       {bucket_->name}, object.name.key, std::string(metadata::kNullVersion)};
@@ -163,7 +163,7 @@ OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write,
     const Error& error = done.error();
     const bool conditional = write.condition == PublishCondition::kIfVersion;
     if (conditional && (error.is(Code::kPrecondition) || error.is(Code::kNotFound))) {
-      // The condition on the ETag may still hold, as when the cluster was upgraded meanwhile.
+      // The file has changed, but its ETag may still match, as after an upgrade. Check again.
       Write again;
       CO_TRY(outcome, co_await prepare(object, again));
       co_return ObjectChanged{outcome == Outcome::kDone ? Outcome::kStale : outcome};
@@ -185,14 +185,14 @@ OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write,
   if (old_null && old_null->path.starts_with(write.keep->directory) &&
       co_await client_.remove(old_null->path, false, true))
     co_await prune(old_null->path);
-  // A directory with a file for its own slash is no object by itself.
+  // A file now holds the object "DIR/", so mark the directory as not being that object itself.
   if (object.name.key.ends_with('/') && write.path.ends_with(metadata::kLastPiece))
     std::ignore = co_await client_.set_attributes(make_implied(parent_of(write.path)));
   co_return ObjectChanged{.version = write.version, .modified = env_.wall_now()};
 }
 
-// A key may imply hundreds of directories, so several share each round trip. The cluster removes
-// only an empty one. A removal that overtakes the one below it is repeated in the next round.
+// Removes the empty implied directories above `path`. There may be hundreds, so several share a
+// round trip. A removal that overtakes the one below it fails, and is repeated in the next round.
 Task<> OldCluster::prune(std::string path) {
   for (size_t width = 1;; width = std::min(2 * width, kPrunedAtOnce)) {
     std::vector<PrunedLevel> levels;
@@ -414,7 +414,7 @@ Task<Result<void>> OldCluster::promote_newest_version(std::string key) {
          co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{bucket_->name}));
   if (now.cluster_version < metadata::kObjectRowsVersion)
     co_return moved ? Result<void>() : fail(moved.error());
-  // The cluster was upgraded meanwhile, and took the key for deleted.
+  // An upgrade during the move made the key look deleted, so remove that implied delete marker.
   CO_TRY_VOID(co_await client_.change_objects(
       metadata::DeleteObject{{{bucket_->name}, key, std::string(metadata::kMissingMarkerId)}}));
   co_return Result<void>();

@@ -1,4 +1,4 @@
-// OldCluster: buckets and multipart uploads.
+// The part of OldCluster that handles buckets and multipart uploads below cluster version 11.
 #include <algorithm>
 
 #include "core/env/env.h"
@@ -17,7 +17,7 @@ std::vector<metadata::LabelChange> as_changes(const metadata::Labels& labels) {
   return out;
 }
 
-// Version 8 would store locks and not enforce them.
+// Refuses object lock on cluster version 8, which would store locks and not enforce them.
 Result<void> check_locks_hold(const metadata::Labels& labels, uint32_t cluster_version) {
   if (!has_label(labels, metadata::kLockConfigurationLabel) ||
       cluster_version >= metadata::kLocksVersion)
@@ -122,7 +122,7 @@ OldCluster::Changed OldCluster::apply(metadata::DeleteBucket operation) {
   co_return metadata::ObjectChanged{};
 }
 
-// The id sorts by time, and before those that the cluster will give.
+// The upload id sorts by time, and before the ids that the cluster will assign after its upgrade.
 OldCluster::Changed OldCluster::apply(metadata::BeginMultipart operation) {
   CO_TRY(outcome, co_await check_bucket());
   if (outcome != Outcome::kDone) co_return metadata::ObjectChanged{outcome};
@@ -142,10 +142,11 @@ Task<> OldCluster::remove_upload(std::string upload) {
       co_await client_.remove(fmt::format("{}/{}", path_, metadata::kUploads), false, true);
 }
 
-// The cluster's own ids begin with its incarnation, which is never 0.
+// Upload ids that the cluster assigns begin with its incarnation number, which is never 0.
 bool OldCluster::has_begun(std::string_view upload) { return upload.starts_with("0000"); }
 
-// The joined part has moved to its key. A locked object is a copy, and its version stays for long.
+// An upload is complete if its concatenated part was renamed away. A locked object is copied
+// instead, so then look for its version, which the lock preserves.
 Task<Result<bool>> OldCluster::remove_if_completed(metadata::BegunUpload upload) {
   const auto joined =
       find_label(upload.labels, metadata::LabelKind::kXattr, metadata::kJoinedLabel);
@@ -229,7 +230,7 @@ Task<Result<std::string>> OldCluster::stage(std::string directory, std::string p
   co_return fail(copied.error());
 }
 
-// A part that is locked before its move could not be aborted if the move is refused.
+// Copies instead of renaming if the object gets a lock: a locked part could no longer be aborted.
 OldCluster::Placed OldCluster::move_to(Write at, std::string first,
                                        metadata::InodeAttributes attributes) {
   if (std::ranges::any_of(attributes.labels, metadata::is_lock_label)) {

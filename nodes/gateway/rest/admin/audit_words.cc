@@ -10,7 +10,7 @@ struct RouteTitle {
   std::string_view route;
   std::string_view title;
 };
-// Every route that changes something has a row.
+// The audit log's titles. Every REST route that changes something needs a row here.
 constexpr auto kRouteTitles = std::to_array<RouteTitle>({
     {"session", "Log in or out"},
     {"POST sso/login", "Begin single sign-on"},

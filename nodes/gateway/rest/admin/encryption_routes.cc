@@ -101,7 +101,7 @@ Task<Result<void>> set_storage_policy(RestCall& call) {
     CO_TRY_VOID(co_await call.client.check_key(key));
   CO_TRY_VOID(co_await call.client.set_layout(path, layout, flag_of(body, "inherit")));
   CO_TRY(after, co_await call.client.attributes(path));
-  // After the answer, no running client puts plain bytes into a pack for the directory.
+  // Wait out the clients' cached settings, so that none stores plain bytes after this response.
   if (after.encryption_key != before.encryption_key) co_await call.env.sleep(kLayoutLifetime);
   co_return co_await call.answer(entry_json(name_of(path), after));
 }

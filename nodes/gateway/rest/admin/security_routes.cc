@@ -51,8 +51,8 @@ Task<Result<void>> change_security(RestCall& call, SecurityQuestion<SecurityPlan
   co_return co_await call.answer({{"plan", plan.lines}, {"locked_out", plan.locked_out}});
 }
 
-// Publishes the keys of users who were added by an older program. Their keys endorse the authority
-// that this gateway trusts, which must not be a retired authority.
+// Before authentication becomes required, publishes the keys of users that an older program added.
+// They endorse the certificate authority that this gateway trusts, which must not be retired.
 Task<Result<void>> publish_before_closing(RestCall& call) {
   CO_TRY(report, co_await ask_security<SecurityReport>(call, &SecurityAdmin::report));
   if (report.state.mode != trust::Mode::kAllow) co_return Result<void>();

@@ -194,12 +194,13 @@ class ArchivePlan {
     co_return Result<void>();
   }
 
-  // kPrecondition: a directory has the name, or a file has the name of a directory above.
+  // Whether no file has the path. kPrecondition: it is a directory, or one of its parents is a
+  // file.
   static bool is_no_file(const Error& error) {
     return error.is(Code::kNotFound) || error.is(Code::kPrecondition);
   }
 
-  // The file that has this name now, authorised again.
+  // Finds and authorises the file that has replaced an archive entry since the archive was planned.
   Task<Result<metadata::ObjectVersion>> find_successor(Choice choice, std::string name) {
     if (!choice.is_folder) {
       CO_TRY(readable, co_await find_readable(call_, choice.path, ""));
@@ -235,7 +236,7 @@ class ArchivePlan {
     co_return std::move(found->location);
   }
 
-  // False: the file is gone, and nothing was sent.
+  // Sends one file of the archive. Returns false, with nothing sent, if the file is gone.
   Task<Result<bool>> send_entry(ZipEntry& entry, metadata::FileHandle handle,
                                 std::optional<metadata::FileLocation> location) {
     EntrySink sink(*download_, entry);
@@ -289,7 +290,7 @@ class ArchivePlan {
   RestCall& call_;
   std::vector<Choice> choices_;
   std::deque<File> files_;
-  ZipDirectory directory_;  // as planned; from send() on, as sent
+  ZipDirectory directory_;  // totals of the planned archive; from send() on, of what was sent
   std::optional<Download> download_;
   uint64_t bytes_ = 0;  // the memory that `files_` takes
 };

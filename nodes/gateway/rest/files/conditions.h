@@ -12,7 +12,7 @@ namespace dogfs::nodes::rest {
 
 // Parses If-Match and If-None-Match. Returns kInvalid if they are malformed.
 Result<metadata::ObjectConditions> conditions_of(const RestCall& call);
-// `etag` is absent where there is no file.
+// Whether the request's If-Match and If-None-Match hold. `etag` is absent if there is no file.
 bool conditions_hold(const RestCall& call, const std::optional<std::string>& etag);
 bool has_conditions(const RestCall& call);
 // Builds the error for a failed precondition, and sets the HTTP status 412.

@@ -32,8 +32,9 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
   co_return s3::Result<>();
 }
 
-// The target was authorised with the tags and the encryption that the source had then. A move
-// encrypts a plain source, which keeps its ETag and its time.
+// Returns the copy's labels, unless the source's tags or encryption changed since the
+// authorisation. A plain source that the move itself encrypted passes: it keeps its ETag and its
+// time.
 Task<s3::Result<Labels>> labels_as_authorised(metadata::ObjectVersion source,
                                               metadata::ObjectVersion judged) {
   const auto kind = [](const StoredEncryption& stored) { return encryption_of(stored, {}, {}); };
@@ -141,7 +142,7 @@ Task<Result<std::string>> move_directory(RestCall& call, std::string from, std::
   co_return std::string();
 }
 
-// An ACL that a file outside all buckets still has must not come to count again.
+// Copies or moves a file that is no S3 object. A leftover ACL is dropped if it enters a bucket.
 Task<Result<void>> copy_plain_file(RestCall& call, std::string from, std::string to,
                                    CopyOptions options) {
   CO_TRY(source, co_await call.client.attributes(from));

@@ -27,7 +27,7 @@ struct PreviewType {
   std::string_view extension;
   std::string_view type;
 };
-// Browsers run none of these as a page. HTML, SVG and XML are missing on purpose.
+// Types that are safe to preview. HTML, SVG and XML are left out, since browsers run them as pages.
 constexpr auto kPreviewTypes = std::to_array<PreviewType>({{".pdf", "application/pdf"},
                                                            {".png", "image/png"},
                                                            {".jpg", "image/jpeg"},
@@ -73,8 +73,8 @@ Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
               metadata::shown(path));
 }
 
-// A mount changes a file in place, so the ETag and the location must come from one answer. Servers
-// that do not know the question have no mounts.
+// A mount changes a file in place, so the ETag and the location must come from one answer. Older
+// servers lack that query, but they have no mounts either.
 Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
     Client& client, std::string path, metadata::WantedBytes wanted,
     metadata::Attributes& attributes) {
@@ -86,7 +86,7 @@ Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
     co_return fail(found.error());
   if (!found) co_return std::nullopt;
   if (found->obstacle != metadata::Obstacle::kNone) {
-    // The query hides the packs, which no mount can write to.
+    // The query hides pack files. They need no such check, since no mount can write to them.
     if (query.path.starts_with(fmt::format("{}/", metadata::kPacksDirectory)))
       co_return std::nullopt;
     co_return fail(Code::kNotFound, "there is no file or directory {}",
@@ -244,7 +244,7 @@ void set_attachment_headers(std::string_view name, http::Headers& headers) {
               fmt::format("attachment; filename*=UTF-8''{}", http::percent_encode(name)));
   headers.set("content-security-policy", "default-src 'none'; sandbox");
   headers.set("x-content-type-options", "nosniff");
-  // Chromium clips a range to the length of the copy it has kept, even if the file has grown since.
+  // Forbid caching: Chromium clips a range to its cached length, even if the file has grown since.
   headers.set("cache-control", "no-store");
 }
 

@@ -37,7 +37,7 @@ Task<Result<void>> store_plain_file(RestCall& call) {
 Task<Result<AppendOptions>> admit_append(RestCall& call, BucketKey object) {
   ObjectRequest request = creation_request(call, std::move(object), {}, creation_facts(call, {}));
   CO_TRY_VOID(to_path_result(co_await call.objects.admit_with_fresh_settings(request), request));
-  // Each request is a writer of its own, and would make a version.
+  // Refuse appends in a versioned bucket, where each request would create a version.
   if (request.bucket->versioning != metadata::Versioning::kNever)
     co_return fail(Code::kPrecondition,
                    "{} is in a bucket with versions, which never change; upload a new version",

@@ -27,7 +27,7 @@ class KeyPages {
   bool at_end_ = false;
 };
 
-// This function and the next check no permissions.
+// Returns the first `count` keys below the folder. Neither this nor the next checks permissions.
 Task<Result<std::vector<std::string>>> first_keys(RestCall& call, Folder folder, uint32_t count);
 // Returns the `prefixes` (directly below the folder) that have no current object. A directory
 // outlasts its deleted keys, because their versions are stored in it.

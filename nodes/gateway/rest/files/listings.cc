@@ -77,7 +77,7 @@ Task<Result<bool>> shows_entry(RestCall& call, ListedDirectory directory, std::s
   if (call.caller.root) co_return true;
   if (!directory.folder) co_return co_await shows_bucket(call, std::move(name));
   if (!name.starts_with(metadata::kReservedName)) co_return true;
-  // A reserved name may stand for a key of another level.
+  // An internal name may encode a key outside this listing's prefix, so authorise it separately.
   const std::string path = path_in(directory.path, name);
   if (const auto below = folder_of(path))
     co_return co_await may_list(call, directory.bucket, below->prefix);
@@ -227,7 +227,7 @@ Task<Result<void>> stat_path(RestCall& call) {
   co_return co_await call.answer(std::move(answer));
 }
 
-// The cursor is a name that was shown, so pages of hidden names are passed over here.
+// Skips whole pages of names that the caller may not see, since the cursor must be a visible name.
 Task<Result<void>> list_directory(RestCall& call) {
   const std::string path = call.parameter("path", "/");
   const std::string prefix = call.parameter("prefix");

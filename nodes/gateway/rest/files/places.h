@@ -21,8 +21,8 @@ struct Folder {
 // Returns nothing if a directory at this path could hold no S3 objects.
 std::optional<Folder> folder_of(std::string_view path);
 
-// These two note the path for the logs. Absent: the path is outside all buckets, and the caller is
-// the root key. kInvalid, kTooLarge, kDenied.
+// These two map a path to its bucket, and record it for the logs. They return nothing for a path
+// outside all buckets, which only the root key may use. kInvalid, kTooLarge, kDenied.
 Result<std::optional<BucketKey>> object_at(RestCall& call, std::string_view path);
 Result<std::optional<Folder>> folder_at(RestCall& call, std::string_view path);
 // Like object_at(), but returns kPrecondition for a path outside all buckets.

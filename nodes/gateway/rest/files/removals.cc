@@ -13,7 +13,7 @@ namespace {
 
 using metadata::Versioning;
 
-// Gives the current object, if there is one; the removal then holds only for this object.
+// Authorises a deletion, and sets `current` to the object, if any. Only that object may be deleted.
 Task<s3::Result<>> admit_removal(RestCall& call, ObjectRequest& request, AccessFacts facts,
                                  std::optional<metadata::ObjectVersion>& current) {
   CO_TRY_VOID(co_await check_action(call, "s3:DeleteObject", request, std::move(facts)));
@@ -83,11 +83,11 @@ Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
 Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   ObjectRequest request = request_for(call, {folder.bucket, folder.prefix}, "s3:DeleteObject");
   CO_TRY_VOID(to_path_result(co_await call.objects.admit(request), request));
-  // Also removes its quota.
+  // The root key removes the directory itself, and with it the directory's quota.
   if (call.caller.root && request.bucket->versioning == Versioning::kNever) {
     const auto removed = co_await call.client.remove(call.path, false, call.flag("forever"));
     if (removed) co_return Result<void>();
-    // The directory's only entry may be the object of its own key.
+    // A directory that is not empty may hold only its own marker object "DIR/", so check its keys.
     if (!removed.error().is(Code::kPrecondition)) co_return fail(removed.error());
   }
   CO_TRY(keys, co_await first_keys(call, folder, 2));
@@ -138,7 +138,8 @@ Task<Result<void>> remove_path(RestCall& call) {
   nlohmann::json answer = {{"removed", call.path}};
   CO_TRY(directory, co_await is_known_directory(call, call.path));
   if (directory) {
-    if (!call.caller.root) {  // its files will be single entries of the trash
+    // A user's files enter the trash one by one, so tell the client from where to undo that.
+    if (!call.caller.root) {
       CO_TRY(since, co_await latest_removal(call));
       answer["since"] = since;
     }
@@ -150,7 +151,8 @@ Task<Result<void>> remove_path(RestCall& call) {
     CO_TRY_VOID(co_await remove_plain_file(call));
     co_return co_await call.answer(std::move(answer));
   }
-  if (call.flag("recursive") && !call.caller.root) {  // a hidden directory must not seem removed
+  // Refuse a path that the user cannot list: it may be a directory, and must not seem removed.
+  if (call.flag("recursive") && !call.caller.root) {
     CO_TRY(bucket, from_s3(co_await call.objects.bucket(object->bucket)));
     CO_TRY(seen, co_await may_see(call, std::move(bucket), object->key));
     if (!seen)

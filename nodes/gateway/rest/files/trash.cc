@@ -74,7 +74,7 @@ class TrashView {
     WallTime created;
   };
 
-  // Entries from before cluster version 10 have only their time.
+  // Whether a trash entry came from this bucket. Before cluster version 10, only its time tells.
   static bool came_from(const ListEntry& entry, const Known& bucket) {
     if (const auto origin = metadata::trash_origin(entry.name)) return *origin == bucket.id;
     const auto& removed = entry.attributes.removed;
@@ -215,7 +215,7 @@ Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to
   };
   if (options.to_old_place && entry.name.contains('/'))
     co_return co_await procedures::restore(call.client, way, options);
-  // The parents of any other object are implied, and only once its put is authorised.
+  // Other missing parents are created by the move, after it is authorised like a put.
   if (call.caller.root)  // the bucket may be gone, too
     CO_TRY_VOID(co_await call.client.make_directory('/' + object->bucket, true, std::nullopt));
   co_return co_await options.move(way);
@@ -293,7 +293,7 @@ Task<Result<void>> purge_all(RestCall& call, TrashView& view) {
 
 }  // namespace
 
-// In a partitioned cluster no log gives the indexes, so the trash itself is asked.
+// A partitioned cluster has no single log index, so scan the trash for the highest index.
 Task<Result<uint64_t>> latest_removal(RestCall& call) {
   CO_TRY(root, co_await call.client.stat("/"));
   CO_TRY(servers, co_await call.admin.view());
@@ -364,7 +364,8 @@ Task<Result<void>> restore_path(RestCall& call) {
                    "{} was removed from an earlier bucket of that name, and the present bucket "
                    "belongs to a user; name a destination with \"to\"",
                    metadata::shown(to));
-  if (to != was) {  // in the new place the caller may be able to read the file
+  // A restore elsewhere needs the right to read, which the caller may gain in the new place.
+  if (to != was) {
     CO_TRY(readable, co_await allows_on_removed(call, view, "s3:GetObject", entry));
     if (!readable)
       co_return fail(Code::kDenied, "no access policy lets {} do this with {}: s3:GetObject",

@@ -14,7 +14,7 @@
 namespace dogfs::nodes::rest {
 namespace {
 
-// The versions of a key are in the listing of its folder, and in that of the key as a prefix.
+// Allows listing a key's versions if the caller may list its folder, or the key as a prefix.
 Task<s3::Result<>> admit_versions(RestCall& call, ObjectRequest& request, std::string key) {
   const std::string action = "s3:ListBucketVersions";
   const std::string folder = key.substr(0, key.rfind('/') + 1);
@@ -29,7 +29,7 @@ Task<s3::Result<>> admit_version_removal(RestCall& call, ObjectRequest& request)
   co_return co_await check_action(call, "s3:BypassGovernanceRetention", request, call.facts());
 }
 
-// Without a version a request would mean the current object.
+// Refuses an empty version id, which would address the current object instead.
 Result<std::string> required_version(std::string version) {
   if (!version.empty()) return version;
   return fail(Code::kInvalid, "the version is empty; GET /api/v1/versions lists the versions");

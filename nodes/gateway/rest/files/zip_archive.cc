@@ -6,7 +6,7 @@
 namespace dogfs::nodes::rest {
 namespace {
 
-// In a field of this width, these say that the number is in a ZIP64 field.
+// Marker values of 16-bit and 32-bit fields: the real number is in a ZIP64 field.
 constexpr uint64_t kBeyond16 = 0xffff;
 constexpr uint64_t kBeyond32 = 0xffff'ffff;
 constexpr uint64_t kPlainVersion = 20;

@@ -6,7 +6,7 @@
 
 namespace dogfs::nodes::s3api {
 
-// A cluster of an earlier version would store locks and not enforce them. kNotImplemented.
+// Returns kNotImplemented if the cluster is so old that it would store locks but not enforce them.
 Task<Done> check_cluster_locks(S3Call& call);
 
 }  // namespace dogfs::nodes::s3api

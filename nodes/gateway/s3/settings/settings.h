@@ -10,7 +10,7 @@
 
 namespace dogfs::nodes::s3api {
 
-// The setting as it is now; `missing` if the bucket has none. `name` is for the message.
+// Reads a bucket's current setting, or fails with `missing`. `name` is for the error message.
 Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::ErrorCode missing,
                                            std::string name);
 // Stores the setting, or removes it, and answers with `status`.
