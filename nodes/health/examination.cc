@@ -46,7 +46,7 @@ std::vector<DataPath> paths_to_probe(const Health& health, const ProbeResults& p
   return paths;
 }
 
-// A server whose path drops large packets runs, and has a finding of its own.
+// Marks a server that did not answer the probe, unless a path probe shows that it is running.
 Result<void> mark_unresponsive(NodeId silent, Health& health) {
   const placement::Node* node = health.status.map.find(silent);
   const auto report = std::ranges::find(health.group.disks, silent, &proto::DiskReports::node);
@@ -126,7 +126,7 @@ Task<Result<StopImpact>> examine_stop(Env& env, Client& client, GroupAdmin& admi
     CO_TRY(together, co_await admin.change_servers(std::move(servers), Action::kTell));
     outlook.view = std::move(together);
     outlook.view.servers = named.servers;
-    outlook.view.lost = named.lost;  // the others are only stopped
+    outlook.view.lost = named.lost;  // merely stopped servers lose no data
   }
   std::vector<std::string>& unchecked = outlook.view.unchecked;
   for (const auto& [id, node] : status.map.nodes()) {

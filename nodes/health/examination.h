@@ -22,7 +22,7 @@ struct Health {
   DataPaths paths = {};
 };
 
-// A caller that polls until the cluster is healthy spares its link with kIfHealthy.
+// When to probe the network paths. kIfHealthy saves traffic for a caller that polls for health.
 enum class ProbePaths : uint8_t { kAlways, kIfHealthy };
 
 // If the leader's answers are lost because large packets are dropped, the error says so.

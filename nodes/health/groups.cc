@@ -14,7 +14,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kListedOfGroupsMax = 8;  // ids or directories in one sentence
+constexpr size_t kListedOfGroupsMax = 8;  // the most groups or directories named in a message
 
 std::string first_few(std::vector<std::string> all) {
   const bool cut = all.size() > kListedOfGroupsMax;
@@ -33,7 +33,8 @@ struct ExposedGroup {
   placement::QuorumRisk exposure;
 };
 
-// Only servers that answer can take a group. No move helps the root group, which is on all of them.
+// The groups that one zone's or machine's failure would stop. A move can only use servers that
+// answer, and cannot help the root group, which is on all servers.
 std::vector<ExposedGroup> exposed_groups(const GroupView& view, const ClusterStatus& status) {
   const placement::Sites sites(status.map);
   std::vector<NodeId> all;

@@ -1,6 +1,6 @@
 #pragma once
-// The groups of a partitioned cluster in its health, its JSON and its metrics, as the root
-// group's leader has last heard of them. Pure.
+// Health findings, JSON and metrics for the metadata groups of a partitioned cluster, from their
+// last reports to the root group's leader. Pure.
 
 #include <optional>
 #include <string>

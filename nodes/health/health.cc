@@ -47,7 +47,7 @@ std::string block_count_text(uint64_t count, std::string_view singular, std::str
   return fmt::format("{} {}", block_count_text(count), singular_or_plural(count, singular, plural));
 }
 
-// The files of a finding, or where they are named.
+// The part of a finding's text that lists unreadable files; empty if none are known.
 std::string files_of(const proto::RepairReport& repair) {
   if (repair.unreadable_files.empty()) return "";
   return fmt::format(". Files, some or all: {}", joined(repair.unreadable_files));
@@ -180,7 +180,7 @@ bool has_no_margin(size_t voters, size_t heard) {
 std::string advice_on_unheard(const std::vector<std::string>& members, const DataPaths& paths) {
   const auto runs = [&](const std::string& name) {
     const auto path = std::ranges::find(paths.all, name, &DataPath::name);
-    // A path that was probed while the leader still heard the server is outdated.
+    // Ignore a probe from before the leader lost contact with the server: it is outdated.
     return path != paths.all.end() && !path->heard &&
            (path->works() || path->state == DataPath::State::kDropsLarge);
   };
@@ -250,7 +250,7 @@ Finding died_in_drain(const proto::RepairReport& repair, const std::string& name
                               name)};
 }
 
-// The end of the advice to start dead servers. It agrees with the summary's word on rebuilding.
+// The advice for dead servers that cannot be started. It must agree with summary() on rebuilding.
 std::string_view without_dead_servers(const GroupView& group, const ClusterStatus& status) {
   const proto::RepairReport& repair = group.repair;
   if (!repair.rollback.empty() || status.settings.cluster_version < metadata::kPlacementsVersion)

@@ -20,7 +20,7 @@ struct ClusterStatus;
 struct GroupView;
 
 struct Finding {
-  std::string_view code;  // "BLOCKS_AT_RISK", for scripts: it never gets another name
+  std::string_view code;  // a stable identifier for scripts, such as "BLOCKS_AT_RISK"
   bool error = false;     // files are unreadable, or one loss away from it; false: a warning
   std::string what;
   std::string next;  // the operator's next step
@@ -32,7 +32,7 @@ struct Finding {
 std::vector<Finding> findings(const GroupView& group, const ClusterStatus& status,
                               const DataPaths& paths = {});
 
-// A chunk server that dies while it is drained keeps that state in the map.
+// Whether a chunk server is dead. The map alone cannot tell: a draining server stays "draining".
 bool is_dead(const GroupView& group, const placement::Node& node);
 
 // Too few chunk servers answer to rebuild a block of the cluster's storage policy.

@@ -7,7 +7,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A mount announces itself every 30 seconds.
+// A mount counts as unresponsive after missing two of its announcements, which come every 30 s.
 constexpr Duration kMountUnresponsiveAfter = 75s;
 
 const char* mount_state_of(const metadata::ListedMount& mount, WallTime now) {

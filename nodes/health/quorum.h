@@ -25,7 +25,7 @@ struct Quorum {
   size_t needed() const { return voters() / 2 + 1; }
 };
 
-// The members are those that an answering server names; without any, the client's addresses.
+// Asks each metadata server for its role. If none answers, the members are the client's addresses.
 Task<Quorum> probe_quorum(Env& env, Client& client, GroupAdmin& admin);
 
 }  // namespace dogfs::nodes

@@ -25,7 +25,7 @@ const char* schedule_kind_name(const metadata::Schedule& schedule) {
   return is_of_backup(schedule) ? "backup" : "snapshot";
 }
 
-// A date in the future came from a wrong clock, and must not hide failures until then.
+// A last success in the future counts by its distance, so that a wrong clock hides no failures.
 uint64_t seconds_without_success(const metadata::Schedule& schedule, WallTime now) {
   const WallTime last = schedule.succeeded == WallTime() ? schedule.since : schedule.succeeded;
   return static_cast<uint64_t>(std::max(now, last).seconds() - std::min(now, last).seconds());

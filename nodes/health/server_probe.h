@@ -12,7 +12,7 @@
 
 namespace dogfs::nodes {
 
-// A server of an older build that answers is in none of the sets.
+// Chunk servers by their answer to the probe. An older build that answers is in none of the sets.
 struct ProbeResults {
   std::set<NodeId> silent;
   std::set<NodeId> unchecked;

@@ -22,7 +22,7 @@ bool is_heard(const GroupView& group, const Node& node) {
          !is_dead(group, node);
 }
 
-// Empty while a new leader has nothing to compare.
+// Compares a server's latency with its peers', in words. Empty if either is not measured yet.
 std::string latency_comparison_text(const char* measured, uint32_t own_us, uint32_t usual_us) {
   if (own_us == 0 || usual_us == 0) return "";
   if (own_us / 2 <= usual_us) return " (the latest measurement is normal again)";

@@ -11,10 +11,10 @@
 namespace dogfs::nodes {
 namespace {
 
-// Groups count at different moments, so a part may exceed its whole for a moment.
+// Subtracts, but not below 0: groups report at different times, so a part may exceed its whole.
 uint64_t bytes_beyond(uint64_t whole, uint64_t part) { return whole - std::min(whole, part); }
 
-// A server that does not answer takes nothing, and nothing can be freed there.
+// Sums the disks of responsive servers only, since the others can neither store nor free bytes.
 void add_disks_to_ledger(const placement::ClusterMap& map, SpaceLedger& ledger) {
   using placement::NodeState;
   for (const auto& [id, node] : map.nodes()) {

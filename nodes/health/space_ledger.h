@@ -57,7 +57,7 @@ inline constexpr LedgerLine kLedgerLines[] = {
     {&SpaceLedger::other, "other", "overhead and other programs"},
 };
 
-// False if the leader has an older build, which sends no sums. Only the disks are known then.
+// Whether the leader reports a breakdown of used space. Older builds report only disk totals.
 bool has_ledger(const ClusterStatus& status);
 SpaceLedger space_ledger(const ClusterStatus& status);
 nlohmann::json space_json(const SpaceLedger& ledger);

@@ -35,7 +35,7 @@ struct DataPath {
 };
 
 struct DataPaths {
-  std::string_view from = "this machine";  // a literal, for messages
+  std::string_view from = "this machine";  // the probing side's name in messages; a string literal
   std::vector<DataPath> all = {};
 };
 

@@ -33,7 +33,7 @@ std::optional<Finding> unreachable_finding(const DataPaths& paths) {
                   paths.from)};
 }
 
-// A cluster on one machine may mix loopback addresses with that machine's own address.
+// Reports servers with loopback addresses. Those are fine if the whole cluster is on one machine.
 std::optional<Finding> loopback_finding(const placement::ClusterMap& map, const DataPaths& paths) {
   std::set<std::string> machines;
   std::vector<std::string> servers;
@@ -41,7 +41,7 @@ std::optional<Finding> loopback_finding(const placement::ClusterMap& map, const 
     if (node.state == placement::NodeState::kGone || node.address.empty()) continue;
     if (node.kind == placement::NodeKind::kMetadata &&
         node.state == placement::NodeState::kDraining)
-      continue;  // a former member
+      continue;  // a metadata server that was removed
     if (placement::is_loopback_address(node.address))
       servers.push_back(fmt::format("{} ({})", node.name, node.address));
     else

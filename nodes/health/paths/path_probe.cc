@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kEchoesAtOnceMax = 8;  // a third of a second at 2 Mbit/s
+constexpr size_t kEchoesAtOnceMax = 8;  // so many take a third of a second at 2 Mbit/s
 constexpr int kNewConnectionsStuck = 2;
 
 class PathProber {
@@ -56,7 +56,7 @@ class PathProber {
     if (!path.works()) co_await diagnose_path(path);
   }
 
-  // One stuck echo may be bad luck on a busy link, or a server that paused.
+  // Retries a stuck echo, since a single one may be due to a busy link or a paused server.
   Task<> diagnose_path(DataPath& path) {
     for (int stuck = 0;; ++stuck) {
       const auto small =
@@ -74,7 +74,7 @@ class PathProber {
     }
   }
 
-  // Sets the state that this one echo suggests.
+  // Sends one full-sized echo, and sets the path's state from that result alone.
   Task<> echo(rpc::Client& connections, DataPath& path, Duration limit) {
     const Address address = address_of(path);
     const Instant begun = env_.now();
@@ -101,7 +101,7 @@ class PathProber {
 
   Env& env_;
   rpc::Client& kept_;
-  const Duration far_;  // added to each limit, for this machine's own link
+  const Duration far_;  // added to each timeout, to allow for this machine's own slow link
   size_t echoes_ = 0;
   Event echo_ended_;
 };
@@ -113,7 +113,8 @@ std::vector<DataPath> paths_in(const placement::ClusterMap& map) {
   for (const auto& [id, node] : map.nodes()) {
     if (node.state == placement::NodeState::kGone) continue;
     const bool chunk = node.kind == placement::NodeKind::kChunk;
-    if (!chunk && node.state == placement::NodeState::kDraining) continue;  // a former member
+    // A draining metadata server has been removed from the cluster.
+    if (!chunk && node.state == placement::NodeState::kDraining) continue;
     const bool heard =
         node.state == placement::NodeState::kLive || node.state == placement::NodeState::kDraining;
     paths.push_back({.node = id,

@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 // Returns a path in the state kUnknown for each server that is not gone.
 std::vector<DataPath> paths_in(const placement::ClusterMap& map);
 
-// Gives the same paths with their states.
+// Probes each network path, and returns the paths with `state` filled in.
 Task<std::vector<DataPath>> probe_paths(Env& env, GroupAdmin& admin, std::vector<DataPath> paths);
 
 }  // namespace dogfs::nodes
