@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration kStatusReplyLifetime = 1s;
 constexpr Duration kSharesLimit =
-    waits::kInsideHeartbeat;  // for a leader that has just lost its majority
+    waits::kInsideHeartbeat;  // bounds the wait for a leader that has lost its majority
 
 // One group's part of a chunk server's call.
 struct GroupShare {
@@ -179,7 +179,7 @@ Result<rpc::Reply> ChunkCallService::gather(NodeId node, const proto::Pulse& pul
   return rpc::Reply{rpc::serialize(reply), {}};
 }
 
-// The chunk server repeats what no group has confirmed.
+// Passes a heartbeat to each group that this server leads. The sender repeats unconfirmed items.
 Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest request) {
   std::vector<GroupShare> shares;
   for (GroupReplica* replica : groups_.leading())

@@ -26,8 +26,8 @@ class GroupReplica;
 class MetadataGroup;
 class RaftPeers;
 
-// Whether chunk servers call the groups' leaders. `admin upgrade` has made sure that all of them
-// can.
+// Whether chunk servers fetch work from each metadata group's leader directly. If so, `admin
+// upgrade` has checked that all of them can.
 bool chunk_servers_call_leaders(const MetadataGroup& root);
 
 class ChunkServerRouting {

@@ -124,9 +124,9 @@ const ServerSets& GroupBalancer::sets_for(const GroupLayout& now) {
   return chosen_->sets;
 }
 
-// A new group inherits its parent's members. So groups that are still on all servers stay there
-// until an operator's series of splits has ended, and the servers of a new cluster have told their
-// zones along with their builds. The groups then spread evenly just by dropping members.
+// Whether groups that inherited all servers in a split may shrink now. They wait until an
+// operator's series of splits has ended, and all servers have reported their zones and builds. The
+// groups can then spread evenly just by dropping members.
 bool GroupBalancer::may_reduce_voters(const GroupLayout& now) const {
   return env_.now() >= splits_until_ &&
          std::ranges::all_of(now.servers, [&](const raft::Member& server) {
@@ -157,7 +157,7 @@ Task<> GroupBalancer::rebalance_groups() {
                     std::ranges::all_of(now.groups, &GroupLayout::Group::at_rest) &&
                     std::ranges::all_of(now.data_groups(), is_whole);
   if (!root_.group.state().tables().local().group().automatic || !calm) co_return;
-  // A server may lack its key only for a moment, and must not lose its groups for that.
+  // Do not rebalance while a live server lacks the master key, which may be missing only briefly.
   const bool keyed = std::ranges::includes(now.dead, now.keyless);
   if (auto better = keyed ? improving_move(now, sets) : std::nullopt)
     (void)co_await move(*std::move(better), &now);
@@ -244,7 +244,7 @@ Task<Result<void>> GroupBalancer::split(Slot at) {
   request.set_status(true);
   const auto leads = co_await directory_.ask(child, std::move(request), kGroupChangeLimit);
   if (!leads) co_return fail(Code::kUnavailable, "group {} has no leader yet", child);
-  // After a long first election the group counts as unresponsive, and no status poll would ask it.
+  // Record the status now: after a slow first election, polls would skip the group as unresponsive.
   proto::GroupStatus status;
   CO_TRY_VOID(rpc::parse(*leads, status));
   directory_.note(status);

@@ -161,7 +161,7 @@ void GroupReplica::describe_members(proto::GroupStatus& status) const {
   status.moving = now.joint() || wanted.voters != now.voters ||
                   now != core.log().configuration_at(core.commit()) ||
                   group.state().tables().local().group().unconfirmed;
-  // A leader of an earlier version could not restore a replica that has dropped its state.
+  // settled_at lets former members drop their state, which older leaders could not restore.
   if (!status.moving && now.learners.empty() &&
       group.state().tables().settings().settings.cluster_version >= metadata::kLocalGroupsVersion)
     status.settled_at = core.commit();
@@ -295,7 +295,8 @@ Task<Result<std::string>> GroupReplica::relayed_heartbeat(proto::HeartbeatReques
   co_return to_wire(reply);
 }
 
-// With an older map the group could still place shards on a server that is being emptied.
+// Refuses if this group's cluster map is outdated: it could still place shards on a draining
+// server.
 Task<Result<std::string>> GroupReplica::block_rows(proto::BlockRowsRequest request) {
   if (group.state().cluster_map().version().value < request.map_version())
     co_return fail(Code::kUnavailable, "the group has not heard of the last change of servers");

@@ -33,8 +33,8 @@ Task<Result<FrozenGroups>> JointExports::freeze_by_locks() {
   co_return frozen;
 }
 
-// Locks tell a group's stamp clock. That is its trash clock only until groups share their work, so
-// an export that meets this upgrade freezes again.
+// Freezing by locks reports a clock that equals the trash clock only before the upgrade at which
+// shares_work() becomes true. So an export that overlaps that upgrade freezes again.
 Task<Result<FrozenGroups>> JointExports::freeze() {
   const auto is_shared = [this] { return shares_work(root_.group.state().tables()); };
   if (!is_shared()) {
@@ -96,7 +96,7 @@ Task<Result<proto::ExportPart>> JointExports::part_of(GroupId group,
   co_return proto::decode_export_part(answer.text());
 }
 
-// A position is the number of a group in the export, and that group's own position.
+// An export's cursor is the index of a group in the export, plus the cursor within that group.
 Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion question) {
   std::optional<FrozenGroups> held;
   if (question.id == 0 && !question.snapshot.empty())

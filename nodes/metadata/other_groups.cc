@@ -18,7 +18,7 @@ namespace {
 
 constexpr Duration kGroupStatusLimit = waits::kSearch;
 constexpr Duration kRelayLimit =
-    waits::kInsideHeartbeat;  // a chunk server's next heartbeat waits for it
+    waits::kInsideHeartbeat;  // short, since the chunk server's next heartbeat waits
 constexpr Duration kGroupPageLimit = waits::kDiskAnswer;
 constexpr size_t kUnreadableBlocksToldMax = 2000;
 constexpr size_t kDirectoriesNamedMax = 20;
@@ -55,7 +55,7 @@ void add_report(proto::RepairReport& sum, proto::RepairReport part) {
       sum.unreadable_files.push_back(std::move(path));
 }
 
-// Moves the rows of each other group to its part.
+// Moves the heartbeat items that belong to other metadata groups into those groups' requests.
 template <class Rows, class PartOf>
 void split_by_group(Rows& rows, const GroupDirectory& directory, const PartOf& part_of) {
   Rows own;
@@ -146,7 +146,8 @@ void OtherGroups::share_unreadable_blocks(proto::GroupNews& answer) {
   root_.unreadable_files.note_blocks_of_all_groups(std::move(blocks));
 }
 
-// An answer may reveal a further group. Nobody waits for a group that has long been unresponsive.
+// Repeats while replies reveal new groups. Does not wait for a group that has long been
+// unresponsive.
 Task<> OtherGroups::refresh_statuses() {
   for (std::set<GroupId> asked;;) {
     std::vector<GroupId> groups = others();
@@ -260,7 +261,7 @@ Result<void> OtherGroups::check_can_spare(const raft::Member& leaver) const {
   const raft::Core& core = root_.group.host().core();
   for (const GroupId group : others()) {
     const proto::GroupStatus& told = directory_.last_status(group);
-    bool has_it = told.voters.empty();  // unknown members may include the leaver
+    bool has_it = told.voters.empty();  // if the members are unknown, assume that the leaver is one
     size_t others_heard = 0;
     for (const proto::GroupVoter& row : told.voters) {
       const raft::Member member{row.node, row.store};
@@ -269,7 +270,7 @@ Result<void> OtherGroups::check_can_spare(const raft::Member& leaver) const {
       has_it = has_it || member.node == leaver.node;
       others_heard += heard && member.node != leaver.node ? 1 : 0;
     }
-    // With one or two members a group has no margin, and an operator's change moves it first.
+    // A group of one or two passes if all members answer: it is moved before the server leaves.
     const bool stays = others_heard > told.voters.size() / 2 ||
                        (told.voters.size() < 3 && told.silent_members.empty());
     if (has_it && (!stays || !directory_.available(group)))

@@ -44,9 +44,10 @@ class OtherGroups {
   // Takes the deletions and shard checks of other groups out of the request.
   using Parts = std::map<GroupId, proto::HeartbeatRequest>;
   Parts take_parts(proto::HeartbeatRequest& request) const;
-  // Sends each group its part, and merges the answers. False: some verdicts were not recorded.
+  // Sends each group its part of a heartbeat, and merges the replies. Returns false if some shard
+  // check results were not recorded.
   Task<bool> relay(Parts parts, proto::HeartbeatReply& reply);
-  // Passes the page to the group in which it begins.
+  // Forwards a page of a shard report to the metadata group that owns the page's first block.
   Task<Result<proto::ShardReportReply>> compare_page(proto::ShardReportRequest page);
   // The blocks of all other groups. kUnavailable: a group does not answer.
   Task<Result<void>> visit_blocks(repair::VisitBlock visit);

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kVoterProbeLimit = waits::kSearch + waits::kGlance;
 
-// A revoked server may still answer, since it need not have heard of its revocation.
+// Finds revoked servers from the trust state, since one that has not heard of it may still answer.
 std::set<NodeId> nodes_without_valid_key(const trust::State& state) {
   std::set<NodeId> nodes;
   for (const auto& [key, server] : state.servers) nodes.insert(server.node);
@@ -42,7 +42,7 @@ std::set<NodeId> newly_revoked(const trust::State& before, const trust::State& a
 Task<std::vector<std::string>> RevocationCost::of(trust::State before, trust::State after) {
   using placement::NodeKind;
   std::vector<std::string> lines;
-  // In the other modes a server goes on without a valid key.
+  // Unless authentication is required, a revoked server keeps working, so nothing is lost.
   if (after.mode != trust::Mode::kRequire) co_return lines;
   for (const NodeKind kind : {NodeKind::kMetadata, NodeKind::kChunk}) {
     Nodes leaving = newly_revoked(before, after);

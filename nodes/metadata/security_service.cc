@@ -25,7 +25,8 @@ using trust::KeyStatus;
 using trust::Mode;
 using trust::State;
 
-constexpr Duration kCallerBlocksFor = 60s;  // how long an unauthenticated caller blocks `require`
+// How long after an unauthenticated call the switch to the mode `require` is refused.
+constexpr Duration kCallerBlocksFor = 60s;
 constexpr Duration kCallerShownFor = 15min;
 
 std::string key_text(const crypto::Key& key) {

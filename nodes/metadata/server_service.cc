@@ -235,7 +235,7 @@ rpc::Reply ServerService::answer(const ServerImpact& outlook) const {
   reply.unreadable = effect.unreadable();
   reply.at_risk = effect.at_risk();
   reply.without_place = effect.without_place();
-  // Temporary replicas replace servers that are down, not servers that are full.
+  // A put falls back to temporary replicas only if servers are down, not if they are full.
   const metadata::ClusterSettings settings = state.settings_in_force();
   const uint32_t usual = settings.policy.min_shards();
   reply.writable =

@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kCandidatesMax = 100'000;  // the limit per chunk server
+constexpr size_t kCandidatesMax = 100'000;  // the most adoptable shards remembered per server
 
 }  // namespace
 
@@ -56,7 +56,7 @@ void Adoption::reported(const proto::ShardReportRequest& page) {
     if (metadata::is_converted_since(tables, found))
       conversions_.add(found, shard.block_length, env_.now());
     if (!metadata::is_ahead_of_row(tables, found)) continue;
-    // The row marks this very file as damaged. Only a full read of the file can clear that.
+    // The metadata mark this very shard file as damaged. Only a full read of it can clear that.
     if (tables.block(found.block)->shards[found.index].node == node) continue;
     if (waiting.size() < kCandidatesMax)
       waiting.push_back(found);

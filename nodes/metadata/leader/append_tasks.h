@@ -41,10 +41,10 @@ class AppendTasksTerm {
   DueQueue<BlockId> looks_;                      // when each block is next checked
   std::map<NodeId, std::set<BlockId>> at_work_;  // each server's assigned tasks
   std::map<NodeId, Backlog> backlogs_;
-  // A pass over all append blocks follows each change of the cluster map.
+  // The cluster map version last seen. A change starts a pass over all append blocks.
   std::optional<MapVersion> map_seen_;
   std::optional<BlockId> swept_;
-  // A slow pass over the open files follows each change of a directory or a name.
+  // Set when a directory or a name changes, to start a slow pass over the files open for appends.
   bool names_changed_ = true;
   std::optional<metadata::FileHandle> files_swept_;
 };

@@ -32,7 +32,7 @@ SeenLogPosition seen_log_position_of(const proto::HeartbeatRequest& request) {
           .blocks = request.latest_blocks};
 }
 
-// A server whose disks may hang keeps no task beyond its time.
+// The blocks that a server still works on. Empty if its disks are slow, so that its tasks time out.
 std::set<BlockId> blocks_in_progress(const proto::HeartbeatRequest& request,
                                      const placement::ClusterMap& map) {
   const placement::Node* worker = map.find(request.node);
@@ -185,7 +185,7 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
   const uint32_t version = parts_.group.state().settings().cluster_version;
   // An old build would stop at the entry. The server repeats its shard checks until the upgrade.
   if (!metadata::check_version({.operation = entry}, version)) co_return 0;
-  unconfirmed_verdicts_.insert(node);  // before the wait, which may be cancelled
+  unconfirmed_verdicts_.insert(node);  // set first, since the wait may be cancelled
   const auto done = co_await parts_.group.propose(entry);
   parts_.repair.shards_changed();
   if (done) unconfirmed_verdicts_.erase(node);

@@ -41,10 +41,10 @@ class ChunkWork {
 
   // Passes the heartbeat's log position to the RollbackGuard. Errors of RollbackGuard::hear.
   Task<Result<void>> hear(proto::HeartbeatRequest request);
-  // Call it after hear(), for a heartbeat that fetches no work.
+  // Processes a heartbeat that fetches no work. Call it after hear().
   void note(const proto::HeartbeatRequest& request);
-  // Call it after hear(). The request must hold only this group's deletions and verdicts. If it is
-  // cancelled, the reply holds what was done.
+  // Whether answer() hands out tasks. Call answer() after hear(), with only this group's deletions
+  // and shard check results. If answer() is cancelled, the reply holds what was done.
   enum class Work : uint8_t { kHandedOut, kHeld };
   Task<> answer(proto::HeartbeatRequest request, proto::HeartbeatReply& reply,
                 Work work = Work::kHandedOut);
@@ -61,7 +61,7 @@ class ChunkWork {
   Task<bool> record_deleted(metadata::AckDeleted deleted);
   void add_work(NodeId node, proto::HeartbeatReply& reply);
   void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
-  // Returns how many of the verdicts the server need not send again.
+  // Commits a chunk server's shard check results. Returns how many it need not send again.
   Task<size_t> record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts);
 
   Env& env_;

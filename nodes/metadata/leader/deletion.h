@@ -30,7 +30,7 @@ struct DeletionOptions {
 class DeletionTerm {
  protected:
   enum class Grace : uint8_t { kNone, kByRoom, kFull, kReservation };
-  // The garbage and the former generations that began to wait in one second.
+  // The garbage blocks and superseded block generations whose grace began in the same second.
   struct Batch {
     metadata::BlockSet garbage;
     std::set<metadata::FormerName> formers;

@@ -24,8 +24,8 @@ struct ExpiryOptions {
 
 class ExpiryTerm {
  protected:
-  // The last signs of life since the election. An id is looked at once after its first sign, and
-  // then only when it could have timed out.
+  // When each session or lease was last active since the election. Each is checked once after its
+  // first activity, and then only when it could have timed out.
   template <class Id>
   struct Signs {
     std::map<Id, Instant> last;
@@ -74,7 +74,7 @@ class Expiry final : public LeaderLoopWith<ExpiryTerm>, private RowFollower {
   // A condition that holds while this server leads in `term` and `id` shows no new sign of life.
   template <class Id>
   MetadataGroup::Premise still_silent(Term term, const Signs<Id>& signs, Id id, Instant heard);
-  // False once a split has given the upload to another group, whose leader hears its writer.
+  // Whether this group may expire the upload. False once a split has moved it to another group.
   bool judges(metadata::FileHandle upload) const;
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);

@@ -23,7 +23,7 @@ class Exports {
   Task<> run();
   // kUnavailable: too many exports are open; kNotFound: this export is unknown or was dropped.
   Result<proto::ExportPart> part(const proto::ExportQuestion& question);
-  // For an export of several groups: freezes the state under this id, and counts it as used.
+  // For an export of several groups: open() freezes the state under `id`; keep() delays its expiry.
   Result<void> open(uint64_t id);
   Result<void> keep(uint64_t id);
   void close(uint64_t id) { views_.erase(id); }

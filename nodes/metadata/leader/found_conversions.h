@@ -1,6 +1,7 @@
 #pragma once
-// FoundConversions: reported shards of blocks that were converted since their rows were exported,
-// gathered until a generation is complete. Owned by Adoption; one thread.
+// FoundConversions: after a metadata import, collects the reported shards of blocks that were
+// re-encoded since the export, until a block's new generation is complete. Owned by Adoption; one
+// thread.
 
 #include <map>
 #include <optional>
@@ -16,7 +17,8 @@ class FoundConversions {
   void add(const metadata::FoundShard& shard, uint64_t block_length, Instant now);
   // Drops this server's shards, because its next report lists them anew.
   void forget(NodeId node);
-  // The complete generations, the newest of each block first. Drops shards that no row needs now.
+  // Returns proposals to adopt the block generations whose shards were all found, each block's
+  // newest first. Drops the shards that no block needs any more.
   std::vector<metadata::AdoptConversion> due(const metadata::Tables& tables, Instant now,
                                              metadata::RowBudget& budget);
 

@@ -20,7 +20,7 @@ class LeaderLoop {
   LeaderLoop(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
   // Whether this server leads, and the loop's state belongs to its current term.
   bool in_term() const { return group_.leads(term_); }
-  // The budget ran out before the work did: the next turn follows after a short rest.
+  // Call when work is left after the row budget is spent: the next turn() follows a short pause.
   void continue_soon() { continues_soon_ = true; }
   // Pauses briefly within a turn. Afterwards check in_term(), and take a new row budget.
   Task<> rest();
@@ -51,7 +51,7 @@ class LeaderLoopWith : public LeaderLoop, protected State {
   void renew_state() final { static_cast<State&>(*this) = State(); }
 };
 
-// A listener to the rows of a group for as long as it lives, on followers too.
+// Listens to a metadata group's row changes for its own lifetime, on Raft followers too.
 class RowFollower : public metadata::RowListener {
  public:
   RowFollower(const RowFollower&) = delete;

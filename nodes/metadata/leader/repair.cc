@@ -30,8 +30,11 @@ constexpr size_t kMovesMax = 10'000;     // the most shard moves that are queued
 constexpr size_t kUnreadableMax = 1000;  // the most unreadable blocks that are listed by id
 constexpr int kLast = INT_MAX;           // the rank of blocks that are only moved
 constexpr Duration kClientsRecent = 2s;
-constexpr Duration kLeftCounts = 45s;  // an orphan's grace, plus the time to report its deletion
-// Tasks travel with heartbeats, so a server needs more small ones than large ones to stay busy.
+// How long a moved shard's old copy counts as used: its grace, plus the time to report its
+// deletion.
+constexpr Duration kLeftCounts = 45s;
+// The weight of a full-sized repair. Small repairs weigh less, so that a server gets enough of them
+// to stay busy until its next heartbeat.
 constexpr size_t kLargeWeight = 8;
 constexpr uint64_t kBytesPerWeight = limits::kBlockBytesDefault / kLargeWeight;
 
@@ -57,7 +60,8 @@ Task<> Repair::begin_term() {
   // A new leader may not have applied the last losses that the one before it recorded.
   while (in_term() && !co_await group_.host().read_barrier())
     co_await env_.sleep(options_.look_every);
-  // The first full scan covers these blocks. After a restart they are all blocks of the log.
+  // Forget the changed blocks, which the first full scan covers. After a restart, that is all of
+  // them.
   changed_ = {};
 }
 
@@ -160,7 +164,7 @@ bool Repair::scan_is_due() const {
          (may_move_more_ || balance(options_.apart_percent).usage_digest() != space_digest_seen_);
 }
 
-// Only a full scan evens out the servers, because it counts the bytes of all moves together.
+// Rechecks the changed blocks. Balancing is left to full scans, which sum the bytes of all moves.
 void Repair::follow_changes(const metadata::RowBudget& budget) {
   if (changed_.empty()) return;
   const placement::FailureDomains domains(group_.state().cluster_map());
@@ -233,7 +237,7 @@ void Repair::classify_block(BlockId block, const metadata::BlockRow& row,
   found_.forget(block);
   if (repair::is_unused_pack(group_.state(), block, row)) return;
   const repair::RepairNeed need = need_of(block, row);
-  // An open pack is sealed from the servers that are left once the dead ones count as gone.
+  // A readable open pack needs no dead server: once that is gone, the other replicas seal it.
   const bool does_without = row.pack && row.unsealed() && need.margin >= 0;
   if (!dead_.empty() && !row.is_garbage() && !does_without)
     for (const NodeId node : repair::nodes_of(row))
@@ -277,7 +281,7 @@ std::set<BlockId> Repair::unreadable() const {
   return some;
 }
 
-// Workers of older builds would never say that a block cannot be salvaged.
+// Plans no salvage from damaged shards in old clusters, whose workers never report that it failed.
 repair::RepairNeed Repair::need_of(BlockId block, const metadata::BlockRow& row) const {
   repair::RepairNeed need = repair::need_of(row, group_.state().cluster_map(), silence_);
   const bool known = group_.state().settings().cluster_version >= metadata::kTrustedStatusVersion;
@@ -351,7 +355,7 @@ void Repair::review_assignments() {
         changed_.insert(block);
       else if (attempts(block) >= kFailingAfter)
         found_.add(found_.failing, block);
-      may_move_more_ |= !found_.without_room.empty();  // its planned bytes are free again
+      may_move_more_ |= !found_.without_room.empty();  // the task's reserved space is free again
       env_.log().info("{} did not finish the repair of block {}; it is tried again",
                       group_.state().cluster_map().find(given.task.shards.front().node)->name,
                       block);
@@ -510,7 +514,7 @@ uint32_t Repair::attempts(BlockId block) const {
   return known == attempts_.end() ? 0 : known->second;
 }
 
-// The finding that nothing is missing counts only while usage_digest() is unchanged.
+// The finding that nothing is missing counts only while change_digest() is unchanged.
 proto::RepairReport Repair::report() const {
   if (!in_term()) return {};
   proto::RepairReport report;

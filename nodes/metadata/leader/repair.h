@@ -50,7 +50,7 @@ class RepairTerm {
  protected:
   struct AssignedRepair {
     metadata::RepairTask task;
-    std::vector<repair::RepairTarget> before;  // the old places, where copies stay behind
+    std::vector<repair::RepairTarget> before;  // the shards' old servers, where stale copies remain
     Instant at{};
     int margin = 0;
     uint64_t shard_bytes = 0;
@@ -65,7 +65,7 @@ class RepairTerm {
     repair::ShardBalancer balance;
     BlockId after;
     Instant begun;
-    bool for_servers = false;  // servers changed, so any block may have lost redundancy
+    bool for_servers = false;  // a change of servers caused the scan; any block may be degraded
   };
 
   std::map<NodeId, Instant> dead_;  // since when each server is dead, as far as this leader knows
@@ -115,21 +115,20 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   uint64_t bytes_per_second(NodeId node) const;
   // Call when shards were recorded as lost or as found.
   void shards_changed() { ++shard_changes_; }
-  // A worker names all its unfinished blocks. They are not handed out again, however long they
-  // take.
+  // Records the blocks that a chunk server is still repairing. They are not reassigned meanwhile.
   void working_on(NodeId node, const std::set<BlockId>& blocks);
-  // A worker says why its last repair failed.
+  // Records why a chunk server's last repair failed.
   void failed(NodeId node, std::string_view trouble);
   // A worker found a stripe of this block with too few intact cells.
   void unsalvageable(BlockId block);
-  // While held, no work is handed out and no server is given up; the block scan goes on.
+  // While held, no repairs are assigned and no dead server is declared gone. Block scans continue.
   void hold(bool held) { held_ = held; }
   // The tasks that this chunk server has not been sent yet. Finished tasks are replaced first.
   // Empty except on the leader.
   std::vector<metadata::RepairTask> take(NodeId node);
   // Some of the unreadable blocks.
   std::set<BlockId> unreadable() const;
-  // Empty when another server leads, or the cluster's version allows no repair.
+  // The repair status. Empty unless this server leads and the cluster's version supports repair.
   proto::RepairReport report() const;
 
   // --- Coordination with the repair of other groups ---
@@ -153,7 +152,7 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   ServerReport last_report_of(NodeId node) const;
 
  private:
-  // A copy that a move left behind, as long as its server counts it as used.
+  // The old copy of a moved shard. It is tracked while its server still reports that space as used.
   struct LeftoverCopy {
     Instant since;
     NodeId node;

@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration kLookForLeaderEvery = 1s;
 constexpr int kLooksToFollow = 5;
-// A large server takes long to send its report. The log position that it remembers is evidence
-// enough, unless the copy was made in the last second before the crash.
+// The wait for a shard report, which a large server sends slowly. Its remembered log position
+// reveals a rollback anyway, unless the restored copy is from the last second before the crash.
 constexpr Duration kReportAwaited = waits::kAnswer;
 constexpr Duration kUnresponsiveAwaited =
     waits::kOpinion;  // after the first heartbeat of any chunk server
@@ -47,7 +47,7 @@ Task<Result<void>> RollbackGuard::hear(SeenLogPosition testimony) {
     if (!own_evidence().empty()) co_await record();
     co_return Result<void>();
   }
-  // A leader that is new, or deposed, may just be behind.
+  // Pass a read barrier first: a new or deposed leader may just be behind, and not rolled back.
   if (!co_await group_.host().read_barrier())
     co_return fail(Code::kUnavailable, "this metadata server may not be the leader any more");
   auto proof = rollback_evidence_in(testimony);
@@ -95,7 +95,8 @@ std::optional<RollbackGuard::RollbackEvidence> RollbackGuard::rollback_evidence_
   const Incarnation at = row.settings.incarnation;
   if (witness == nullptr) {
     if (group_.id() != kRootGroup) return std::nullopt;  // its cluster map may lag the root group's
-    // A cluster without chunk servers may be new, and wait for an import.
+    // An unknown node id proves no rollback in a cluster without chunk servers, which may await an
+    // import.
     if (testimony.node.value < row.next_node ||
         state.cluster_map().registered(placement::NodeKind::kChunk) == 0)
       return std::nullopt;
@@ -158,7 +159,7 @@ std::string RollbackGuard::evidence() const {
 bool RollbackGuard::trusted() const {
   if (found() || group_.state().settings().incarnation < root_incarnation_) return false;
   if (saw_trusted_leader_ || has_heard_all(placement::NodeState::kDead)) return true;
-  // After a loss of power all chunk servers count as unresponsive, and return within moments.
+  // Wait a little for unresponsive chunk servers too: after a power loss they all return shortly.
   return has_heard_all(placement::NodeState::kLive) &&
          std::ranges::any_of(first_heard_, [this](const auto& heard) {
            return env_.now() - heard.second >=

@@ -38,7 +38,7 @@ class RollbackGuard {
  public:
   RollbackGuard(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
 
-  // Ends when this server has followed another leader.
+  // Watches until this server has followed another leader, which has then checked for a rollback.
   Task<> run();
 
   // On the leader: checks a chunk server's log position for a rollback. An error means that this
@@ -69,7 +69,7 @@ class RollbackGuard {
 
   // --- In a partitioned cluster: a rollback of one group stops all ---
 
-  // The group has started on this server while it ran, so its log is no copy.
+  // Call for a group that was created while this server ran: its log cannot be a restored copy.
   void is_new() { followed_ = true; }
   // The rollback evidence that this group found itself, and the incarnation that it refers to.
   std::string own_evidence() const;
@@ -100,7 +100,8 @@ class RollbackGuard {
   std::set<NodeId> heard_out_;
   std::string root_evidence_;
   Incarnation root_incarnation_;
-  std::optional<RollbackEvidence> proof_;  // before cluster version 10 the log cannot hold it
+  // Kept here, as logs below cluster version 10 cannot hold it.
+  std::optional<RollbackEvidence> proof_;
 };
 
 }  // namespace dogfs::nodes

@@ -22,9 +22,9 @@ class ShardReports {
 
   ShardReports(Env& env, Duration every) : env_(env), every_(every) {}
 
-  // A page of a report came. `last`: the report is whole.
+  // Records one page of a chunk server's shard report. `last` marks the final page.
   void add(NodeId node, uint64_t report, uint64_t missing, uint64_t unknown, bool last);
-  // The server has sent a whole report to the groups' leaders, and names its sums.
+  // Records the totals of a shard report that the server sent directly to the groups' leaders.
   void add_whole(NodeId node, uint64_t missing, uint64_t unknown);
   void request_report(NodeId node) { servers_[node].wanted = true; }
   // Whether this server should begin a report now; true once for each request. Without `periodic`,

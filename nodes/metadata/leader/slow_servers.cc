@@ -71,7 +71,7 @@ void SlowServers::update_slow_marks() {
   }
 }
 
-// Where all links are slow alike, the reference servers' own reports must not keep the tests going.
+// Stops requesting test transfers once no server stands out, as when all links are equally slow.
 bool SlowServers::compares_transfers() const {
   return transfers_.needs_peer_reports() && transfers_suspect_ &&
          env_.now() - *transfers_suspect_ < kTransfersComparedFor;
@@ -110,7 +110,7 @@ Slowness SlowServers::verdict(NodeId node, const Server& server) const {
   return any_slow ? Slowness::kDisks : Slowness::kNone;
 }
 
-// One mark at a time, so that each rests on the latest reports.
+// Marks or unmarks one server as slow per call, so that each change uses the latest reports.
 Task<> SlowServers::propose_marks() {
   for (const auto& [id, server] : servers_) {
     const placement::Node& node = *group_.state().cluster_map().find(id);

@@ -44,14 +44,14 @@ class SlowServersTerm {
   std::optional<Instant> transfers_suspect_;  // when a report last suggested slow transfers
   placement::Outliers solid_disks_;
   placement::Outliers hard_disks_;
-  std::set<NodeId> witnesses_;       // the servers that measure for a comparison
+  std::set<NodeId> witnesses_;       // the servers asked for latencies to compare a suspect with
   bool pulses_ = false;              // some servers send keep-alives instead of full heartbeats
   uint32_t looks_with_suspect_ = 0;  // consecutive checks that found a suspect
 };
 
 class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
  public:
-  // `call_for_heartbeats` reaches the servers that only send pulses.
+  // `call_for_heartbeats` requests full heartbeats from the servers that send only keep-alives.
   SlowServers(Env& env, MetadataGroup& group, std::function<void()> call_for_heartbeats)
       : LeaderLoopWith(env, group), call_for_heartbeats_(std::move(call_for_heartbeats)) {}
 

@@ -38,8 +38,8 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
                                [&](const auto& extent) { return blocks.contains(extent.block); });
   };
   if (!blocks.empty()) co_await find_harmed(term, has_block, harmed);
-  // One scan for each level of spans. The file's own group knows its last name, and the group of
-  // that name knows no span.
+  // Follow spans (rows that hold parts of files) up to their files, one scan per level. Use the
+  // name stored with such a file, since the group that has its directory entry knows no spans.
   harmed.remembered.clear();
   while (!harmed.spans.empty() && group_.leads(term)) {
     const DamagePredicate has_span = [spans = std::exchange(harmed.spans, {})](

@@ -3,8 +3,8 @@
 // the blocks, and no index leads from a block to its files. So the leader scans all rows, in
 // slices, whenever the set of unreadable blocks changes. A file may use blocks of any group. The
 // group of its name holds its row or a copy, so each group looks for the blocks of all groups. A
-// block of a span affects the files above that span, as far as their rows are in the span's group.
-// Owned by the GroupReplica; one thread.
+// block of a span (a row that holds a part of a file) affects the files that use the span, if their
+// rows are in the span's group. Owned by the GroupReplica; one thread.
 
 #include <functional>
 #include <map>

@@ -52,7 +52,7 @@ class Admission {
   Env& env_;
   RepeatedWarning complaint_;
   RaftServer& raft_;
-  const metadata::StateMachine& state_;  // a snapshot restore replaces its cluster map object
+  const metadata::StateMachine& state_;  // holds the cluster map, which a restore replaces
   const SelfDescription self_;
   const std::vector<Address> seeds_;
   std::optional<MetadataCalls> calls_;  // calls the seeds and any members learned of

@@ -19,7 +19,7 @@ constexpr Duration kListenFor = 4s;  // the wait for calls from an existing clus
 constexpr Duration kAskOthersEvery = 500ms;
 constexpr Duration kAskOthersLimit = waits::kAnswer;
 constexpr Duration kSayEvery = std::chrono::minutes(1);
-constexpr Duration kUntilAnswered = 200ms;  // lets the last answer leave
+constexpr Duration kUntilAnswered = 200ms;  // time for the last reply to be sent
 
 class ClusterDiscovery {
  public:
@@ -149,7 +149,7 @@ void ClusterDiscovery::log_wait_reason() {
 // --- Bootstrap without an operator ---
 
 void ClusterDiscovery::note_calling_member(const rpc::Peer& peer, bool is_metadata) {
-  if (!peer.identity.cluster || !peer.identity.store) return;  // a client, or it has no cluster
+  if (!peer.identity.cluster || !peer.identity.store) return;  // the peer is no server of a cluster
   if (!seeker_ || is_metadata) seeker_ = {peer, is_metadata};
 }
 
@@ -237,7 +237,7 @@ Task<Result<void>> ClusterDiscovery::accept_bootstrap_secrets(trust::Principal c
                                          {.node = options_.node, .name = options_.name});
 }
 
-// An operator creates a cluster.
+// Handles an operator's request to create a cluster (dogfs admin init).
 Task<Result<rpc::Reply>> ClusterDiscovery::found(rpc::Call call) {
   proto::ChangeGroupRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));

@@ -1,6 +1,6 @@
 #pragma once
-// Entrance: how a metadata server with an empty data directory finds its cluster. It serves at its
-// address and waits until one of these happens:
+// How a metadata server with an empty data directory finds its cluster. It serves at its address
+// and waits until one of these happens:
 //
 // - The servers that it was told of name their cluster, and it joins that cluster.
 // - An operator creates a cluster here (dogfs admin init).

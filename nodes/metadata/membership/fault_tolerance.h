@@ -9,9 +9,10 @@
 namespace dogfs::nodes {
 
 struct FaultTolerance {
-  size_t losses = 0;       // how many arbitrary metadata servers may fail
-  std::string limit = {};  // ", since group 1 has 3 voters"; empty if the root group is the limit
-  std::string exposure = {};  // "group 1 stops if zone a fails"; may be empty
+  size_t losses = 0;  // how many arbitrary metadata servers may fail
+  // For messages: ", since group 1 has 3 voters". Empty if the root group limits `losses`.
+  std::string limit = {};
+  std::string exposure = {};  // a warning such as "group 1 stops if zone a fails", or empty
 };
 
 }  // namespace dogfs::nodes

@@ -40,7 +40,7 @@ std::vector<std::string> describe(const Survivor& survivor);
 // kIo. Only for a cluster of one group, which group_recovery.h checks.
 Task<Result<Survivor>> recover_from(Env& env);
 
-// The last step of a recovery: forgets the starts of all servers, and adds to the logs of groups.
+// The last step of a forced recovery: resets the start counts, and appends `requests` to the logs.
 Task<Result<void>> begin_anew(Env& env, chunk::StoreIdentity identity,
                               std::map<GroupId, raft::PersistRequest> requests);
 

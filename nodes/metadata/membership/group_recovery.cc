@@ -126,7 +126,7 @@ Result<metadata::StateMachine> state_in(const metadata::Snapshot& snapshot) {
   return machine;
 }
 
-// A group that has split off, and of which no survivor has a log yet, begins as the split left it.
+// Adds a split-off group of which no survivor has a log, with the state that the split gave it.
 Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId parent,
                         const raft::Entry& entry) {
   metadata::StateMachine& machine = states.at(parent);
@@ -282,7 +282,7 @@ Task<Result<void>> write_groups(Env& env, SurvivingServer& server, SurvivingGrou
   co_return co_await begin_anew(env, server.identity, std::move(records));
 }
 
-// Every metadata server is a member of the root group.
+// Names the servers that the recovery abandons. The root group's members are all metadata servers.
 std::string given_up(const SurvivingGroup& root) {
   std::string text;
   const raft::Log log = root.holders.front()->log_of(kRootGroup);
@@ -313,8 +313,8 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
   return lines;
 }
 
-// A rotation may be among the lost entries, so the ring may need a former master key again. The
-// line goes before the last, which says to start the servers.
+// Adds a note on master keys to the plan, before its last line. A key rotation may be among the
+// lost entries, so the key ring may need a former master key again.
 void add_master_key_line(const GroupStates& states, std::vector<std::string>& lines) {
   std::set<uint64_t> masters;
   for (const auto& [id, state] : states)

@@ -115,7 +115,7 @@ proto::JoinGroupRequest MemberGreetings::greeting() const {
 }
 
 Task<> MemberGreetings::greet_at(Address address) {
-  // One slow name must not hold up the whole round. Its look-up goes on for the next round.
+  // Limit the wait, so that a slow DNS lookup does not stall the round. It continues for the next.
   const Duration round = raft_.host().stretched(waits::kDiskAnswer, round_trips::kGroupCall);
   auto answer = co_await within(env_, round,
                                 raft_.client().call<proto::MetadataReply>(

@@ -25,7 +25,7 @@ class JoinGroupRequest;
 
 namespace dogfs::nodes {
 
-// How others know a metadata server.
+// The name, address, zone and version that a metadata server announces to the other members.
 struct SelfDescription {
   std::string name;
   Address address;
@@ -49,7 +49,8 @@ class MemberGreetings {
   const raft::Core& core() const { return raft_.host().core(); }
   bool is_due(const raft::Member& member) const;
   std::vector<raft::Member> others() const;
-  // `elsewhere`: addresses at which any member may answer.
+  // Announces this server to `members`, and to `elsewhere`: addresses that a member may have moved
+  // to.
   Task<> greet(std::vector<raft::Member> members, std::set<Address> elsewhere = {});
   Task<> greet_at(Address address);
   Task<> treat_as_cloned_directory(raft::Member told_by);

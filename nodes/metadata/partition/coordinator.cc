@@ -30,11 +30,11 @@ constexpr Duration kConflictsPatience = waits::kInsideRequest;
 constexpr Duration kParticipantLimit = waits::kParticipant;
 constexpr Duration kLookAtDecisionsEvery = 200ms;
 
-// Each round costs a commit. After this many, a read locks whole groups, and their writers wait.
+// Each round of row locks costs a commit. After this many, a read locks whole groups instead.
 constexpr int kRoundsOfRowLocks = 16;
 constexpr size_t kWantsKeptMax = 1024;
 
-// The rows of a step travel in its log entry.
+// The most entries in one transaction step, whose rows must fit in its log entry.
 constexpr uint32_t kStepEntriesMax = 64;
 
 Error not_leader_error() { return {Code::kNotLeader, "this server leads the group no more"}; }
@@ -52,8 +52,8 @@ bool have_common_want(const std::vector<WantedLock>& some, const std::vector<Wan
   return std::ranges::find_first_of(some, others, is_same) != some.end();
 }
 
-// A group that knows of no quota reads no directory's quota, and so would grow past the lock on a
-// new quota. The locks of the directory's sum stop that. Later versions take them for the credits.
+// Makes SetQuota also lock the directory's usage. A group that knows of no quota would otherwise
+// ignore the lock on the new quota, and outgrow it. Later cluster versions take these locks anyway.
 void hold_growth(const metadata::StateMachine& view, const metadata::Operation& operation) {
   const auto* set = std::get_if<metadata::SetQuota>(&operation);
   if (set == nullptr || set->quota == metadata::Quota() ||
@@ -327,7 +327,7 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
       .attempt = attempt, .reach = {.rows = kStepEntriesMax, .blocks = true}, .place = &place};
   const Instant begun = env_.now();
   for (int tries = 0;; ++tries) {
-    // While all commands are held, no transaction begins. This operation names no path.
+    // Wait out any hold on all commands. RenewLease names no path, so only such a hold blocks it.
     if (auto readers = group_.holds().readers_blocking(metadata::RenewLease{}); !readers.empty())
       co_await group_.holds().wait_for(std::move(readers));
     CO_TRY(committed, co_await try_command(plan, decision, tried_at));
@@ -418,7 +418,7 @@ struct Coordinator::Finishing {
   Result<Committed> outcome = fail(Code::kUnknown, "the server stops");
 };
 
-// The caller may be cancelled at its deadline, and the transaction must go on.
+// Runs the transaction in its own task, since the caller may be cancelled at its deadline.
 Task<Result<Committed>> Coordinator::finish_for_leader(metadata::Command command, Committed tried,
                                                        MetadataGroup::Premise premise) {
   if (children_ == nullptr) co_return fail(directory_.locked_out(group_.state().tables()));

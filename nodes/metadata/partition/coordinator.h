@@ -19,7 +19,8 @@ namespace dogfs::nodes {
 class Coordinator {
  public:
   using Read = std::function<void(const metadata::StateMachine&)>;
-  // Returns the command for the log, or refuses it. Called in each round, with the rows so far.
+  // Returns the command for the log, or refuses it. Called again whenever more rows have been
+  // locked.
   using Authorise = std::function<Result<metadata::Command>(const metadata::StateMachine&)>;
   // Runs the operation on the read sets so far. Returns nothing if the operation lacks no rows.
   using Attempt = std::function<std::optional<metadata::Conflict>(const metadata::Transaction&)>;
@@ -37,11 +38,11 @@ class Coordinator {
   // and the errors of `authorise`. Do not cancel it while the server runs: its entry could still
   // commit afterwards.
   Task<Result<Committed>> execute(Authorise authorise, LogIndex tried_at);
-  // These two lock what they read. They serve clusters below kLocalGroupsVersion, whose servers may
-  // not know the JointReader. `rows`: an estimate of how many rows are read.
+  // Reads rows of several groups under locks, like freeze(). Both serve clusters below
+  // kLocalGroupsVersion, whose servers may lack lock-free reads. `rows` estimates the rows to read.
   Task<Result<void>> read(Read read, size_t rows);
-  // Calls `frozen` at a moment at which every other group keeps its state for this export. Its
-  // argument is the earliest trash clock of all groups.
+  // Has every other group freeze its state for an export, and calls `frozen` at that moment. Its
+  // argument is the earliest of the groups' trash clocks, by which deleted files expire.
   Task<Result<std::vector<GroupId>>> freeze(uint64_t export_id,
                                             std::function<void(uint64_t)> frozen);
 

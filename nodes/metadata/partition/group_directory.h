@@ -34,7 +34,8 @@ class GroupDirectory {
                  Address self);
 
   bool partitioned() const { return root_.state().tables().local().partitioned(); }
-  // Notes this group, and the next group, which begins where these slots end.
+  // Records that a group owns these slots, which implies that another group begins right after
+  // them.
   void learn(metadata::SlotRange slots);
   // Takes a status from the group's leader, or relayed by the root group's leader.
   void note(const proto::GroupStatus& status);
@@ -56,7 +57,7 @@ class GroupDirectory {
   bool is_missed(GroupId group) const {
     return groups_.contains(group) && !available(group) && !may_be_starting(group);
   }
-  // kUnavailable if is_missed().
+  // Returns kUnavailable if the group is unresponsive, and cannot merely be starting.
   Result<void> check_not_missed(GroupId group) const;
   // Notes that the group did not answer. It counts as unavailable until it is heard again.
   void mark_suspect(GroupId group) { groups_.at(group).heard.reset(); }
@@ -68,8 +69,8 @@ class GroupDirectory {
 
   // Errors as for MetadataCalls::ask; they name the group. Slow links extend `limit`.
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);
-  // The limit for a call on behalf of a client. It is short for a missed group, so that the client
-  // learns which group it is before it times out.
+  // The limit for a call on behalf of a client. It is short for an unresponsive group, so that the
+  // client learns which group it is before it times out.
   Duration call_timeout_for(GroupId group) const;
   // These build a client's kUnavailable error: for a failed call to a group, and for a locked row.
   Error no_answer_error(GroupId group, const Error& cause) const;
@@ -77,7 +78,7 @@ class GroupDirectory {
   // Returns an unresponsive group that coordinates a transaction with locks in `tables`, if any.
   std::optional<GroupId> missed_coordinator(const metadata::Tables& tables) const;
 
-  // The groups on this server, which a read reaches without a message.
+  // Registers a group that this server hosts, so that reads reach it without a network message.
   void set_read_server(GroupId group, ReadServer* server);
   ReadServer* read_server(GroupId group) const;
   const std::map<GroupId, ReadServer*>& read_servers() const { return read_servers_; }

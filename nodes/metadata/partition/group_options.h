@@ -12,13 +12,13 @@
 namespace dogfs::nodes {
 
 struct GroupOptions {
-  uint64_t stripe_names = 100'000;  // a split stripes a directory with so many names
-  // The thresholds for `auto on`. A split pauses its servers for a time that grows with the rows.
+  uint64_t stripe_names = 100'000;  // a split spreads a directory this large over groups
+  // A group with this many rows splits automatically. More rows make a split's pause longer.
   uint64_t split_rows = 1'000'000;
-  uint64_t split_load = 20'000;  // requests a second
+  uint64_t split_load = 20'000;  // requests a second at which a group splits automatically
   // With `auto on`, a server that is unresponsive for this long is replaced in its groups.
   Duration replace_after = std::chrono::minutes(10);
-  // The machines of servers whose addresses do not tell them: a simulated host runs one server.
+  // Overrides the machine that a server's address implies. A simulated host runs only one server.
   std::map<NodeId, std::string> machines;
   // A replica whose group has moved away hibernates (leaves memory) after its leader has been
   // unresponsive for this long.

@@ -38,7 +38,7 @@ void describe_sums(const metadata::Tables& tables, proto::GroupStatus& status) {
 }
 
 void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
-  // A client has a session in each group it uses.
+  // Do not sum the sessions: a client has one in each group that it uses.
   const uint64_t sessions = status.counters.sessions;
   if (!told.all_counters.empty())
     add_list_to(status.counters, told.all_counters);

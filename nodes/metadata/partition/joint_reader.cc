@@ -22,7 +22,7 @@ std::string directory_of(const metadata::Query& query) {
   return "/" + std::get<metadata::UploadsQuery>(query).bucket.name + "/";
 }
 
-// A sum has no `from`, and so needs no probe of how far it reads.
+// The paths whose writers a query may delay. A usage sum has no start key, so its range is known.
 HeldPaths paths_read_by(const metadata::Query& query) {
   const std::string directory = directory_of(query);
   const auto of_range = [&](const metadata::KeyRange& range) -> HeldPaths {
@@ -142,13 +142,13 @@ Task<Result<bool>> JointReader::gather_round(
 
 // --- Other reads ---
 
-// The rows of a file rarely change, so no paths are held: only all commands, as a last resort.
+// File rows rarely change, so this read delays no writers at first, and all only as a last resort.
 Task<Result<void>> JointReader::read(Read read, size_t rows, bool stale) {
   ReadAttempts attempts(parts_, next_id(), {.prefix = "/", .to = ""}, stale);
   co_return co_await attempts.repeat([&] { return try_read(attempts, read, rows, true); });
 }
 
-// `own_barrier`: this group has yet to pass a barrier. It does so beside the first round.
+// `own_barrier`: this group still needs a read barrier, which runs along with the first fetch.
 Task<Result<bool>> JointReader::try_read(ReadAttempts& attempts, Read read, size_t rows,
                                          bool own_barrier) {
   std::vector<metadata::ReadSet> read_sets;

@@ -1,7 +1,7 @@
 #pragma once
-// JointReader: the reads of several groups that begin in this group, from cluster version 14 on.
-// They write no log entry and lock no row, and each shows one moment (read_attempts.h). Owned by
-// the GroupReplica; one thread.
+// JointReader: coordinates reads that span several metadata groups, from cluster version 14 on.
+// They write no log entry and lock no row, and each sees a consistent state (read_attempts.h).
+// Owned by the GroupReplica; one thread.
 
 #include <functional>
 #include <map>
@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 struct FrozenGroups {
   uint64_t export_id = 0;
   std::vector<GroupId> groups = {};
-  uint64_t earliest_clock = 0;  // the earliest of the groups' trash clocks
+  uint64_t earliest_clock = 0;  // the lowest of the clocks by which the groups expire trash
 };
 
 class JointReader {
@@ -30,8 +30,9 @@ class JointReader {
   // Runs until cancelled. Tasks in `children` send the messages that release write holds.
   Task<> run(Nursery& children);
 
-  // Errors of all three: kNotLeader; kUnavailable if a group does not answer, or if the rows stay
-  // locked or keep changing. With `stale` any members answer, each from the state that it has.
+  // Errors of gather(), read() and freeze(): kNotLeader; kUnavailable if a group does not answer,
+  // or if the rows stay locked or keep changing. With `stale` any members answer, each from the
+  // state that it has.
 
   // Sends a listing or a sum to the groups, and merges their partial answers. Returns nothing if
   // the query cannot be split that way.

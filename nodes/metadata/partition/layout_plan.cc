@@ -13,12 +13,13 @@ using PlannedGroup = GroupLayout::Group;
 
 constexpr size_t kAutomaticGroupsPerServer = 8;
 
-// Every server holds the root group. With many servers it keeps only the cluster's own slot.
+// The root group is on every server. With many servers it keeps only slot 0, the cluster's own
+// rows.
 bool root_has_many_voters(const GroupLayout& layout) {
   return layout.servers.size() > kGroupVotersMax;
 }
 
-// A root group that keeps only slot 0 counts half as much, since it still answers for the cluster.
+// The load of leading one group. A root group with only slot 0 counts half, for cluster-wide work.
 constexpr size_t kWorkOfGroup = 2;
 
 // Moves one leadership away from `busy`. The receiver may pass on a leadership of its own, and so

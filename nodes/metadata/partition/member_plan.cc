@@ -117,7 +117,7 @@ class MemberPlan {
                          group);
   }
 
-  // A member's server that has a new directory keeps the member's place.
+  // The group's voters, updated for servers that have rejoined with a new data directory.
   Voters with_replaced_directories(const Group& group) {
     Voters voters;
     for (const raft::Member& server : layout_.servers)
@@ -128,7 +128,7 @@ class MemberPlan {
     return layout_.dead.empty() ? voters : without_dead(voters, group);
   }
 
-  // A server that only the root group's leader misses may still serve the group.
+  // Replaces dead voters. Both the root group's leader and the group's own must have lost contact.
   Voters without_dead(const Voters& before, const Group& group) {
     Voters spare = usable_;
     std::erase_if(spare,
@@ -182,7 +182,7 @@ class MemberPlan {
     });
   }
 
-  // A group of four or five keeps its size. Its busiest member may give way to any other server.
+  // The voter sets that replace the busiest member of a group of four or five with another server.
   ServerSets swap_candidates(const Group& group) {
     ServerSets out;
     if (group.voters.size() < kGroupVoters) return out;

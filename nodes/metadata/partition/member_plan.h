@@ -14,17 +14,18 @@ namespace dogfs::nodes {
 
 struct GroupMove {
   GroupId group;
-  std::vector<raft::Member> voters;  // sorted
+  std::vector<raft::Member> voters;  // the group's new voters, sorted
 };
 
-// Puts groups that are still on all servers on the sets. Replaces members that left the root group
-// or are dead, and keeps the other members. A dead member stays unless a usable server that answers
-// can take its place, and a majority of the new voters answers.
+// Plans the required moves. Shrinks each group that still has all servers to one of `sets`.
+// Replaces members that left the root group or are dead, and keeps the other members. A dead member
+// stays unless a usable server that answers can take its place, and a majority of the new voters
+// answers.
 std::vector<GroupMove> needed_moves(const GroupLayout& layout, const ServerSets& sets);
 
-// The next move of `auto on`. First, no group has its majority in one zone or on one machine. Then
-// groups of three are on the fixed server sets, and then the servers hold equally many groups. With
-// the same sets, the moves come to an end.
+// The next automatic move of a group. The goals, in order: no group has its majority in one zone or
+// machine; groups of three are on one of `sets`; all servers hold equally many groups. The moves
+// converge as long as `sets` stays the same.
 std::optional<GroupMove> improving_move(const GroupLayout& layout, const ServerSets& sets);
 
 // The layout once the root group has these voters, and the groups have followed.

@@ -23,8 +23,7 @@ bool is_locked_whole(const metadata::Tables& tables, const metadata::Transaction
 
 }  // namespace
 
-// A lock that is seen in two rounds is older than any undisturbed transaction, so its coordinator
-// is asked.
+// Polls the locks. One seen twice has outlived a normal transaction, so its coordinator is asked.
 Task<> Participant::run(Nursery& children) {
   for (std::set<metadata::TransactionId> seen;; co_await env_.sleep(kLookAtLocksEvery)) {
     co_await group_.leadership();

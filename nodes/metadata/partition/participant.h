@@ -45,7 +45,8 @@ class Participant {
   // While this server leads, asks the coordinators about old locks. Runs until cancelled.
   Task<> run(Nursery& children);
 
-  // kPrecondition: a group without a quorum has locked the rows, so trying again is in vain.
+  // Locks rows and returns them, or nothing on a conflict. kPrecondition: a group without a quorum
+  // holds the locks, so retrying is pointless.
   Task<Result<std::optional<metadata::ReadSet>>> lock(LockRequest request);
   // Proposes a step, and retries for a while if locks are in its way.
   Task<Result<void>> take_step(metadata::GroupStep step);

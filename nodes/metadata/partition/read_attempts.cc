@@ -14,7 +14,7 @@ namespace {
 
 // How long a read is retried: less than the time after which a client resends its request.
 constexpr Duration kReadPatience = waits::kInsideRequest;
-// The first attempt often fails only because its indexes are old.
+// Attempts before writers are delayed. The first often fails only because its log indexes are old.
 constexpr int kFreeAttempts = 2;
 // Appends and the leader's own commands name no path. If they keep changing the rows for so many
 // attempts and so long, all commands are held.
@@ -73,7 +73,7 @@ Task<Result<void>> ReadAttempts::repeat(std::function<Task<Result<bool>>()> atte
     if (parts_.env.now() > end)
       co_return fail(Code::kUnavailable,
                      "the metadata groups kept changing while they were read; try again");
-    // No writer is held while the read itself has to wait.
+    // Release the delayed writers while the read itself waits for a lock.
     if (obstacle_) release();
     if (!obstacle_ && !stale_) retry_after_change();
     if (attempts_in_phase_ >= kFreeAttempts || stale_)

@@ -43,11 +43,12 @@ class ReadAttempts {
   // Makes the calls concurrently. False: the attempt failed. kUnavailable: a group is unresponsive.
   Task<Result<bool>> ask(std::vector<Call>& calls);
 
-  // For reads of local rows: their read point, and the handler of a conflict, which returns false.
+  // The point in the log as of which this group's own rows are read. If they have changed or are
+  // locked, call handle_conflict(), which always returns false.
   metadata::ReadPoint local_read_point() const;
   Task<bool> handle_conflict(metadata::Conflict conflict);
 
-  // Whether this attempt is the unchecked probe that only finds how far each group is read.
+  // Whether this attempt only finds the key range that the read needs in each group, unvalidated.
   bool is_discovery_attempt() const { return phase_ == Phase::kSurvey; }
   bool unchecked() const { return stale_ || is_discovery_attempt(); }
   void hold_up_to(GroupId group, std::string path) { ends_[group] = std::move(path); }

@@ -56,7 +56,8 @@ std::string encode_read_reply(const ReadReply& reply) {
                          .obstacle = reply.obstacle ? reply.obstacle->message : "",
                          .rows = reply.rows};
   if (reply.obstacle) {
-    // The format has no field for the reason, and older readers ignore the answer of a locked read.
+    // Send the error in `answer`: no field exists for it, and older readers ignore that one if
+    // locked.
     packed.answer = proto::encode_answer(fail(*reply.obstacle));
   } else if (reply.share) {
     packed.notes = reply.share->notes;

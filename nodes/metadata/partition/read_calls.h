@@ -71,7 +71,7 @@ struct ReadRequest {
   metadata::TransactionId reader;
   Wanted wanted;
   bool stale = false;       // any member answers, and nothing is checked
-  LogIndex since = {};      // as Moment::since
+  LogIndex since = {};      // rows unchanged since this index are valid (ReadPoint::since)
   LogIndex confirmed = {};  // if not 0, the index of a read barrier made after the read began
   std::optional<HeldPaths> hold = {};
   std::optional<FollowerAck> witness = {};
@@ -91,7 +91,7 @@ struct ReadReply {
   ReadState state = ReadState::kSteady;
   metadata::SlotRange slots = {};
   LogIndex applied = {};
-  uint64_t clock = 0;                  // the group's trash clock
+  uint64_t clock = 0;                  // the clock by which the group expires its trash
   std::optional<Error> obstacle = {};  // the error for the client, if `state` is kLocked
   std::optional<metadata::ReadSet> rows = {};
   std::optional<metadata::PartialAnswer> share = {};

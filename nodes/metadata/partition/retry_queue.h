@@ -30,7 +30,7 @@ class RetryQueue {
     Place(const Place&) = delete;
     Place& operator=(const Place&) = delete;
 
-    // A command that has joined already keeps its place.
+    // Queues the command with the locks that it wants. If it is queued already, it keeps its place.
     void join(const std::vector<metadata::WantedLock>& wants);
     void leave();
     bool has_joined() const { return entry_ != queue_.entries_.end(); }

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Servers are indexes into the sorted list of usable servers.
+// Partitions the servers into cells (server_sets.h). It names each by its index in the sorted list.
 class CellPlan {
  public:
   explicit CellPlan(const GroupLayout& layout) : servers_(layout.usable()) {
@@ -130,7 +130,7 @@ class CellPlan {
 
   std::vector<raft::Member> servers_;
   std::vector<placement::ServerLocation> sites_;
-  size_t zone_max_ = 0;  // members of a well spread triple in one zone
+  size_t zone_max_ = 0;  // the most members that a well spread triple has in one zone
   size_t machine_max_ = 0;
   std::map<std::pair<size_t, size_t>, size_t> shared_;  // groups that two servers have in common
   std::map<Triple, size_t> held_;  // the number of groups on each triple of servers

@@ -13,10 +13,10 @@
 
 namespace dogfs::nodes {
 
-using ServerSets = std::vector<std::vector<raft::Member>>;  // each is sorted
+using ServerSets = std::vector<std::vector<raft::Member>>;  // the members of each set are sorted
 
-// Servers that share groups now stay together where they can. Empty with fewer than three usable
-// servers. The time is cubic in the number of servers.
+// Chooses the triples of servers on which groups are placed, and keeps servers that share groups
+// together. Empty with fewer than three usable servers. Takes cubic time in the number of servers.
 ServerSets choose_sets(const GroupLayout& layout);
 
 }  // namespace dogfs::nodes

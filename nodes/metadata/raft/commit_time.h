@@ -15,9 +15,9 @@ namespace dogfs::nodes {
 // A time for each server. A server without one did not answer.
 using ServerTimes = std::map<NodeId, Duration>;
 
-// Differences below this are noise, and not worth a handover.
+// Smaller differences in commit time are noise, and not worth a leadership transfer.
 inline constexpr Duration kSlowLeaderMargin = 25ms;
-// A probe waits so long. It is also the commit time of a leader that reaches no majority.
+// The timeout of a latency probe. Also the commit time assumed for a leader without a majority.
 inline constexpr Duration kRaftProbeLimit = waits::kAnswer;
 
 // The time until a majority of `voters` has an entry of `leader` on disk and has said so. The
@@ -25,7 +25,8 @@ inline constexpr Duration kRaftProbeLimit = waits::kAnswer;
 Duration commit_time(NodeId leader, std::span<const NodeId> voters, const ServerTimes& round_trips,
                      const ServerTimes& syncs);
 
-// The relation has no cycles, so two slow servers never pass a group back and forth.
+// Whether the commit time `fast` justifies a leadership transfer. The relation has no cycles, so
+// two slow servers never pass a group back and forth.
 inline bool is_much_faster(Duration fast, Duration slow) {
   return 4 * fast + kSlowLeaderMargin <= slow || MUTANT("M455", "a healthy leader hands over");
 }

@@ -12,10 +12,10 @@ constexpr Duration kUpkeepEvery = std::chrono::milliseconds(100);
 // A parent's leader that sees no commit of the new group for this long may not be a member of it,
 // and hands its leadership over.
 constexpr Duration kNewGroupPatience = std::chrono::seconds(5);
-// The log may hold this much beside twice the entries that no snapshot covers.
+// The write-ahead log may have this many segments beyond twice the entries that no snapshot covers.
 constexpr uint64_t kSpareSegments = 4;
 
-// The voter after this one, in a circle, that the leader hears.
+// The next voter after this server, in round-robin order, that is in contact with the leader.
 std::optional<raft::Member> next_responsive_voter(const raft::Core& core) {
   std::vector<raft::Member> voters = core.configuration().voters;
   std::ranges::rotate(voters, std::ranges::upper_bound(voters, core.self()));
@@ -90,7 +90,7 @@ RaftHost* HostedGroups::host_for_envelope(const raft::Envelope& envelope) {
 }
 
 void HostedGroups::receive(std::vector<raft::Message> messages) {
-  // A lone message is answered before its entries are applied.
+  // Batch the replies only for several messages. A single reply leaves before entries are applied.
   std::optional<RaftPeers::Bundle> bundle;
   if (groups_.size() > 1 && messages.size() > 1) bundle.emplace(parts_.peers);
   for (auto& message : messages)

@@ -35,7 +35,7 @@ class HostedGroups {
   // Loads all snapshots, then drives the groups until one fails or this is cancelled.
   Task<Result<void>> run();
 
-  // The messages of one frame. The answers to them leave in one frame, too.
+  // Delivers one frame's Raft messages to their groups. The replies also leave in one frame.
   void receive(std::vector<raft::Message> messages);
   Task<Result<uint64_t>> receive_snapshot_piece(RaftPeers::Piece piece);
 

@@ -14,15 +14,15 @@ namespace {
 constexpr uint64_t kUnmeasuredPeerRate = 4 * limits::kMiB;
 constexpr uint64_t kNarrowPeerRate = 64 * limits::kKiB;
 constexpr uint64_t kPeerRateMax = uint64_t{1} << 36;
-// Smaller frames would not measure the rate, and a link that has recovered would stay slow.
+// The smallest batch. Smaller ones cannot measure the rate, so a recovered link would seem slow.
 constexpr size_t kPeerBatchBytesMin = 64 * limits::kKiB;
 constexpr size_t kBusyGroupBytes = kPeerBatchBytesMin / 4;
 constexpr Duration kPeerBatchLasts = 50ms;
 constexpr Duration kOvertakeEvery = 50ms;
-// The link rests for a round trip between two pieces.
+// A snapshot piece is sized to last this many round trips, since the link idles for one after each.
 constexpr int kRoundTripsPerPiece = 8;
 
-// Bytes that have not moved for so long are stuck. Heartbeats must not hide that.
+// After this long without progress a connection is stuck. Heartbeats must then stop bypassing it.
 Duration stall_threshold(const rpc::LinkEstimate& estimate) {
   return waits::kAnswer + 2 * estimate.round_trip;
 }

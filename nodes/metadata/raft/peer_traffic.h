@@ -1,7 +1,8 @@
 #pragma once
-// PeerTraffic: the entries and snapshot pieces that all groups of a server send to one peer. From
-// these and the link's estimate it derives each group's share, and whether heartbeats may be stuck
-// behind them (README.md, "Narrow links"). Owned by RaftPeers. Pure.
+// PeerTraffic: tracks the Raft entries and snapshot pieces that all groups of a server send to one
+// peer. From these and the link's estimate it derives each group's share of the bandwidth, and
+// whether heartbeats may be stuck behind them (README.md, "Narrow links"). Owned by RaftPeers.
+// Pure.
 
 #include <cstddef>
 #include <map>
@@ -33,8 +34,8 @@ class PeerTraffic {
   size_t share_of(Duration time) const;
 
   rpc::LinkEstimate estimate_;
-  Instant drained_at_ = Instant::min();     // when a very narrow link would have sent all
-  std::map<GroupId, Instant> busy_groups_;  // with the time of their last large message
+  Instant drained_at_ = Instant::min();     // when even a very slow link would have sent all bytes
+  std::map<GroupId, Instant> busy_groups_;  // when each group last sent a large message
   std::map<GroupId, Instant> overtook_at_;
 };
 

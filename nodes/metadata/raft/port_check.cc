@@ -26,7 +26,7 @@ Task<std::set<NodeId>> PortCheck::blocked_among(std::set<NodeId> peers) {
   co_return blocked;
 }
 
-// The small request takes Raft's connection. Its delay shows the queues that an echo has to pass.
+// Times a small request on Raft's connection first, to learn the queueing delay that an echo faces.
 Task<> PortCheck::probe(NodeId peer, std::set<NodeId>& blocked) {
   const Address address = raft_.peers().address(peer);
   if (address.host.empty()) co_return;

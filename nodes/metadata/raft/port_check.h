@@ -17,10 +17,10 @@ class PortCheck {
  public:
   PortCheck(Env& env, RaftServer& raft) : env_(env), raft_(raft), echoes_(env, raft.identity()) {}
 
-  // Keeps the connections, for ever.
+  // Drives the probe connections until cancelled.
   Task<> run() { return echoes_.run(); }
 
-  // The peers that answer small requests, while echoes get stuck twice in a row.
+  // Returns the peers that answer small requests, but fail a full-sized echo twice in a row.
   Task<std::set<NodeId>> blocked_among(std::set<NodeId> peers);
 
  private:

@@ -41,9 +41,9 @@ Error error_of(raft::Refusal reason, const raft::Member& leader);
 
 struct RaftHostOptions {
   raft::Options raft;
-  // With the core's ten to twenty ticks: a leader is missed after 200 to 400 ms of silence, ten
-  // heartbeats or more. Nothing that a heartbeat waits for takes as long: not the disk, nor a turn
-  // of the event loop. Slow links lengthen the wait (core/raft/README.md, "Timeouts").
+  // The Raft tick. The election timeout is ten to twenty ticks: 200 to 400 ms, or at least ten
+  // heartbeats. Neither the disk nor a turn of the event loop delays a heartbeat that long. Slow
+  // links lengthen the timeout (core/raft/README.md, "Timeouts").
   Duration tick = std::chrono::milliseconds(20);
   // The least log growth between two snapshots; a large state needs more. Random jitter of up to 50
   // % is added, so that the members do not all write a snapshot at the same moment.
@@ -57,8 +57,8 @@ struct RaftHostParts {
   RaftPeers& peers;
   ReplicatedState& state;
   metadata::RaftObserver* observer;  // may be null
-  // Takes a part that splits off, and the position and members that it begins with. An error stops
-  // the group.
+  // Called when a new group splits off, with its state, first log position and members. An error
+  // stops this group.
   std::function<Result<void>(ReplicatedState::Split, raft::SnapshotMeta)> split;
 };
 
@@ -86,17 +86,16 @@ class RaftHost {
   void tick(Instant now);
   Instant next_tick() const { return next_tick_; }
 
-  // The group has split off with this state. Unless the log has the state already, it becomes the
-  // first snapshot.
+  // Gives a group that has just split off its initial state. That becomes the group's first
+  // snapshot, unless its log has the state already.
   void inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth);
   bool inheriting() const { return inheritance_.has_value(); }
 
-  // The group has moved away. Unless a leader was heard within `quiet`, the state leaves the memory
-  // and the host takes no part, as if it were paused. A leader's message, or wake(), brings the
-  // state back from the disk.
-  // `absent_at`: a committed index at which the group does not have this member, or 0. If the log
-  // ends at or before it, a later call replaces the snapshot by a tombstone (README.md). Then only
-  // a leader's snapshot brings the state back.
+  // Call when the group has moved to other servers. Unless a leader was heard within `quiet`, the
+  // state leaves the memory and the host takes no part, as if it were paused. A leader's message,
+  // or wake(), brings the state back from the disk. `absent_at`: a committed index at which the
+  // group does not have this member, or 0. If the log ends at or before it, a later call replaces
+  // the snapshot by a tombstone (README.md). Then only a leader's snapshot brings the state back.
   void hibernate(Duration quiet, LogIndex absent_at);
   void wake();
   bool hibernating() const {
@@ -304,8 +303,10 @@ class RaftHost {
   };
   std::optional<TimedRound> timed_round_;
   Duration quorum_wait_{};
-  Instant may_defer_from_ = Instant::min();  // README.md, "Lone entries"
-  Instant sync_began_ = kNever;              // the start of the log write in progress
+  // Until then, after a slow commit, entries go to all followers at once (README.md, "Lone
+  // entries").
+  Instant may_defer_from_ = Instant::min();
+  Instant sync_began_ = kNever;  // the start of the log write in progress
   Instant synced_at_ = {};
   Duration sync_took_{};
   Event role_changed_;

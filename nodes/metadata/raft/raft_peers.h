@@ -41,7 +41,7 @@ class RaftPeers {
   // replaced or have left. Precondition: the directory is up to date.
   void settle_claims(const raft::Configuration& configuration);
 
-  // Reads the estimates of the links to these members and to all receivers, if that is due.
+  // Refreshes, if due, the round-trip and bandwidth estimates for these members and all receivers.
   void measure(const raft::Configuration& configuration);
   uint64_t measurements() const { return measurements_; }
   raft::Links links(const raft::Configuration& configuration, Duration tick) const;
@@ -94,7 +94,8 @@ class RaftPeers {
   uint64_t measurements_ = 0;
   Duration round_trip_{};
   std::map<NodeId, Claim> claims_;
-  std::map<NodeId, std::vector<raft::Message>> unsent_;  // by receiver
+  // Messages that a Bundle holds back, by receiver.
+  std::map<NodeId, std::vector<raft::Message>> unsent_;
   int bundles_ = 0;
   uint64_t frames_sent_ = 0;
   std::map<NodeId, Address> addresses_;

@@ -58,7 +58,8 @@ struct RaftServerOptions {
   uint64_t segment_bytes = limits::kWalSegmentBytes;  // the size of a write-ahead log segment
   uint64_t zeros_ahead_bytes = wal::kZerosAheadBytes;
   uint64_t reserve_bytes = 0;  // disk space kept for votes and removals when the disk is full
-  std::optional<uint64_t> lease_drift_percent;  // as raft::Options; absent: no leader lease
+  // Clock drift that a lease allows; absent: no leases.
+  std::optional<uint64_t> lease_drift_percent;
   metadata::RaftObserver* observer = nullptr;
   MakeState make_state;  // for groups that split off; empty: there is only the root group
 };
@@ -97,7 +98,7 @@ class RaftServer {
   rpc::Client& client() { return client_; }
 
  private:
-  // What open() found.
+  // The state that open() read from the data directory.
   struct Found {
     StoreId store;
     bool blank = false;                       // no identity yet

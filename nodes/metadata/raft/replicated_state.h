@@ -20,9 +20,9 @@ class ReplicatedState {
   // Applies the committed command at `index` and gives the answer for whoever proposed it. An error
   // means that this build cannot read the command: the node must stop, it never skips one.
   virtual Result<Buffer> apply(LogIndex index, const Buffer& command) = 0;
-  // A committed entry that holds no command.
+  // Advances the state past a committed entry that holds no command.
   virtual void skip(LogIndex index) = 0;
-  // Equal on members that applied the same entries.
+  // A hash of the state. It is equal on members that applied the same entries.
   virtual uint64_t digest() const = 0;
 
   // An immutable snapshot of the state. Used by one thread at a time, not always the same, also
@@ -50,8 +50,8 @@ class ReplicatedState {
   // --- Only for a state that splits (nodes/metadata/partition/README.md) ---
 
   struct Split {
-    GroupId group;                           // never used before in this cluster
-    std::unique_ptr<ReplicatedState> state;  // as of the entry that split it off
+    GroupId group;  // the new group's id, never used before in this cluster
+    std::unique_ptr<ReplicatedState> state;  // the new group's state at the splitting entry
   };
   // The part that the command just applied has split off, if any. Given once.
   virtual std::optional<Split> take_split() { return std::nullopt; }

@@ -12,12 +12,12 @@ namespace {
 
 constexpr Duration kLookAtPaceEvery = 500ms;
 constexpr Duration kPauseAfterProbes = 1500ms;
-// So many rounds of probes in a row must find a faster voter.
+// Leadership moves only if this many consecutive probe rounds find a faster voter.
 constexpr int kProbeRounds = 3;
 constexpr Duration kBetweenProbeRounds = 300ms;
-constexpr size_t kHeirsAskedMax = 4;  // for each group
+constexpr size_t kHeirsAskedMax = 4;  // the most candidate leaders probed for each group
 constexpr Duration kLagSample = 5ms;
-// Either is a reason to test the processor.
+// A quorum wait or an event loop lag of this length triggers a speed test of the processor.
 constexpr Duration kNotableQuorumWait = 5ms;
 constexpr Duration kNotableLag = 2ms;
 // One ping usually passes a link that loses packets, so a quick ping is followed by more.
@@ -25,7 +25,7 @@ constexpr int kPingsInTrainMax = 32;
 constexpr Duration kPingTrainLasts = 100ms;
 // A later ping counts only if it has waited for TCP's least retransmission timeout.
 constexpr Duration kRetransmittedPing = 200ms;
-// Of the ping that tests whether an heir could carry a leader's load.
+// The size limits of the ping that tests whether a successor's link could carry the leader's load.
 constexpr uint64_t kLoadedPingBytesMin = 8 * limits::kKiB;
 constexpr uint64_t kLoadedPingBytesMax = 32 * limits::kKiB;
 
@@ -91,7 +91,7 @@ Task<> SlowLeaderDetector::watch_commits() {
     const bool suspect = longest >= kSlowLeaderMargin || MUTANT("M455");
     if (!suspect || MUTANT("M451", "a slow leader keeps leading") || MUTANT("M30")) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
-    // Links that have just become slow are silent for a round trip. That is no reason to pause.
+    // If no voter answers, look again soon: links that have just slowed are quiet for a round trip.
     if (std::ranges::none_of(hosts, has_voter_to_probe)) continue;
     std::map<GroupId, Successor> heirs = co_await find_heirs(hosts);
     for (int round = 1; round < kProbeRounds && !heirs.empty(); ++round) {
@@ -120,9 +120,9 @@ Task<std::map<GroupId, SlowLeaderDetector::Successor>> SlowLeaderDetector::find_
   const PeerTimings own = co_await measure_peers(peers);
   const uint64_t bytes_per_ms =
       (bytes_moved() - moved_before) / static_cast<uint64_t>(1 + to_ms(env_.now() - begun));
-  uint64_t load_bytes = 0;  // that this server moves during one commit
+  uint64_t load_bytes = 0;  // the bytes that this server transfers during one commit
   std::erase_if(hosts, std::not_fn(is_stable_leader));
-  // An heir may reach voters that this leader does not.
+  // Include all voters: a successor may reach some that this leader does not.
   for (const RaftHost* host : hosts)
     for (const NodeId voter : voter_nodes(*host)) peers.insert(voter);
   ServerTimes no_delay;
@@ -173,8 +173,8 @@ Task<std::map<GroupId, SlowLeaderDetector::Successor>> SlowLeaderDetector::find_
   co_return heirs;
 }
 
-// The core gives a transfer up after an election timeout. That may be less than the heir needs to
-// confirm the last entries over slow links, so the transfer is renewed.
+// Raft abandons a leadership transfer after an election timeout. That may be less than the
+// successor needs to confirm the last entries over slow links, so the transfer is renewed.
 Task<> SlowLeaderDetector::hand_over(RaftHost& host, Successor heir) {
   if (!is_stable_leader(&host)) co_return;
   const std::vector<raft::Member> voters = host.core().configuration().voters;
@@ -217,7 +217,7 @@ Task<bool> SlowLeaderDetector::would_be_slow(RaftHost& host, NodeId successor) {
   }
   std::map<NodeId, PeerTimings> theirs;
   co_await ask_round_trips(successor, peers, theirs);
-  // An older build measures nothing.
+  // An older build reports no timings, so it counts as slow only if it did not answer the ping.
   if (!theirs.contains(successor)) co_return !own.round_trips.contains(successor);
   co_return is_much_faster(
       commit_time(self(), voters, own.round_trips, own.syncs),
@@ -262,7 +262,7 @@ Task<> SlowLeaderDetector::ping(NodeId peer, PeerTimings& found) {
     const Instant sent = env_.now();
     const auto reply = co_await raft_.client().call<proto::RaftProbeReply>(
         address, rpc::Method::kRaftProbe, proto::RaftProbeRequest(), kRaftProbeLimit);
-    // The refusal of an older build shows the round trip, too.
+    // Only a missing reply is a failure. An older build's refusal still measures the round trip.
     if (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown))) {
       found.round_trips.erase(peer);
       found.syncs.erase(peer);
@@ -295,13 +295,14 @@ Task<> SlowLeaderDetector::ask_round_trips(NodeId server, std::set<NodeId> peers
   }
 }
 
-// A leader's own traffic may fill its link, and would follow it to an heir whose link is no wider.
+// Estimates how long `bytes` take on this server's link. A leader's own traffic may fill its link,
+// and would equally slow a successor whose link is no faster.
 Task<Duration> SlowLeaderDetector::transfer_time(uint64_t bytes, ServerTimes round_trips) {
   if (bytes < kLoadedPingBytesMin || round_trips.empty()) co_return Duration();
   const auto nearest = std::ranges::min_element(round_trips, {}, &ServerTimes::value_type::second);
   const uint64_t sample = std::min(bytes, kLoadedPingBytesMax);
   const Instant sent = env_.now();
-  // A refusal takes the same time.
+  // Ignore the result: only the time counts, and a refusal takes just as long.
   (void)co_await raft_.client().call(raft_.peers().address(nearest->first), rpc::Method::kRaftProbe,
                                      Buffer(), kRaftProbeLimit,
                                      Buffer::take(std::string(sample, '0')));

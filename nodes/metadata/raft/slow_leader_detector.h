@@ -24,7 +24,7 @@ class SlowLeaderDetector {
       : env_(env), raft_(raft), unfit_(std::move(unfit)) {}
 
   void register_with(rpc::Server& server);
-  // For ever.
+  // Watches for slow leadership, and transfers it, until cancelled.
   Task<> run();
 
   // Whether `successor` would lead this group so slowly that it would hand the group back.
@@ -37,7 +37,7 @@ class SlowLeaderDetector {
     ServerTimes round_trips;
     ServerTimes syncs;
     std::set<NodeId> unfit;
-    std::set<NodeId> were_slow;  // see was_slow()
+    std::set<NodeId> were_slow;  // peers that lately gave up leadership for a slow processor
   };
   enum class Cause : uint8_t { kCommitTime, kProcessor, kPort };
   struct Successor {
@@ -56,21 +56,21 @@ class SlowLeaderDetector {
   Task<> ask_round_trips(NodeId server, std::set<NodeId> peers, std::map<NodeId, PeerTimings>& all,
                          uint64_t load_bytes = 0);
   Task<Duration> transfer_time(uint64_t bytes, ServerTimes round_trips);
-  // Sent and received by this server so far.
+  // The bytes that this server has sent and received so far.
   uint64_t bytes_moved() const;
   Task<Result<rpc::Reply>> answer(rpc::Call call);
   Duration own_sync_time();
-  // slow_leader_detector_port.cc
+  // The checks for dropped large packets, defined in slow_leader_detector_port.cc.
   Task<> watch_port();
   Task<> check_port();
-  // slow_leader_detector_processor.cc
+  // The checks for a slow processor, defined in slow_leader_detector_processor.cc.
   Task<> check_processor();
   Task<std::set<NodeId>> faster_processors(std::set<NodeId> peers);
   Task<> transfer_to_faster_server(RaftHost& host, std::set<NodeId> faster);
   Task<bool> has_slow_processor(NodeId peer);
   Task<> test_processor(NodeId server, ServerTimes& times);
   Task<Duration> test_own_processor();
-  // This server has lately handed over for its slow processor.
+  // Whether this server has lately given up leadership because its processor is slow.
   bool was_slow() const;
   NodeId self() const { return raft_.identity().node; }
 
@@ -83,7 +83,7 @@ class SlowLeaderDetector {
   uint64_t handovers_ = 0;
   Instant next_processor_test_ = Instant::min();
   std::optional<Instant> left_for_processor_;
-  Duration processor_pause_{};  // after such a handover
+  Duration processor_pause_{};  // the pause in speed tests after a handover for a slow processor
 };
 
 }  // namespace dogfs::nodes

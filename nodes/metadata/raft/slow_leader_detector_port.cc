@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kLookAtPortEvery = 1s;
 constexpr Duration kPauseAfterPortCheck = 4s;
-// Sound connections are closed all the time, so that sign counts only this often.
+// Healthy connections close all the time, so closures trigger a check of the port only this often.
 constexpr Duration kClosedConnectionsCountEvery = 60s;
 
 std::set<NodeId> other_voters_heard(const std::vector<RaftHost*>& hosts) {
@@ -29,7 +29,7 @@ std::set<NodeId> other_voters_heard(const std::vector<RaftHost*>& hosts) {
 
 }  // namespace
 
-// A dropped request leaves its connection silent. After a dropped reply, the caller closes it.
+// Checks the port after signs of dropped packets: connections that time out, or that callers close.
 Task<> SlowLeaderDetector::watch_port() {
   const auto has_grown = [this](rpc::Reason reason, uint64_t& known) {
     const uint64_t count =
@@ -50,7 +50,8 @@ Task<> SlowLeaderDetector::watch_port() {
   }
 }
 
-// A single blocked path may as well be the fault of the peer's port.
+// Blames this server's port only if most peers are blocked. One blocked path may be the peer's
+// fault.
 Task<> SlowLeaderDetector::check_port() {
   std::set<NodeId> peers = other_voters_heard(raft_.groups().hosts());
   if (peers.empty()) peers = blocked_peers_;

@@ -14,7 +14,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A quicker speed test is not compared with those of other servers.
+// A processor that finishes the speed test faster than this is not compared with other servers.
 constexpr Duration kNotableSpeedTest = 80ms;
 constexpr int kSlowProcessorFactor = 6;
 constexpr int kSpeedTestRounds = 3;
@@ -65,7 +65,8 @@ Task<> SlowLeaderDetector::check_processor() {
 }
 
 // All servers run the test at the same time, so a machine that they share slows them alike. Under
-// equal CPU limits every leader is slow; so a server that has left for that reason is no heir.
+// equal CPU limits every leader is slow; so a server that gave up leadership for that reason is no
+// candidate.
 Task<std::set<NodeId>> SlowLeaderDetector::faster_processors(std::set<NodeId> peers) {
   for (int round = 0; round < kSpeedTestRounds && !peers.empty(); ++round) {
     if (round > 0) co_await env_.sleep(kBetweenSpeedTests);
@@ -104,7 +105,7 @@ Task<bool> SlowLeaderDetector::has_slow_processor(NodeId peer) {
   co_return !times.contains(peer) || computes_much_faster(times, self(), peer);
 }
 
-// An older build gives no time.
+// Adds the duration of a server's speed test to `times`. An older build reports none.
 Task<> SlowLeaderDetector::test_processor(NodeId server, ServerTimes& times) {
   Duration time{};
   if (server == self()) {

@@ -12,8 +12,7 @@ namespace dogfs::nodes {
 
 Buffer framed_piece(std::string_view piece);
 
-// A tombstone has neither a head nor pieces. It replaces the snapshot of a group that has moved
-// away.
+// Whether the file is the empty marker that replaces the snapshot of a group that has moved away.
 inline bool is_tombstone(const wal::SnapshotFile& file) { return file.head().empty(); }
 
 using PieceSink = std::function<Result<void>(std::string_view)>;

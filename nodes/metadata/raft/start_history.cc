@@ -50,8 +50,8 @@ Task<Result<void>> StartHistory::read() {
   co_return Result<void>();
 }
 
-// "own told 00000000000000a1 7 5f3c8a0000000000", with earlier lives behind it, and of others
-// "2 00000000000000a2 9 ...".
+// Parses a line such as "own told 00000000000000a1 7 5f3c8a0000000000" (state, store id, start
+// number, start ids), or "2 00000000000000a2 9 ..." for the member with node id 2.
 void StartHistory::read_line(std::string_view line) {
   if (line.starts_with("own ")) {
     take_word(line);

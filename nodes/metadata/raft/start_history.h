@@ -9,8 +9,8 @@
 // in isolation cannot overtake its original. A start also lists the earlier lives with its number,
 // because a server may be heard and then die before it records that.
 //
-// The book also says whether the files of a directory without an identity ever held valid state. A
-// directory without the book counts as never started. Owned by the RaftServer; one thread.
+// The file also says whether the files of a directory without an identity ever held valid state. A
+// directory without the file counts as never started. Owned by the RaftServer; one thread.
 
 #include <map>
 #include <string>
@@ -44,14 +44,16 @@ class StartHistory {
 
   explicit StartHistory(Env& env) : env_(env), saved_(env) {}
 
-  // Call it first. A damaged book counts as missing. Fails only for a shortage of resources.
+  // Loads the file; call it first. A damaged file counts as missing. Fails only for lack of
+  // resources.
   Task<Result<void>> read();
   Own own() const { return own_; }
   const Start& start() const { return start_; }
   // The random ids of earlier starts that had the same number as this start.
   const std::vector<uint64_t>& earlier_lives() const { return earlier_; }
 
-  // These are durable when they return. kNoSpace: nothing has changed. kIo.
+  // Records this directory's state. This and the next two are durable on return. kIo; after
+  // kNoSpace nothing has changed.
   Task<Result<void>> note(Own own);
   // Counts a start of the directory with this store id.
   Task<Result<void>> begin(StoreId store);

@@ -41,7 +41,7 @@ class RelayService {
  private:
   Task<Result<rpc::Reply>> relay(rpc::Call call);
   Task<Result<rpc::Reply>> find_leader(rpc::Call call);
-  // What this server knows without asking another.
+  // Answers a search for the leader from this server's own knowledge, without asking other servers.
   proto::FindLeaderReply locally_known_state(const proto::FindLeaderRequest& request) const;
   Task<> inquire(ReachabilityProbe::Subject subject, bool may_pass_on,
                  proto::FindLeaderReply& reply);

@@ -10,12 +10,13 @@
 
 namespace dogfs::nodes {
 
-// `tables`: of the answering group, which is part of a partitioned cluster.
+// Adds to a directory's attributes the slots that hold its names. Only for a partitioned cluster.
 inline void add_name_hint(const metadata::Tables& tables, metadata::Answer& answer) {
   auto* found = std::get_if<metadata::Attributes>(&answer);
   if (found == nullptr || found->kind != metadata::EntryKind::kDirectory) return;
   const metadata::SharedDirectory* shared = tables.unguarded().shared(found->id);
-  // Every group has such names, so a hint would only tie the client to one that may be lost.
+  // If every group has a copy of the names, a hint would only tie the client to a group that may
+  // fail.
   if (shared != nullptr && shared->naming == metadata::NameSlotMapping::kEverywhere) return;
   const metadata::SlotRange slots = metadata::slots_of_names(found->id, shared);
   found->names = metadata::Elsewhere{

@@ -15,8 +15,8 @@ class ProposalBacklog {
   using Times = std::deque<Instant>;
 
  public:
-  // One proposal, until this is destroyed; it may outlive the backlog. Proposals end in the order
-  // of the log, so any entry stands for the oldest.
+  // Counts one proposal as pending until it is destroyed; it may outlive the backlog. Proposals end
+  // in log order, so the destructor always removes the oldest.
   class Entry {
    public:
     Entry(ProposalBacklog& backlog, Instant now) : times_(backlog.times_) {

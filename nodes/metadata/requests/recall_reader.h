@@ -25,7 +25,7 @@ class RecallReader {
   RecallReader(Env& env, rpc::Client& rpc, MetadataGroup& group, JointReader& reader)
       : env_(env), rpc_(rpc), group_(group), reader_(reader) {}
 
-  // The ranges with their bytes, except those of blocks that are gone. kNotLeader, kUnavailable.
+  // Returns the ranges with their bytes, omitting blocks that are gone. kNotLeader, kUnavailable.
   Task<Result<std::vector<metadata::RecalledRange>>> read(
       std::vector<metadata::RecalledRange> ranges);
 

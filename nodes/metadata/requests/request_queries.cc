@@ -140,7 +140,8 @@ std::optional<Result<rpc::Reply>> RequestService::answer_locally(rpc::Peer& peer
   metadata::QueryResponse response;
   const auto answer_here = [&] {
     response = answer(state, peer, question);
-    // Reads pass a lock on the settings, unless they may need the coming cluster version.
+    // After kUnsupported, wait for a lock on the settings: it may be an upgrade that allows the
+    // query.
     if (!stale && !response && response.error().is(Code::kUnsupported))
       metadata::require_readable(state.tables(), metadata::key::settings());
   };

@@ -180,7 +180,7 @@ void RequestService::execute_when_current(Pending pending) {
 
 Result<void> RequestService::authorise(const metadata::StateMachine& view, const rpc::Peer& peer,
                                        metadata::Command& command) {
-  // The command may need the cluster version that a transaction is about to bring.
+  // Wait for any lock on the settings: the command may need the upgrade that holds that lock.
   if (const metadata::Tables& own = parts_.group.state().tables();
       !own.local().groups().locks().empty())
     metadata::require_readable(own, metadata::key::settings());
@@ -208,7 +208,7 @@ Result<void> RequestService::check_possible(const metadata::StateMachine& view,
 }
 
 void RequestService::refuse(Pending pending, Error error) {
-  // A leader that was deposed does not know the newest users and policies.
+  // Confirm the leadership before refusing: a deposed leader lacks the newest users and policies.
   if (!pending->current && pending->call.peer.principal.key)
     return execute_when_current(std::move(pending));
   if (error.is(Code::kDenied)) Audit::refusal(parts_.env, pending->call.peer, pending->command);
@@ -235,8 +235,8 @@ void RequestService::propose(Pending pending, std::string entry) {
   parts_.group.host().propose(Buffer::take(std::move(entry)), std::move(then));
 }
 
-// The session must remember a referral, and the refusal of a command without a route: a copy of the
-// request may still be on its way. The operation is not authorised yet, so a stand-in is logged.
+// Logs a redirect to another group, or the refusal of an unrouted command, so that a late duplicate
+// gets the same answer. The operation is not authorised yet, so a placeholder is logged instead.
 void RequestService::refer(Pending pending, const std::optional<metadata::Elsewhere>& elsewhere) {
   metadata::Command stand_in = *proto::decode_command(pending->call.message.text());
   if (auto cleared = gatekeeper_.clear_session(pending->call.peer.principal, stand_in); !cleared)

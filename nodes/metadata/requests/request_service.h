@@ -57,7 +57,7 @@ class RequestService {
     update_space_ = std::move(update);
   }
 
-  // `command` is decoded from the call.
+  // Authorises a client's command, proposes it and responds. `command` is decoded from `call`.
   void execute(rpc::Call call, rpc::Responder respond, metadata::Command command);
   void query(rpc::Peer peer, rpc::Responder respond, metadata::Question question);
   Task<Result<rpc::Reply>> stale_query(rpc::Peer peer, metadata::Question question);
@@ -109,7 +109,7 @@ class RequestService {
   Result<void> identify(rpc::Peer& peer, const metadata::Question& question);
 
   bool partitioned() const { return parts_.group.state().tables().local().partitioned(); }
-  // `with_groups`: the caller may not know all groups.
+  // Builds the leader's reply. `with_groups` adds all group ids, for a caller that may lack some.
   rpc::Reply reply(LogIndex index, std::string_view body, bool with_groups) const;
   rpc::Reply redirect() const;
   Result<rpc::Reply> redirect_or(Error error) const;

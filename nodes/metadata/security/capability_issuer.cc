@@ -44,7 +44,7 @@ CapabilityIssuer::CapabilityIssuer(trust::Trust* trust, const metadata::Tables& 
       client_(trust == nullptr ? std::nullopt : holder_of(caller)),
       unchecked_(caller.role == trust::Role::kUnchecked) {}
 
-// Empty while the server has no certificate: it demands no capability then.
+// Returns "" if the server has no certificate yet, since it then demands no capability.
 std::string CapabilityIssuer::signed_for(NodeId server, Capability capability) const {
   const crypto::Mac* key = trust_->capability_key_for(server);
   if (key == nullptr) return {};
@@ -113,7 +113,7 @@ void CapabilityIssuer::grant(const metadata::Operation& operation, metadata::Rep
       grant_upload(*file, block);
 }
 
-// A repeated request gets the first request's answer, even if it names another path.
+// Checks the path before granting a ticket: a reused request id gets the first request's answer.
 void CapabilityIssuer::grant_ticket(std::string_view path, metadata::Reply& reply) const {
   auto* made = std::get_if<metadata::InodeChanged>(&reply);
   if (made == nullptr || made->obstacle != metadata::Obstacle::kNone) return;

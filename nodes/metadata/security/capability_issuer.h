@@ -27,7 +27,7 @@ std::string opening_ticket(const crypto::Mac* key, const crypto::Key& user,
 
 class CapabilityIssuer {
  public:
-  // `trust` is null in an open cluster.
+  // `trust` is null in a cluster that runs without authentication.
   CapabilityIssuer(trust::Trust* trust, const metadata::Tables& tables,
                    const trust::Principal& caller);
 
@@ -57,8 +57,8 @@ class CapabilityIssuer {
   trust::Trust* trust_;
   const metadata::Tables& tables_;
   std::optional<crypto::Key> client_;  // absent: the caller needs no capabilities
-  // The caller would be served without a key, too. Its key may be a root key that this server has
-  // not heard of yet.
+  // Set if the cluster does not require this caller to authenticate. Its key may then be a root key
+  // that this server has not heard of yet.
   bool unchecked_;
 };
 

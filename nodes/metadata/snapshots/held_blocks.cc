@@ -18,7 +18,7 @@ void HeldBlocks::row_changed(const metadata::key::Parsed& key, std::string_view 
   for (; released_.size() > kReleasedBlocksKept; ++forgotten_) released_.pop_front();
 }
 
-// Old rows may have gone to a new group, so all who watch this group have to ask again.
+// A split may have moved snapshot rows away, so make all other groups recheck their held blocks.
 void HeldBlocks::rows_replaced() {
   needs_pass_ = true;
   forgotten_ += released_.size() + 1;
@@ -64,7 +64,7 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
   }
 }
 
-// Every group has begun a snapshot before it is complete. So without snapshots nobody is asked.
+// Every group knows each complete snapshot, so without any here, no other group needs to be asked.
 Task<Result<void>> HeldBlocks::free_unreferenced(std::vector<metadata::HeldBlock> batch) {
   if (group_.state().tables().local().snapshots().any() &&
       !MUTANT("M4508", "only a held block's own group is asked for it")) {

@@ -1,7 +1,7 @@
 #pragma once
 // HeldBlocks: the leader's loop that frees the blocks which no tree snapshot needs any more. It
-// asks all groups about a block when the block loses its last file, and again when a group that
-// named it drops an old row with that block. Owned by the GroupReplica; one thread.
+// asks all groups about a block when the block loses its last file, and again when a group drops a
+// snapshot's row that references the block. Owned by the GroupReplica; one thread.
 
 #include <cstdint>
 #include <deque>
@@ -20,7 +20,7 @@ struct HeldBlocksState {
   std::set<BlockId> candidates_;
   bool needs_pass_ = true;
   std::optional<BlockId> pass_;                 // cursor of the running scan of all held blocks
-  std::map<GroupId, ReleasePosition> watched_;  // the groups that name some held block
+  std::map<GroupId, ReleasePosition> watched_;  // the groups whose snapshots reference a held block
   bool had_snapshots_ = false;
 };
 
@@ -29,7 +29,7 @@ class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFoll
   HeldBlocks(Env& env, MetadataGroup& group, SnapshotCalls& calls)
       : LeaderLoopWith(env, group), RowFollower(group), calls_(calls) {}
 
-  // The blocks of the old rows that this leader has dropped lately.
+  // The end of this leader's list of the blocks that lately lost a reference from a snapshot.
   ReleasePosition end_of_releases() const { return {group_.term(), forgotten_ + released_.size()}; }
   std::optional<ReleasePosition> releases(const snapshot_call::ReleasedBlocks& wanted,
                                           std::vector<BlockId>& blocks) const;

@@ -1,7 +1,8 @@
 #pragma once
-// OldRowPruner: the leader's loop that forgets the tree snapshots that are over, and drops the old
-// rows that no snapshot needs. It checks each new old row once. It passes over all old rows only
-// after a snapshot has gone, an election or a split. Owned by the GroupReplica; one thread.
+// OldRowPruner: the leader's loop that forgets ended tree snapshots, and drops the old rows
+// (earlier row versions) that no snapshot needs. It checks each new old row once. It passes over
+// all old rows only after a snapshot has gone, an election or a split. Owned by the GroupReplica;
+// one thread.
 
 #include <deque>
 #include <optional>

@@ -47,7 +47,7 @@ struct SealAppends {
   std::vector<OpenAppendBlock> blocks;
   auto fields(this auto& self) { return std::tie(self.blocks); }
 };
-// Holds all writers, and waits a moment for the running transactions.
+// Asks a group to delay all writers, and to wait briefly for its running transactions.
 struct Hold {
   metadata::TransactionId hold;
   auto fields(this auto& self) { return std::tie(self.hold); }
@@ -78,7 +78,7 @@ struct ReleasedBlocks {
   auto fields(this auto& self) { return std::tie(self.slots, self.since); }
 };
 
-// The order is part of the protocol.
+// Any request about snapshots. The order of the alternatives is part of the wire format.
 using Request = std::variant<Rows, PartialAnswerRequest, FindAppends, SealAppends, Hold, Begin,
                              Confirm, Release, NamedBlocks, ReleasedBlocks>;
 
@@ -90,9 +90,10 @@ struct Reply {
   metadata::PartialAnswerNotes notes = {};
   std::vector<OpenAppendBlock> open = {};
   bool confirmed = false;
-  uint64_t clock = 0;  // the group's trash clock
+  uint64_t clock = 0;  // the clock by which the group expires its trash
   std::vector<BlockId> blocks = {};
-  std::optional<ReleasePosition> position = {};  // absent: the list does not reach back so far
+  // Absent if the list of released blocks was truncated.
+  std::optional<ReleasePosition> position = {};
   auto fields(this auto& self) {
     return std::tie(self.slots, self.rows, self.answer, self.notes, self.open, self.confirmed,
                     self.clock, self.blocks, self.position);
@@ -107,7 +108,7 @@ class SnapshotCalls {
   using Reply = snapshot_call::Reply;
   using Server = std::function<Task<Result<Reply>>(Request)>;
 
-  // `own` answers for this group while this server leads it.
+  // `own` handles the requests to this group locally, while this server leads the group.
   SnapshotCalls(Env& env, MetadataGroup& group, GroupDirectory& directory, Server own)
       : env_(env), group_(group), directory_(directory), own_(std::move(own)) {}
 

@@ -19,7 +19,7 @@ namespace {
 // The time limit of a snapshot read. By then the client has given up.
 constexpr Duration kSnapshotReadLimit = waits::kOperation;
 constexpr Duration kRestOfSnapshotRead = std::chrono::microseconds(100);
-// A group may lack the old rows of the directories above its own, and would refer back.
+// Limits redirects: a group that lacks a snapshot's parent directories would redirect back.
 constexpr uint32_t kSnapshotReferralsMax = 2;
 
 }  // namespace

@@ -22,7 +22,8 @@ constexpr Duration kSnapshotWaitsForTransactions = std::chrono::milliseconds(200
 constexpr Duration kLookAtTransactionsEvery = std::chrono::milliseconds(1);
 constexpr size_t kSealsPerSnapshotCall = 256;
 
-// A group holds the names of all directories above its own names.
+// Builds the path locally, since a group holds all ancestors of the directories that it has names
+// in.
 bool is_directory_below(const metadata::Tables& tables, InodeId directory, std::string_view top) {
   const std::vector<InodeId> above = metadata::directories_from(tables, directory);
   std::string path;
@@ -32,7 +33,7 @@ bool is_directory_below(const metadata::Tables& tables, InodeId directory, std::
          metadata::is_at_or_below(path.empty() ? "/" : path, top);
 }
 
-// The caller asks again if this fails.
+// Starts sealing an open append block. A failure is ignored, since the snapshot's taker asks again.
 Task<> begin_seal_for_snapshot(MetadataGroup& group, OpenAppendBlock open) {
   (void)co_await group.propose(metadata::BeginSeal{open.file, open.block});
 }
@@ -70,7 +71,7 @@ Task<bool> SnapshotServer::outcomes_arrived() {
 
 // --- Reads ---
 
-// Any state that has begun a snapshot has its rows, so only rows of the present need a barrier.
+// A replica that has begun a snapshot has all its rows, so only live rows need a read barrier.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Rows call) {
   const auto is_begun = [this](const metadata::SnapshotRowRequest& want) {
     return tables().local().snapshots().records.contains(want.snapshot);
@@ -139,8 +140,8 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin 
   co_return reply();
 }
 
-// All groups have begun before any is asked. So if all confirm, each had the tree of its own
-// beginning at the moment between the two rounds.
+// All groups begin the snapshot before any is asked to confirm it. So if none has changed since it
+// began, their states form a consistent cut.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confirm call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   const bool is_settled =
@@ -150,7 +151,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confir
   out.confirmed = is_settled && own.highest == call.number && own.records.contains(call.number) &&
                   (own.is_steady || MUTANT("M4500", "a snapshot ignores concurrent changes"));
   if (!call.freeze) co_return out;
-  // An export has more rows than the tree, so none of them may have changed or be about to.
+  // An export covers all rows, not only the snapshot's tree, so none may be changed or locked.
   parts_.exports.close(call.freeze->replaces);
   out.confirmed = out.confirmed && tables().local().groups().locks().empty() &&
                   !tables().store().journal().any_change(own.begun_at);
@@ -165,7 +166,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Releas
 
 // --- Held blocks ---
 
-// The transaction that took a block from its last file may have yet to save that file's old row.
+// Waits for pending transactions first: one may yet save a snapshot row that references the block.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedBlocks call) {
   if (tables().local().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   if (!MUTANT("M4509", "held blocks are reported before pending outcomes") &&

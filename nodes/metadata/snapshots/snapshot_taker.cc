@@ -46,7 +46,7 @@ Task<Result<metadata::TreeSnapshotCreated>> SnapshotTaker::create(
   Result<metadata::Reply> outcome;
   const auto propose = [&](metadata::SnapshotCut made) {
     wanted.cut = made;
-    // The request for an export may come twice.
+    // Make the snapshot's name unique, since the request for an export may be sent twice.
     if (frozen != nullptr) wanted.name += fmt::format("-{}", made.number);
     return propose_tree_snapshot(group_, wanted, outcome);
   };
@@ -81,7 +81,7 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
   if (possible) {
     CO_TRY_VOID(check_snapshot_reserve(group_.state().tables(), wanted.origin));
     auto done = co_await take_consistent_cut(std::move(wanted), frozen);
-    // Whatever has become of these entries, none of them creates a snapshot.
+    // The cut's own log entries create no snapshot, so an unknown outcome is a definite failure.
     if (!done && done.error().is(Code::kUnknown)) done.error().code = Code::kUnavailable;
     if (!done) co_return fail(std::move(done).error());
     made = *done;
@@ -103,7 +103,7 @@ Task<Result<metadata::SnapshotCut>> SnapshotTaker::take_consistent_cut(
   Result<metadata::SnapshotNumber> number = 0;
   for (int attempt = 0; attempt < kCutAttemptsMax && number && *number == 0; ++attempt)
     number = co_await try_consistent_cut({.name = wanted.name, .path = wanted.path}, hold, frozen);
-  (void)co_await calls_.ask_all(snapshot_call::Release{hold});  // or the lease ends the hold
+  (void)co_await calls_.ask_all(snapshot_call::Release{hold});  // on failure the hold expires
   if (!number) co_return fail(std::move(number).error());
   if (*number == 0)
     co_return fail(Code::kUnavailable,
@@ -133,7 +133,8 @@ Task<Result<uint32_t>> SnapshotTaker::seal_appends(std::string path, Duration pa
   }
 }
 
-// The root group begins first: the other groups forget a snapshot that it has passed and lacks.
+// The root group begins the snapshot first, since other groups drop a snapshot whose number the
+// root group has passed without recording it.
 Task<Result<metadata::SnapshotNumber>> SnapshotTaker::try_consistent_cut(
     metadata::TreeSnapshot record, metadata::TransactionId hold, FrozenGroups* frozen) {
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Hold{hold}));

@@ -38,9 +38,9 @@ class SnapshotTaker {
  private:
   Task<Result<metadata::SnapshotCut>> take_consistent_cut(metadata::CreateTreeSnapshot wanted,
                                                           FrozenGroups* frozen);
-  // Returns how many files stay unsealed.
+  // Seals the open append blocks below `path`. Returns how many files stay unsealed.
   Task<Result<uint32_t>> seal_appends(std::string path, Duration patience);
-  // Returns 0 if a group changed during the attempt.
+  // Tries once to begin a snapshot in all groups. Returns its number, or 0 if a group changed.
   Task<Result<metadata::SnapshotNumber>> try_consistent_cut(metadata::TreeSnapshot record,
                                                             metadata::TransactionId hold,
                                                             FrozenGroups* frozen);

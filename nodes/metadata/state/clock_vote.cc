@@ -31,8 +31,7 @@ ClockVote::Offsets ClockVote::decide(std::vector<Duration> readings, Voters vote
   }
   if (!counted_) return {late};
   if (voters == Voters::kProcesses) {
-    // Downtime looks like a clock that is ahead. So the counted time follows, but at a bounded
-    // rate.
+    // A large clock jump may be real downtime, so counted_ follows it, but at a bounded rate.
     const Duration gap = std::clamp(*counted_, early, late) - *counted_;
     const Duration step = (now - apart_at.value_or(now)) / 2;
     const bool believed = std::chrono::abs(gap) <= kClockStepBelieved;

@@ -1,6 +1,7 @@
 #pragma once
-// ClockVote: derives the cluster's time from the wall clocks that a server has heard (README.md).
-// It also counts the time since clocks last agreed, as the second opinion beside a single machine.
+// ClockVote: derives the cluster's time from the median of several servers' wall clocks
+// (README.md). It also keeps the *counted time*: the last agreed time, advanced by the monotonic
+// clock. If no other machine votes, the counted time reveals a jump of this machine's wall clock.
 // Owned by the ClusterClock. Pure.
 
 #include <cstdint>
@@ -13,7 +14,7 @@ namespace dogfs::nodes {
 
 // Two clocks count as agreeing if they differ by no more than this.
 inline constexpr Duration kClockTolerance = 2s;
-// On a single machine a step up to this size is believed at once: a reboot, or a correction.
+// On a single machine, a clock jump up to this size is accepted at once, as a reboot or correction.
 inline constexpr Duration kClockStepBelieved = 15min;
 
 class ClockVote {
@@ -25,7 +26,8 @@ class ClockVote {
   // Wall time minus this server's monotonic time, so that an offset stays true as time passes.
   struct Offsets {
     Duration stamp{};
-    std::optional<Duration> trusted = {};  // absent: there is no second opinion
+    // For deleting by age; absent if nothing confirms the clock.
+    std::optional<Duration> trusted = {};
   };
 
   // `readings` are wall clocks as offsets from the monotonic clock, the server's own included.
@@ -38,7 +40,7 @@ class ClockVote {
 
  private:
   std::optional<Duration> counted_;
-  std::optional<Instant> apart_at_;  // the last vote's time, if counted_ disagreed with it
+  std::optional<Instant> apart_at_;  // when the last vote was, if counted_ was far from its result
 };
 
 }  // namespace dogfs::nodes

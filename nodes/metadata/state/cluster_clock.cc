@@ -90,7 +90,7 @@ Task<> ClusterClock::run() {
   });
 }
 
-// A clock that drifts is checked before requests would have to wait for that.
+// Votes early when the local clock drifts, so that requests need not wait for a vote later.
 Task<> ClusterClock::keep_voting() {
   for (;; co_await wanted_.wait_for(kLookAtClockEvery)) {
     const bool drifts = std::chrono::abs(own_offset() - own_at_vote_) > kClockStep / 2;
@@ -99,8 +99,8 @@ Task<> ClusterClock::keep_voting() {
   }
 }
 
-// Live servers on different machines come first, and of those a metadata server, which is connected
-// anyway. The others take turns.
+// Chooses the servers whose clocks are read. Live servers on different machines come first, led by
+// a metadata server, which is connected anyway. The others take turns.
 ClusterClock::Poll ClusterClock::plan_poll() const {
   const placement::ClusterMap& map = root_.state().cluster_map();
   const placement::Node* self = map.find(root_.host().core().self().node);
@@ -163,7 +163,7 @@ Task<> ClusterClock::vote() {
                        : "differs from the others, and is not used");
 }
 
-// One other server is enough if it confirms both this machine's clock and the counted time.
+// Asks just one peer if it confirms both the wall clock and the time counted since the last vote.
 Task<> ClusterClock::poll_enough_peers(Nursery& calls, Poll& poll) {
   poll.open = poll.witnesses.size();
   calls.spawn(ask(poll.witnesses.front(), poll));
@@ -191,7 +191,7 @@ Task<> ClusterClock::ask(ClockPeer witness, Poll& poll) {
   answered_.notify();
 }
 
-// If the file is missing or damaged, the counted time restarts at the next vote.
+// Loads the saved cluster time. If the file is missing or damaged, the next vote sets it anew.
 Task<> ClusterClock::load_count() {
   const auto text = co_await read_small_file(env_, kClockFile);
   if (!text) co_return;
@@ -233,7 +233,7 @@ Task<Result<rpc::Reply>> ClusterClock::answer_time_request() {
   co_return leader_reply(root_.host().applied(), encode_cluster_time({stamp(), *confirmed}));
 }
 
-// Other machines still outvote this machine's clock.
+// An administrator declares this machine's clock correct. Other machines can still outvote it.
 Task<Result<rpc::Reply>> ClusterClock::accept_time() {
   env_.log().warning("an administrator accepts this machine's clock");
   vote_.count_from(own_offset());

@@ -22,14 +22,15 @@ namespace dogfs::nodes {
 
 class ClusterClock {
  public:
-  // Becomes the clock of `root`.
+  // Registers itself as the clock of the root group `root`.
   ClusterClock(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client);
 
   void register_with(rpc::Server& server);
   // Keeps the cluster's time up to date, until cancelled.
   Task<> run();
 
-  // False until the first vote, and between a step of the machine's clock and the next vote.
+  // Whether the clock was compared with other servers' clocks since the start, and since it last
+  // jumped.
   bool is_checked() const;
   // Waits until is_checked(): a round trip, or about a second if servers do not answer.
   Task<> check();
@@ -39,13 +40,13 @@ class ClusterClock {
 
  private:
   struct ClockPeer {
-    std::string voter;  // its machine; its address in a cluster of one machine
+    std::string voter;  // who gets one vote: the peer's machine, or its address if all share one
     Address address;
   };
   struct Poll {
     ClockVote::Voters voters = ClockVote::Voters::kProcesses;
     std::vector<ClockPeer> witnesses = {};
-    std::map<std::string, Duration> answers = {};  // by voter
+    std::map<std::string, Duration> answers = {};  // the clock offset that each voter reported
     size_t open = 0;
   };
 

@@ -13,7 +13,7 @@ namespace {
 constexpr uint64_t kMemoryOfRowBytes = 8;  // a row's overhead beside its key and value
 // Above this usage, the memory of removed rows no longer counts as reusable.
 constexpr uint64_t kMemoryExhaustedPercent = 95;
-// A measurement reads a few files of the kernel.
+// Memory is measured only at these intervals, since each measurement reads a few kernel files.
 constexpr Duration kMeasureScarceMemoryEvery = 20ms;
 constexpr Duration kMeasureAmpleMemoryEvery = 1s;
 constexpr uint64_t kAmpleMemoryBytes = uint64_t{2048} * limits::kMiB;
@@ -66,7 +66,7 @@ MemoryReading MemoryGauge::own() {
   return own_;
 }
 
-// Since its answer the member has grown about as much as this server.
+// Assumes that since its last report, the member's memory has grown as much as this server's.
 MemoryReading MemoryGauge::of(const raft::Member& member) {
   if (member == self_) return own();
   const auto found = others_.find(member);

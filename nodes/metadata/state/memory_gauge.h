@@ -12,13 +12,13 @@ namespace dogfs::nodes {
 
 struct MemoryReading {
   uint64_t resident_bytes = 0;
-  uint64_t needed_bytes = 0;  // resident, less what removed rows have left for new rows
-  uint64_t limit_bytes = 0;   // 0: not known
+  uint64_t needed_bytes = 0;  // resident memory, minus freed memory that new rows can reuse
+  uint64_t limit_bytes = 0;   // the server's memory limit; 0 if unknown
 };
 
 class MemoryGauge {
  public:
-  // Becomes the gauge of `root`. `table_bytes` sums bytes_of() over the server's groups.
+  // Registers itself with the root group. `table_bytes` sums bytes_of() over the server's groups.
   MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
               std::function<uint64_t()> table_bytes);
 
@@ -26,7 +26,7 @@ class MemoryGauge {
   static uint64_t bytes_of(const metadata::Tables& tables);
 
   MemoryReading own();
-  // Zeros for a member that was not heard lately.
+  // The member's memory use; all zeros if the member has not reported lately.
   MemoryReading of(const raft::Member& member);
   void hear(const raft::Member& member, MemoryReading reading);
   MemoryPressure pressure(const raft::Configuration& group);

@@ -49,7 +49,7 @@ class MetadataGroup {
   Result<void> check_version(const metadata::Command& command) const;
   // The newest cluster version that this server understands.
   uint32_t newest_version() const;
-  // The bytes of a Response and the index at which it was given. Errors as RaftHost::propose.
+  // Commits a command; returns its encoded Response and log index. Errors as RaftHost::propose.
   Task<Result<Committed>> execute(metadata::Command command);
   // Proposes an encoded command that was already checked; `then` is as in RaftHost::propose.
   void execute(std::string_view command, RaftHost::ProposalThen then);
@@ -72,7 +72,8 @@ class MetadataGroup {
 
   // --- Time and memory (README.md) ---
 
-  // All groups of a server share these. Null: the machine's own clock counts, or no limit does.
+  // The clock and memory gauge that all groups of a server share. Without a clock, the machine's
+  // time is used; without a gauge, memory is not limited.
   struct Gauges {
     ClusterClock* clock = nullptr;
     MemoryGauge* memory = nullptr;
@@ -80,13 +81,13 @@ class MetadataGroup {
   Gauges& gauges() { return gauges_; }
   // The date of a log entry that is proposed now: ClusterTime::stamp.
   WallTime time() const;
-  // ClusterTime::trusted. Nothing while other servers are being asked.
+  // A cautious, early time for deleting by age. Returns nothing while clocks are being compared.
   std::optional<WallTime> trusted_time() const;
   MemoryPressure memory_pressure() const;
 
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
-  // Goes on with an operation of the leader whose entry was answered Unfinished.
+  // Completes, as a transaction, a leader's operation whose log entry was answered with Unfinished.
   using Finisher = std::function<Task<Result<Committed>>(metadata::Command, Committed, Premise)>;
   void set_finisher(Finisher finisher) { finisher_ = std::move(finisher); }
   // Notified when locks, decisions or slots may have changed.
@@ -119,7 +120,7 @@ class MetadataGroup {
   size_t waiters_ = 0;
 };
 
-// The answer of an entry that did nothing, and is to be tried again.
+// If the committed entry did nothing and must be retried, returns its Unfinished answer.
 std::optional<metadata::Unfinished> unfinished_in(const Committed& committed);
 bool is_referral(const Committed& committed);
 

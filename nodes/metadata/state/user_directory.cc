@@ -76,7 +76,7 @@ void UserDirectory::forget() {
   users_.clear();
 }
 
-// Inside a guarded read, a locked row ends this with an exception. So work counts only when done.
+// A locked row can abort this with an exception, so each key is marked done only after its update.
 void UserDirectory::update_index() {
   for (; !changed_keys_.empty(); changed_keys_.erase(changed_keys_.begin()))
     index_key(*changed_keys_.begin());

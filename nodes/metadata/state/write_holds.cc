@@ -31,7 +31,7 @@ std::vector<std::string> paths_in(const metadata::Operation& operation) {
   return paths;
 }
 
-// The steps of transactions go on, or a lock would stay for as long as the hold.
+// Transaction steps are never delayed, or their locks would last as long as the hold.
 bool is_held(const HeldPaths& held, const metadata::Operation& operation) {
   if (held.prefix.empty())
     return !std::holds_alternative<metadata::StepGroup>(operation) &&

@@ -28,7 +28,7 @@ struct HeldPaths {
 
 class WriteHolds {
  public:
-  // A hold ends so long after it was last placed, and no command waits longer.
+  // A reader's hold on writers expires this long after it was last placed. No command waits longer.
   static constexpr Duration kLease = std::chrono::milliseconds(750);
 
   // `lease` gives kLease, or more on slow links.

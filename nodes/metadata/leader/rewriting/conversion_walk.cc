@@ -29,7 +29,7 @@ InodeId deepest_directory(const metadata::Tables& tables, std::string_view path)
   return directory;
 }
 
-// A directory that is gone had a parent in the snapshot.
+// Returns the nearest ancestor that still exists, following removed directories in the snapshot.
 InodeId surviving_directory(const metadata::Tables& tables, InodeId directory,
                             metadata::SnapshotNumber snapshot) {
   for (size_t up = 0; up < limits::kPathDepthMax && !tables.directory(directory); ++up) {
@@ -60,7 +60,7 @@ std::optional<placement::Policy> ConversionWalk::policy_at(const metadata::Table
   return metadata::layout_in(tables, place).policy;
 }
 
-// A block of another group goes alone, because it takes a transaction.
+// A block of another metadata group gets a step of its own, because it needs a transaction.
 ConversionWalk::Found ConversionWalk::next(const metadata::Tables& tables) {
   if (!levels_.empty()) return next_name(tables);
   if (old_.blocks.empty()) read_old_row(tables);

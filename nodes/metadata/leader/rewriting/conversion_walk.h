@@ -1,7 +1,8 @@
 #pragma once
-// ConversionWalk: one pass over the files of a tree that this group names: with their noncurrent
-// versions, the files that went from there to the trash, and the files that only snapshots have.
-// It holds one name for each level, and may be continued after any change of the rows.
+// ConversionWalk: one pass of a storage policy conversion over this metadata group's files in a
+// tree. It includes their noncurrent versions, the files that went from there to the trash, and the
+// files that only snapshots have. It holds one name for each level, and may be continued after any
+// change of the rows.
 
 #include <optional>
 #include <string>
@@ -21,7 +22,7 @@ class ConversionWalk {
   ConversionWalk(const metadata::Tables& tables, InodeId top);
 
   using Found = std::variant<std::monostate, metadata::FileStep, metadata::ConvertBlocks>;
-  // Looks at one more row, which may need no step.
+  // Examines the next row, and returns the conversion step that it needs, if any.
   Found next(const metadata::Tables& tables);
   bool at_end() const { return levels_.empty() && !old_row_ && old_.blocks.empty(); }
   // The walk visits all names first, and then the old rows that snapshots keep.
@@ -43,8 +44,8 @@ class ConversionWalk {
   InodeId top_;
   InodeId trash_;
   std::vector<Level> levels_;
-  std::optional<std::string> old_row_;  // the next key to look at
-  metadata::ConvertBlocks old_;         // the rest of the last old row
+  std::optional<std::string> old_row_;  // the next key among the rows kept for snapshots
+  metadata::ConvertBlocks old_;         // the blocks still to return from the last snapshot row
 };
 
 }  // namespace dogfs::nodes

@@ -11,10 +11,10 @@
 namespace dogfs::nodes {
 
 struct RewriteOptions {
-  // A block with dead bytes waits so long, because its other files may go soon, too.
+  // Compaction of a partly dead block waits this long, since its other files may be deleted soon.
   Duration sparse_for = std::chrono::minutes(10);
   Duration inline_for = std::chrono::minutes(20);  // an inline file unchanged this long is cold
-  uint64_t inline_batch_bytes = limits::kMiB;      // fewer cold bytes stay in memory
+  uint64_t inline_batch_bytes = limits::kMiB;      // fewer cold inline bytes are not worth a block
 };
 
 }  // namespace dogfs::nodes

@@ -98,7 +98,7 @@ std::optional<PlannedRewrite> planned_eviction(const metadata::Tables& tables,
   return planned;
 }
 
-// Only blocks of one storage policy are joined, so the file's row stays true.
+// Finds consecutive extents of one storage policy. Joining a mix would make the file's row wrong.
 std::span<const metadata::Extent> run_of_one_policy(const metadata::Tables& tables,
                                                     std::span<const metadata::Extent> rest) {
   for (size_t read = 0; read < kJoinedExtentsMax;) {
@@ -132,7 +132,8 @@ bool add_joinable(JoinableRanges& ranges, const metadata::FileRow& row,
   return ranges.try_emplace({extent.block, end}, begin).second;
 }
 
-// A block keeps its logs for a while, which tell the next primary the last records.
+// Plans to join a file's small extents. Skips blocks that still have append logs, from which the
+// next primary learns the last records.
 std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
                                            metadata::FileHandle file) {
   metadata::FileRow row = *tables.file(file);
@@ -172,7 +173,7 @@ bool is_worth_a_round(RewriteReason reason, const RewritePlanner::PlanningContex
 
 }  // namespace
 
-// A block may be both sparse and tiny.
+// Sparse and tiny blocks share one key, so that a block that is both is planned only once.
 RewritePlanner::Source RewritePlanner::source_of(RewriteReason reason, uint64_t id) {
   return {reason == RewriteReason::kTiny ? RewriteReason::kSparse : reason, id};
 }
@@ -263,7 +264,7 @@ void RewritePlanner::gather(PlannedRewrite part, const PlanningContext& moment, 
   for (const metadata::MovedRange& range : part.task.ranges) batch.task.ranges.push_back(range);
 }
 
-// A few inline files or tiny blocks would only make another tiny block.
+// Ends a pass. Drops batches of too few inline files or tiny blocks, which would make a tiny block.
 void RewritePlanner::end_round(RewriteReason reason, const PlanningContext& moment,
                                const Plan& plan) {
   Round& round = rounds_[std::to_underlying(reason)];

@@ -30,7 +30,7 @@ struct PlannedRewrite {
   metadata::RewriteTask task = {};
   std::vector<uint64_t> sources = {};  // ids of blocks or files
   uint64_t bytes = 0;
-  bool takes_last_space = false;  // no other move may run beside it
+  bool takes_last_space = false;  // it needs the last free space, so it must run alone
 };
 
 class RewritePlanner {
@@ -38,7 +38,8 @@ class RewritePlanner {
   struct PlanningContext {
     const metadata::Tables& tables;
     Instant now;
-    // Blocks and inline files have waited long enough if they are from these entries or earlier.
+    // Blocks up to log index `settled`, and inline files up to `cold`, are old enough to be
+    // rewritten.
     std::optional<LogIndex> settled;
     std::optional<LogIndex> cold;
     uint64_t inline_batch_bytes = 0;
@@ -50,7 +51,7 @@ class RewritePlanner {
     std::vector<metadata::Operation>& operations;  // for the leader to propose
   };
 
-  // Goes on with the round of one queue.
+  // Continues the pass over the candidates for this kind of rewrite, and adds tasks to `plan`.
   void plan(metadata::RewriteReason reason, const PlanningContext& moment,
             metadata::RowBudget& budget, const Plan& plan);
   // Records a task's end. Its sources that are still queued back off, longer after each attempt.
@@ -61,7 +62,7 @@ class RewritePlanner {
   using Source = std::pair<RewriteReason, uint64_t>;
   struct Round {
     std::optional<metadata::RewriteIndex::Key> after;
-    std::map<uint16_t, PlannedRewrite> gathered;  // by storage policy
+    std::map<uint16_t, PlannedRewrite> gathered;  // unfinished tasks, by storage policy
     int64_t visited = 0;
     Instant next{};
   };

@@ -23,7 +23,7 @@ bool is_live_chunk_server(const placement::Node* node) {
 
 }  // namespace
 
-// A conversion that has no marked block is about to mark some.
+// Polls often while there is work, or while a conversion is about to mark its next blocks.
 Duration Rewrites::pause() const {
   const metadata::Tables& tables = group_.state().tables();
   const bool expects_marks = !tables.local().rewrites().conversions().empty() &&
@@ -86,7 +86,7 @@ std::optional<LogIndex> Rewrites::applied_before(Duration age) const {
   return younger == applied_.begin() ? std::nullopt : std::optional(std::prev(younger)->second);
 }
 
-// A block starts while there is any credit, and may overdraw it.
+// Refills the token bucket of conversions. A block starts on any credit, and may overdraw it.
 void Rewrites::add_credit() {
   constexpr int64_t kSavedMs = 2000;
   rate_ = metadata::conversion_rate(group_.state().tables());

@@ -1,7 +1,8 @@
 #pragma once
-// Rewrites: the leader's side of the rewriter. It keeps a few planned tasks ready, and hands them
-// to chunk servers in the replies to their heartbeats. A task has ended when its server no longer
-// names it. Tasks may be lost, late or done twice, because log entries fence each step.
+// Rewrites: schedules the compaction and re-encoding of blocks, on the leader. It keeps a few
+// planned tasks ready, and hands them to chunk servers in the replies to their heartbeats. A task
+// has ended when its server no longer names it. Tasks may be lost, late or done twice, because log
+// entries fence each step.
 
 #include <array>
 #include <cstdint>
@@ -23,8 +24,9 @@ class RewritesTerm {
   RewritePlanner planner_;
   std::array<std::deque<PlannedRewrite>, metadata::kRewriteReasons> ready_;
   std::map<NodeId, std::vector<PlannedRewrite>> running_;
-  std::deque<std::pair<Instant, LogIndex>> applied_;  // samples, which give the age of an entry
-  size_t servers_ = 0;                                // the number of chunk servers that take tasks
+  // Applied index over time, to date log entries.
+  std::deque<std::pair<Instant, LogIndex>> applied_;
+  size_t servers_ = 0;            // the number of chunk servers that take tasks
   std::optional<uint64_t> rate_;  // the rate limit of conversions, in bytes a second
   int64_t credit_bytes_ = 0;      // token bucket for rate_
   Instant credited_at_{};

@@ -15,8 +15,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kMarkedRowsPerEntry = 256;
-// The first pass lowers the demands of all files. Only the second changes shared blocks that are
-// strong enough, so two trees cannot take a block from each other for ever.
+// The only pass that changes shared blocks which are strong enough, after pass 0 has lowered all
+// files' storage policies. So two trees cannot re-encode one block back and forth for ever.
 constexpr uint32_t kPassOfSharedBlocks = 1;
 
 bool is_outdated_upload(const metadata::Tables& tables, InodeId top,
@@ -27,7 +27,7 @@ bool is_outdated_upload(const metadata::Tables& tables, InodeId top,
          tables.file(upload.file)->policy != metadata::layout_in(tables, home).policy;
 }
 
-// Nothing: the step needs other groups.
+// Returns the rows that a conversion step would mark; nothing if it needs other metadata groups.
 template <class Step>
 std::optional<metadata::MarkedRows> marked_alone(const metadata::Tables& tables, const Step& step) {
   metadata::MarkedRows rows;
@@ -122,7 +122,7 @@ std::optional<TreeConversions::Proposal> TreeConversions::gather(Job& job,
     }
     if (writes) batch.steps.push_back(*file);
     written += rows->size();
-    // The file's later steps must not count on a proposal that may fail.
+    // Count the marked blocks as unfinished, since the proposal that marks them may fail.
     rows->progress.waiting = rows->progress.waiting || !rows->blocks.empty();
     follow(job, rows->progress);
   }
@@ -148,7 +148,8 @@ void TreeConversions::follow(Job& job, const metadata::FileProgress& progress) {
     job.step = {};
 }
 
-// The pause grows with the tree, and ends early when this group's blocks are recoded.
+// The pause before the next pass grows with the tree, and ends early once its blocks are
+// re-encoded.
 Task<> TreeConversions::end_pass(InodeId top, Job& job) {
   const metadata::Tables& tables = group_.state().tables();
   job.walk.reset();

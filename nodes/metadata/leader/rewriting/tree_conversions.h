@@ -1,7 +1,8 @@
 #pragma once
-// TreeConversions: marks the blocks of the trees that are being converted; Rewrites has them
-// recoded. It passes over a tree again and again, until a pass finds nothing to change and nothing
-// to wait for. A new leader begins with the first pass, which only reads the finished files.
+// TreeConversions: marks the blocks of trees that are being converted to another storage policy;
+// Rewrites has them re-encoded. It passes over a tree again and again, until a pass finds nothing
+// to change and nothing to wait for. A new leader begins with the first pass, which only reads the
+// finished files.
 
 #include <cstdint>
 #include <map>
@@ -21,7 +22,7 @@ class TreeConversionsTerm {
     std::vector<metadata::FileHandle> uploads;
     std::optional<metadata::FileHandle> uploads_after = metadata::FileHandle();
     std::optional<ConversionWalk> walk;
-    ConversionWalk::Found step;  // that comes before the next of the walk
+    ConversionWalk::Found step;  // the pending step, which runs before the walk continues
     uint32_t passes = 0;
     uint64_t visited = 0;
     bool unfinished = false;  // this pass has changed a row, or met a marked block
@@ -40,7 +41,7 @@ class TreeConversions final : public LeaderLoopWith<TreeConversionsTerm> {
  private:
   struct Proposal {
     metadata::Operation operation;
-    bool is_of_step = false;  // its answer tells how Job::step goes on
+    bool is_of_step = false;  // it executes Job::step, so its reply says how to continue
   };
 
   Task<> turn(Term term) override;

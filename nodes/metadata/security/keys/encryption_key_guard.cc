@@ -73,8 +73,8 @@ Result<void> EncryptionKeyGuard::admit(View view, const metadata::Command& comma
   return {};
 }
 
-// The import would replace these keys, or find them at its end and never finish. The state machine
-// refuses a cluster that has files.
+// Refuses an import if the key ring has keys: it would replace them, or never finish. The state
+// machine itself refuses a cluster that has files.
 Result<void> EncryptionKeyGuard::admit_import(View view) {
   const metadata::Tables& tables = view.state.tables();
   if (tables.settings().importing || tables.unguarded().counters().files > 0 || !tables.ring_key(1))
@@ -108,20 +108,20 @@ Result<void> EncryptionKeyGuard::admit_ring(View view, const metadata::ChangeKey
   return admit_master(change, gives_up);
 }
 
-// A follower with another key would otherwise go unnoticed until it is needed.
+// Checks that all servers have the same master key. A mismatch would else show only at a failover.
 Result<void> EncryptionKeyGuard::admit_master(const metadata::ChangeKeyRing& change,
                                               bool gives_up) {
   TRY(census, watch_.inventory_for(metadata::encode(change.keys.back())));
   if (gives_up) TRY_VOID(census.check_is_lost());
   auto first = census.common_first_key();
-  // Encryption is not set up.
+  // An empty key ring without a common master key means that encryption is not set up.
   if (!first && census.needed == 0) first.error().code = Code::kUnsupported;
   if (!first) return fail(first.error());
   if (*first == change.keys[0].master) return {};
   return fail(Code::kPrecondition, "the master key's file was changed meanwhile; try again");
 }
 
-// The state machine would refuse the put, too, but only when its bytes are in the log.
+// Refuses plain inline bytes for an encrypted directory early, so that they never enter the log.
 Result<void> EncryptionKeyGuard::admit_plain(View view, const metadata::PutInline& put) {
   if (put.content.empty() || !view.state.tables().ring_key(1) ||
       MUTANT("M259", "refused plain inline bytes reach the log"))
@@ -149,7 +149,8 @@ Result<void> EncryptionKeyGuard::add_data_keys(View view, metadata::FileLocation
     to = crypto::view(key);
     return {};
   };
-  // The one segment of a file in pieces only names a key, and may hold none of the file's bytes.
+  // Skip the segment of a file written in place: it only names a key, and may hold none of its
+  // bytes.
   for (metadata::LocatedSegment& located : location.segments)
     if (!location.in_pieces) TRY_VOID(add(located.segment.key, located.data_key));
   for (metadata::LocatedPiece& piece : location.pieces)

@@ -48,7 +48,7 @@ class EncryptionKeyGuard {
   Env& env_;
   HeldKeys& held_;
   KeyWatch& watch_;
-  std::map<std::string, crypto::Key> opened_;  // keys of the ring, by their rows
+  std::map<std::string, crypto::Key> opened_;  // the decrypted keys of the key ring, by their rows
   encryption::GrantSecrets grants_;
 };
 

@@ -48,7 +48,8 @@ void HeldKeys::take(const Result<std::string>& text) {
   const bool was_stored = stores_needed();
   if (keys) {
     stored_ = keys->fingerprints();
-    // This server may lag, so the ring may need another key than it knows of.
+    // Retain earlier keys in memory: this replica may lag, and the ring may need another than it
+    // knows.
     std::vector<uint64_t> kept = masters();
     if (kept.empty()) kept.push_back(0);
     for (const uint64_t master : kept)

@@ -15,22 +15,22 @@ class HeldKeys {
  public:
   HeldKeys(Env& env, MasterKeySource source, MetadataGroup& root);
 
-  // Reads the source, however long that takes.
+  // Reads the master keys from the key file or key command, without a timeout.
   Task<> load();
-  // Reads a file now, and a command in the background when it is due. False: the file was not read
-  // within a moment, so stored() may name keys that are gone.
+  // Rereads a key file now, or runs a key command in the background if that is due. Returns false
+  // if the file was not read promptly, so that stored() may name keys that are gone.
   Task<bool> refresh();
-  // A request has missed a key, so the source is read soon.
+  // Call when a request needed a master key that is not held, so that the keys are reloaded soon.
   void note_missing_key();
   // Reads the key source for refresh() and note_missing_key(), until cancelled.
   Task<> run();
 
   const encryption::MasterKeys& keys() const { return keys_; }
-  // The fingerprints of the last reading, and why that reading failed.
+  // The fingerprints of the keys that the key source had at its last read.
   const std::vector<uint64_t>& stored() const { return stored_; }
   const std::string& read_failure() const { return last_failure_; }
   bool has_source() const { return source_.read != nullptr; }
-  // The ring's master keys, as masters_of_ring() gives them.
+  // The fingerprints of the master keys that encrypt the key ring; see masters_of_ring().
   std::vector<uint64_t> masters() const;
   // The ring's master key that this server holds least safely; 0 if the ring is empty.
   uint64_t needed() const;

@@ -113,7 +113,7 @@ std::vector<raft::Member> KeyWatch::successors(MetadataGroup& group) const {
   return voters;
 }
 
-// A server that has just started has not asked the others yet.
+// Without a recent poll of the other servers, as after a start, assumes that one has the key.
 bool KeyWatch::expects_successor(MetadataGroup& group) {
   if (!group.leading() || !held_.lacks_needed()) return false;
   if (env_.now() < others_expire_ && successors(group).empty()) return false;
@@ -121,7 +121,7 @@ bool KeyWatch::expects_successor(MetadataGroup& group) {
   return true;
 }
 
-// The choice is random, because a member whose disk hangs is heard and never takes over.
+// Picks the new leader at random, since a member whose disk hangs answers but never takes over.
 void KeyWatch::hand_over(MetadataGroup& group) {
   const std::vector<raft::Member> able = successors(group);
   if (able.empty() || !group.is_current()) return;

@@ -11,10 +11,10 @@
 namespace dogfs::nodes {
 
 struct MasterKeySource {
-  // One call at a time. It must end within seconds, and its errors must hold no key. Empty: the
-  // server has no master key.
+  // Reads the master keys, one call at a time. It must end within seconds, and its errors must hold
+  // no key. Empty if the server has no master key.
   std::function<Task<Result<std::string>>(Env&)> read;
-  bool is_command = false;  // it may be slow or cost money, so it is read seldom
+  bool is_command = false;  // a key command may be slow or cost money, so it runs seldom
 };
 
 }  // namespace dogfs::nodes

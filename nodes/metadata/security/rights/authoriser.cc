@@ -29,7 +29,7 @@ std::unexpected<Error> no_key(std::string_view path) {
               shown(path));
 }
 
-// In a versioned bucket, a put in pieces hides ".NAME.dogfs-part" behind the reserved prefix.
+// Strips the reserved prefix that a resumable put gives ".NAME.dogfs-part" in a versioned bucket.
 void unmask_part(std::string& path) {
   const size_t name = path.rfind('/') + 1;
   const std::string_view last = std::string_view(path).substr(name);
@@ -115,7 +115,7 @@ Result<S3Resource> Authoriser::file(std::string_view path) {
   return subject;
 }
 
-// A directory is the object of its prefix, and belongs to the bucket's owner.
+// A directory is authorised as the object "PREFIX/", which belongs to the bucket's owner.
 Result<S3Resource> Authoriser::directory(std::string_view path) {
   TRY(subject, place(path));
   if (subject.key.rfind('/') == 0) {

@@ -18,7 +18,7 @@ namespace dogfs::nodes::rights {
 
 inline constexpr std::string_view kTrashDirectory = "/.trash";
 
-// Buckets whose documents have been read, by their directories.
+// Buckets with their parsed policies and ACLs, by the id of the bucket's directory.
 using BucketCache = std::map<InodeId, BucketPointer>;
 
 // A path as S3 names it.
@@ -51,7 +51,8 @@ class Authoriser {
     int64_t now = 0;                          // seconds since 1970
     bool as_root = false;  // the user acts as root (Asker::root), and is allowed to
   };
-  // `clearance` gets the preconditions; null for a query.
+  // `clearance` collects the preconditions that the command's log entry must recheck; null for a
+  // query.
   Authoriser(const Parts& parts, std::string_view host, metadata::Clearance* clearance)
       : parts_(parts), facts_(host, true), clearance_(clearance) {}
 
@@ -63,8 +64,8 @@ class Authoriser {
   const AccessFacts& facts() const { return facts_; }
   int64_t now() const { return parts_.now; }
 
-  // An entry of the trash stands for the key that it had. kInvalid: the path is malformed;
-  // kNotFound: there is no such bucket; kDenied: no key has this path.
+  // Maps a path to its bucket and key; a trash entry maps to its former key. kInvalid: the path is
+  // malformed; kNotFound: there is no such bucket; kDenied: no key has this path.
   Result<S3Resource> file(std::string_view path);
   Result<S3Resource> directory(std::string_view path);
   // The file that a request names by its handle. kNotFound, too, if the user has not opened it.
@@ -72,11 +73,11 @@ class Authoriser {
   bool names_file(std::string_view path, metadata::FileHandle handle) const;
   metadata::Opening opening_of(metadata::FileHandle handle, std::string path) const;
 
-  // The entry at a path. The lookup becomes a precondition.
+  // Looks up a path, and makes the result a precondition of the command that is being authorised.
   std::optional<metadata::DentryRow> look(std::string_view path, bool tree = false);
   void look_up(S3Resource& subject);
 
-  // kDenied; kNotFound for a missing file, if the user may learn that.
+  // Checks that the action is allowed. kDenied; kNotFound for a missing file, if the user may know.
   Result<void> require(std::string_view action, S3Resource& subject);
   Result<void> require(std::string_view action, S3Resource& subject, const AccessFacts& facts);
   // True if the action is allowed should the file exist; false is inconclusive. Does no lookup.
@@ -103,7 +104,8 @@ class Authoriser {
   const Parts parts_;
   const AccessFacts facts_;
   metadata::Clearance* const clearance_;
-  std::map<std::string, bool, std::less<>> preconditions_;  // by path: whether it covers the tree
+  // By path: whether its subtree is included.
+  std::map<std::string, bool, std::less<>> preconditions_;
 };
 
 }  // namespace dogfs::nodes::rights

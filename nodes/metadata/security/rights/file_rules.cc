@@ -79,7 +79,7 @@ Result<void> require_deletions(Authoriser& authoriser, const S3Resource& top, In
   return {};
 }
 
-// The client takes kTooLarge to mean that the move is possible, so its other refusals come first.
+// Checks the target first, since after kTooLarge the client starts to move the tree file by file.
 Result<void> check_move_target(Authoriser& authoriser, const metadata::Rename& operation) {
   const std::string& to = operation.to;
   if (to.starts_with(operation.from + '/'))

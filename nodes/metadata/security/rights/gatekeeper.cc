@@ -68,7 +68,7 @@ TrustedUsers::TrustedUsers(Env& env, UserDirectory& users, KeyUses& uses) : env_
     if (user == nullptr) return nullptr;
     const int64_t now = env_.wall_now().seconds();
     if (has_expired(user->expires, now)) {
-      // With its endorsement the client still recognises the cluster, and hears the reason.
+      // Keep the expired key's endorsement, so the client still trusts the cluster and learns why.
       expired_ = {.key = key, .role = Role::kStranger, .endorsement = user->key.endorsement};
       return &expired_;
     }
@@ -134,7 +134,7 @@ Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,
 
 Result<void> Gatekeeper::set_posix_caller(const Principal& principal,
                                           std::optional<metadata::Asker>& asker) {
-  // A shared mount need not know whose key it has.
+  // A shared mount may act as root without naming a user, since it need not know its key's owner.
   const bool as_root = asker && asker->root;
   if (as_root && asker->user.empty()) asker.reset();
   if (kOperators.has(principal.role)) return {};

@@ -1,4 +1,4 @@
-// The rule of each operation that users may send.
+// The authorisation rule of each operation that users may send.
 
 #include <algorithm>
 
@@ -232,7 +232,7 @@ Result<void> clear(Authoriser& authoriser, metadata::Concatenate& operation) {
   return require_rewrite(authoriser, file);
 }
 
-// The tags that a change leaves, as the facts of PutObjectTagging.
+// The condition keys of PutObjectTagging, for the tags that the object has after these changes.
 AccessFacts tagging_facts(const Authoriser& authoriser, metadata::Labels labels,
                           const std::vector<metadata::LabelChange>& changes) {
   for (const metadata::LabelChange& change : changes) {
@@ -245,7 +245,7 @@ AccessFacts tagging_facts(const Authoriser& authoriser, metadata::Labels labels,
   return facts;
 }
 
-// Modes keep others out, so a user who does not own them needs the right to change the ACL.
+// A mode controls access, so a user who is not the owner needs the right to change the ACL.
 Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
   bool tags = false;
   bool others = operation.modified || operation.accessed;
@@ -300,7 +300,7 @@ Result<void> clear(Authoriser& authoriser, metadata::CreateEntry& operation) {
   return clear_as(authoriser, metadata::MakeDirectory{.path = operation.path});
 }
 
-// The new name gives all rights of its key to the file, so the user needs them at both keys.
+// A hard link exposes the file under the new key's policy, so the user needs rights on both keys.
 Result<void> clear(Authoriser& authoriser, metadata::LinkEntry& operation) {
   TRY_VOID(require_write(authoriser, operation.linked));
   TRY(target, authoriser.file(operation.path));

@@ -23,7 +23,7 @@ bool is_record_written(const metadata::Tables& tables, std::string_view kind,
   const auto folder = entry_at(tables, path);
   if (!folder || folder->kind != metadata::EntryKind::kDirectory) return false;
   if (name.empty()) {
-    // The keys of a directory's rows are its id, a letter, and more.
+    // All rows of a directory have keys that begin with its id, so check that whole key range.
     std::string id = metadata::key::directory(folder->id);
     id.pop_back();
     return is_written(tables, id, id + '\x7f');

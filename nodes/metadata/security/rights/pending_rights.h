@@ -9,7 +9,8 @@
 
 namespace dogfs::nodes::rights {
 
-// `user` is null for a key that the group does not know; any change might make that key valid.
+// Whether a transaction is changing this user's rights. `user` is null for an unknown key, which
+// any change might make valid.
 bool has_pending_rights(const metadata::Tables& tables, const KnownUser* user);
 
 // The kUnavailable error for a user whose rights are being changed.

@@ -1,4 +1,4 @@
-// The rule of each query that users may ask, and the parts of its answer that they get.
+// The authorisation rule of each query that users may send, and the filtering of its answer.
 
 #include <algorithm>
 

@@ -13,7 +13,7 @@ namespace dogfs::nodes::rights {
 // kTooLarge: the client has to take a tree file by file.
 Result<void> clear_operation(Authoriser& authoriser, metadata::Operation& operation);
 
-// The answer, without the entries and labels that the user may not see. `answer` gives it whole.
+// Computes a query's full answer. answer_user() removes what the user may not see.
 using Answerer = std::function<metadata::QueryResponse()>;
 metadata::QueryResponse answer_user(Authoriser& authoriser, const metadata::Query& query,
                                     const Answerer& answer);

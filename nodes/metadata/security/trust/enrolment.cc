@@ -46,7 +46,8 @@ bool Enrolment::is_in_map(trust::Role role, NodeId node, StoreId store) const {
   return known != nullptr && known->kind == kind && known->store == store && is_member(*known);
 }
 
-// While an empty server is taking a member's place, that member may still come back.
+// Whether this store is the node's only member. During a replacement the old store may still
+// return.
 bool Enrolment::is_only_member(NodeId node, StoreId store) const {
   const auto members = group_.host().core().configuration().members();
   return std::ranges::count(members, node, &raft::Member::node) == 1 &&
@@ -79,7 +80,7 @@ Duration Enrolment::overdue(const crypto::Key& digest, const trust::Token& token
 }
 
 bool Enrolment::is_forgotten(const crypto::Key& digest, const trust::Token& token) {
-  // A wall clock that is days ahead refuses tokens, and must not destroy them.
+  // Check the monotonic clock too, so that a wall clock that is days ahead deletes no tokens.
   return overdue(digest, token) > kTokenRemembered &&
          env_.now() - known_tokens_.at(digest) > kTokenRemembered;
 }

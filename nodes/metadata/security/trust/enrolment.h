@@ -48,7 +48,7 @@ class Enrolment {
   const RaftPeers& peers_;
   TrustStore& book_;
   const Duration period_;
-  std::map<NodeId, uint64_t> stamps_;  // the stamp of the state that each server has saved
+  std::map<NodeId, uint64_t> stamps_;  // identifies the trust state that each server has saved
   std::map<crypto::Key, Instant> known_tokens_;  // when this server first saw each token
   uint64_t epoch_ = 0;
   Instant epoch_since_;

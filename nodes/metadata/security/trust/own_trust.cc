@@ -35,7 +35,7 @@ Task<> OwnTrust::join(MetadataCalls& metadata, ServerTrust::Self self, Result<vo
 Task<Result<void>> OwnTrust::establish(ServerTrust::Self self, std::vector<Address> others) {
   CO_TRY_VOID(co_await server_.load());
   if (bootstrap_secrets_) CO_TRY_VOID(co_await server_.self_certify(*bootstrap_secrets_, self));
-  // A server that has a certificate may be needed for a quorum; run() uses its token.
+  // A certified server may be needed for a quorum, so do not block: run() uses its token later.
   if (!server_.is_to_join() || !env_.trust()->credentials().chain.empty()) co_return Result<void>();
   others = server_.with_token_servers(std::move(others));
   if (others.empty())

@@ -16,7 +16,8 @@ class OwnTrust {
   ServerTrust& server() { return server_; }
   // Loads the trust file, then self-certifies or joins as the options say. Errors of ServerTrust.
   Task<Result<void>> establish(ServerTrust::Self self, std::vector<Address> others);
-  // `servers` includes this server.
+  // Keeps this server's certificate up to date. `servers` are the metadata servers, this one
+  // included.
   Task<> run(ClusterId cluster, ServerTrust::Self self, std::vector<Address> servers);
 
  private:

@@ -99,7 +99,8 @@ std::vector<Address> RootKeyService::cut_off_gateways() const {
   return all;
 }
 
-// Gateways that share a fault stay in service: they still list, and serve inline files.
+// Tells a cut-off gateway to go unready, unless several run and all are cut off: they can still
+// list, and serve inline files.
 void RootKeyService::advise_on_unreachable_gateways(proto::RootKeyReply& reply) const {
   if (env_.now() - listens_since_ < waits::kGatewaySilence) return;
   reply.set_withdraw(gateways_.size() == 1 || cut_off_gateways().size() < gateways_.size());

@@ -49,7 +49,7 @@ TrustStore::~TrustStore() {
   log_.when_trust_changes({});
 }
 
-// A server that replays its log, or has just joined, holds a newer state than its log does.
+// Adopts the log's trust state, but no older one, as during a replay or just after joining.
 void TrustStore::follow_log(bool is_newest) {
   const metadata::Tables& tables = log_.machine().tables();
   const uint64_t version = metadata::trust_version(tables);

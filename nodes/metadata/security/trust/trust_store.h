@@ -15,7 +15,7 @@ class Liveness;
 
 class TrustStore {
  public:
-  // Follows `state` from now on.
+  // From now on, applies each change of trust in `state` to this server's own trust.
   TrustStore(Env& env, MetadataGroup& group, MetadataState& state, ServerTrust& own);
   ~TrustStore();
   TrustStore(const TrustStore&) = delete;
@@ -26,9 +26,9 @@ class TrustStore {
   // Waits until state() has all acknowledged changes. Errors of RaftHost::read_barrier.
   Task<Result<void>> barrier();
 
-  // Called again if another change came first. If it returns an error, nothing changes.
+  // Edits the trust state; called again after a concurrent change. After an error nothing changes.
   using Change = std::function<Result<void>(trust::State&)>;
-  // At most one log entry. state() has the change when it returns.
+  // Commits the change by at most one log entry. state() includes the change when this returns.
   Task<Result<void>> change(Change change);
 
   // A chunk server may speak only for its own node. kDenied; kPrecondition for a key that is no

@@ -16,7 +16,7 @@ namespace {
 constexpr uint64_t kScheduleRetrySeconds = 30;
 constexpr int64_t kScheduleSkewSeconds = 60;
 
-// A date far in the future came from a wrong clock, and must not stop the schedule.
+// Ignores a last run far in the future: it came from a wrong clock, and must not stop the schedule.
 bool is_snapshot_due(const metadata::Schedule& schedule, WallTime last, WallTime now) {
   const auto every = static_cast<int64_t>(schedule.every_seconds);
   return now.seconds() / every > last.seconds() / every ||
@@ -77,7 +77,7 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
 
 Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
   metadata::RecordSnapshotRun run{.directory = schedule.name};
-  // The last leader may have died between a snapshot and its record.
+  // The last leader may have taken the snapshot, and died before recording that in the schedule.
   const auto dates = scheduled_series(group_.state().tables())[schedule.name].dates;
   if (!dates.empty()) run.taken = dates.back();
   if (is_snapshot_due(schedule, run.taken, group_.time())) {
