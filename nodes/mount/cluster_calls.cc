@@ -19,8 +19,8 @@ bool is_too_long(const Inode& inode, std::string_view child = {}) {
   return inode.path().size() + 1 + child.size() > limits::kPathBytesMax;
 }
 
-// The rules for users look at the target of a directory's move before the state machine does, by
-// paths that may be stale, and refuse it as they refuse a native rename. 0: no such refusal.
+// The errno for a move whose target the leader's authorisation has refused; 0 for other errors.
+// That check runs before the state machine, on paths that may be stale, with native rename errors.
 int errno_of_target(const metadata::Operation& operation, const Error& error) {
   const auto* move = std::get_if<metadata::MoveEntry>(&operation);
   if (move == nullptr) return 0;
@@ -36,7 +36,7 @@ bool is_for_caller(Obstacle obstacle) {
          obstacle == Obstacle::kOtherGroup;
 }
 
-// The upload may have expired, and then only storing its bytes again can overcome a refusal.
+// Whether the operation commits an upload. If that has expired, its bytes must be stored again.
 bool commits_upload(const metadata::Operation& operation) {
   const auto* write = std::get_if<metadata::WriteInode>(&operation);
   return write != nullptr && write->bytes && write->bytes->upload;
@@ -60,7 +60,7 @@ Task<bool> ClusterCalls::wait_if_transient(Error error, Backoff* backoff) const 
   co_return true;
 }
 
-// A user's request is authorised by its path, before the state machine can call that stale.
+// Whether a stale path may explain the error. For a user even kDenied: paths are authorised first.
 bool ClusterCalls::may_be_stale(const Error& error) const {
   return error.is(Code::kNotFound) || error.is(Code::kPrecondition) ||
          (error.is(Code::kDenied) && parts_.user);
@@ -93,7 +93,7 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
   }
 }
 
-// The end of a file that is appended to natively is known only to a chunk server.
+// Caches a reply. If native clients append to the file, first gets its length from a chunk server.
 Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found,
                                        RequestTime asked) {
   if (!found.opening.ticket.empty()) inode->ticket = found.opening;
@@ -133,7 +133,8 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
   if (!found) co_return failure(inode->path(), found.error());
   if (found->obstacle != Obstacle::kNone) co_return refuse(found->obstacle);
   CO_TRY_VOID(co_await take(inode, *found, asked));
-  // The mount may have moved the inode itself meanwhile.
+  // Ignore the reply's path if this mount has changed, and perhaps moved, the inode since the
+  // query.
   if (asked.own_changes < inode->own_change) co_return *std::move(found);
   if (inode->is_directory() && found->opening.path != inode->path()) {
     inode->own_path = found->opening.path;
@@ -143,7 +144,7 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
     const InodePointer directory = parts_.inodes.get({InodeId(), found->moved_to});
     if (!directory->parent && directory->own_path.empty()) directory->own_path = "/";
     parts_.inodes.find_at(*inode, directory, found->moved_name);
-    std::ignore = co_await inspect(directory);  // else the next request is stale again
+    std::ignore = co_await inspect(directory);  // refresh its path for the next request
   } else if (tries_ticket && found->status.links > 0) {
     // The file has lost its last known name, but still has the path in its ticket.
     parts_.inodes.find_at(*inode, nullptr, inode->name);

@@ -32,7 +32,7 @@ struct MountParts {
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks
   Nursery* background = nullptr;             // set only while FileSystem::run() is active
-  uint32_t cluster_version = 0;              // as in InodeFound, when the mount last asked
+  uint32_t cluster_version = 0;              // the cluster's version when the mount last asked
 
   // Whether this is an ordinary user's mount, where the cluster checks modes and not the kernel.
   bool is_users() const { return user && !user->root; }
@@ -52,9 +52,10 @@ class ClusterCalls {
   Task<MountResult<metadata::Listing>> list(InodePointer directory, std::string after,
                                             uint32_t count);
 
-  // `make` is called for each attempt, with the paths of that moment; `named` are the inodes whose
-  // paths it uses. Refusals that the mount has to overcome are in the result; all others are
-  // errors. A change that `persists` is sent until it is answered, whatever the timeout is.
+  // change() sends an operation. `make` builds it for each attempt, with the paths of that moment;
+  // `named` are the inodes whose paths it uses. Refusals that the mount has to overcome are in the
+  // result; all others are errors. A change that `persists` is sent until it is answered, whatever
+  // the timeout is.
   using OperationFactory = std::function<metadata::Operation()>;
   Task<MountResult<metadata::InodeChanged>> change(std::vector<InodePointer> named,
                                                    OperationFactory make, bool persists = false);
@@ -65,7 +66,8 @@ class ClusterCalls {
   // Runs settle_caches() in the background, if a program may have the file open.
   void settle_caches_soon(const InodePointer& inode);
 
-  // On a hard mount, pauses after a refusal that will pass. True: send the request again.
+  // On a hard mount, backs off after a transient error. Returns true if the request should be
+  // resent.
   Task<bool> wait_if_transient(Error error, Backoff* backoff) const;
   static constexpr Backoff kOutageBackoff{100ms, 1s};
 

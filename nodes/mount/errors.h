@@ -11,9 +11,9 @@
 
 namespace dogfs::mount {
 
-// 0 for Obstacle::kNone.
+// The errno for the cluster's refusal of an inode operation; 0 for Obstacle::kNone.
 int errno_of(metadata::Obstacle obstacle);
-// An outcome that is unknown is EIO, like a cluster that does not answer.
+// The errno for an error. An unknown outcome and an unresponsive cluster both give EIO.
 int errno_of(const Error& error);
 
 class MountFailure {

@@ -49,7 +49,7 @@ Task<MountResult<FileReads::Places>> FileReads::locate(InodePointer inode, uint6
   co_return places;
 }
 
-// When the file has changed, the read goes on in the bytes that it has now.
+// If the file changes during the read, the read continues in the new content.
 Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
                                                                   metadata::FileRange range) {
   Instant deadline = parts_.env.now() + parts_.options.timeout;
@@ -88,8 +88,8 @@ Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer i
   }
 }
 
-// The dirty bytes are taken first. A commit that ends later finds them here, and one that has ended
-// before has dropped the cached locations.
+// Copies the dirty bytes before reading the committed bytes, so that a concurrent commit hides
+// none. A commit that ended earlier has already dropped the cached locations.
 Task<MountResult<std::vector<Buffer>>> FileReads::read(InodePointer inode,
                                                        metadata::FileRange range) {
   while (!budget_.has_space(range.length)) co_await budget_.wait();

@@ -18,7 +18,7 @@ class FileReads {
 
   // The range that a query should locate for a read at this offset.
   static metadata::FileRange range_to_locate(uint64_t offset);
-  // Keeps the location of an answer for later reads, unless the file has changed since.
+  // Caches the block locations in `found` for later reads, unless the file has changed since.
   void remember(Inode& inode, metadata::InodeFound found);
 
   // Returns fewer bytes only at the end of the file. This mount must have no appends in flight.

@@ -7,7 +7,7 @@
 
 namespace dogfs::mount {
 
-// A lock may guard any file, so all handles of a user who had locks end with those locks.
+// After a crash, revokes all handles of users who had locks, since a lock may guard any file.
 FileRecords::FileRecords(Handover& handover) : handover_(handover) {
   handover.unsynced.for_each(
       [this](uint32_t slot, const UnsyncedRecord& record) { unsynced_[record.file] = slot; });
@@ -132,7 +132,7 @@ int FileRecords::report_to_write(HandleNumber handle) {
   return std::exchange(found->second.has_failed_write, true) ? 0 : found->second.record.error;
 }
 
-// The close of a duplicate, or in a child process, must not use up the error.
+// Does not clear the error, since this may be the close of a duplicate or in a child process.
 int FileRecords::report_to_close(HandleNumber handle) const {
   const auto found = handles_.find(handle);
   return found == handles_.end() ? 0 : found->second.record.error;

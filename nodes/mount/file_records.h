@@ -18,19 +18,20 @@ class FileRecords {
  public:
   explicit FileRecords(Handover& handover);
 
-  // A handle that finds no slot works, but ends with its worker.
+  // Records an open handle. If the table is full the handle works, but does not survive a crash.
   void add(const HandleRecord& record);
   void remove(HandleNumber handle);
   // The handle's file, even if the handle is revoked; 0 for an unknown handle.
   InodeId file_of(HandleNumber handle) const;
-  // The handles of earlier workers that this worker may serve, and does not serve yet.
+  // The file's handles from a crashed worker process that this worker may serve, but does not yet.
   std::vector<HandleRecord> inherited(InodeId file) const;
   void adopt(InodeId file) { inherited_.erase(file); }
   // The users who have the file open read-write, and so may dirty its shared pages by mmap.
   std::set<uint32_t> mappers_of(InodeId file) const;
   std::set<InodeId> mappable_by(const std::set<uint32_t>& users) const;
 
-  // False: a crash would lose a write to this file unnoticed, so commit it before the reply.
+  // Whether the file can be marked dirty in the memory that survives a crash. If not, a write must
+  // be committed before its reply, or a crash would lose it unnoticed.
   bool can_mark(InodeId file) const;
   void mark_dirty(InodeId file);
   void mark_clean(InodeId file);
@@ -38,7 +39,7 @@ class FileRecords {
   // Forgets a lost write once the file is emptied or removed, as later descriptors miss nothing.
   void forget_loss(InodeId file);
 
-  // Each gives the errno that the system call has to report, or 0.
+  // Each returns the errno of a lost write that its system call must report, or 0.
   int report_to_write(HandleNumber handle);
   int report_to_close(HandleNumber handle) const;
   int report_to_sync(HandleNumber handle);

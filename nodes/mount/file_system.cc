@@ -13,7 +13,8 @@ namespace {
 constexpr uint32_t kUsualDirectoryMode = 0755;
 constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
-constexpr Duration kReleaseClaimsLimit = waits::kCommit;  // unreleased leases expire
+// Leases that are not released by then expire.
+constexpr Duration kReleaseClaimsLimit = waits::kCommit;
 
 size_t quarter_of_memory(const MountOptions& options) { return options.memory_bytes / 4; }
 
@@ -148,7 +149,7 @@ bool FileSystem::knows_owners(const Inode& inode) const {
          owners_.shown_id(OwnerMapping::Kind::kGroup, inode.status->group);
 }
 
-// The inode may get another owner during a lookup.
+// Loops, because the inode may get another owner while the name service is being asked.
 Task<MountResult<>> FileSystem::learn_owners(InodePointer inode) {
   while (!knows_owners(*inode)) {
     CO_TRY_VOID(co_await owners_.id_of(OwnerMapping::Kind::kUser, inode->status->owner));
@@ -180,8 +181,8 @@ Stat FileSystem::stat_of(const Inode& inode) const {
           .valid_for = uid && gid ? parts_.inodes.cache_ttl(inode) : Duration()};
 }
 
-// Threads that cannot be told apart cannot be asked to retry an open (is_retry()). So each of their
-// opens has to look the name up.
+// File names are not cached once some caller has no thread id. Its retry of an open could not be
+// recognised (is_retry()), so each open must look the name up.
 KernelEntry FileSystem::entry_of(Inode& inode) const {
   const bool is_cached = !has_unknown_threads_ || inode.is_directory();
   return {parts_.inodes.number_of(inode), PageCache::for_kernel(inode, stat_of(inode)),

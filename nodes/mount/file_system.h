@@ -35,8 +35,8 @@ class FileSystem {
   FileSystem(const FileSystem&) = delete;
   FileSystem& operator=(const FileSystem&) = delete;
 
-  // Finds the directory. kNotFound; kPrecondition: it is a file; kDenied; kUnsupported: the
-  // cluster's version is below 15; kUnavailable.
+  // Looks up the directory to mount. kNotFound; kPrecondition: it is a file; kDenied; kUnsupported:
+  // the cluster's version is below 15; kUnavailable.
   Task<Result<void>> attach();
   // After attach(): whether the kernel has to check modes, because the cluster does not.
   bool needs_kernel_checks() const { return !parts_.is_users(); }
@@ -51,8 +51,8 @@ class FileSystem {
   MountCounts counts() const;
   // The time of a change that is made now.
   WallTime now() const { return parts_.clock.now(); }
-  // For a mount that takes over from another: holds the node again, if it is a directory or an open
-  // file. The file's handles then work again, too. In file_system_takeover.cc.
+  // After a worker's crash, recovers a node that the kernel still holds, if it is a directory or an
+  // open file. The file's handles then work again, too. In file_system_takeover.cc.
   Task<> recall(NodeNumber node);
 
   // --- Names; in file_system_names.cc ---
@@ -79,9 +79,9 @@ class FileSystem {
   void release_directory(HandleNumber handle);
 
   // --- Attributes; in file_system_attributes.cc ---
-  // With a handle the kernel only checks its pages and its length, and shows the reply to nobody.
+  // The kernel passes a handle only to revalidate its cache; no program sees that reply.
   Task<ErrnoResult<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
-  // `handle`: of ftruncate(2), else 0.
+  // Changes attributes or the length. `handle` is the descriptor of ftruncate(2), or else 0.
   Task<ErrnoResult<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
                                    HandleNumber handle);
   // Needed only where the kernel does not check modes. `mask` is as in access(2).
@@ -89,7 +89,7 @@ class FileSystem {
   Task<ErrnoResult<FileSystemSpace>> space(NodeNumber node);
 
   // --- "user.*", "security.*" and POSIX ACLs; in file_system_xattrs.cc ---
-  // True: get_xattr() gives ENODATA at once. The kernel asks for a capability before each write.
+  // Whether the xattr is known to be absent. A fast path, as the kernel asks before each write.
   bool lacks_xattr(NodeNumber node, std::string_view name) const;
   Task<ErrnoResult<std::string>> get_xattr(NodeNumber node, std::string name);
   Task<ErrnoResult<std::vector<std::string>>> list_xattrs(NodeNumber node);
@@ -98,8 +98,7 @@ class FileSystem {
                                 std::optional<bool> exists, Caller caller = {});
 
   // --- Open files; in file_system_files.cc ---
-  // ESTALE, from both: the name leads elsewhere by now. The kernel looks it up, and tries once
-  // more.
+  // open() and create() give ESTALE if the name has changed. The kernel then retries the lookup.
   Task<ErrnoResult<Opened>> open(Caller caller, NodeNumber node, OpenMode mode);
   Task<ErrnoResult<Created>> create(Caller caller, NodeNumber directory, std::string name,
                                     uint32_t bits, OpenMode mode);
@@ -222,7 +221,7 @@ class FileSystem {
     Instant told;
     bool found_nothing = false;  // the lookup failed, which ends the call unless it creates
   };
-  std::map<uint32_t, Retry> retrying_;  // threads that were told ESTALE
+  std::map<uint32_t, Retry> retrying_;  // threads that got ESTALE, and will retry their open
   bool has_unknown_threads_ = false;
   std::optional<placement::MapChanges> servers_;
   Instant servers_asked_;

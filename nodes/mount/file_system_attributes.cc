@@ -13,12 +13,12 @@ namespace {
 constexpr uint32_t kWriteAccess = 2;
 constexpr uint32_t kAnyExecuteBits = 0111;
 constexpr Duration kServersKeptFor = 5s;
-// The metadata have no limit of entries, and some programs refuse a file system that shows none.
+// The inode count for statfs(2). There is no limit, but some programs refuse a count of zero.
 constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 
 }  // namespace
 
-// An inode that this mount has removed may be gone, and still be open as a directory or by O_PATH.
+// Tolerates a missing inode that this mount removed: it may be open as a directory or by O_PATH.
 Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
   if (parts_.inodes.is_fresh(*inode)) co_return MountResult<>();
   const auto found = co_await calls_.inspect(inode);
@@ -43,7 +43,7 @@ Task<MountResult<metadata::AttributeChange>> FileSystem::attributes_of(InodePoin
   metadata::AttributeChange out{.modified = change.modified, .accessed = change.accessed};
   if (change.mode) out.mode = static_cast<uint16_t>(*change.mode & 07777);
   if (parts_.is_users()) {
-    // Programs give files the ids that they show already, which the cluster might refuse.
+    // Drop a chown to the ids that the file already shows, which the cluster might refuse.
     const Stat shown = stat_of(*inode);
     if (change.uid == shown.uid) change.uid.reset();
     if (change.gid == shown.gid) change.gid.reset();
@@ -59,8 +59,9 @@ Task<MountResult<metadata::AttributeChange>> FileSystem::attributes_of(InodePoin
   co_return out;
 }
 
-// Only a change that the cluster will not refuse can wait for the bytes of the file. A change that
-// takes rights away must hold at once, and after a crash. Root loses none with a file's ownership.
+// Whether an attribute change may wait for the file's next commit. The cluster must be sure to
+// accept it, and it must take no rights away, since that has to hold at once and after a crash.
+// Root loses no rights with a file's ownership.
 bool FileSystem::may_defer(uint32_t user, const Inode& inode,
                            const metadata::AttributeChange& change) const {
   if (!inode.open || inode.open->writing_handles == 0 || fence_.fences_off(user)) return false;
@@ -100,7 +101,7 @@ Task<MountResult<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
   CO_TRY(done, co_await change_names(user, {inode}, [&]() -> metadata::Operation {
            return metadata::WriteInode{.inode = inode->full_name(), .change = change.attributes};
          }));
-  if (parts_.is_users()) parts_.inodes.drop_cached();  // the mode guards all names below
+  if (parts_.is_users()) parts_.inodes.drop_cached();  // a mode affects all names below
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(done.status), {asked, parts_.inodes.now().own_changes});
   co_return MountResult<>();
@@ -131,7 +132,7 @@ Task<ErrnoResult<Stat>> FileSystem::set_stat(Caller caller, NodeNumber node, Sta
     CO_TRY_VOID(co_await change_inode(caller.uid, inode, {.attributes = std::move(attributes)}));
   }
   std::ignore = co_await learn_owners(inode);
-  // From this reply on, the kernel's time no longer shows that its pages are old.
+  // After this reply the kernel has the new mtime and would trust its stale pages, so drop them.
   if (inode->in_kernel.has_suspect_pages) parts_.spawn(parts_.kernel.invalidate(node, 0));
   barrier_.note_stat(node);
   co_return PageCache::after_change(*inode, stat_of(*inode));
@@ -143,7 +144,7 @@ Task<ErrnoResult<>> FileSystem::access(NodeNumber node, uint32_t mask) {
   if (mask == 0) co_return ErrnoResult<>();
   CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY_VOID(co_await calls_.inspect(inode, {.access = mask}));
-  // The cluster lets anybody do anything with a file that has no mode.
+  // Check the execute bits here, since the cluster allows everything on a file without a mode.
   if ((mask & 1) != 0 && !inode->is_directory() && (stat_of(*inode).mode & kAnyExecuteBits) == 0)
     co_return refuse(EACCES);
   co_return ErrnoResult<>();
@@ -165,7 +166,8 @@ Task<MountResult<FileSystemSpace>> FileSystem::cluster_space(placement::Policy p
     const uint64_t reserve = placement::reserved_bytes_for(placement::SpaceUse::kNewData,
                                                            node.capacity_bytes, node.disks);
     out.bytes += (node.capacity_bytes - reserve) / policy.width() * policy.data_shards();
-    // Programs must not take an outage for a full disk.
+    // Count unresponsive servers as live in this map, so that an outage does not look like a full
+    // disk.
     if (node.state != placement::NodeState::kDraining) node.state = placement::NodeState::kLive;
     all_live.restore(std::move(node));
   }

@@ -16,13 +16,13 @@ namespace {
 constexpr size_t kRetryingThreadsMax = 4096;
 constexpr Duration kRetryComesWithin = 30s;  // not counting the retry's lookups
 constexpr uint64_t kSmallestPageBytes = 4 * limits::kKiB;
-constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // the kernel's answer has 32 bits
+constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // FUSE's reply has a 32-bit byte count
 
 uint32_t access_of(OpenMode mode) { return (mode.reads ? 4 : 0) | (mode.writes ? 2 : 0); }
 
 MountResult<> unless_error(int error) { return error == 0 ? MountResult<>() : refuse(error); }
 
-// Linux sends the bytes for a page that it has not cached by a request of their own.
+// Whether more of this write may follow: Linux sends an uncached, partial first page separately.
 bool may_be_head_of_write(uint64_t offset, size_t length) {
   return offset % kSmallestPageBytes != 0 && (offset + length) % kSmallestPageBytes == 0;
 }
@@ -43,8 +43,8 @@ MountResult<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
   return file;
 }
 
-// The kernel answers ESTALE by one more attempt, with fresh lookups. Those happen within the system
-// call, so that attempt may open whatever they have found.
+// Whether this open is the kernel's single retry after ESTALE. Its lookups are fresh, made within
+// the same system call, so it may open whatever they have found.
 bool FileSystem::is_retry(const Caller& caller, bool creates) {
   if (caller.thread == 0) return has_unknown_threads_ = true;
   const auto retry = retrying_.extract(caller.thread);
@@ -58,8 +58,8 @@ std::unexpected<MountFailure> FileSystem::ask_for_retry(const Caller& caller) {
   return refuse(ESTALE);
 }
 
-// Through its pages the kernel splits appends, and caches them at offsets that may be outdated. So
-// appends use the pages only where the descriptor could not be mapped otherwise.
+// Appends bypass the page cache, which would split them and cache them at outdated offsets. The
+// exception is a readable descriptor on a kernel that cannot map direct-I/O files.
 bool FileSystem::is_direct(OpenMode mode) const {
   return mode.appends && (!mode.reads || parts_.kernel.maps_direct_files());
 }
@@ -111,7 +111,7 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
     const bool is_forbidden = found.error() == EPERM || found.error() == EACCES;
     co_return is_forbidden && !retry ? ask_for_retry(caller) : refuse(found.error());
   }
-  // The kernel does not say by which name it opens, and has checked the mode that it had cached.
+  // Force a fresh lookup if a name or the mode may have changed: the kernel used its cached ones.
   const bool is_suspect = !found->moved_name.empty() || found->status.links < links ||
                           found->status.links == 0 || begun.when < inode->suspect_until;
   if (is_suspect && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
@@ -130,7 +130,7 @@ Task<ErrnoResult<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenM
   co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller, false));
 }
 
-// For a name that another client has taken after both of the kernel's lookups. The kernel takes the
+// Opens a file that another client created after both of the kernel's lookups. The kernel takes the
 // file for new and checks no mode, so that is done here.
 Task<MountResult<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
                                                      std::string name, OpenMode mode) {
@@ -207,7 +207,7 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
 }
 
 Task<ErrnoResult<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
-  // Pages of a mapping report no earlier error: no program would see it, and they would be lost.
+  // The write-back of mapped pages ignores earlier errors: no program would see the failure.
   CO_TRY(file, place.mapped ? writer_of_pages(handle) : writable(handle));
   if (bytes.empty()) co_return ErrnoResult<>();
   if (fence_.fences_off(file->uid)) co_return refuse(EIO);
@@ -221,7 +221,7 @@ Task<ErrnoResult<>> FileSystem::write(HandleNumber handle, WritePlace place, Buf
   const UserIds users =
       place.mapped ? parts_.records.mappers_of(inode->file.file) : UserIds{file->uid};
   MountResult<> taken;
-  do {  // The kernel would not send the pages of a mapping again.
+  do {  // Retry for mapped pages, which the kernel would not send again.
     taken = co_await writes_.write(users, inode, offset, bytes, may_continue);
   } while (place.mapped && !taken && taken.error().is_transient());
   CO_TRY_VOID(taken);
@@ -263,8 +263,8 @@ Task<ErrnoResult<>> FileSystem::sync(HandleNumber handle) {
   co_return unless_error(file->has_lost_locks ? EIO : 0);
 }
 
-// Pages of a mapping are written after close(2). The version ends before the first wait, since the
-// next open may follow at once.
+// A file's version ends here and not in flush(), since mapped pages are written after close(2). It
+// ends before the first wait, since the next open may follow at once.
 Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
   for (const auto& request : unlocks_at_release(handle, flock_owner)) {
     page_fence_.note_unlock(*request.holder);

@@ -57,7 +57,7 @@ Task<ErrnoResult<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
     directory->last_open = asked;
   } else if (parts_.options.keep_for > Duration() && !directory->removed &&
              parts_.env.now() >= directory->fresh_until) {
-    // A kept name may lead to a directory that was replaced, and would be listed as empty. Only
+    // A cached name may lead to a directory that was replaced, and would be listed as empty. Only
     // during the open does ESTALE make the kernel walk the path again.
     const auto kept = names_.find_page(*directory, "");
     if (!kept || kept->page.more) CO_TRY_VOID(co_await calls_.inspect(directory));
@@ -73,7 +73,7 @@ void FileSystem::release_directory(HandleNumber handle) {
     unfinished_listing_ = closed.mapped();
 }
 
-// rm -r reads a few names of each directory, closes it, and lists it again.
+// Reuses a listing that was just closed early: rm -r reads a few names, closes, and lists again.
 void FileSystem::restart_listing(Listing& listing) {
   const bool is_rewound = listing.count > 0 || !listing.has_more;
   listing = {.directory = listing.directory};
@@ -87,7 +87,7 @@ void FileSystem::restart_listing(Listing& listing) {
   listing.may_be_resumed = false;
 }
 
-// Afterwards the listing holds the entry, unless the directory ends before it.
+// Loads the page that has the entry `index`, unless the directory ends before that entry.
 Task<MountResult<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_t index) {
   if (!listing->holds(index) && index < listing->count)
     co_return co_await refetch_page(listing, std::prev(listing->pages.upper_bound(index))->first);
@@ -122,7 +122,7 @@ Task<MountResult<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uin
   co_return MountResult<>();
 }
 
-// Names that were added since have no offset, and POSIX lets a listing leave them out.
+// Reloads an earlier page. Names added since have no offset, and POSIX allows leaving them out.
 Task<MountResult<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint64_t first) {
   const Listing::Page page = listing->pages.at(first);
   std::map<uint64_t, size_t> places;
@@ -143,7 +143,7 @@ Task<MountResult<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, u
   co_return MountResult<>();
 }
 
-// A page that is older than a change of its directory must not bring back a name.
+// Gives the kernel nothing to cache from an outdated page, which could revive a removed name.
 KernelEntry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry& listed,
                                      InodePointer& inode) {
   const metadata::Attributes& attributes = listed.attributes;
@@ -179,7 +179,7 @@ Task<ErrnoResult<>> FileSystem::read_directory(HandleNumber handle, uint64_t off
   const Inode& directory = *listing->directory;
   if (offset == 0) restart_listing(*listing);
   uint64_t index = std::max(offset, kDotEntries) - kDotEntries;
-  // An empty reply would end the listing.
+  // Skip removed entries, since the kernel takes an empty reply for the end of the directory.
   for (;; ++index) {
     if (const auto fetched = co_await fetch_page(listing, index); !fetched)
       co_return fetched.error().is(metadata::Obstacle::kStale) ? refuse(ENOENT) : fetched;

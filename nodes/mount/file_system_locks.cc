@@ -12,8 +12,8 @@ void FileSystem::fail_lock_holder(const LockHolder& holder) {
   writes_.fail_changes_of(holder.users());
 }
 
-// Linux writes all dirty pages of a file through the handle that has mapped it last. That handle
-// may have ended with a lock of another user.
+// Finds a usable handle for the write-back of mapped pages. Linux uses the handle that mapped the
+// file last, which may have been revoked when another user lost a lock.
 MountResult<FileSystem::Description> FileSystem::writer_of_pages(HandleNumber handle) {
   const InodeId id = parts_.records.file_of(handle);
   if (!page_fence_.fences_off(id)) {
@@ -39,7 +39,7 @@ void FileSystem::note_flush(HandleNumber handle, uint64_t lock_owner) {
   }
 }
 
-// The kernel sends no unlock for the ranges of an open file description (F_OFD_SETLK).
+// Lists the locks that end with this handle. The kernel sends no unlock for F_OFD_SETLK ranges.
 std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
     HandleNumber handle, std::optional<uint64_t> flock_owner) const {
   const InodeId file = parts_.records.file_of(handle);
@@ -75,7 +75,7 @@ Task<ErrnoResult<>> FileSystem::lock(Caller caller, HandleNumber handle, metadat
                                      Event* interrupt) {
   lock.claim = {};
   if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no file offset exceeds INT64_MAX
-  // An unlock also works through a descriptor that is of no other use, and then ends the fence.
+  // Allow an unlock even on a revoked descriptor: it lets a user who lost a lock write again.
   if (lock.type == metadata::LockType::kUnlocked) co_return co_await unlock(handle, lock);
   co_await page_fence_.purge(parts_.records.file_of(handle));
   CO_TRY(file, description(handle));

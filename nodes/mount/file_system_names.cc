@@ -16,15 +16,14 @@ MountResult<> check_path_of(const Inode& directory, std::string_view name) {
   TRY_VOID(check_entry_name(name));
   const std::string path = directory.path_of(name);
   if (!metadata::parse_path(path)) return refuse(ENAMETOOLONG);
-  // The trash has lost the modes that guarded its files, and rm -r must not reach the users.
+  // Refuse internal paths: the trash lacks its files' parent modes, and rm -r must spare /.users.
   if (metadata::is_bookkeeping(path)) return refuse(EPERM);
   return {};
 }
 
 }  // namespace
 
-// The second attempt of an open relies on fresh lookups, and so does each open by an unknown
-// thread.
+// Bypasses the name cache for a retried open, and for files once some caller has no thread id.
 std::optional<DentryCache::Answer> FileSystem::kept_name(const Caller& caller,
                                                          const Inode& directory,
                                                          const std::string& name) const {
@@ -60,7 +59,7 @@ Task<ErrnoResult<KernelEntry>> FileSystem::look_up(NodeNumber directory, std::st
     if (!found) retry->second.found_nothing = true;
   }
   CO_TRY(inode, found);
-  // The mounted directory was moved below a directory that has left it.
+  // The mounted directory was moved below one of its former subdirectories, which forms a loop.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
   CO_TRY_VOID(co_await learn_owners(inode));
   KernelEntry entry = entry_for_kernel(inode);
@@ -84,7 +83,7 @@ Task<MountResult<metadata::InodeChanged>> FileSystem::change_names(
   if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
   if (!done && (done.error().is(Code::kUnknown) || parts_.options.keep_for > Duration()))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
-  // The directory that is not empty is not among the named inodes.
+  // Drop the whole cache, since the non-empty directory is not among the inodes in `named`.
   if (!done && done.error() == ENOTEMPTY) parts_.inodes.drop_cached();
   co_return done;
 }
@@ -171,8 +170,8 @@ Task<ErrnoResult<KernelEntry>> FileSystem::make(Caller caller, NodeNumber direct
   co_return barrier_.lend(directory, stored_name(name), entry_for_kernel(made), asked);
 }
 
-// Others must not find a file under its new name before it has the bytes that were written to it.
-// Nor may a file become a noncurrent version without them.
+// Commits a file's writes before its name changes. Otherwise others could find it under its new
+// name, or as a noncurrent version, without those bytes.
 Task<MountResult<>> FileSystem::drain_named(InodePointer directory, std::string name) {
   for (const auto& [id, inode] : claims_.open_files())
     if (inode->parent == directory && inode->name == name && !inode->removed)
@@ -195,7 +194,8 @@ Task<ErrnoResult<KernelEntry>> FileSystem::link(Caller caller, NodeNumber node,
   // again.
   if (!linked && linked.error() == ENOENT) co_return refuse(ESTALE);
   CO_TRY(made, std::move(linked));
-  // The kernel keeps the earlier name, which an open no longer checks.
+  // Treat the link like a rename by others: the kernel keeps the old name, which opens do not
+  // check.
   parts_.inodes.find_at(*inode, parent, name);
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), {asked, parts_.inodes.now().own_changes});

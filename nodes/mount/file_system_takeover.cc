@@ -1,4 +1,4 @@
-// FileSystem: finding the nodes and handles that the kernel has from an earlier worker.
+// FileSystem: recovers the nodes and handles that the kernel still has from a crashed worker.
 
 #include <memory>
 #include <utility>
@@ -16,7 +16,7 @@ Task<> FileSystem::recall(NodeNumber node) {
   if (directory && !parts_.inodes.held(node)) parts_.inodes.hold(directory);
 }
 
-// The table must not know the node before it has proved to be a directory.
+// Queries with a temporary inode, so that the id enters the table only if it is a directory.
 Task<InodePointer> FileSystem::recall_directory(InodeId id) {
   const auto guess = std::make_shared<Inode>(Inode{.file = {InodeId(), id}, .own_path = "/"});
   const RequestTime asked = parts_.inodes.now();
@@ -28,7 +28,7 @@ Task<InodePointer> FileSystem::recall_directory(InodeId id) {
   co_return directory;
 }
 
-// After a failure the next request on the node tries again.
+// Recovers a file that was open at the crash. After a failure, the next request on it tries again.
 Task<> FileSystem::recall_file(HandleRecord record) {
   InodePointer directory;
   if (record.directory) directory = co_await recall_directory(record.directory);
@@ -36,7 +36,7 @@ Task<> FileSystem::recall_file(HandleRecord record) {
   if (!inode->status && directory) InodeTable::place(*inode, directory, record.name.data());
   if (!inode->status && !directory) inode->own_path = "/";
   const auto found = co_await calls_.inspect(inode);
-  // A removed file has lost the directory that says how to encrypt it.
+  // Give up on an encrypted file that was removed: no directory names its key for new writes.
   if (!found || (found->status.links == 0 && !inode->open && record.is_encrypted &&
                  found->layout.key_name.empty()))
     co_return;

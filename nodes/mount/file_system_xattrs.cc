@@ -22,7 +22,7 @@ bool is_acl_name(std::string_view name) {
   return name == kAccessAclName || name == kDefaultAclName;
 }
 
-// The label of an extended attribute.
+// Maps the name of a "user.*" extended attribute to the name under which the cluster stores it.
 ErrnoResult<std::string> label_of(std::string_view name) {
   if (!name.starts_with(kUserNamespace)) return refuse(EOPNOTSUPP);
   name.remove_prefix(kUserNamespace.size());
@@ -95,8 +95,8 @@ Task<ErrnoResult<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber n
   co_return names;
 }
 
-// A server of an earlier release would skip the change and report success. The cluster may have
-// been upgraded since the mount began.
+// Checks that the cluster stores ACLs and security xattrs; older servers would silently skip them.
+// It asks again, since the cluster may have been upgraded after the mount began.
 Task<MountResult<>> FileSystem::check_keeps_protection(InodePointer inode) {
   if (parts_.cluster_version >= metadata::kProtectionVersion) co_return MountResult<>();
   CO_TRY(found, co_await calls_.inspect(std::move(inode), {.asker = true}));
@@ -125,7 +125,7 @@ Task<MountResult<>> FileSystem::set_acl(InodePointer inode, bool is_default, std
   if ((shown.mode & 02000) != 0 && caller.uid != 0 && !parts_.is_users())
     change.clears_set_group_id =
         std::ranges::count(co_await owners_.groups_of(caller), shown.gid) == 0;
-  // cp -p sets each file's mode by an ACL, which should cost no more entries than chmod does.
+  // cp -p sets each file's mode through an ACL. Defer that like a chmod, to save a log entry.
   metadata::InodeAttributes result;
   set_access_acl(result, acl);
   if (result.protection.empty() && inode->status->protection.acl.empty() && shown.mode <= 0777 &&

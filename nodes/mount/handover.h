@@ -1,8 +1,8 @@
 #pragma once
-// Handover: the memory that outlives a mount's worker, and tells the next worker which files were
-// open and which writes are lost. The supervisor owns it, and shares it with one worker at a time.
-// It has no pointers, and is consistent wherever a worker is killed. Construct it without
-// parentheses or braces, so that unused slots take no memory.
+// Handover: the memory that outlives a mount's worker process, and tells the next worker which
+// files were open and which writes are lost. The supervisor owns it, and shares it with one worker
+// at a time. It has no pointers, and is consistent wherever a worker is killed. Construct it
+// without parentheses or braces, so that unused slots take no memory.
 
 #include <array>
 #include <bit>
@@ -20,7 +20,7 @@ template <class Record, uint32_t kSlots>
 class SlotTable {
  public:
   bool is_full() const { return first_free_ == kSlots && used_ == kSlots; }
-  // Gives the slot, unless the table is full.
+  // Stores a record and returns its slot; returns nothing if the table is full.
   std::optional<uint32_t> add(const Record& record) {
     if (is_full()) return std::nullopt;
     const uint32_t slot = first_free_ != kSlots ? first_free_ : used_;
@@ -54,7 +54,7 @@ class SlotTable {
     Bytes bytes;
   };
 
-  volatile uint32_t used_ = 0;  // later slots are not initialised
+  volatile uint32_t used_ = 0;  // the slots ever used; those beyond are not initialised
   volatile uint32_t first_free_ = kSlots;
   std::array<Place, kSlots> slots_;
 };
@@ -64,13 +64,13 @@ struct HandleRecord {
   HandleNumber handle = 0;
   metadata::FileHandle file;
   InodeId directory;
-  std::array<char, limits::kNameBytesMax + 1> name = {};  // NUL-terminated
+  std::array<char, limits::kNameBytesMax + 1> name = {};  // the file's name, NUL-terminated
   OpenMode mode;
   uint32_t uid = 0;
-  uint64_t writer = 0;  // as in WriteInode
+  uint64_t writer = 0;  // lets this open's writes form one version (WriteInode::writer)
   int error = 0;        // the errno of lost writes, until fsync(2) on this handle reports it
   bool is_encrypted = false;
-  bool is_revoked = false;  // no later worker may serve it
+  bool is_revoked = false;  // the handle must not be recovered after a crash
 };
 
 // A file with accepted writes that are not committed, or are lost.
@@ -96,7 +96,7 @@ struct Handover {
   SlotTable<HandleRecord, kRecordsMax> handles;
   SlotTable<UnsyncedRecord, kRecordsMax> unsynced;
   SlotTable<LockRecord, kRecordsMax> locks;
-  uint64_t token = 0;  // as in MountDescription
+  uint64_t token = 0;  // the mount's random id, which survives restarts of its worker
   bool is_evicted = false;
 };
 

@@ -15,7 +15,7 @@ std::string Inode::path_of(std::string_view child) const {
   return out.append(out == "/" ? "" : "/").append(child);
 }
 
-// For a file that has lost its name, only the ticket shows which rights apply.
+// A removed file is named by the ticket (signed path) from its open, which decides its rights.
 metadata::InodeName Inode::full_name() const {
   metadata::InodeName out{file, parent ? parent->file.file : InodeId(), {path()}};
   if (!ticket.ticket.empty() && (removed || ticket.path == out.opening.path)) out.opening = ticket;
@@ -46,7 +46,7 @@ InodePointer InodeTable::get(metadata::FileHandle file) {
     known->erase(gone->file.file);
     delete gone;
   });
-  // The kernel's pages may hold bytes that the earlier mount has lost.
+  // The kernel's pages may hold writes that were lost when the previous worker crashed.
   if (takes_over_ && !inode->is_directory()) inode->foreign_changes = 1;
   (*known_)[file.file] = inode;
   return inode;
@@ -63,7 +63,7 @@ void InodeTable::forget(NodeNumber node, uint64_t lookups) {
   if (found->second->lookups == 0) held_.erase(found);
 }
 
-// After moves by others, the new parent may seem to be below the inode.
+// Avoids a cycle: after other clients' moves, the cached new parent may seem to be below the inode.
 void InodeTable::place(Inode& inode, const InodePointer& parent, std::string name) {
   for (const Inode* above = parent.get(); above != nullptr; above = above->parent.get()) {
     if (above != &inode) continue;
@@ -108,7 +108,8 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, RequestTime 
   return true;
 }
 
-// An open file may have lost the directory whose key it needs, by a removal that is not known yet.
+// An open or removed file keeps its encryption key, since it may have lost the directory that names
+// it.
 void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, RequestTime asked) const {
   if (inode.layout && asked.when < inode.layout_asked) return;
   if (inode.layout && layout.key_name.empty() &&

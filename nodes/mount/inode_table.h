@@ -27,7 +27,7 @@ struct KernelView {
   uint64_t length = 0;
   std::array<uint32_t, 3> rights = {};  // mode, owner and group
   uint64_t foreign_changes = 0;    // Inode::foreign_changes when the kernel got these attributes
-  uint64_t sparing_replies = 0;    // how many more replies may withhold a new mtime
+  uint64_t sparing_replies = 0;    // replies that may still hide a new mtime, to keep pages cached
   bool has_suspect_pages = false;  // the pages may be stale; the next new mtime must drop them
   bool may_have_last_page = false;
 };
@@ -47,7 +47,7 @@ struct Inode {
   std::optional<metadata::WriteLayout> layout = {};
   Instant layout_asked = {};
   std::string target = {};                   // the target, if the inode is a symbolic link
-  std::optional<WallTime> unsent_time = {};  // a striped directory's mtime, not yet sent
+  std::optional<WallTime> unsent_time = {};  // unsent mtime of a directory that spans groups
 
   // Counts the changes by other clients: those seen, and those that the kernel's caches reflect.
   uint64_t foreign_changes = 0;
@@ -58,7 +58,7 @@ struct Inode {
   std::optional<RequestTime> last_open = {};  // the last open for reading that the cluster allowed
   Instant files_renewed = {};  // when a listing last refreshed its files (caches/kept_opens.h)
 
-  uint64_t lock_changes = 0;  // as in PosixRow, after the mount's last change of a lock
+  uint64_t lock_changes = 0;  // the file's count of lock changes after this mount's last one
   // How often other mounts may have used its locks, and how many of those uses the caches reflect.
   uint64_t foreign_lock_uses = 1;
   uint64_t settled_lock_uses = 0;
@@ -85,12 +85,12 @@ class InodeTable {
   InodeTable& operator=(const InodeTable&) = delete;
 
   void set_root(InodePointer root) { root_ = std::move(root); }
-  // ESTALE: the kernel does not hold that node.
+  // Returns the inode with this node number, or ESTALE if the kernel holds no reference to it.
   MountResult<InodePointer> held(NodeNumber node) const;
   NodeNumber number_of(const Inode& inode) const;
   // Returns null if the mount does not know the inode.
   InodePointer find(InodeId id) const;
-  // Makes the inode if it is new. It lives while it is held, open, or a parent.
+  // Finds or creates the inode. It lives while the kernel references it, or it is open or a parent.
   InodePointer get(metadata::FileHandle file);
   size_t size() const { return known_->size(); }
 
@@ -120,7 +120,7 @@ class InodeTable {
   bool is_recent(Instant asked) const;
 
   // --- For MountOptions::keep_for (caches/README.md) ---
-  // How much longer an answer may be kept; 0 without that option.
+  // How much longer the reply to a query sent at `asked` may be cached; 0 without that option.
   Duration extended_cache_ttl(Instant asked) const;
   // Whether an answer about the inode, or about the names in it, may still be used.
   bool keeps(const Inode& inode, RequestTime asked) const;
@@ -133,7 +133,8 @@ class InodeTable {
   const Duration cache_for_;
   const Duration keep_for_;
   const bool takes_over_;
-  const std::shared_ptr<Known> known_ = std::make_shared<Known>();  // inodes erase themselves
+  // An inode's deleter erases its entry.
+  const std::shared_ptr<Known> known_ = std::make_shared<Known>();
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;
   uint64_t own_changes_ = 0;

@@ -15,7 +15,8 @@ namespace dogfs::mount {
 
 class MergeBudget {
  public:
-  // A range adds at most two pieces. So merging keeps up once pieces have 8 KiB on average.
+  // The merge bytes that a written range earns. It adds at most two pieces to the file, so merging
+  // keeps up once pieces have 8 KiB on average.
   static constexpr int64_t kBytesPerRange = 16 * limits::kKiB;
   static constexpr int64_t kSavedBytesMax = 4 * limits::kMiB;
 
@@ -23,8 +24,8 @@ class MergeBudget {
     bytes_ = std::min(kSavedBytesMax, bytes_ + static_cast<int64_t>(ranges) * kBytesPerRange);
   }
 
-  // The fragmented ranges to merge now, by offset. All have about equally many pieces, so the
-  // shortest go first. The last may leave a debt; then no range is too long to be merged.
+  // Picks the fragmented ranges to merge now, sorted by offset. All have about equally many pieces,
+  // so the shortest are preferred. The last may overdraw the budget, so no range is too long.
   std::vector<metadata::FileRange> spend(std::vector<metadata::FileRange> crowded) {
     std::ranges::sort(crowded, {}, [](const metadata::FileRange& range) {
       return std::pair(range.length, range.offset);

@@ -1,7 +1,7 @@
 #pragma once
 // What a mount keeps of a file while it is open: the changes that are not committed, where its
-// bytes are stored, and its lease. Plain state, which WriteBack, FileReads and Claims work on. One
-// thread.
+// bytes are stored, and its lease. Plain state, which WriteBack, FileReads and OpenFileLeases work
+// on. One thread.
 
 #include <deque>
 #include <memory>
@@ -18,7 +18,7 @@ class FilePlaces;
 
 namespace dogfs::mount {
 
-// The changes of one log entry.
+// The changes to one file that are committed together, by one log entry.
 struct WriteBatch {
   explicit WriteBatch(Env& env) : begun(env.now()), settled(env), done(env) {}
 
@@ -33,14 +33,14 @@ struct WriteBatch {
   bool closes = false;
   // The batch's caller waits for the outcome, so a failure loses nothing that was acknowledged.
   bool is_awaited = false;
-  std::set<uint32_t> users;  // who made the changes
+  std::set<uint32_t> users;  // the uids of the users who made the changes
   bool is_fenced = false;    // one of `users` has lost a lock
   bool is_drained = false;   // a call such as fsync(2) has waited for it
 
   const Instant begun;
   size_t memory_bytes = 0;
   bool is_sealed = false;
-  Instant unsealed_until = {};     // the kernel may yet send the rest of its last append
+  Instant unsealed_until = {};  // until then, wait for the rest of an append that the kernel split
   Instant waiting_since = kNever;  // since when it waits for missing or unresponsive servers
   std::optional<MountFailure> failure;
   uint64_t copied = 0;
@@ -60,8 +60,8 @@ struct OpenState {
   uint32_t writing_handles = 0;
   uint32_t mappable_handles = 0;  // read-write handles, whose mappings may have dirty pages
 
-  uint64_t writer;                   // as in WriteInode
-  std::deque<BatchPointer> batches;  // not settled, in order; only the last may be unsealed
+  uint64_t writer;                   // lets these writes form one version (WriteInode::writer)
+  std::deque<BatchPointer> batches;  // uncommitted, in order; only the last may take more writes
   BatchPointer last_sealed;
   bool is_committing = false;
   bool has_written = false;  // the file was written since the last batch with `closes`
@@ -72,7 +72,7 @@ struct OpenState {
 
   std::shared_ptr<nodes::FilePlaces> places;  // block locations; null until fetched
   std::shared_ptr<Event> last_read;           // is set when the latest read has ended
-  uint64_t length_shown_max = UINT64_MAX;     // while the kernel's last page lacks an append
+  uint64_t length_shown_max = UINT64_MAX;  // caps the reported length while the last page is stale
 
   InodeId claim;  // the id of the file's lease; 0: none
   Instant claim_confirmed = {};

@@ -9,8 +9,8 @@
 namespace dogfs::mount {
 namespace {
 
-// While the kernel lacks the new mtime, each read(2) costs a request. That ends when the requests
-// since the last write have cost about as much as reading the file again.
+// Hiding a new mtime preserves the kernel's pages, but costs a request per read(2). One such reply
+// is allowed per this many file bytes, so the cost stays near that of reading the file again.
 constexpr uint64_t kBytesPerSparingReply = 2 * limits::kKiB;
 
 std::array<uint32_t, 3> rights_in(const Stat& stat) { return {stat.mode, stat.uid, stat.gid}; }
@@ -66,13 +66,13 @@ bool PageCache::hides_remote_change(const Inode& inode) {
           inode.status->modified != inode.in_kernel.modified);
 }
 
-// Linux sets a new length before it drops the pages, and another reader may come between. It
-// also discards a reply that an invalidation has overtaken, and reads pages that are yet to go.
+// A new mtime alone is not enough. Linux sets the length before it drops the pages, and a reader
+// may come between. It also discards a reply that an invalidation overtook, and reads stale pages.
 Task<> PageCache::reveal_remote_change(InodePointer inode) {
   if (hides_remote_change(*inode)) co_await calls_.settle_caches(std::move(inode));
 }
 
-// A read that begins from now on brings the appended bytes.
+// Only earlier reads can have cached a stale last page: later reads include the appended bytes.
 Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
   if (!std::exchange(inode->in_kernel.may_have_last_page, false) ||
       MUTANT("M3502", "a cached page keeps zeros where bytes were appended"))
@@ -87,7 +87,8 @@ Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
     }
   } uncover{inode, inode->open};
   uncover.state->length_shown_max = old_length;
-  // The kernel would wait for that read, too, but then a killed worker could not end.
+  // Wait for the running read here. Blocking on it inside the kernel would make the worker
+  // unkillable.
   if (const std::shared_ptr<Event> read = uncover.state->last_read) co_await read->wait();
   co_await parts_.kernel.invalidate(parts_.inodes.number_of(*inode), old_length);
   uncover.is_dropped = true;

@@ -13,12 +13,12 @@ class PageCache {
  public:
   PageCache(MountParts& parts, ClusterCalls& calls) : parts_(parts), calls_(calls) {}
 
-  // Each reply with attributes passes through one of these three, and is then sent without a wait.
-  // The kernel uses this reply itself, and no program sees it.
+  // Every reply with attributes must pass through one of these three, and then be sent at once.
+  // for_kernel() is for replies that only the kernel uses, and no program sees.
   static Stat for_kernel(Inode& inode, Stat stat);
-  // stat(2) may show this reply.
+  // Adjusts the attributes of a reply that a program may see through stat(2).
   Stat for_program(Inode& inode, Stat stat);
-  // The reply to a change of attributes, whose time the kernel takes without dropping pages.
+  // Adjusts the reply to a setattr, whose new mtime the kernel accepts without dropping its pages.
   static Stat after_change(Inode& inode, Stat stat);
 
   // Whether another client has written to an open file, and the kernel still has the old pages.
@@ -28,7 +28,8 @@ class PageCache {
 
   // Call after a change that the kernel has also made in its pages.
   static void keep_pages(Inode& inode, uint64_t length);
-  // For any other change: the kernel drops its pages before its next read.
+  // Call after a change that the kernel's pages lack. The kernel then drops them before its next
+  // read.
   static void drop_cached_pages(Inode& inode);
   // Call after an append that has bypassed the pages, and before the reply to it.
   Task<> drop_last_page(InodePointer inode, uint64_t old_length);

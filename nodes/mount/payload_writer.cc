@@ -35,7 +35,7 @@ Task<MountResult<uint32_t>> PayloadWriter::inline_bytes() {
   co_return *bytes;
 }
 
-// Bytes reach a pack before the leader sees their write, so the layout must be recent.
+// Refreshes an old encryption setting, since bytes reach a pack before the leader can refuse them.
 Task<MountResult<PayloadWriter::Key>> PayloadWriter::choose_key(InodePointer inode) {
   if (!inode->layout || parts_.env.now() - inode->layout_asked >= nodes::kLayoutLifetime)
     CO_TRY_VOID(co_await calls_.inspect(inode));

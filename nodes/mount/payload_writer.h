@@ -16,7 +16,7 @@ using nodes::StorageMethod;
 
 struct StoredPayload {
   StorageMethod way = StorageMethod::kInline;
-  metadata::ContentChange change = {};  // its ranges are not filled in
+  metadata::ContentChange change = {};  // where the bytes are stored; the caller adds the ranges
   std::optional<metadata::KeyReference> key = {};
   std::unique_ptr<nodes::Lease> lease = nullptr;  // hand_over() once the entry may have committed
 };

@@ -69,7 +69,7 @@ struct DirectoryEntry {
 struct NewInode {
   bool is_directory = false;
   metadata::FileType type = metadata::FileType::kRegular;
-  uint32_t mode = 0;  // before the umask
+  uint32_t mode = 0;  // the requested permissions, before the umask is applied
   uint64_t device = 0;
   std::string target = {};  // the target of a symbolic link
 };
@@ -153,7 +153,7 @@ struct Handover;
 inline constexpr Duration kEndlessWait = std::chrono::hours(24 * 365);
 
 struct MountOptions {
-  std::string path = "/";   // the directory of the cluster
+  std::string path = "/";   // the cluster's directory to mount
   InodeId directory = {};   // if set, this directory is mounted, whatever its path is now
   bool takes_over = false;  // replaces a crashed worker of the same kernel mount
   // Who mounts. Inodes without an owner show these ids, and so do those of the mount's own user.
@@ -165,7 +165,7 @@ struct MountOptions {
   bool numeric_ids = false;  // stores "#1000" also for an id that has an account
   bool read_only = false;
   bool trash = true;                         // false: removals bypass the trash
-  size_t memory_bytes = 512 * limits::kMiB;  // see tune_client()
+  size_t memory_bytes = 512 * limits::kMiB;  // split among caches and buffers by tune_client()
   Duration cache_for = 1s;                   // how long names and attributes are cached
   Duration keep_for = {};                    // the value of --cache: 0, or at least cache_for
   Duration commit_after = 1s;                // how long written bytes are buffered before a commit
@@ -174,7 +174,7 @@ struct MountOptions {
   Duration timeout = waits::kMountTimeout;
   bool hard = false;             // requests wait for the cluster, and ignore the timeout
   Handover* handover = nullptr;  // outlives the mount; null: no mount will take over
-  // Shown in the cluster's list of mounts.
+  // The host and the mount point, as shown in the cluster's list of mounts.
   std::string host = {};
   std::string mount_point = {};
 

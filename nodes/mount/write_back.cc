@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kBatchBytesMax = 32 * limits::kMiB;
 constexpr size_t kBatchesPerFile = 3;
-// So many pages of 4 KiB fit one record of a pack, also when they are encrypted.
+// The most ranges in a batch: so many 4 KiB pages fit in one pack record, even when encrypted.
 constexpr size_t kRangesPerBatch = 240;
 static_assert(kRangesPerBatch <= limits::kRangesPerWrite);
 constexpr size_t kBytesPerWrite = 160;  // the memory overhead of each buffered write
@@ -54,7 +54,7 @@ metadata::InodeStatus WriteBack::shown_status(const Inode& inode) {
     out.changed = batch->changed.value_or(out.changed);
   }
   out.length = std::min(out.length, inode.open->length_shown_max);
-  // tar takes a file without blocks for one hole, although a mapping may have written to it.
+  // Report at least one block if mmap may have written, or tar would take the file for a hole.
   const uint64_t least = inode.open->mappable_handles > 0 ? 1 : 0;
   out.data_bytes = std::min(out.length, std::max(out.data_bytes + dirty_bytes, least));
   return out;
@@ -184,7 +184,7 @@ Task<MountResult<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer in
   if (batch->reshape) inode->in_kernel.sparing_replies = 0;
   state.batches.push_back(batch);
   seal(inode);
-  // A change that is being sent has a limit of its own. Any other is withdrawn.
+  // After a timeout, withdraw the change, unless it is being sent and so has its own timeout.
   if (const auto waited = co_await await_settled(inode, batch);
       !waited && inode->open->batches.front() != batch)
     settle(*inode, *batch, waited.error());
@@ -204,14 +204,14 @@ Task<MountResult<>> WriteBack::drain(InodePointer inode) {
   while (!last->is_sealed && parts_.env.now() < last->unsealed_until)
     co_await parts_.env.sleep(kAppendPollEvery);
   if (!last->is_sealed) seal(inode);
-  // A batch that is withdrawn or fenced settles before the batches ahead of it.
+  // Wait for every batch, not just the last: a failed batch can finish before those ahead of it.
   const auto earlier = inode->open ? inode->open->batches : std::deque<BatchPointer>();
   for (const BatchPointer& batch : earlier)
     if (batch->is_sealed) CO_TRY_VOID(co_await await_settled(inode, batch));
   co_return MountResult<>();
 }
 
-// A batch that is not committed yet may begin a version.
+// Also marks the close if batches are pending, since their commit may begin an object version.
 void WriteBack::close(const InodePointer& inode) {
   OpenState& state = *inode->open;
   if (std::exchange(state.has_written, false) &&

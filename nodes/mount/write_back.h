@@ -39,12 +39,12 @@ class WriteBack {
   Task<MountResult<>> drain(InodePointer inode);
   // Call when the last writable descriptor is closed, which ends a version of the file.
   void close(const InodePointer& inode);
-  // No more bytes of the file's last append will come.
+  // Call when the kernel will send no further part of the file's last append.
   static void end_append(Inode& inode);
   // Fails the batches that are not yet sent, in all files that these users have changed.
   void fail_changes_of(const UserIds& users);
 
-  // The status with the changes that are not committed.
+  // The inode's status as programs see it, including this mount's uncommitted changes.
   static metadata::InodeStatus shown_status(const Inode& inode);
   size_t dirty_bytes() const { return budget_.used(); }
 

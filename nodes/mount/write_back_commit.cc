@@ -14,14 +14,15 @@ using metadata::Obstacle;
 
 // Each retry falls back to the next storage method, or adds an encryption key.
 constexpr int kPayloadAttemptsMax = 6;
-// A smaller batch fills about as quickly as its upload starts.
+// Smaller batches are not held back to keep the link busy: they fill as fast as an upload starts.
 constexpr size_t kReserveBatchBytesMin = 16 * limits::kMiB;
 
 StorageMethod next_storage_method(StorageMethod way) {
   return way == StorageMethod::kInline ? StorageMethod::kPack : StorageMethod::kUpload;
 }
 
-// Every error that write(2) and close(2) are not known to have is EIO.
+// The errno for a lost write. Errors that programs do not expect of write(2) or close(2) become
+// EIO.
 int errno_of_loss(int error) {
   const bool is_usual =
       error == EDQUOT || error == ENOSPC || error == EFBIG || error == EACCES || error == EPERM;
@@ -58,7 +59,8 @@ void WriteBack::settle(Inode& inode, WriteBatch& batch, std::optional<MountFailu
   if (failure) {
     parts_.inodes.outdate(inode);
     state.places = nullptr;
-    // The kernel has pages with the lost bytes, and a change whose outcome is unknown may be done.
+    // Invalidate the kernel's pages: they hold the lost bytes, or lack a change that may have
+    // applied.
     if (!batch.is_awaited || failure->is(Code::kUnknown)) ++inode.foreign_changes;
   }
   if (failure && batch.has_accepted_changes()) {
@@ -73,7 +75,7 @@ void WriteBack::settle(Inode& inode, WriteBatch& batch, std::optional<MountFailu
     parts_.records.mark_clean(inode.file.file);
 }
 
-// A sealed batch gives its memory back when its task ends.
+// Fails the batches that are not sent yet. A sealed batch frees its memory when its own task ends.
 void WriteBack::fail_waiting(Inode& inode, MountFailure failure) {
   OpenState& state = *inode.open;
   const std::vector<BatchPointer> batches(state.batches.begin() + (state.is_committing ? 1 : 0),
@@ -116,8 +118,8 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer
     if (before) co_await before->done.wait();
     co_return co_await send(inode, batch, std::move(operation));
   }
-  // Batches that share a link end together, and the link would idle until the next batch is full.
-  // So a full batch stays in reserve, unless a long link needs all batches in flight.
+  // Hold the third batch back until the first ends. Concurrent uploads finish together, and the
+  // link would then idle until the next batch is full. A high-latency link needs all in flight.
   if (const auto& batches = inode->open->batches;
       batch->memory_bytes >= kReserveBatchBytesMin && batches.size() > 2 && batches[2] == batch &&
       parts_.puts.rpc.own_link().round_trip < rpc::kWideAreaRoundTrip) {
@@ -152,7 +154,7 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer
     const bool lost_upload =
         !done && stored.way == StorageMethod::kUpload &&
         (done.error().is(Code::kNotFound) || done.error().is(Code::kPrecondition));
-    // Lasting refusals have those codes, too. Only a lost lease is an outage, which has no limit.
+    // Before giving up, test the lease: a lost lease counts as an outage, and is retried for ever.
     if (lost_upload && stored.lease && attempt + 1 == kPayloadAttemptsMax) {
       const metadata::RenewLease renewal{stored.lease->id(), stored.lease->epoch()};
       if (!co_await parts_.puts.session.execute(renewal)) co_return refuse(Code::kUnavailable);
@@ -192,7 +194,7 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, Ba
   if (done) parts_.inodes.accept(*inode, done->layout, asked);
   const bool is_done = done && done->obstacle == Obstacle::kNone;
   const bool is_counted = is_done && (operation.bytes || batch->changed);
-  // An answer that came meanwhile may have been taken for this change.
+  // Count the file's changes, since another client's may have been mistaken for this commit.
   const uint64_t changes = is_done ? done->status.changes : inode->status->changes;
   if (changes != before.changes + (is_counted ? 1 : 0)) {
     state->places = nullptr;

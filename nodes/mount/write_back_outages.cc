@@ -29,12 +29,12 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::commit_through_outages(Inod
   }
 }
 
-// The cluster has ended the mount's session, and with it the memory of this entry. So the file has
-// to tell. kUnavailable: send the batch again.
+// Infers from the file whether a batch was applied, after the session that would know has expired.
+// kUnavailable: send the batch again.
 Task<MountResult<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode,
                                                                   BatchPointer batch,
                                                                   metadata::InodeStatus before) {
-  // Unlike a query, an entry also bars late copies of the session's earlier requests.
+  // Use an empty write, not a query: its log entry also blocks late duplicates of earlier requests.
   const auto no_change = [&]() -> metadata::Operation {
     return metadata::WriteInode{.inode = inode->full_name(), .writer = inode->open->writer};
   };

@@ -21,7 +21,7 @@ std::optional<DentryCache::Answer> DentryCache::find(const Inode& directory, Kin
   return found->second->answer;
 }
 
-// An open checks only the name that the inode was seen by last.
+// Serves only the name that the inode was last seen under, since an open validates only that name.
 std::optional<DentryCache::Answer> DentryCache::find_name(const Inode& directory,
                                                           const std::string& name) const {
   auto answer = find(directory, Kind::kName, name);
@@ -56,7 +56,7 @@ void DentryCache::keep_name(const InodePointer& directory, const std::string& na
   }
 }
 
-// A program must find the names that it has just listed.
+// Also drops cached "not found" results for the listed names, so that a program can open them.
 void DentryCache::keep_page(const InodePointer& directory, const std::string& after,
                             const Answer& answer) {
   keep(directory, Kind::kPage, after, answer);

@@ -25,7 +25,7 @@ class DentryCache {
 
   DentryCache(const InodeTable& inodes, size_t memory_bytes);
 
-  // Names are in their stored form.
+  // Returns a cached lookup. Names are escaped as the cluster stores them (stored_name()).
   std::optional<Answer> find_name(const Inode& directory, const std::string& name) const;
   void keep_name(const InodePointer& directory, const std::string& name, const Answer& answer);
   // Returns the cached listing page that follows the name `after`.
@@ -37,7 +37,7 @@ class DentryCache {
   using Key = std::tuple<InodeId, Kind, std::string>;
   struct Kept {
     Key key;
-    InodePointer directory;  // a forgotten directory would lose the number of its last change
+    InodePointer directory;  // keeps the inode alive, and with it the number of its last change
     Answer answer;
   };
   using Place = std::list<Kept>::iterator;

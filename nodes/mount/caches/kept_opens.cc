@@ -8,11 +8,13 @@
 namespace dogfs::mount {
 namespace {
 
-// A removed file is kept for six lease renewals, and an open file gets its lease within two.
+// For this many lease renewal intervals, an open may rely on a cached status. That is safe: a
+// removed file is kept for six intervals, and an open file gets its lease within two.
 constexpr int kRenewalsUnconfirmed = 2;
 constexpr uint32_t kRenewedSiblingsMax = 256;
 
-// A lock on a file that has been replaced would exclude nobody.
+// Whether the last open's result may be reused. Never for a file that was locked: a lock on a
+// replaced file would exclude nobody.
 bool keeps_last_open(const MountParts& parts, const Inode& inode) {
   return inode.last_open && parts.inodes.keeps(inode, *inode.last_open) &&
          parts.inodes.is_fresh(inode) && parts.env.now() >= inode.suspect_until &&

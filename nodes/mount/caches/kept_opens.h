@@ -6,7 +6,8 @@
 
 namespace dogfs::mount {
 
-// May refresh the status of the file and of its siblings, by one listing.
+// Whether the open can be served from the cache. May list the directory to refresh its files'
+// status.
 Task<bool> may_reopen(MountParts& parts, ClusterCalls& calls, InodePointer inode);
 
 }  // namespace dogfs::mount

@@ -11,10 +11,11 @@ namespace {
 
 // Slack for the kernel's cache expiry, which counts in ticks from when the caller wakes up.
 constexpr Duration kKernelCacheSlack = 100ms;
-// Older names are left to expire, which takes about as long as asking for them.
+// The most cached names that a barrier revalidates. Waiting for the rest to expire is about as
+// fast.
 constexpr size_t kCheckedNamesMax = 2048;
 constexpr size_t kChecksInFlightMax = 32;
-// A metadata group that is down must not stop the locks of all other groups.
+// Limits the check of open files, so that one group's outage does not block locks in all others.
 constexpr Duration kOpenFilesCheckedWithin = 10s;
 
 Task<> run_next_checks(const std::vector<std::function<Task<>()>>* checks, size_t* next) {
@@ -23,7 +24,8 @@ Task<> run_next_checks(const std::vector<std::function<Task<>()>>* checks, size_
 
 }  // namespace
 
-// The kernel counts from the reply, but others may have changed the name since the request.
+// Counts the cache timeout from the request, since others may have changed the name before the
+// reply.
 KernelEntry CacheBarrier::lend(NodeNumber directory, std::string name, KernelEntry entry,
                                Instant asked) {
   const Duration left = std::max(asked + parts_.options.cache_for - parts_.env.now(), Duration());
@@ -38,7 +40,7 @@ void CacheBarrier::note_name(NodeNumber directory, std::string name, NodeNumber 
   if (now - swept_ >= parts_.options.cache_for) drop_expired();
   const Cached cached{node, now + parts_.options.cache_for + kKernelCacheSlack};
   const Cached before = std::exchange(cached_[{directory, std::move(name)}], cached);
-  // A node's attributes outlive the name that they came with.
+  // The kernel still caches the attributes of the node that had this name, so keep tracking them.
   if (before.node != 0 && before.node != node) note_stat(before.node);
 }
 
@@ -109,7 +111,7 @@ Task<> CacheBarrier::check_name(Name name, Cached cached) {
   if (is_cached() && cached_.at(name).until == cached.until) cached_.erase(name);
 }
 
-// Mappings and sendfile(2) use the kernel's pages and length without asking the mount.
+// Refreshes open files now, since mmap and sendfile(2) use cached pages without asking the mount.
 Task<> CacheBarrier::check_open_files(InodePointer current) {
   std::map<InodeId, InodePointer> unchecked;
   Checks checks;
@@ -131,7 +133,7 @@ Task<> CacheBarrier::check_open_files(InodePointer current) {
   }
 }
 
-// During a commit, the change of another mount looks like this mount's own.
+// Waits for a running commit, during which another mount's change looks like this mount's own.
 Task<> CacheBarrier::check_open_file(InodePointer inode,
                                      std::map<InodeId, InodePointer>* unchecked) {
   if (!co_await calls_.inspect(inode)) co_return;

@@ -18,23 +18,24 @@ class CacheBarrier {
   CacheBarrier(MountParts& parts, ClusterCalls& calls, OpenFileLeases& claims, WriteBack& writes)
       : parts_(parts), calls_(calls), claims_(claims), writes_(writes) {}
 
-  // Each entry for the kernel passes through here. Names are in their stored form. An entry that
-  // was `asked` for before the latest barrier is valid for no time.
+  // Records a lookup result that goes to the kernel; all must pass through here. `name` is in its
+  // stored form. A result that was `asked` for before the latest barrier gets a cache timeout of 0.
   KernelEntry lend(NodeNumber directory, std::string name, KernelEntry entry, Instant asked);
   // Records that the kernel has been given the node's attributes.
   void note_stat(NodeNumber node) { note_name(node, "", node); }
-  // The kernel makes these changes in its own cache.
+  // These two record an unlink or a rename, which the kernel applies to its name cache by itself.
   void note_removal(NodeNumber directory, std::string name) {
     note_name(directory, std::move(name), 0);
   }
   void note_move(NodeNumber directory, const std::string& name, NodeNumber to_directory,
                  std::string to_name);
 
-  // `current`: an open file that the caller brings up to date.
+  // Brings all caches up to date, except for the open file `current`, which the caller refreshes.
   Task<> pass(InodePointer current);
 
  private:
-  using Name = std::pair<NodeNumber, std::string>;  // without a name: the node's attributes
+  // Directory and name; with "", a node's attributes.
+  using Name = std::pair<NodeNumber, std::string>;
   struct Cached {
     NodeNumber node = 0;
     Instant until;

@@ -17,7 +17,7 @@ using metadata::FileLock;
 using metadata::LockType;
 
 constexpr Backoff kLockPolls{2ms, 100ms};
-constexpr uint64_t kLockFileBytesMax = 1024;  // enough for a process id and a host name
+constexpr uint64_t kLockFileBytesMax = 1024;  // the largest lock file: a process id and a host name
 
 }  // namespace
 
@@ -74,7 +74,7 @@ Task<MountResult<>> FileLocks::send(Request request) {
       take_answer(request, *std::move(done), asked);
       co_return MountResult<>();
     }
-    // The next lease gets only the locks that the table has, whatever became of this request.
+    // A failed unlock still takes effect: the lease is replaced by one without that lock.
     const bool must_end = unlocks && !done && !done.error().is(Obstacle::kTooManyLocks);
     if (must_end) holder->granted = metadata::with_lock(holder->granted, lock);
     if (done || must_end || done.error().is(Code::kUnknown))
@@ -84,8 +84,8 @@ Task<MountResult<>> FileLocks::send(Request request) {
   co_return refuse(Code::kUnavailable);
 }
 
-// A change of another file is still pending if its fsync(2) has timed out, or its writer was
-// killed.
+// Commits the writes that a lock guards, also in other files. Those can still be pending if their
+// fsync(2) has timed out, or their writer was killed.
 Task<MountResult<>> FileLocks::commit_guarded_changes(Request request) {
   const LockHolder& holder = *request.holder;
   const auto is_guarded = [&](const BatchPointer& batch) {
@@ -174,7 +174,7 @@ Task<MountResult<>> FileLocks::try_lock(Request request) {
   co_return refuse(metadata::Obstacle::kClaimLost);
 }
 
-// As in Linux, only byte ranges take part: the owner of a flock(2) is no process.
+// As in Linux, deadlock detection covers only fcntl(2) locks, since no process owns a flock(2).
 bool FileLocks::would_deadlock(const Request& request) const {
   std::set<uint64_t> blockers;
   for (std::vector<const Request*> waits{&request}; !waits.empty();) {
@@ -193,10 +193,10 @@ bool FileLocks::would_deadlock(const Request& request) const {
   return blockers.contains(request.lock.owner);
 }
 
-// Polls are queries, which cost no log entry.
+// Waits for a lock by polling with queries, which cost no log entry.
 Task<MountResult<>> FileLocks::await_lock(Request request, Event* interrupt) {
   const auto& [inode, holder, lock] = request;
-  // As in Linux, a conversion of flock(2) lets go first. Else two sharers would wait for ever.
+  // As in Linux, upgrading a flock(2) releases it first. Otherwise two sharers would deadlock.
   if (lock.whole)
     CO_TRY_VOID(co_await unlock({inode, holder, {.owner = lock.owner, .whole = true}}));
   for (Backoff polls = kLockPolls;;) {

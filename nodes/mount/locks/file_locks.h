@@ -2,7 +2,7 @@
 // FileLocks: flock(2) and the byte ranges of fcntl(2), across mounts. The cluster keeps the locks,
 // under the file's lease. A lock is released only after the changes that it guards are committed,
 // and is granted only after the caches show the changes of its earlier holders. Owned by the
-// FileSystem; one thread. The locks that it takes name no lease.
+// FileSystem; one thread. Callers leave the lease id of a lock unset.
 
 #include <map>
 #include <memory>
@@ -30,8 +30,8 @@ class FileLocks {
     HolderPointer holder;
     metadata::FileLock lock;
   };
-  // With `interrupt` it waits for the lock: EINTR once that event is set, and EDEADLK if the wait
-  // would close a cycle within this mount. Without, EAGAIN.
+  // Takes a lock. On a conflict it gives EAGAIN or, with `interrupt`, waits: EINTR once that event
+  // is set, and EDEADLK if the wait would close a cycle within this mount.
   Task<MountResult<>> acquire(Request request, Event* interrupt);
   // The unlock goes on in the background, however long the cluster is away. EIO: the lock was lost
   // before, or the cluster has not answered within the mount's timeout.
@@ -40,7 +40,7 @@ class FileLocks {
   Task<MountResult<std::optional<metadata::FileLock>>> test(InodePointer inode,
                                                             metadata::FileLock lock);
 
-  // As unlock(), without the wait. Later requests for locks of the file wait for it.
+  // A background unlock, started by begin_unlock(). Later lock requests on the file wait for it.
   struct Unlock {
     explicit Unlock(Env& env) : ended(env) {}
     Event ended;

@@ -16,7 +16,7 @@ namespace dogfs::mount {
 
 using UserIds = std::set<uint32_t>;
 
-// One owner of locks in one file. Its ranges name no lease.
+// The locks of one lock owner in one file. Their lease ids are not set.
 struct LockHolder {
   LockRecord record;
   uint32_t slot = 0;
@@ -39,7 +39,7 @@ class LockTable {
 
   // Null if the lock's owner has no locks in the file.
   HolderPointer find(InodeId file, const metadata::FileLock& lock) const;
-  // Null: the table is full.
+  // Finds or creates the lock owner's entry. Returns null if the table is full.
   HolderPointer find_or_add(const LockRecord& record, Instant now);
   std::vector<HolderPointer> holders_of(InodeId file) const;
   // The files in which the cluster has granted locks to these users.

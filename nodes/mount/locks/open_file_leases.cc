@@ -8,7 +8,7 @@
 namespace dogfs::mount {
 namespace {
 
-// A lease expires after six renewal intervals.
+// A lease is overdue after this many renewal intervals without a renewal. It expires after six.
 constexpr int kRenewalsOverdue = 4;
 
 metadata::FileHandle claim_of(const Inode& inode) { return {inode.file.home, inode.open->claim}; }

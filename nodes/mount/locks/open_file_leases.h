@@ -20,7 +20,7 @@ class OpenFileLeases {
   OpenFileLeases(MountParts& parts, ClusterCalls& calls, LockTable& table, LossHandler on_loss)
       : parts_(parts), calls_(calls), table_(table), on_loss_(std::move(on_loss)) {}
 
-  // Gives the inode an OpenState if it has none.
+  // Returns the inode's OpenState, which it creates if needed.
   OpenState& open(const InodePointer& inode);
   // Drops the OpenState and its lease, if it has neither handles nor changes.
   void close_if_idle(const InodePointer& inode);
@@ -38,7 +38,7 @@ class OpenFileLeases {
   using Held = std::map<metadata::FileHandle, InodePointer>;  // keyed by lease
   Task<MountResult<>> renew(Held held);
 
-  // As ClusterCalls::change(), and notices an eviction.
+  // Like ClusterCalls::change(), but also notices if an administrator has evicted this mount.
   Task<MountResult<metadata::InodeChanged>> send(std::vector<InodePointer> named,
                                                  ClusterCalls::OperationFactory make,
                                                  bool persists = false);

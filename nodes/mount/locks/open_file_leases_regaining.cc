@@ -18,7 +18,7 @@ void OpenFileLeases::replace(const InodePointer& inode, InodeId claim) {
   OpenState& state = *inode->open;
   ++parts_.counts.lost_claims;
   if (state.former_claims.empty()) parts_.spawn(regain_claim(inode));
-  // The oldest leases have had their locks moved, unless every attempt since has failed.
+  // Forget the oldest lease. Its locks have moved to a later one, unless every attempt has failed.
   if (state.former_claims.size() == metadata::kFormerClaimsMax)
     state.former_claims.erase(state.former_claims.begin());
   state.former_claims.push_back({inode->file.home, std::exchange(state.claim, {})});
@@ -101,7 +101,7 @@ void OpenFileLeases::lose(const InodePointer& inode, const HolderPointer& holder
       holder->record.span.process, metadata::shown(inode->path()), cause, holder->record.users[0]);
   table_.lose(holder);
   on_loss_(*holder);
-  // Reads from the kernel's pages would hide the loss.
+  // Drop the kernel's cached pages, or reads from them would hide the loss of the lock.
   ++inode->foreign_changes;
   calls_.settle_caches_soon(inode);
 }

@@ -1,7 +1,7 @@
 #pragma once
-// PageFence: keeps what a fenced user has stored into mappings from being written after the fence.
-// The mount cannot refuse a store, so it makes the kernel write those pages, and refuses them then.
-// Owned by the FileSystem; one thread; any number of calls at a time.
+// PageFence: keeps a user who has lost a lock (is fenced) from changing files through mmap. The
+// mount cannot refuse a store to memory, so it makes the kernel write the dirty pages back, and
+// refuses those writes. Owned by the FileSystem; one thread; any number of calls at a time.
 
 #include <map>
 
@@ -14,9 +14,9 @@ class PageFence {
  public:
   PageFence(MountParts& parts, const LockTable& table) : parts_(parts), table_(table) {}
 
-  // Whether the file's dirty pages may hold stores of a fenced user.
+  // Whether the file's dirty pages may hold mmap writes of a user who has lost a lock.
   bool fences_off(InodeId file) const;
-  // Call it before each unlock, and purge() afterwards.
+  // Call before each unlock, and purge() after it, to discard mmap writes made under a lost lock.
   void note_unlock(const LockHolder& holder);
   Task<> purge(InodeId locked_file);
 

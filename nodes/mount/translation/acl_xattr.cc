@@ -23,7 +23,7 @@ OwnerMapping::Kind account_kind_of(AclTag tag) {
   return tag == AclTag::kUser ? OwnerMapping::Kind::kUser : OwnerMapping::Kind::kGroup;
 }
 
-// Two names with one id get only the rights that both have.
+// Maps an ACL's names to local ids. Two names with the same id get only the rights that both have.
 Task<MountResult<LocalAcl>> local_acl_of(OwnerMapping& owners, metadata::PosixAcl acl) {
   LocalAcl out;
   for (const metadata::AclEntry& entry : acl.entries) {
@@ -72,7 +72,7 @@ Task<MountResult<std::string>> acl_to_xattr(OwnerMapping& owners, metadata::Posi
   co_return std::move(out).take();
 }
 
-// The kernel compares ids, so here their digits stand for the names.
+// The kernel compares numeric ids, so this check uses the ids, as text, in place of names.
 Task<MountResult<bool>> kernel_grants(OwnerMapping& owners, Caller caller, Stat stat,
                                       metadata::PosixAcl acl, uint32_t rights) {
   if (caller.uid == 0) co_return true;

@@ -13,7 +13,7 @@ namespace dogfs::mount {
 
 // EINVAL for a malformed ACL, E2BIG for too many entries.
 Task<MountResult<metadata::PosixAcl>> acl_from_xattr(OwnerMapping& owners, std::string value);
-// Leaves out the names that have no account here.
+// Encodes an ACL for the kernel. Omits users and groups that have no account on this machine.
 Task<MountResult<std::string>> acl_to_xattr(OwnerMapping& owners, metadata::PosixAcl acl);
 
 // Whether the kernel would give the caller these rights, by the inode's mode and stored ACL.

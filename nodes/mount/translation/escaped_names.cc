@@ -30,7 +30,7 @@ std::string escaped_form(std::string_view name) {
   return out;
 }
 
-// Lenient, since the caller escapes the result again and compares.
+// Decodes an escaped name leniently. The caller validates the result by escaping it again.
 std::optional<std::string> unescaped_form(std::string_view name) {
   if (name.starts_with(kDensePrefix)) {
     std::string digits(name.substr(kDensePrefix.size()));
@@ -50,7 +50,7 @@ std::optional<std::string> unescaped_form(std::string_view name) {
   return out;
 }
 
-// True for a name outside UTF-8, and for the escaped form of such a name, at any depth.
+// True for a name that is not UTF-8, and for such a name escaped any number of times.
 bool needs_escape(std::string_view name) {
   if (!metadata::is_utf8(name)) return !name.contains('/') && !name.contains('\0');
   const auto inner = unescaped_form(name);

@@ -12,7 +12,7 @@
 
 namespace dogfs::mount {
 
-// The result may be too long for a name.
+// Escapes a kernel's file name into UTF-8. The result may exceed the limit on a name's length.
 std::string stored_name(std::string_view local);
 std::string local_name(std::string_view stored);
 

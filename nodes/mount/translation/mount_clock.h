@@ -1,7 +1,7 @@
 #pragma once
-// MountClock: the time that a mount gives to written files. It is the machine's, unless that is
-// behind the dates of the cluster's answers: lifecycles would take such files for old. Owned by the
-// mount's parts; one thread.
+// MountClock: the time that a mount gives to written files. It is the machine's time, unless that
+// is behind the timestamps in the cluster's replies: lifecycle rules would expire such files early.
+// Owned by MountParts; one thread.
 
 #include <optional>
 

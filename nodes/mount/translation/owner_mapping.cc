@@ -30,7 +30,7 @@ bool OwnerMapping::begins_renewal(Instant& renew_at) const {
   return true;
 }
 
-// A name is stored only if it leads back to the id.
+// Uses an account's name only if that name resolves back to the same id.
 Task<> OwnerMapping::fetch_name(Kind kind, uint32_t id) {
   const auto found = co_await accounts_.name_of(kind, id);
   if (!found)

@@ -19,8 +19,8 @@ namespace dogfs::mount {
 class OwnerMapping {
  public:
   using Kind = Accounts::Kind;
-  // For names that this machine has no account for. Not nobody's id, whose processes would own
-  // those files: no account has the 16-bit -1, and yet the usual user namespaces map it.
+  // The id shown for owners without an account on this machine. It is not the id of `nobody`, whose
+  // processes would own those files. No account has 65535, yet the usual user namespaces map it.
   static constexpr uint32_t kUnknownId = 65535;
 
   OwnerMapping(const MountParts& parts, Accounts& accounts) : parts_(parts), accounts_(accounts) {}
@@ -28,7 +28,7 @@ class OwnerMapping {
   Task<MountResult<std::string>> name_of(Kind kind, uint32_t id);
   // Returns nothing if this machine has no such account.
   Task<MountResult<std::optional<uint32_t>>> id_of(Kind kind, std::string name);
-  // Never waits. Returns nothing if id_of() has to look the name up first.
+  // The uid or gid to show for a name, without waiting. Returns nothing if id_of() must look it up.
   std::optional<uint32_t> shown_id(Kind kind, const std::string& name) const;
   // The caller's primary and supplementary groups.
   Task<std::vector<uint32_t>> groups_of(Caller caller);
@@ -40,13 +40,13 @@ class OwnerMapping {
     Instant renew_at;
   };
 
-  // The name that the ids of MountOptions stand for in a user's mount; else null.
+  // In a user's mount, the cluster's name for the mounting uid or gid; otherwise null.
   const std::string* own_name(Kind kind) const;
   uint32_t own_id(Kind kind) const;
   // Returns nothing if only the name service can resolve the name.
   std::optional<uint32_t> literal_id(Kind kind, const std::string& name) const;
   bool begins_renewal(Instant& renew_at) const;
-  // After a failure both keep the earlier answer.
+  // These two query the name service. If that fails, the cached answer stays.
   Task<> fetch_name(Kind kind, uint32_t id);
   Task<> fetch_id(Kind kind, std::string name) const;
 
