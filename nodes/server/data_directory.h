@@ -22,8 +22,8 @@ inline constexpr const char* kSnapshotDirectory = "snapshots";
 // Exists while a forced recovery changes several groups. No server starts then.
 inline constexpr const char* kRecoveringFile = "recovering";
 
-// Nothing for a blank directory. kPrecondition when it belongs to another cluster or node;
-// kCorrupt (also when it cannot be read), kUnsupported, kIo.
+// Reads the identity file; returns nothing for a blank directory. kPrecondition when it belongs to
+// another cluster or node; kCorrupt (also when it cannot be read), kUnsupported, kIo.
 Task<Result<std::optional<chunk::StoreIdentity>>> read_identity(Env& env, ClusterId cluster,
                                                                 NodeId node);
 // Returns the directory's identity, whichever cluster and node it names; nothing if it is blank.
@@ -31,8 +31,8 @@ Task<Result<std::optional<chunk::StoreIdentity>>> known_identity(Env& env);
 // Writes the identity file, which is durable when this returns.
 Task<Result<void>> write_identity(Env& env, chunk::StoreIdentity identity);
 
-// Makes the directory blank; the files of these subdirectories, and the identity, are kept. Durable
-// when it returns.
+// Makes a damaged data directory blank, by moving its identity and these subdirectories below
+// damaged-STORE/. Durable when it returns.
 Task<Result<void>> set_aside(Env& env, std::vector<std::string> subdirectories);
 // To be called before read_identity: ends what a crash interrupted, and says whether a directory
 // was ever set aside here. Such a server must not be made a first member of a group again.

@@ -19,8 +19,8 @@ using trust::ServerCredentials;
 
 constexpr Duration kTrustCallLimit = waits::kCommit;
 constexpr Duration kTrustRetryAfter = 500ms;
-constexpr Duration kReportEvery = 5s;  // so that a new leader knows who holds the state
-// A capability is accepted in its own epoch and in the next.
+constexpr Duration kReportEvery = 5s;  // so that a new leader learns who has the trust state
+// A replaced key is kept this many epochs, as a capability is valid in its own epoch and the next.
 constexpr uint64_t kEpochsOfOldKey = 2;
 
 bool may_pass(const Error& error) {
@@ -265,7 +265,7 @@ void ServerTrust::forget_old_capability_key() {
 
 Task<Result<void>> ServerTrust::step(MetadataCalls& metadata, Self self) {
   for (;;) {
-    // A full disk does not keep a server from learning of revocations.
+    // Continue after a failed save, so that a server with a full disk still learns of revocations.
     Result<void> saved;
     if (MUTANT("M216", "the state of trust is not saved to disk")) saved_stamp_ = trust().stamp();
     if (saved_stamp_ != trust().stamp()) saved = co_await keep([](ServerCredentials&) {});

@@ -37,15 +37,16 @@ class ServerTrust {
   // A metadata server without a certificate signs its own with the bootstrap secrets. kIo,
   // kNoSpace.
   Task<Result<void>> self_certify(trust::BootstrapSecrets foundation, Self self);
-  // Whether there is a token that was not used yet.
+  // Whether this server has a join token that it has not used yet.
   bool is_to_join() const;
   // Gets a certificate with the token. Retries for as long as it takes, unless the server has a
   // certificate already. kDenied: the token is refused.
   Task<Result<void>> join(MetadataCalls& metadata, Self self);
-  // Before a chunk server serves: fetches the state that has this stamp, or a later state.
+  // Before a chunk server serves: fetches the trust state that `stamp` identifies, or a later
+  // state.
   Task<> catch_up(MetadataCalls& metadata, Self self, uint64_t stamp);
 
-  // --- From then on ---
+  // After the start: keeps the certificate and the trust state up to date.
   Task<> run(MetadataCalls& metadata, Self self);
   // Gives the key to each disk that lacks it. Call it only after the leader has accepted that key,
   // since a copy that could not be read may hold a newer key.

@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kTrustMagic = "DogFS trust 1\n";
 constexpr size_t kTrustFileBytesMax = 16 << 20;
 constexpr int kTrustReadAttempts = 3;
-constexpr uint64_t kTrustReserveFactor = 3;  // the file grows with the cluster's keys
+constexpr uint64_t kTrustReserveFactor = 3;  // preallocated multiple of the file's growing size
 
 struct SavedTrust {
   uint64_t saves = 0;
@@ -80,8 +80,7 @@ Task<Result<void>> reserve_file_space(Disk& disk, std::string path, uint64_t fil
   co_return Result<void>();
 }
 
-// Between two saves the unfinished file holds zeros, and a save writes over them. So a save works
-// on a full disk.
+// Writes over a preallocated ".new" file of zeros, so that a save works even on a full disk.
 Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string path,
                                  Buffer bytes) {
   const std::string unfinished = path + ".new";
@@ -131,7 +130,7 @@ Task<Result<std::optional<trust::ServerCredentials>>> TrustFile::read() {
     else if (!failure || saved.error().is(Code::kCorrupt))
       failure = saved.error().in("the file " + copy.path);
   }
-  // If another disk shows that there is no file, a failed disk is not taken to hold one.
+  // Ignore a disk's read error if another disk shows that the trust file does not exist.
   if (!newest && failure && (failure->is(Code::kCorrupt) || !missing)) co_return fail(*failure);
   if (!newest) co_return std::nullopt;
   saves_ = newest->saves;

@@ -28,9 +28,10 @@ class TrustFile {
   // Decodes the bytes of one copy. kCorrupt.
   static Result<trust::ServerCredentials> decode(std::string_view bytes);
 
-  // Nothing if there is no file. kCorrupt: every copy is damaged; kIo.
+  // Reads the newest intact copy; nothing if there is no file. kCorrupt: all copies are damaged;
+  // kIo.
   Task<Result<std::optional<trust::ServerCredentials>>> read();
-  // Durable in at least one copy when it returns. kIo, kNoSpace.
+  // Saves the credentials, durably in at least one data directory. kIo, kNoSpace.
   Task<Result<void>> write(trust::ServerCredentials credentials);
   bool exists() const { return !newest_.empty(); }
   // Whether some directory lacks the newest copy: its disk is new, was away, or failed a write.
@@ -49,7 +50,7 @@ class TrustFile {
 
   Directories directories_;
   uint64_t saves_ = 0;
-  Buffer newest_;              // empty while there is no file
+  Buffer newest_;              // the bytes of the newest copy; empty while there is no file
   std::vector<Copy> current_;  // the copies that hold newest_
 };
 
