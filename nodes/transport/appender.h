@@ -38,7 +38,7 @@ struct AppendOptions {
   // For packs: a retry in another block counts as a new record. The file may then hold the record
   // twice, but the result names the block that really has it.
   bool anew = false;
-  std::optional<Duration> limit;  // for one record, instead of ClientOptions::append_limit
+  std::optional<Duration> limit;  // the timeout per record; overrides ClientOptions::append_limit
 };
 
 // Where an appended record is stored.
@@ -84,7 +84,7 @@ class Appender {
     uint64_t primary_bytes = 0;
     size_t replicas = 0;
   };
-  // How long small records take, in windows of time.
+  // The latency of small appends per time window, to detect a block whose servers are slow.
   struct Pace {
     Instant window_began;
     Duration total{};  // the summed latency of this window's records
@@ -127,11 +127,11 @@ class Appender {
   uint64_t last_request_ = 0;
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
-  Place place_;                           // the open block; null until it is looked up
-  std::optional<UnsealedBlock> closed_;   // must be sealed before the next block opens
-  uint32_t closed_in_vain_ = 0;           // blocks that closed since a record was last stored
-  std::optional<RoomWanted> wanted_;      // space that the last failed block needed, until checked
-  std::vector<NodeId> full_;              // servers that had too little space for a new block
+  Place place_;                          // the open block; null until it is looked up
+  std::optional<UnsealedBlock> closed_;  // a closed block that must be sealed before the next opens
+  uint32_t closed_in_vain_ = 0;          // blocks that closed since a record was last stored
+  std::optional<RoomWanted> wanted_;     // space that the last failed block needed, until checked
+  std::vector<NodeId> full_;             // servers that had too little space for a new block
   std::optional<Instant> first_failure_;  // the primary's first failure since its last answer
   int denials_ = 0;                       // consecutive refusals of a capability
   NodeId silent_;                         // the last primary that was given up as unresponsive

@@ -100,7 +100,7 @@ class BlockReader {
     bool overloaded = false;           // a server refused for overload since the last backoff
     int backoffs = 0;
     std::multimap<uint32_t, UnderWay> under_way;                   // the reads in flight, by shard
-    std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
+    std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // the bytes received, by shard
     std::set<uint32_t> missing;     // shards that their servers do not have
     std::set<uint32_t> failed;      // shards that failed just now; retried after a pause
     std::set<uint32_t> damaged;     // shards with corruption in the requested range

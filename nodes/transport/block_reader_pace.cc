@@ -1,4 +1,4 @@
-// The part of BlockReader that judges the network: which replica is near, and which read is late.
+// The part of BlockReader that assesses the network: which replica is near, and which read is late.
 
 #include <algorithm>
 #include <utility>
@@ -16,7 +16,7 @@ namespace {
 
 // Replicas within twice the shortest round trip and this margin are equally near, and share reads.
 constexpr Duration kEquallyNearMargin = 2ms;
-// Then progress no longer prolongs a read: a connection may break in every reply.
+// After this many failures per shard, progress no longer extends a read, or it might never end.
 constexpr size_t kForgivenFailuresPerShard = 3;
 
 // Before its first handshake, a server is taken to be as far away as the last that answered.
@@ -70,7 +70,8 @@ void BlockReader::note_progress(Progress& progress) const {
     if (call == nullptr || call->progressed() == Instant::min() ||
         call->overtaken_by() >= parts_.hedge)
       continue;
-    // If its link has stretched the call's limit, the other shards get as much time afterwards.
+    // If a slow link has extended this call's timeout, give the other shards as much time
+    // afterwards.
     const Duration stretch = call->due() - call->moved() - parts_.limit;
     progress.deadline = std::max(progress.deadline, call->due() + std::min(stretch, parts_.limit));
   }
@@ -91,7 +92,7 @@ uint64_t BlockReader::rate_of_others(uint32_t index) const {
   return median_rate(std::move(rates));
 }
 
-// Of a read that has taken longer than reads usually do. README.md has the cases as a table.
+// Whether a shard read that is slower than usual should be hedged. README.md tabulates the cases.
 bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
   if (MUTANT("M6602", "reads hedge by age, without a budget")) return true;
   const rpc::PendingCall* const call = asked.read->call();

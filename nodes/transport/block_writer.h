@@ -36,7 +36,7 @@ struct BlockFormat {
   PlacementVersion placement = kFirstPlacement;
   size_t needed = 0;                      // shards that must be durable; 0: what the policy says
   size_t queue_bytes = 4 * limits::kMiB;  // queued per server before write() blocks
-  bool spares = false;  // a server without progress is given up even if no other is left
+  bool spares = false;  // the shards go to spare servers, so even the last may be given up
   placement::SpaceUse room_use = placement::SpaceUse::kNewData;
   // Not 0: the owner can write a failed block again on so many servers. Then even a needed server
   // is given up after `lag` without progress.

@@ -36,7 +36,7 @@ class DirectoryLayouts {
 
  private:
   Env& env_;
-  std::map<std::string, Layout> layouts_;  // by directory
+  std::map<std::string, Layout> layouts_;  // keyed by the directory's path
   bool met_encryption_ = false;
 };
 

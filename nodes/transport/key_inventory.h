@@ -21,7 +21,7 @@ namespace dogfs::nodes {
 
 class ServerPaths;
 
-// kMemory: the server has the key until it stops.
+// How safely a server holds a master key. With kMemory it loses the key when it stops.
 enum class KeyHolding : uint8_t { kUnknown, kNone, kMemory, kStored };
 std::string_view holding_name(KeyHolding holding);
 
@@ -29,7 +29,7 @@ struct KeyHolder : proto::MasterKeyState {
   NodeId node;
   std::string name;
   std::string address;
-  bool earlier_release = false;  // the server runs, but does not know the question
+  bool earlier_release = false;  // the server runs a release that cannot report its keys
   bool answers = false;          // the server answered, so its MasterKeyState is valid
 
   KeyHolding holding(uint64_t master) const;
@@ -51,7 +51,7 @@ struct KeyInventory {
   void select_least_held_key(const std::vector<uint64_t>& masters, NodeId leader = {});
 
   const KeyHolder* find(NodeId node) const;
-  // These refer to the needed key. No server lacks it while the ring is empty.
+  // These refer to the master key `needed`. No server lacks that key while the key ring is empty.
   KeyHolding holding(NodeId node) const;
   bool holds(NodeId node) const { return holding(node) >= KeyHolding::kMemory; }
   bool lacks(NodeId node) const { return holding(node) == KeyHolding::kNone; }
@@ -59,7 +59,7 @@ struct KeyInventory {
 
   // A failed check returns kPrecondition, with advice for the operator.
 
-  // The first key of all servers that answer, if it is the same: the ring may move to that key.
+  // The master key that all answering servers list first, if they agree. The ring may switch to it.
   Result<uint64_t> common_first_key() const;
   // Refuses to stop a server whose memory may hold the last copy of the needed key.
   Result<void> check_outlasts_stop(const std::set<NodeId>& stopping) const;
@@ -72,10 +72,11 @@ inline constexpr std::string_view kSaveMasterKeyAdvice =
     "admin key new-master FILE, give every metadata server that file, and run: dogfs admin key "
     "rotate-master";
 
-// A server reads its key file for each answer. Its key command may be slow or cost money.
+// Whether a server reruns its key command, which may be slow or costly. Key files are always
+// reread.
 enum class KeyCommand : uint8_t { kLastResult, kRun };
 
-// Asks all at once. Takes node, name and address of each server, and gives them in the same order.
+// Asks all servers at once for their master keys, and returns `servers` with the answers filled in.
 Task<std::vector<KeyHolder>> ask_key_holders(Env& env, rpc::Client& connections,
                                              std::vector<KeyHolder> servers,
                                              KeyCommand command = KeyCommand::kLastResult);

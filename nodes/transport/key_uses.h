@@ -32,14 +32,14 @@ class KeyUses {
 
   // Cheap enough for each request. Beyond limits::kKeyUsesMax keys the oldest use is forgotten.
   void note(std::string_view access_key, int64_t now, std::string_view way);
-  // Null: no use is known.
+  // Returns the key's last use, or null if none is known.
   const Use* find(std::string_view access_key) const;
 
   // A counter that rises with each change of the table.
   uint64_t version() const { return version_; }
   // A line "KEY SECONDS WAY" for each use that was taken after that version.
   std::string text(uint64_t after = 0) const;
-  // Lines that cannot be read are left out.
+  // Merges uses in the format of text(), and skips malformed lines.
   void merge(std::string_view lines);
 
  private:

@@ -93,19 +93,19 @@ class MetadataCalls {
   std::string leader_in_words(GroupId group) const;
   // Whether a leader has said lately that its group is short of memory.
   bool avoids_inline() const { return env_.now() < inline_avoided_until_; }
-  // For calls to one particular metadata server.
+  // The direct or relayed routes, for calls to one particular metadata server.
   ServerPaths& ways() { return ways_; }
   Routes& routes() { return routes_; }
   Env& env() const { return env_; }
   const std::shared_ptr<KnownMembers>& members() const { return members_; }
   // For how long requests to the group were in transit, so far.
   Duration transit_time(GroupId group) const;
-  // The servers that were given.
+  // The metadata servers that were given in the options.
   const std::vector<Address>& servers() const { return options_.servers; }
 
  private:
   struct Search;
-  // A group has been asked, and has not answered.
+  // The period for which a metadata group has not answered requests.
   struct Silence {
     Instant since;
     Instant last_failure;

@@ -72,9 +72,9 @@ class Packer {
   Session session_;  // names no user, because packs belong to the cluster
   const uint32_t first_number_;
   std::map<GroupId, uint32_t> numbers_;  // the number of each group's pack, until it fails
-  std::map<std::string, std::shared_ptr<Appender>> packs_;  // by path
+  std::map<std::string, std::shared_ptr<Appender>> packs_;  // the open packs, by path
   std::map<std::string, Instant> off_until_;      // when each failed pack may be used again
-  std::map<std::string, Instant> avoided_until_;  // by directory
+  std::map<std::string, Instant> avoided_until_;  // by directory: when packing may resume
   DirectoryLayouts layouts_;
   // The directory of the packs is made by one caller at a time.
   bool making_directory_ = false;

@@ -1,6 +1,6 @@
 #pragma once
-// Precompiled for the nodes and what is built on them, never included by code: the Env, the
-// namespace and calls.
+// The precompiled header of the nodes and the targets built on them. It has the Env, the namespace
+// and RPC. No source includes it.
 
 #include "core/env/precompiled.h"
 #include "core/namespace/api/precompiled.h"

@@ -59,7 +59,7 @@ class RemoteRebuild {
     std::unique_ptr<rpc::PendingCall> call;
   };
 
-  // While a call moves, no other server is asked. Gives the time at which the rebuild fails.
+  // Postpones asking another server while a call makes progress. Returns the rebuild's deadline.
   Instant follow_progress() {
     Instant until = deadline_;
     for (const Asked& asked : asked_) {
@@ -124,7 +124,7 @@ class RemoteRebuild {
     return BlockBytes{{reply.bulk}, told.rebuilt_bytes()};
   }
 
-  // A server that answers says more about the block than a server that cannot be reached.
+  // Keeps the error of a server that answered, which says more than a failure to reach a server.
   void failed(const metadata::LocatedShard& shard, const Error& error) {
     parts_.env.log().info("block {} is not rebuilt at {}: {}", block_.block, server_name(shard),
                           error);

@@ -16,7 +16,8 @@ void RequestWindow::end(RequestId request, bool settled) {
                                                        : outcome_unknown_.lower_bound(oldest()));
 }
 
-// Empty as long as oldest() alone keeps the group well below its limit of remembered answers.
+// Lists the requests whose answers the group must keep. Empty while the group can simply keep all
+// answers from oldest() on.
 std::vector<uint64_t> RequestWindow::unsettled() const {
   std::vector<uint64_t> out;
   if (begun_ - under_way_.begin()->second <= limits::kSessionResultsMax / 2) return out;

@@ -18,17 +18,18 @@ class RequestWindow {
  public:
   // Request ids must be passed in ascending order.
   void begin(RequestId request);
-  // `settled`: every copy that was sent has been answered.
+  // Ends a request. `settled`: all its attempts were answered, so none can still arrive.
   void end(RequestId request, bool settled);
 
   size_t size() const { return under_way_.size(); }
-  // For Command::acknowledged_below and Route::unsettled. A request must be in flight.
+  // The oldest request in flight, of which there must be one. The group may forget earlier answers.
   RequestId oldest() const { return under_way_.begin()->first; }
   std::vector<uint64_t> unsettled() const;
 
  private:
   uint64_t begun_ = 0;
-  std::map<RequestId, uint64_t> under_way_;  // each with the count of requests before it
+  // Requests in flight, each with how many began before it.
+  std::map<RequestId, uint64_t> under_way_;
   std::set<RequestId> outcome_unknown_;  // ids above oldest() that ended with an unanswered attempt
 };
 

@@ -48,10 +48,10 @@ class RoutedRequest {
   MetadataCalls& calls_;
   Instant deadline_;  // excludes the transit time of `group_`
   const Duration limit_;
-  std::optional<RouteKey> key_;  // absent: it was sent without a route so far
+  std::optional<RouteKey> key_;  // absent while the request has been sent without a route
   GroupId group_;
   uint32_t referrals_ = 0;
-  bool begun_ = false;  // a part of the limit is used up
+  bool begun_ = false;  // a part of the time limit is used up
 };
 
 }  // namespace dogfs::nodes

@@ -18,7 +18,7 @@ RouteKey key_of_object(const metadata::ObjectName& name) {
   return {.path = metadata::path_of_key(name.bucket.name, name.key).value_or("")};
 }
 
-// The first row that the operation reads decides (core/namespace/partition/alone.cc).
+// A request goes to the group of the first row that it reads (core/namespace/partition/alone.cc).
 template <class Request>
 RouteKey key_of_request(const Request& request) {
   if constexpr (std::is_same_v<Request, metadata::MovePacked>) {
@@ -117,8 +117,8 @@ GroupId Routes::group_of(const RouteKey& key) const {
   const auto hint = hint_for(key.path);
   if (hint == hints_.end()) return kRootGroup;
   const auto& [directory, names] = *hint;
-  // Each group with a stripe has the directory itself. The first is mostly the root group, which a
-  // client needs anyway, so the loss of another group does not keep it from looking at a bucket.
+  // Every group with some of a directory's names has the directory itself, so ask the first. That
+  // is mostly the root group, so a bucket stays visible when another group is down.
   if (key.path.size() == directory.size()) return group_of(Slot(names.slots.first));
   std::string_view name = key.path;
   name.remove_prefix(std::min(directory.size() + 1, name.size()));
@@ -132,7 +132,7 @@ void Routes::keep(std::string path, const metadata::Elsewhere& names) {
       names.directory, {static_cast<uint16_t>(names.first), static_cast<uint16_t>(names.last)}};
 }
 
-// Most directories lie with their parent, and need no hint of their own.
+// Most directories are in their parent's group, and need no routing hint of their own.
 void Routes::learn_names(std::string path, const metadata::Elsewhere& names) {
   if (!has_hint(names)) return;
   if (path == "/") path.clear();

@@ -88,7 +88,7 @@ class Session {
  private:
   Session(const Session& other, RequestSent sent, std::optional<metadata::Asker> asker,
           Duration limit);
-  // The session's part in one group.
+  // The session's requests in flight to one metadata group.
   struct Lane {
     explicit Lane(Env& env) : room(env) {}
     RequestWindow window;
@@ -122,7 +122,7 @@ class Session {
   const Duration limit_;
   const std::optional<metadata::Asker> asker_;
   const std::shared_ptr<Shared> shared_;
-  const RequestSent sent_;  // may be empty
+  const RequestSent sent_;  // called before each request is sent; may be empty
   metadata::SnapshotNumber snapshot_ = 0;
   LogIndex last_position_;
   uint64_t answers_ = 0;

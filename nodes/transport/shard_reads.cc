@@ -16,7 +16,8 @@ bool is_short_read(const ShardReads::Request& request) {
   return request.range.length <= limits::kSharedReadBytesMax;
 }
 
-// Stored bytes that wait for seconds may leave the server's memory, and are then sent twice.
+// Whether replies may queue for seconds. Their bytes may then leave the server's memory, and have
+// to be sent twice.
 bool delays_replies(const rpc::OwnLink& link, Instant now) {
   return link.rate < limits::kMiB && link.may_be_full(now);
 }
@@ -35,12 +36,12 @@ void encode_read(const ShardReads::Request& read, proto::ShardReadRequest& out) 
 
 }  // namespace
 
-// Shared by the reads in it; the call is cancelled with the last of them.
+// One RPC that carries several reads. It is cancelled when the last of them is destroyed.
 struct ShardReads::Frame {
   struct Member {
     Event* changed = nullptr;  // null once the read has left the frame
     uint64_t length = 0;
-    std::optional<Result<Buffer>> outcome;  // still absent after the call: not served
+    std::optional<Result<Buffer>> outcome;  // absent after the call if the read was not served
   };
 
   void wake() const {

@@ -53,9 +53,9 @@ class ShardReads {
     // Exactly the bytes of the range, or an error as of rpc::Client::call(); absent while the read
     // is in flight. From due() on there is always an outcome. Call it until it gives one.
     std::optional<Result<Buffer>> outcome(Instant deadline);
-    // A read that has made no progress at all is given up at `deadline`, if that comes first.
+    // When this read times out: at `deadline` at the latest, if it has made no progress at all.
     Instant due(Instant deadline) const;
-    // Null before the read is sent, and after its answer.
+    // The RPC that carries this read. Null before the read is sent, and after its answer.
     const rpc::PendingCall* call() const;
     const Address& server() const { return request_.server; }
 
@@ -74,7 +74,7 @@ class ShardReads {
 
   ShardReads(Env& env, rpc::Client& rpc);
 
-  // Sends all reads that were begun. Before short reads go, the tasks that are ready get a turn.
+  // Sends all new reads. Yields to ready tasks first, so that their short reads can share a frame.
   Task<> send();
   // Reads that went out in the frame of another read, so far.
   uint64_t shared() const { return shared_; }

@@ -84,7 +84,7 @@ class ShardSender {
   const Error& failure() const { return failure_; }  // valid in State::kGivenUp
   uint32_t index() const { return target_.shard.name.shard; }
   uint32_t checksum() const { return checksum_.value(); }
-  size_t queued_bytes() const { return queued_bytes_; }     // pushed and not answered
+  size_t queued_bytes() const { return queued_bytes_; }     // bytes not yet acknowledged
   Instant last_progress() const { return last_progress_; }  // the last answer, or the start
   // The later of last_progress() and the last time that bytes of a call moved.
   Instant moved() const;

@@ -18,7 +18,7 @@ class Server;
 namespace dogfs::nodes {
 
 std::string encode_time(WallTime time);
-// kInvalid for other bytes, and for a time before 1970 or after 2200.
+// Decodes a time. kInvalid for malformed bytes, and for a time before 1970 or after 2200.
 Result<WallTime> decode_time(std::string_view bytes);
 std::string encode_cluster_time(ClusterTime time);
 Result<ClusterTime> decode_cluster_time(std::string_view bytes);

@@ -1,6 +1,6 @@
 #pragma once
-// HedgeBudget: bounds the bytes that a reader asks for twice, to a share of the bytes that it reads
-// and a small reserve. A hedge that wins is refunded. Pure; owned by a ServerHealth.
+// HedgeBudget: limits hedged (duplicate) reads to a share of the bytes read, plus a small reserve.
+// A hedge that wins is refunded. Pure; owned by a ServerHealth.
 
 #include <algorithm>
 #include <cstdint>
@@ -13,7 +13,7 @@ class HedgeBudget {
  public:
   void earn(uint64_t bytes_read) { refund(bytes_read / kReadBytesPerHedged); }
   void refund(uint64_t bytes) { bytes_ = std::min(bytes_ + bytes, kSavedBytesMax); }
-  // False: too little is left. Only a hedge that is `promising` may use the reserve.
+  // Pays for a hedged read, or returns false. Only a `promising` hedge may use the reserve.
   bool spend(uint64_t bytes, bool promising) {
     if (bytes_ < bytes + (promising ? 0 : kReserveBytes)) return false;
     bytes_ -= bytes;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint64_t kUnfairnessMax = 16;
 constexpr uint64_t kUnmeasurableRate = 16 * limits::kGiB;
-// Three round trips for the handshakes, and seven until TCP's window holds a cell of 1 MiB.
+// The round trips to start a transfer: three for handshakes, seven for slow start to reach 1 MiB.
 constexpr int kRoundTripsOfStart = 10;
 // Below this rate, a few retransmitted packets dominate a connection's throughput.
 constexpr uint64_t kComparableRateMin = 512 * limits::kKiB;

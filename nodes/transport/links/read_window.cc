@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kReadWindowBytesMin = 8 * limits::kMiB;
 constexpr uint64_t kUnqueuedReadBytesMax = 256 * limits::kKiB;
 constexpr Duration kReadRatePeriod = 250ms;
-// One round trip fills the link. The others cover queues and growth.
+// The read window, in round trips of data. One fills the link; the rest covers queues and growth.
 constexpr int kRoundTripsAhead = 5;
 // The connections of a stripe get unequal shares of a link, and TCP takes many round trips to even
 // them out. Meanwhile the faster connections must run ahead, or the link is idle.

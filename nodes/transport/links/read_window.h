@@ -24,7 +24,7 @@ class ReadWindow {
     Slot& operator=(const Slot&) = delete;
 
     bool waits() const { return queued_; }
-    // Also returns when the link stays idle: the reads ahead then wait for their servers.
+    // Waits for this read's turn, or until the link idles because the reads ahead wait for servers.
     Task<> wait();
     void release();
 
@@ -54,7 +54,7 @@ class ReadWindow {
   const rpc::OwnLink& link_;
   std::list<Slot*> queue_;
   uint64_t asked_bytes_ = 0;
-  uint64_t delivered_bytes_ = 0;  // in about one period() before delivered_at_
+  uint64_t delivered_bytes_ = 0;  // bytes received in about one period() before delivered_at_
   Instant delivered_at_ = env_.now();
   Duration round_trip_{};
 };

@@ -25,8 +25,8 @@ bool FirstContact::is_needed() const {
   return !rpc_.identity().cluster && (known_.size() > 1 || !known_.saved().servers.empty());
 }
 
-// A server that is there and refuses the key may be of a new cluster at an old address. Its caller
-// must not be led to the cluster of the saved servers.
+// Tries the saved servers only if no preferred server answers. One that refuses the key may belong
+// to a new cluster at an old address, and the caller must not be led to the old cluster.
 Task<Result<std::optional<Address>>> FirstContact::make(Duration limit, TransitTime& transit) {
   rpc_.defer_cluster();
   std::vector<Address> servers = known_.preferred();
@@ -97,7 +97,7 @@ Task<FirstContact::Count> FirstContact::poll(std::vector<Address> servers, Durat
     if (found.moved == Instant::min()) co_return found;
     transit.add(begun, found.moved);
     const Instant now = env_.now();
-    // The leader's handshake is worth as long a wait as a redirect would take.
+    // Once the cluster is known, wait for the leader's handshake only as long as a redirect takes.
     if (2 * found.votes.most() > servers.size() || found.leaders.contains(known_.saved().cluster))
       enough = std::min(enough, found.leaders.empty() ? now + found.round_trip : now);
     else if (found.votes.most() > 0)

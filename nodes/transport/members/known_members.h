@@ -17,7 +17,7 @@ class KnownMembers {
  public:
   static constexpr size_t kLearnedMax = 256;
 
-  // `given` is not empty.
+  // `given` are the configured addresses of metadata servers, and must not be empty.
   explicit KnownMembers(std::vector<Address> given, SavedMembers saved = {});
 
   // The present members, or the given servers until those are known. Never empty.
@@ -26,7 +26,7 @@ class KnownMembers {
   const std::vector<Address>& others() const { return others_; }
   std::vector<Address> all() const;
   size_t size() const { return preferred_.size() + others_.size(); }
-  // Empty until learn() was called.
+  // The members that a server has reported; empty until learn() was called.
   const std::vector<Address>& learned() const { return learned_; }
 
   // Takes the members of `cluster`, as the server at `teller` has listed them. A given address of
@@ -37,7 +37,7 @@ class KnownMembers {
   // The saved servers are tried from now on, if they belong to this cluster.
   void use_saved(ClusterId cluster);
 
-  // Whether a server has answered some caller, so the members are worth following.
+  // Whether any server has answered a request yet. Only then is the member list worth refreshing.
   bool in_use() const { return in_use_; }
   void note_use() { in_use_ = true; }
 

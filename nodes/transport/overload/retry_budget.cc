@@ -8,7 +8,8 @@
 namespace dogfs::nodes {
 namespace {
 
-// How long the limit lasts after the last refusal, so that hung requests block others no longer.
+// The limit on requests in flight ends this long after the last refusal, so hung requests block
+// none.
 constexpr Duration kWindowLasts = 5s;
 // The least time for an attempt: the wait in the server's queue, and as much for the work.
 constexpr Duration kAttemptNeeds = 2 * rpc::kQueueTimeMax;

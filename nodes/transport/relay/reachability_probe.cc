@@ -76,7 +76,7 @@ bool ReachabilityProbe::has_more_to_ask() const {
   return asked_ < servers_.size() && !offer_ && (!findings_.answers || findings_.deposed);
 }
 
-// The ping gets a round trip, unless the next server is nearer than the unresponsive server.
+// Gives the direct ping a round trip's head start, or less if the next server to ask is nearer.
 Instant ReachabilityProbe::next_question() const {
   const Duration round_trip = std::min(rpc_.estimate(subject_.silent).round_trip,
                                        rpc_.estimate(servers_[asked_]).round_trip);

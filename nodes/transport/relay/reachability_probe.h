@@ -4,7 +4,7 @@
 // leader.
 //
 // It has no task: whoever waits for it calls advance(), and then ReachabilityProbes::wait(). All
-// callers of a process that wait for the same server share one inquiry, which ends with the last of
+// callers of a process that wait for the same server share one probe, which ends with the last of
 // them. One thread; the rpc client outlives it.
 
 #include <cstddef>
@@ -96,12 +96,12 @@ class ReachabilityProbes {
   ReachabilityProbes(Env& env, rpc::Client& rpc, bool passes_on)
       : env_(env), rpc_(rpc), passes_on_(passes_on), changed_(env) {}
 
-  // Null if no such inquiry is in flight.
+  // Returns the running probe of this subject, or null.
   std::shared_ptr<ReachabilityProbe> find(const ReachabilityProbe::Subject& subject) const;
-  // The inquiry that is in flight, or a new inquiry among `servers()`.
+  // Returns the running probe of this subject, or starts a probe that asks `servers()`.
   std::shared_ptr<ReachabilityProbe> join(const ReachabilityProbe::Subject& subject,
                                           const std::function<std::vector<Address>()>& servers);
-  // Waits until a call of any inquiry has ended, or wake() is called.
+  // Waits until a call of any probe has ended, or wake() is called.
   Task<bool> wait(Instant until) { return changed_.wait_until(until); }
   void wake() { changed_.notify(); }
 

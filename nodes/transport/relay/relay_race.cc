@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kHeadStart = RelayRace::kSlow / 2;
-// A relay shares its ping among all who ask, so its first answer may come after part of the way.
+// A competing relay is timed twice: it shares pings among callers, so its first reply may be early.
 constexpr int kRivalPings = 2;
 constexpr int kWinningFactor = 4;
 

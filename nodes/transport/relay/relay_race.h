@@ -25,11 +25,11 @@ class RelayRace {
 
   struct RaceRoute {
     Address target;
-    Address present;  // the target itself, or its relay
+    Address present;  // the current first hop: the target itself, or its relay
     Address rival;
   };
 
-  // `wake` is called when a ping through the rival has ended.
+  // `wake` is called when a ping through the competing relay has ended.
   RelayRace(Env& env, rpc::Client& rpc, RaceRoute course, std::function<void()> wake);
   RelayRace(const RelayRace&) = delete;
   RelayRace& operator=(const RelayRace&) = delete;
@@ -38,7 +38,7 @@ class RelayRace {
   // When advance() has something to do although no ping has ended; `latest` if that is earlier.
   Instant next_look(Instant latest) const;
   const Address& rival() const { return course_.rival; }
-  // The round trip through the rival, if the rival has won by now.
+  // The round trip through the competing relay, if that has proved much faster by now.
   std::optional<Duration> winning_time() const;
 
  private:

@@ -23,7 +23,7 @@ constexpr Duration kPatienceMin = waits::kSilentLeader;
 constexpr Duration kPatienceMax = waits::kSearch;
 constexpr int kLatencySmoothing = 8;
 
-// Most failed connections are to servers that are down, so these searches are short and rare.
+// Searches for a relay after a failed connection are short and rare: the server is usually down.
 constexpr Duration kFailureSearchLimit = waits::kSearch;
 constexpr Duration kFailureSearchEvery = 1s;
 
@@ -38,7 +38,7 @@ bool can_take_detour(rpc::Method method) {
   return rpc::may_be_relayed(method) && !MUTANT("M461", "no request goes through a relay");
 }
 
-// A deposed leader may still answer other requests, such as that for its own handover.
+// Whether only a leader can answer this method. A deposed leader may still answer the others.
 bool is_lost_with_leadership(rpc::Method method) {
   return method == rpc::Method::kMetadataExecute || method == rpc::Method::kMetadataQuery ||
          method == rpc::Method::kHeartbeat;
@@ -98,8 +98,8 @@ bool ServerPaths::Attempt::goes_on(const ServerPaths& ways) {
   return !call->outcome() && ways.env_.now() < deadline;
 }
 
-// Races are timed from `next_search`, which they advance no further than to the present: a failed
-// connection postpones the next race, but a race postpones no search.
+// Starts comparing the route with another relay, if it is slow. This shares `next_search` with the
+// search after a failed connection: a search postpones the next comparison, but not the reverse.
 void ServerPaths::Attempt::begin_race_if_due(ServerPaths& ways) {
   if (ways.usual_latency_ <= RelayRace::kSlow || begun < server.next_search + kRaceEvery ||
       !can_take_detour(request.method))
@@ -142,7 +142,7 @@ ServerPaths::ServerPaths(Env& env, rpc::Client& rpc, std::function<std::vector<A
       inquiries_(env, rpc, false) {}
 
 Task<ServerPaths::Outcome> ServerPaths::call(Request request) {
-  // The handler gets this limit, too, and its peers may be as far away as its caller.
+  // Allow several round trips: the server gets this timeout too, and its peers may be as distant.
   const Duration least = waits::kRoundTrips * rpc_.estimate(request.to).round_trip;
   const Duration limit =
       std::min<Duration>(std::max(request.limit, least), limits::kCallDeadlineMax);
@@ -181,7 +181,8 @@ Task<ServerPaths::Outcome> ServerPaths::call(Request request) {
       attempt, started ? *std::move(attempt.call->outcome()) : fail(std::move(started).error()));
   attempt.call.reset();
   attempt.end_race(*this, outcome.reply.has_value());
-  // A look-up or a connection that fails slowly, again and again, must use the caller's time up.
+  // Credit no transit time for a failed connection, or slow failures would extend the limit for
+  // ever.
   if (attempt.behind_transfers || came_from(rpc_, attempt.relay.value_or(asked.to), outcome.reply))
     outcome.transit = attempt.in_transit - attempt.begun;
   if (!attempt.relay && !came_from(rpc_, asked.to, outcome.reply))
@@ -211,7 +212,7 @@ Duration ServerPaths::patience() const {
   return std::clamp(kPatienceFactor * usual_latency_, kPatienceMin, kPatienceMax);
 }
 
-// No route can be quicker than this. Zero until two servers can be compared.
+// The round trip to the nearest metadata server; zero until two servers have been measured.
 Duration ServerPaths::shortest_round_trip() const {
   const std::vector<Address> helpers = helpers_();
   Duration shortest = Duration::max();
@@ -300,7 +301,7 @@ ServerPaths::Outcome ServerPaths::finish(Attempt& attempt, Result<rpc::Reply> re
   return {.reply = std::move(reply), .relayed = relayed};
 }
 
-// A firewall may refuse connections, and after a connect has timed out calls fail at once.
+// Looks for a relay after a failed connection. The server may be up, but behind a firewall.
 Task<std::optional<Address>> ServerPaths::search_after_failure(Attempt& attempt) {
   const Request& request = attempt.request;
   if (env_.now() < attempt.server.next_search) co_return std::nullopt;
@@ -349,7 +350,7 @@ void ServerPaths::end_detour(const Address& to) {
   server.next_search = {};
 }
 
-// A late answer does not count: a slow or lossy link would end the detour again and again.
+// Pings the server directly, to stop relaying. Late answers do not count, or a bad link would flap.
 void ServerPaths::try_direct_route(const Address& to) {
   RelayRoute& detour = *servers_.at(to).detour;
   if (detour.ping && (detour.ping->outcome() || env_.now() >= detour.ping->due())) {

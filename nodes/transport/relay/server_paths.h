@@ -33,10 +33,10 @@ class ServerPaths {
     Buffer message;
     Duration limit{};                // the idle timeout
     std::optional<GroupId> group{};  // the group whose leader is wanted; absent: exactly `to`
-    TransitTime* transit = nullptr;  // if given, runs while the request is in transit
+    TransitTime* transit = nullptr;  // if set, accumulates the request's time on the network
   };
   struct Outcome {
-    Result<rpc::Reply> reply;  // as of rpc::Client::call
+    Result<rpc::Reply> reply;  // the result, as from rpc::Client::call()
     // After an error: where to send the request now. It is a new leader, or the same server, to
     // which another route was found.
     std::optional<Address> next{};
