@@ -13,7 +13,7 @@ namespace {
 constexpr uint32_t kUsualDirectoryMode = 0755;
 constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
-// Leases that are not released by then expire.
+// The time limit for releasing the mount's leases. Any that are left expire by themselves.
 constexpr Duration kReleaseClaimsLimit = waits::kCommit;
 
 size_t quarter_of_memory(const MountOptions& options) { return options.memory_bytes / 4; }

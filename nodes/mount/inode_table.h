@@ -133,7 +133,7 @@ class InodeTable {
   const Duration cache_for_;
   const Duration keep_for_;
   const bool takes_over_;
-  // An inode's deleter erases its entry.
+  // All inodes in memory, by id. Each removes its entry when it is destroyed.
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;

@@ -14,7 +14,7 @@ namespace {
 constexpr uint64_t kFirstRoundBytes = 512;
 constexpr uint64_t kRoundBytesMax = 512 * limits::kMiB;
 constexpr uint64_t kDoomedEntryBytes = 48;
-// For the lock, pack tables, deletion list.
+// The free space that a prune needs for its lock, pack tables and list of packs to delete.
 constexpr uint64_t kBookkeepingBytes = 64 * limits::kKiB;
 constexpr size_t kPackDeletionsAtOnce = 8;
 

@@ -25,7 +25,7 @@ namespace beast_http = boost::beast::http;
 constexpr size_t kReadBytes = 2 * limits::kMiB;
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // the most that Beast returns at once
 constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second; a slower client is lagging
-// Bytes a second, as with 100 transfers on 2 Mbit/s.
+// The rate of a barely moving transfer in bytes a second, as with 100 transfers on 2 Mbit/s.
 constexpr uint64_t kCrawlRate = 2 * limits::kKiB;
 constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
 // The most unread body bytes that are drained, so that the client gets the response before a close.

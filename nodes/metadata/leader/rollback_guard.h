@@ -100,7 +100,7 @@ class RollbackGuard {
   std::set<NodeId> heard_out_;
   std::string root_evidence_;
   Incarnation root_incarnation_;
-  // Kept here, as logs below cluster version 10 cannot hold it.
+  // The evidence of a rollback, kept here since a log below cluster version 10 cannot hold it.
   std::optional<RollbackEvidence> proof_;
 };
 

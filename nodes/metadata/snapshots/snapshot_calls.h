@@ -92,7 +92,7 @@ struct Reply {
   bool confirmed = false;
   uint64_t clock = 0;  // the clock by which the group expires its trash
   std::vector<BlockId> blocks = {};
-  // Absent if the list of released blocks was truncated.
+  // The position in the list of released blocks; absent if the list does not reach back so far.
   std::optional<ReleasePosition> position = {};
   auto fields(this auto& self) {
     return std::tie(self.slots, self.rows, self.answer, self.notes, self.open, self.confirmed,

@@ -26,7 +26,7 @@ class ClockVote {
   // Wall time minus this server's monotonic time, so that an offset stays true as time passes.
   struct Offsets {
     Duration stamp{};
-    // For deleting by age; absent if nothing confirms the clock.
+    // The offset used for deleting by age; absent if nothing confirms the clock.
     std::optional<Duration> trusted = {};
   };
 

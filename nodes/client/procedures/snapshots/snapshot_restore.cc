@@ -368,7 +368,7 @@ class SnapshotRestorer {
                             .allow_public = request_.allow_public};
   DeepPaths deep_{env_, now_, request_.to, request_.dry_run};
   ByteBudget memory_{env_, kSnapshotCopyMemory};
-  // Keyed by the file's handle in the snapshot.
+  // The first restored name of each hard-linked file, by the file's handle in the snapshot.
   std::map<metadata::FileHandle, FirstName> first_names_;
   std::set<metadata::FileHandle> kept_;
   SnapshotRestored done_;

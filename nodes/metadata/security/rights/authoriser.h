@@ -104,7 +104,7 @@ class Authoriser {
   const Parts parts_;
   const AccessFacts facts_;
   metadata::Clearance* const clearance_;
-  // By path: whether its subtree is included.
+  // The paths that are preconditions already, each with whether its subtree is included.
   std::map<std::string, bool, std::less<>> preconditions_;
 };
 
