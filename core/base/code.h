@@ -1,6 +1,6 @@
 #pragma once
-// Code: why an operation failed, where some caller acts on it. Includes nothing of ours and needs
-// no more than C++17, so that any program may include it.
+// Code: the kind of failure of an operation. A code exists only if some caller acts on it. This
+// header includes no other DogFS header and needs only C++17, so any program may include it.
 
 #include <cstdint>
 #include <string_view>
@@ -11,13 +11,13 @@ enum class Code : uint8_t {
   kInvalid = 1,   // the request itself is wrong; it will never succeed
   kNotFound,      // the file, directory, block or shard is not there
   kExists,        // the target already exists
-  kPrecondition,  // a version, epoch, lease or emptiness did not hold
+  kPrecondition,  // a condition on a version, epoch, lease or emptiness failed
   kDenied,        // not permitted
   kUnavailable,   // refused for now: no leader, too few servers, busy; retry
   kNotLeader,     // refused by this server; the detail may name the leader
   kDeadline,      // not done in time and surely not applied (reads only)
   kUnknown,       // may or may not have been applied
-  kCorrupt,       // bytes that should be there are wrong
+  kCorrupt,       // stored or received bytes are damaged
   kNoSpace,       // a disk or quota is full
   kIo,            // a disk or network operation failed
   kClosed,        // the connection or the object is closed

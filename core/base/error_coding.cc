@@ -7,8 +7,8 @@
 namespace dogfs {
 namespace {
 
-// The only function that may read an error's text. The texts are those of builds up to cluster
-// version 15, so they do not follow when a message is reworded.
+// Infers the reason from the message of a build up to cluster version 15. These texts must stay as
+// they are when current messages are reworded. No other function may parse an error's text.
 ErrorReason legacy_reason(const Error& error, uint32_t& group) {
   const std::string_view text = error.message;
   constexpr std::string_view kGroupWords = "metadata group ";

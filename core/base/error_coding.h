@@ -2,7 +2,7 @@
 // How the reason of an error is sent and stored: as a 32-bit number beside the code and the
 // message. Older builds ignore that number, and send 0. Pure.
 //
-//   bits 0-7: 1    bits 8-15: the Reason    bits 16-31: the metadata group, which is a slot
+//   bits 0-7: 1    bits 8-15: the ErrorReason    bits 16-31: the id of the metadata group
 
 #include <cstdint>
 #include <string>
@@ -11,9 +11,9 @@
 
 namespace dogfs {
 
-// Never returns 0, even for an error without a reason.
+// Packs the error's reason and metadata group into a number, which is never 0.
 uint32_t encode_reason(const Error& error);
-// If `reason` is 0, the reason is read from the message, as older releases worded it.
+// Rebuilds an error. Older releases send `reason` 0; the reason is then inferred from the message.
 Error decode_error(Code code, std::string message, uint32_t reason);
 
 }  // namespace dogfs

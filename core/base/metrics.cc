@@ -21,8 +21,8 @@ int64_t whole_microseconds(Duration duration) {
 
 }  // namespace
 
-// The format knows three escapes, and wants UTF-8. A value with anything else in it is written with
-// the escapes of C++, as text.
+// Prometheus allows only three escapes, and demands UTF-8. So the value is escaped twice: other
+// special bytes appear as the literal text of their C++ escapes.
 std::string metric_label(std::string_view name, std::string_view value) {
   const std::string escaped = fmt::format("{:?}", value);
   return fmt::format("{}={:?}", name, escaped.substr(1, escaped.size() - 2));

@@ -1,7 +1,7 @@
 #pragma once
-// Metrics in the text format of Prometheus (version 0.0.4), and the counts behind the usual three:
-// rate, errors and duration. Plain values, in whole numbers. This is not prometheus-cpp because
-// every client program links it, and their link lines must not change.
+// Metrics in the text format of Prometheus (version 0.0.4), and counters for request rate, errors
+// and duration. Plain values, in whole numbers. This is not prometheus-cpp because every client
+// program links it, and their link lines must not change.
 
 #include <array>
 #include <cstdint>

@@ -5,7 +5,7 @@
 namespace dogfs {
 
 size_t edit_distance(std::string_view a, std::string_view b) {
-  // Rows of the usual table (optimal string alignment); `before` is two above `now`.
+  // The last three rows of the dynamic-programming table (optimal string alignment).
   std::vector<size_t> before(b.size() + 1);
   std::vector<size_t> above(b.size() + 1);
   std::vector<size_t> now(b.size() + 1);
@@ -26,7 +26,7 @@ size_t edit_distance(std::string_view a, std::string_view b) {
 
 std::string nearest_word(std::string_view typed, const std::vector<std::string>& words) {
   std::string nearest;
-  size_t least = std::max<size_t>(1, typed.size() / 3) + 1;  // a match this distant is coincidence
+  size_t least = std::max<size_t>(1, typed.size() / 3) + 1;  // only closer words are suggested
   for (const auto& word : words) {
     // A prefix of a long word counts as a near match of that word.
     const bool begun = typed.size() >= 3 && word.starts_with(typed);

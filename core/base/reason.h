@@ -12,7 +12,7 @@ namespace dogfs {
 enum class ErrorReason : uint8_t {
   kNone = 0,
 
-  // Servers and metadata groups.
+  // Errors about servers and metadata groups.
   kOverloaded = 1,         // the server shed the request
   kGroupLost = 2,          // a server cannot reach the metadata group Error::group
   kNoGroupLeader = 3,      // the caller found no leader of the metadata group Error::group
@@ -20,24 +20,24 @@ enum class ErrorReason : uint8_t {
   kRightsPending = 5,      // a change of rights has not reached every group yet
   kStaleDecision = 6,      // a key or its bucket changed after the gateway had checked the request
 
-  // Paths.
+  // Errors in resolving a path.
   kNotDirectory = 10,
   kIsDirectory = 11,
   kNotEmpty = 12,
   kPathTooLong = 13,
 
-  // Admission into a directory.
+  // A directory refuses new data.
   kQuota = 20,
   kNeedsEncryption = 21,  // plain bytes were sent to an encrypted directory
   kWeakerBlocks = 22,     // the blocks to share are less durable than the directory demands
 
-  // Reads and leases.
+  // Errors of reads and leases.
   kChangedMeanwhile = 40,  // another client changed the file during the request
 
-  // Tree snapshots.
+  // Errors about snapshots of directory trees.
   kNoSnapshot = 110,  // the snapshot is missing, and not only a path in it
 };
 
-using Reason = ErrorReason;  // the released name
+using Reason = ErrorReason;  // former name, kept for source compatibility
 
 }  // namespace dogfs

@@ -26,7 +26,7 @@ struct WideEncoding {
   }
 };
 
-// Every format that is read here begins with a byte order mark or an ASCII character.
+// Detects UTF-16 and UTF-32. Every supported file begins with a byte order mark or ASCII.
 std::optional<WideEncoding> wide_encoding_of(std::string_view bytes) {
   for (const WideEncoding encoding : {WideEncoding{4, false}, {4, true}, {2, false}, {2, true}}) {
     if (bytes.size() < encoding.unit_bytes) continue;
@@ -36,7 +36,7 @@ std::optional<WideEncoding> wide_encoding_of(std::string_view bytes) {
   return std::nullopt;
 }
 
-// A line that a shell has appended to UTF-16 would be read as Chinese characters.
+// Detects ASCII that a shell appended to a UTF-16 file, which would decode as Chinese characters.
 bool has_ascii_run(std::string_view bytes) {
   constexpr size_t kRunBytes = 40;
   size_t run = 0;
@@ -77,7 +77,7 @@ Result<std::string> decode_wide_text(std::string_view bytes, WideEncoding encodi
   return text;
 }
 
-// Files that were joined have a byte order mark at the start of each part.
+// Normalises line ends, and drops the byte order marks that concatenated files have at line starts.
 std::string with_line_feeds(std::string_view rest) {
   std::string text;
   while (!rest.empty()) {
@@ -91,7 +91,7 @@ std::string with_line_feeds(std::string_view rest) {
   return text;
 }
 
-// Base64 may begin with two slashes.
+// "//" begins a comment only before a space, because a base64 secret may begin with two slashes.
 bool begins_comment(std::string_view text) {
   return text.starts_with('#') || text.starts_with("; ") || text.starts_with("// ");
 }

@@ -1,7 +1,7 @@
 #pragma once
-// Text as people save it. Editors and shells choose the encoding and the line ends, and people add
-// comments and quotes. Every reader of a key, token, profile, policy or certificate begins here.
-// Pure functions; no error repeats the text, which may be secret.
+// Parsing of hand-edited text files. Editors and shells choose the encoding and the line ends, and
+// people add comments and quotes. Every reader of a key, token, profile, policy or certificate
+// begins here. Pure functions; no error repeats the text, which may be secret.
 
 #include <string>
 #include <string_view>
@@ -19,8 +19,8 @@ Result<std::string> decode_saved_text(std::string_view bytes);
 std::string_view without_padding(std::string_view text);
 
 struct NumberedLine {
-  size_t number = 0;  // from 1 up
-  std::string text;   // without padding
+  size_t number = 0;  // line number, starting at 1
+  std::string text;   // without surrounding whitespace
 };
 // Decodes the bytes, and leaves out empty lines and lines that hold only a comment.
 Result<std::vector<NumberedLine>> parse_text_lines(std::string_view bytes);
@@ -30,7 +30,7 @@ std::string_view without_comment(std::string_view line);
 // Strips the quotes and the trailing comment of a secret. A secret may contain comment characters,
 // so a comment is recognised only after a single word or a closing quote.
 std::string_view trim_secret_value(std::string_view line);
-// Returns the only value in the text, or "" if there is none. Any other text gives kInvalid.
+// Parses a file that holds a single secret. Returns "" if it has no value; kInvalid if malformed.
 Result<std::string> parse_secret_text(std::string_view bytes);
 
 // Decodes JSON, and blanks out "#", "//" and "/* */" comments. Positions are preserved.

@@ -1,7 +1,6 @@
 #pragma once
-// ThreadWork: what the calling thread has done so far, counted where the work happens. The
-// simulator holds these counts against ceilings (sim/run/runner/costs). No decision of a node
-// depends on them.
+// ThreadWork: per-thread counters of allocations, copies and checksums. The simulator checks these
+// counts against upper limits (sim/run/runner/costs). No decision of a node depends on them.
 
 #include <cstdint>
 
@@ -13,7 +12,7 @@ struct ThreadWork {
   uint64_t allocations = 0;  // calls of operator new, excluding coroutine frames
   // Bytes of file contents and message bodies that DogFS's own code has copied.
   uint64_t copied_bytes = 0;
-  uint64_t checksummed_bytes = 0;  // by CRC32C
+  uint64_t checksummed_bytes = 0;  // bytes passed through CRC32C
 };
 
 inline constinit thread_local ThreadWork thread_work;

@@ -8,7 +8,7 @@
 
 namespace dogfs {
 
-// "1 block", "2 blocks". `plural` is for nouns that do not just take an s: "copy", "copies".
+// Formats a count with its noun: "1 block", "2 blocks". Pass `plural` for irregular nouns.
 std::string counted(uint64_t count, std::string_view singular, std::string_view plural = {});
 
 // The form of a verb or pronoun that agrees with a count: singular_or_plural(count, "is", "are").
@@ -17,10 +17,10 @@ inline std::string_view singular_or_plural(uint64_t count, std::string_view sing
   return count == 1 ? singular : plural;
 }
 
-// "1 byte", "900 bytes", "1.5 KiB", "12.0 GiB".
+// Formats a size for people: "1 byte", "900 bytes", "1.5 KiB", "12.0 GiB".
 std::string size_in_words(uint64_t bytes);
 
-// "1 second", "9 minutes", "3 hours", "2 days": rounded to the largest unit that fits twice.
+// Formats a duration in the largest unit that fits twice: "1 second", "9 minutes", "2 days".
 std::string seconds_in_words(uint64_t seconds);
 
 }  // namespace dogfs

@@ -1,6 +1,6 @@
 #pragma once
-// The reserve (core/placement/reserve.h) as one disk enforces it, for shards and append logs
-// alike. Pure.
+// Enforces a disk's reserve: the free space that new data may not use (core/placement/reserve.h).
+// It applies to shard files and append logs alike. Pure.
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Disks: drives the batches of each store.
+// The part of Disks that runs each store's background grouping of shard files into batches.
 #include "core/chunk/disks.h"
 #include "core/chunk/disks_directory.h"
 #include "core/env/repeated_warning.h"
@@ -6,7 +6,7 @@
 namespace dogfs::chunk {
 namespace {
 
-// After an error; a failed disk may be back by then.
+// The delay before batch maintenance is retried after an error; a failed disk may be back by then.
 constexpr Duration kTendBatchesAgainAfter = 10s;
 
 }  // namespace

@@ -1,7 +1,6 @@
 #pragma once
-// Disks::Directory: the state of one data directory, for the source files of Disks alone. Owned
-// by Disks; one thread. It lasts through failures and returns of its disk, which each end or begin
-// a Use.
+// Disks::Directory: the state of one data directory, for the source files of Disks alone. Owned by
+// Disks; one thread. It outlives failures of its disk; each period of service is a separate Use.
 
 #include <memory>
 #include <optional>
@@ -66,7 +65,7 @@ struct Disks::Directory {
   Event suspected;
   Event refused;
   Event reopened;
-  // Kept because tasks may still refer to them. They hold no shards, and disks rarely come back.
+  // Objects from before disk failures, which tasks may still refer to. They are few and small.
   std::vector<std::unique_ptr<Use>> former_uses;
   std::vector<std::unique_ptr<Store>> former_stores;
   std::unique_ptr<Use> use;
@@ -78,10 +77,10 @@ struct Disks::Directory {
   std::string failure;
   std::string refusal;       // why a file as large as the last shard cannot be made
   uint64_t shard_bytes = 0;  // size of the most recently begun shard
-  // The last shard, if creating it failed.
+  // The most recently begun shard, if its file could not be created.
   std::optional<std::pair<ShardName, StripeShape>> uncreated;
   std::unique_ptr<Store> store;
-  Space space;  // as last measured, minus reservations
+  Space space;  // disk space as last measured, minus reservations
 };
 
 }  // namespace dogfs::chunk

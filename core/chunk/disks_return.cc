@@ -1,4 +1,4 @@
-// Disks: how a disk that has failed is taken back.
+// The part of Disks that returns a failed disk to service.
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -10,7 +10,7 @@
 namespace dogfs::chunk {
 namespace {
 
-constexpr Duration kFailedDiskLimit = 10s;  // for one probe
+constexpr Duration kFailedDiskLimit = 10s;  // the timeout of one probe of a failed disk
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Task<Result<void>> Disks::probe_failed(size_t index) {
   co_return works;
 }
 
-// The identity is read first: a mount point, or another server's disk, is not written to.
+// Checks the identity before any test write, to spare a bare mount point or another server's disk.
 Task<Result<void>> Disks::check_own(Directory& directory) {
   CO_TRY_VOID(co_await directory.disk.reattach());
   Directory::Use trial(env_, directory);
@@ -72,7 +72,8 @@ Result<void> Disks::take_back(size_t index) {
 
 void Disks::leave_out(size_t index, const Error& error) { give_up(*directories_[index], error); }
 
-// A move between disks keeps the placement, so the two files of a move never remove each other.
+// Removes a shard that another disk has at a newer placement version. A move between disks keeps
+// that version, so its two copies never remove each other.
 Task<bool> Disks::remove_if_replaced(size_t index, ShardName name, Store::Pause pause) {
   Store* own = store(index);
   const std::vector<Store*> all = holders(name);

@@ -39,7 +39,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> Disks::Directory::begin(ShardName sha
   co_return writer;
 }
 
-// The file loses its name before it grows, so that a crash leaves no bytes behind.
+// The probe file is unlinked before it grows, so that a crash leaks no space.
 Task<Result<void>> Disks::Directory::probe_free_space(uint64_t bytes) {
   if (uncreated) {
     const auto writer = co_await store->begin(uncreated->first, uncreated->second, 0);

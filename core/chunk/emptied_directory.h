@@ -1,6 +1,7 @@
 #pragma once
 // A running server has its files open and their names in memory, so it does not notice by itself
-// when somebody empties its data directory. It looks for the directory's identity now and then.
+// when somebody empties its data directory. So it periodically checks that the identity file
+// exists.
 
 #include <algorithm>
 #include <string>

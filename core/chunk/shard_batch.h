@@ -1,6 +1,6 @@
 #pragma once
-// The names and the index of a batch: a subdirectory of `shards` that was filled once (README.md).
-// Pure; store_batches.cc does the I/O.
+// Names and index files of batches. A batch is a subdirectory of `shards` that is filled once with
+// shard files (README.md). Pure; store_batches.cc does the I/O.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,7 @@ inline constexpr size_t kBatchIndexBytesMax = 128 * kBatchShardsMax;
 inline constexpr std::string_view kBatchPrefix = "batch-";
 inline constexpr std::string_view kBatchIndexFile = "index";
 
-// "batch-000042".
+// The name of the batch's directory, such as "batch-000042".
 std::string batch_name(BatchNumber number);
 std::optional<BatchNumber> parse_batch_name(std::string_view text);
 

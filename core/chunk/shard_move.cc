@@ -19,7 +19,7 @@ Task<Result<void>> move_shard(Store& from, Store& to, ShardName name, Store::Pau
     CO_TRY_VOID(co_await writer->append(std::move(cell)));
   }
   CO_TRY_VOID(co_await writer->finish({facts.block_length, facts.checksum}));
-  // An original that a repair has written anew meanwhile stays.
+  // Removal is conditional on the placement version, so a shard repaired meanwhile is kept.
   co_return co_await from.remove(name, origin.placement);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Moves a shard between two data directories of one server. Rows name servers, not disks, so no
-// other server needs to know.
+// Moves a shard between two data directories of one server. The metadata records only a shard's
+// server, not its disk, so no other server needs to know.
 
 #include "core/chunk/store.h"
 

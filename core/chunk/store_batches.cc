@@ -14,7 +14,7 @@
 namespace dogfs::chunk {
 namespace {
 
-// A start reads each waiting shard and each index, so a batch grows with the store.
+// Startup reads each unbatched shard and each batch index, so batches grow with the store's size.
 constexpr size_t kStoredPerWaitingShard = 512;
 // Smaller batches are merged as soon as they fill a whole batch together.
 constexpr size_t kLargeBatchShards = kBatchShardsMax / 2;
@@ -73,7 +73,7 @@ void Store::leave_places(const ShardName& name) {
 
 // --- Finding the files ---
 
-// A copy of a running server's directory may have a shard twice. The latest place counts.
+// A copy of a live data directory may hold a shard twice. The most recent location wins.
 Task<Result<void>> Store::recover() {
   CO_TRY(numbers, co_await recover_directory(kNoBatch));
   std::ranges::sort(numbers, std::ranges::greater());
@@ -94,8 +94,8 @@ Task<Result<void>> Store::recover() {
   co_return Result<void>();
 }
 
-// Returns the batches in this directory. A name without its file's bytes cannot be there, since
-// they are synced before the rename. But a crash of the process may have left a name unsynced.
+// Registers the directory's shards, and returns its batch subdirectories. Shard data is synced
+// before its rename, but a crash may have left the rename unsynced, so the directory is synced.
 Task<Result<std::vector<BatchNumber>>> Store::recover_directory(BatchNumber batch) {
   DirectorySync& names = batches_.at(batch).names;
   const auto before = names.mark();
@@ -122,7 +122,7 @@ Task<Result<std::vector<BatchNumber>>> Store::recover_directory(BatchNumber batc
   co_return below;
 }
 
-// The directory says which shards are there. The index only describes them.
+// Loads shard metadata from a batch's index, but only for shards whose files were found.
 Task<Result<void>> Store::read_index(BatchNumber batch) {
   CO_TRY(file, co_await env_.disk().open(path(batch, kBatchIndexFile), OpenMode::kRead));
   CO_TRY(size, co_await file->size());
@@ -135,7 +135,7 @@ Task<Result<void>> Store::read_index(BatchNumber batch) {
   co_return Result<void>();
 }
 
-// Gives the number of foreign files.
+// Marks the listed shards as present, and returns the number of unrecognised files.
 size_t Store::note_seen(BatchNumber batch, const std::vector<DirectoryEntry>& files) {
   size_t foreign = 0;
   for (const DirectoryEntry& file : files) {
@@ -151,7 +151,7 @@ size_t Store::note_seen(BatchNumber batch, const std::vector<DirectoryEntry>& fi
   return foreign;
 }
 
-// A shard that is renamed or removed meanwhile is only read once more.
+// Rescans the directories, and drops cached data of missing shards. A race only costs a reread.
 Task<Result<void>> Store::look_again() {
   const uint32_t look = ++looks_;
   size_t foreign = 0;
@@ -216,7 +216,7 @@ Task<Result<void>> Store::dissolve(BatchNumber batch) {
   co_return Result<void>();
 }
 
-// The batch's shards have durably left before its directory is removed. Foreign files keep it.
+// Removes an empty batch, after syncing its shards' departure. Unknown files keep its directory.
 Task<Result<void>> Store::remove_batch(BatchNumber batch) {
   Disk& disk = env_.disk();
   CO_TRY_VOID(ignore_not_found(co_await disk.remove(path(batch, kBatchIndexFile))));
@@ -251,7 +251,7 @@ Task<Result<void>> Store::fill_batch() {
   co_return moved;
 }
 
-// A shard whose footer cannot be read moves without a record.
+// A shard whose footer is unreadable is left out of the index, but still joins the batch.
 Task<Result<void>> Store::write_index(BatchNumber batch, Chosen& chosen) {
   std::vector<ShardFacts> indexed;
   for (auto& [name, writing] : chosen) {
@@ -282,7 +282,7 @@ Task<> Store::move_chosen(BatchNumber batch, Chosen& chosen, Result<void>& outco
   }
 }
 
-// The caller has the shard's Turn. After kIo or a cancellation the file may be at either place.
+// The caller holds the shard's lock. After kIo or a cancellation the file may be in either batch.
 Task<Result<void>> Store::move_file(ShardName name, BatchNumber to) {
   const std::vector<BatchNumber> places = places_of(name);
   moving_[name].push_back(to);

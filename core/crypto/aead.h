@@ -19,7 +19,7 @@ inline constexpr size_t kNonceBytes = 12;
 inline constexpr size_t kTagBytes = 16;
 using Nonce = std::array<uint8_t, kNonceBytes>;
 
-// Keeps the expanded key for many messages. One thread at a time.
+// An AES-GCM cipher that reuses its key schedule across messages. One thread at a time.
 class Aead {
  public:
   explicit Aead(const Key& key);

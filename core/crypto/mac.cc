@@ -11,7 +11,7 @@
 namespace dogfs::crypto {
 namespace {
 
-// With an empty key: OpenSSL 3.0 copies only a context that has a key.
+// The context gets an empty key, because OpenSSL 3.0 can only duplicate a context that has a key.
 EVP_MAC_CTX* new_sha256_mac() {
   EVP_MAC* const mac = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
   CHECK(mac != nullptr);

@@ -11,8 +11,8 @@ struct evp_mac_ctx_st;
 
 namespace dogfs::crypto {
 
-// Keeps the prepared key, so that a short message costs two rounds of SHA-256. One thread at a
-// time.
+// An HMAC that prepares its key once, so that a short message costs only two rounds of SHA-256. One
+// thread at a time.
 class Mac {
  public:
   explicit Mac(std::string_view key);

@@ -14,10 +14,10 @@
 namespace dogfs::crypto {
 namespace {
 
-// u = (1 + y) / (1 - y) modulo 2^255 - 19. All of these numbers are public.
+// Maps an Ed25519 public key to X25519: u = (1 + y) / (1 - y) mod 2^255 - 19. Nothing is secret.
 std::optional<Key> montgomery_form(Key edwards) {
   constexpr int kLength = kKeyBytes;
-  edwards.back() &= 0x7fU;  // the sign of x
+  edwards.back() &= 0x7fU;  // clear the sign bit of x, which leaves y
   const std::unique_ptr<BN_CTX, decltype(&BN_CTX_free)> owner(BN_CTX_new(), BN_CTX_free);
   BN_CTX* const context = owner.get();
   CHECK(context != nullptr);
@@ -36,7 +36,7 @@ std::optional<Key> montgomery_form(Key edwards) {
                       BN_mod_mul(u, u, sum, prime, context) == 1 &&
                       BN_bn2lebinpad(u, out.data(), kLength) == kLength;
   BN_CTX_end(context);
-  ERR_clear_error();  // or TLS on this thread would report this error
+  ERR_clear_error();  // a leftover error would be blamed on this thread's next TLS call
   return mapped ? std::optional(out) : std::nullopt;
 }
 

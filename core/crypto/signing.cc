@@ -53,7 +53,7 @@ bool verify(const Key& key, std::string_view message, std::string_view signature
         EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, signer.get()) == 1);
   const bool right = EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(),
                                       bytes_of(message), message.size()) == 1;
-  ERR_clear_error();  // or TLS on this thread would report this error
+  ERR_clear_error();  // a leftover error would be blamed on this thread's next TLS call
   return right;
 }
 

@@ -6,7 +6,7 @@
 namespace dogfs::encryption {
 namespace {
 
-// A seed is an id and a salt. The id of a grant is a nonce and a proof of its user.
+// A data key's seed is an id and a salt. A KeyGrant's id is a nonce and a proof of its user.
 constexpr size_t kSeedIdBytes = metadata::kKeySeedBytes - kSaltBytes;
 constexpr size_t kGrantNonceBytes = 12;
 

@@ -1,6 +1,6 @@
 #pragma once
-// How the data key of a segment follows from a key of the ring or from a customer's key (drawn in
-// README.md). Pure functions; the caller brings the random bytes.
+// Derives the key that encrypts a segment of a file, from the cluster's key ring or from a
+// customer-provided key (README.md). Pure functions; the caller supplies the random bytes.
 
 #include <map>
 #include <optional>
@@ -20,10 +20,10 @@ struct DataKey {
   crypto::Key key{};
 };
 
-// `user` is the user who may write files with the grant; it is empty for anonymous callers.
+// Makes a secret from which `user` (empty: anonymous) derives the keys of new files.
 metadata::KeyGrant make_grant(uint32_t id, const crypto::Key& ring_key, std::string_view user,
                               const crypto::Key& random);
-// Whether the reference comes from a grant of this key to this user.
+// Whether the referenced data key derives from a secret issued to `user` under `ring_key`.
 bool was_granted(const crypto::Key& ring_key, const metadata::KeyReference& reference,
                  std::string_view user);
 // Derives a new data key for a writer. `salt` must be kSaltBytes fresh random bytes.
@@ -31,13 +31,13 @@ DataKey new_data_key(const metadata::KeyGrant& grant, std::string_view salt);
 // Derives the writer's data key again, from the ring key and the stored reference.
 crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
 
-// Caches the secrets of grants, which halves the cost of data_key_of() for one writer's files.
+// Derives data keys, caching each writer's intermediate secret (KeyGrant) to halve the cost.
 class GrantSecrets {
  public:
   crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
 
  private:
-  std::map<std::string, crypto::Key> secrets_;  // by the key of the ring and the id of the grant
+  std::map<std::string, crypto::Key> secrets_;  // keyed by ring key and KeyGrant::id
 };
 
 metadata::KeyReference customer_reference(std::string_view customer_key, std::string_view salt);

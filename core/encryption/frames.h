@@ -1,6 +1,6 @@
 #pragma once
-// Frames: the stored form of a segment's bytes (drawn in README.md). Pure functions that may run on
-// any thread. Stored bytes are untrusted: decrypting them gives the plain bytes or an error.
+// Frames: the separately authenticated units of encrypted data (README.md). Pure functions that may
+// run on any thread. Stored bytes are untrusted: decrypting them gives the plain bytes or an error.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace dogfs::encryption {
 
-// Precedes the frames, so that data can be rescued without metadata. Ordinary reads skip it.
+// Stored before encrypted data, so that it can be rescued without metadata. Normal reads skip it.
 struct SegmentHeader {
   static constexpr std::string_view kMagic = "\211DogEnc\1";
   metadata::KeyReference key;

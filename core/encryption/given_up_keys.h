@@ -1,6 +1,6 @@
 #pragma once
-// Keys of the ring whose master key was given up as lost. Such a row names the ring's new master
-// key, and keeps its old wrapping, so it opens again if the lost key is found. Pure functions.
+// Encryption keys whose master key was declared lost. Such a key's row names the new master key but
+// keeps its old wrapping, so it can be unwrapped if the lost key is found. Pure functions.
 //
 //   wrapped   "lost" | u64 fingerprint of the lost master key | the old wrapping
 

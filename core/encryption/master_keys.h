@@ -25,12 +25,12 @@ class MasterKeys {
 
   bool empty() const { return keys_.empty(); }
   std::vector<uint64_t> fingerprints() const;
-  // Adds missing keys from `former`: the key with fingerprint `needed`, and the first
-  // kMasterKeysMax.
+  // Copies missing keys from `former`: its first kMasterKeysMax keys, and the key whose fingerprint
+  // is `needed`.
   void retain(const MasterKeys& former, uint64_t needed);
 
-  // Sets the fingerprints and the wrapping of `row`, whose id and name are set. `master` is among
-  // fingerprints().
+  // Encrypts `key` into `row`, and sets the row's fingerprints. The row's id and name must be set.
+  // `master` selects the master key, and must be among fingerprints().
   void wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master,
             const crypto::Key& random) const;
   // kNotFound: the row's master key is not in this set. kCorrupt: the row was altered.

@@ -1,7 +1,7 @@
 #pragma once
-// both: awaits two independent tasks concurrently, so that two requests cost one round trip. It
-// returns when both have ended. Cancelling the caller cancels both.
-// with_background: the same for a task that must run only as long as the other.
+// await_both: awaits two independent tasks concurrently, so that two requests cost one round trip.
+// It returns when both have ended. Cancelling the caller cancels both. with_background: the same
+// for a task that must run only as long as the other.
 
 #include <optional>
 #include <utility>

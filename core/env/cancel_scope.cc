@@ -10,7 +10,8 @@
 namespace dogfs {
 
 // Asio keeps one state of cancellation for all frames of a task. So the scope cancels the whole
-// task, and takes that back when the inner frames are gone and no other cause is left.
+// task, and resets that state after the inner frames have unwound, unless the caller was cancelled
+// too.
 Task<> CancelScope::run(Task<> task) {
   namespace this_coro = asio::this_coro;
   if (cancelled_) co_return;
@@ -37,7 +38,7 @@ Task<> CancelScope::run(Task<> task) {
   if (thrown) std::rethrow_exception(thrown);
 }
 
-// For a coroutine that a user's program has spawned with Asio itself.
+// The fallback for a coroutine spawned directly with Asio, whose cancellation state is not ours.
 Task<> CancelScope::run_in_child(Task<> task) {
   bool returned = false;
   co_await nursery(env_, [&](Nursery& children) {

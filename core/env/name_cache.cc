@@ -11,15 +11,15 @@ namespace {
 
 constexpr size_t kCachedNamesMax = 4096;
 static_assert(kCachedNamesMax > NameCache::kLookUpsMax);
-// The connections that a program opens together share one look-up.
+// A DNS answer is reused for this long, so that connections opened together share one lookup.
 constexpr Duration kAnswerFreshFor = 250ms;
 // If the last look-up was this quick, callers wait this long for a fresh answer. That saves an
 // attempt at the old address of a name that has moved. Nothing fails when this time ends.
 constexpr Duration kQuickLookUp = 50ms;
-// An old answer is more likely wrong, so it is worth a longer wait.
+// Callers wait longer for a refresh of a DNS answer this old, because it is more likely wrong.
 constexpr Duration kAnswerOldAfter = 5min;
 constexpr Duration kLookUpForOldAnswer = 500ms;
-// Some resolvers report their own outage as "no such name".
+// A cached address survives "no such name" this long: some resolvers report outages that way.
 constexpr Duration kMissingNameKeptFor = 10min;
 
 }  // namespace

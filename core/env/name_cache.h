@@ -1,6 +1,6 @@
 #pragma once
-// NameCache: the last answer of the name server for each host name. A world's Network owns it, and
-// puts it behind knows(), resolve() and connect(). One thread; it uses only its node's clock.
+// NameCache: the last answer of the name server for each host name. The node's Network owns it, and
+// uses it for knows(), resolve() and connect(). One thread; it uses only its node's clock.
 //
 // Only the first use of a name waits for the name server. Later uses ask again in the background,
 // so a name that has moved is noticed by the next attempt to connect. A look-up belongs to no
@@ -23,8 +23,9 @@ class NameCache {
   // At least one numeric address, in the order to try them. kNotFound: there is no such name. Any
   // other error: the look-up failed for now.
   using Answer = Result<std::vector<std::string>>;
-  // Begins a look-up. The world completes `op` when it has ended, and the cache then calls the
-  // returned function once, for the answer. Nothing is called after the node was killed.
+  // Begins a look-up. The real or simulated network completes `op` when it has ended, and the cache
+  // then calls the returned function once, for the answer. Nothing is called after the node was
+  // killed.
   using Collect = std::move_only_function<Answer()>;
   using LookUp = std::move_only_function<Collect(const std::string& host, OperationRef op)>;
 
@@ -35,9 +36,9 @@ class NameCache {
   NameCache(const NameCache&) = delete;
   NameCache& operator=(const NameCache&) = delete;
 
-  // Whether find() has an answer to fall back on.
+  // Whether an earlier answer for the host is cached.
   bool knows(const std::string& host) const;
-  // Errors: kUnavailable, with the name and the cause. May be cancelled.
+  // Resolves a host name. Fails with kUnavailable, naming host and cause. May be cancelled.
   Task<Answer> find(Env& env, std::string host);
 
  private:

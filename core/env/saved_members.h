@@ -1,6 +1,6 @@
 #pragma once
-// SavedMembers: the metadata servers that a program has learned of in earlier runs, and how it
-// keeps those of this run. A plain value, which a program hands to its client.
+// SavedMembers: the metadata servers that a program has learned of in earlier runs, and a callback
+// that saves the current list. A plain value, which a program hands to its client.
 
 #include <functional>
 #include <vector>

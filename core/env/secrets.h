@@ -1,6 +1,6 @@
 #pragma once
-// Secrets: where keys come from. In the real world OpenSSL's generator, which the kernel seeds; in
-// the simulator a stream of the run's seed, so that a secure run can be replayed.
+// Secrets: the source of random bytes for keys. Real processes use OpenSSL's generator. The
+// simulator derives the bytes from its seed, so that runs with encryption can be replayed.
 
 #include <cstdint>
 #include <span>

@@ -35,7 +35,7 @@ struct AuditRecord {
 };
 
 struct MemoryUse {
-  uint64_t bytes = 0;        // resident; 0: not known
+  uint64_t bytes = 0;        // resident memory; 0: unknown
   uint64_t limit_bytes = 0;  // the process's memory limit; 0: unknown
 };
 

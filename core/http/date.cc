@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 7> kDays = {"Sun", "Mon", "Tue", "Wed", "
 
 struct CalendarTime {
   int year = 0;
-  unsigned month = 0;  // from 1
+  unsigned month = 0;  // 1 is January
   unsigned day = 0;
   int hour = 0;
   int minute = 0;
@@ -44,7 +44,7 @@ CalendarTime time_of(int64_t since_epoch) {
 std::optional<int64_t> seconds_of(const CalendarTime& time) {
   const std::chrono::year_month_day date{
       std::chrono::year(time.year), std::chrono::month(time.month), std::chrono::day(time.day)};
-  // A leap second is written as the 60th.
+  // Second 60 is valid: it is a leap second.
   if (!date.ok() || time.hour > 23 || time.minute > 59 || time.second > 60) return std::nullopt;
   const auto day = sys_days(date).time_since_epoch();
   return seconds(day).count() + int64_t{time.hour} * 3600 + int64_t{time.minute} * 60 + time.second;
@@ -93,7 +93,7 @@ std::optional<int64_t> parse_http_date(std::string_view text) {
     in_gmt = std::string(text.substr(0, text.rfind(' '))) + " GMT";
     text = in_gmt;
   }
-  // "Sun, 06 Nov 1994 08:49:37 GMT": the name of the day says nothing new.
+  // The format is "Sun, 06 Nov 1994 08:49:37 GMT". The weekday is ignored.
   constexpr size_t kMonthAt = 8;
   if (text.size() != 29 || text.substr(3, 2) != ", " || !text.ends_with(" GMT"))
     return std::nullopt;

@@ -21,7 +21,7 @@ bool etag_list_matches(std::string_view list, std::string_view tag,
 
 struct CacheValidators {
   std::string tag;
-  int64_t modified = 0;  // seconds
+  int64_t modified = 0;  // modification time in seconds since 1970
 };
 enum class PreconditionResult : uint8_t { kGoOn, kNotModified, kPreconditionFailed };
 // Evaluates If-Match, If-Unmodified-Since, If-None-Match and If-Modified-Since of a read, in the

@@ -9,7 +9,7 @@
 namespace dogfs::http {
 namespace {
 
-constexpr size_t kBoundaryMax = 70;  // RFC 2046
+constexpr size_t kBoundaryMax = 70;  // the longest multipart boundary (RFC 2046)
 constexpr size_t kPartHeadersMax = 8192;
 
 // Consumes and returns the token or quoted string at the start of `text`.
@@ -62,7 +62,7 @@ void read_parameters(std::string_view text, Each each) {
   }
 }
 
-// "UTF-8''%e2%82%ac.txt" (RFC 8187).
+// Decodes an RFC 8187 parameter value such as "UTF-8''%e2%82%ac.txt".
 std::optional<std::string> extended_value(std::string_view text) {
   const size_t language = text.find('\'');
   const size_t value = language == text.npos ? language : text.find('\'', language + 1);
@@ -141,7 +141,7 @@ FormReader::Event FormReader::read_delimiter() {
   if (padding > kPartHeadersMax || (padding < waiting_.size() && waiting_[padding] != '\r'))
     return breaks();
   if (end == waiting_.npos) return waiting_.size() > padding + 1 ? breaks() : Event::kWaits;
-  waiting_.erase(0, end);  // the end of that line is the beginning of the headers
+  waiting_.erase(0, end);  // keep the CRLF, which read_headers() expects first
   state_ = State::kHeaders;
   return read_headers();
 }

@@ -45,7 +45,7 @@ class FormReader {
   Event breaks();
 
   const std::string delimiter_;
-  std::string waiting_ = "\r\n";  // the first delimiter may lack the end of a line before it
+  std::string waiting_ = "\r\n";  // unparsed input; the CRLF lets a delimiter come first
   State state_ = State::kBefore;
   FormPart part_;
   std::string bytes_;

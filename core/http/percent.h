@@ -15,7 +15,7 @@ std::string percent_encode(std::string_view text, bool keep_slashes = false);
 // Returns nothing if a % is not followed by two hexadecimal digits. In a query a + is a space.
 std::optional<std::string> percent_decode(std::string_view text, bool in_query = false);
 
-// "a=1&b" as {"a", "1"}, {"b", ""}, decoded, in order.
+// The decoded parameters of a URL, in order: "a=1&b" is {"a", "1"}, {"b", ""}.
 using Query = std::vector<std::pair<std::string, std::string>>;
 std::optional<Query> parse_query(std::string_view text);
 // Returns the value of the first parameter called `name`.

@@ -14,8 +14,8 @@ std::unexpected<HeadRefusal> refuse_head(std::string reason, int status = 400) {
   return std::unexpected(HeadRefusal{.status = status, .reason = std::move(reason)});
 }
 
-// Repeated If-Modified-Since and If-Unmodified-Since are joined, and then ignored as invalid dates
-// (RFC 9110, 13.1.3).
+// Whether the header may have only one value. If-Modified-Since and If-Unmodified-Since are not
+// listed: repeats are joined, and then ignored as invalid dates (RFC 9110, 13.1.3).
 bool is_singleton(std::string_view name) {
   constexpr auto kStandard = std::to_array<std::string_view>(
       {"authorization", "content-disposition", "content-length", "content-md5", "content-range",
@@ -55,7 +55,7 @@ bool is_authority(std::string_view text) {
   });
 }
 
-// RFC 9112, 3.2.
+// Validates Host and the request target, and splits it into path and query (RFC 9112, 3.2).
 CheckedHead read_target(const RawHead& raw, RequestHead& head) {
   if (!raw.http_1_0 && !head.headers.has("host"))
     return refuse_head("An HTTP/1.1 request needs a Host header");
@@ -79,7 +79,7 @@ CheckedHead read_target(const RawHead& raw, RequestHead& head) {
   return {};
 }
 
-// RFC 9112, 6.1 and 6.3.
+// Validates Transfer-Encoding, and decides whether the body is chunked (RFC 9112, 6.1 and 6.3).
 CheckedHead read_framing(const RawHead& raw, RequestHead& head) {
   const auto header = head.headers.find("transfer-encoding");
   if (!header) return {};

@@ -20,7 +20,7 @@ GarbageBlock garbage_of(BlockId id, const BlockRow& row, const OutboxRow& waitin
   return out;
 }
 
-// Appends garbage of one slot with ids behind `after` until there are `limit` blocks.
+// Collects a slot's garbage blocks with ids above `after`, until `out` has `limit` blocks.
 void collect_garbage(const Tables& tables, Slot slot, BlockId after, size_t limit,
                      std::vector<GarbageBlock>& out) {
   const std::string from = key::outbox(slot, OutboxKind::kGarbage, after.value + 1);

@@ -88,8 +88,8 @@ auto first_behind(const std::vector<Extent>& extents, uint64_t offset) {
       extents, offset, {}, [](const Extent& extent) { return extent.file_offset + extent.length; });
 }
 
-// As many pieces of the range as a frame holds, with the capabilities of their shards. Only the
-// first piece may be cut, when it has more blocks than that.
+// Adds as many of the file's pieces in `range` as fit one RPC message, leaving space for the
+// shards' capabilities. Only the first piece is ever shortened, if it alone has too many blocks.
 void add_pieces(const Tables& tables, const FileRow& row, FileRange range, FileLocation& out) {
   constexpr size_t kWeightMax = limits::kBlocksPerLocation / 2;
   constexpr size_t kContentMax = size_t{4} * limits::kInlineBytesMax;
@@ -220,7 +220,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
     out.blocks.push_back(located(*tables_, *extent));
   }
   if (plain_range) add_segments(*row, out);
-  // A concatenation may have made the file inline since its reader began.
+  // A reader that sent a content id gets one even for an inline file, which may have had blocks.
   if (!row->is_inline() || range.contents != 0)
     out.contents = name_of_contents(*tables_, file.file, *row, end);
   return out;

@@ -18,7 +18,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// An outcome must fit the log entry of its group.
+// A transaction's writes to one metadata group must fit a single log entry.
 constexpr size_t kOutcomeBytesMax = limits::kProposalBytesMax - 4 * limits::kKiB;
 
 template <class... Kinds>
@@ -34,8 +34,8 @@ bool is_of_root_group(const Operation& operation) {
                    RecordBackupRun>(operation);
 }
 
-// A client may have heard of a larger inline size than this group has yet. `own` are the group's
-// tables, which differ from `tables` in a transaction.
+// Runs the command, but makes a kTooLarge refusal wait for a pending change of the settings, which
+// may raise the inline size. `own` are the group's tables; in a transaction `tables` is a view.
 Response execute_unless_limit_changes(Tables& tables, const Tables& own, const EntryContext& entry,
                                       const Command& command) {
   Response response = execute_command(tables, entry, command);
@@ -55,7 +55,7 @@ std::optional<Conflict> run_jointly(const Tables& tables, EntryContext entry,
                                     const Command& command, const Transaction& transaction,
                                     DryRunResult& out) {
   const RowSources sources(tables, transaction.read_sets);
-  // Stamps take the latest clock of all participants, so that nothing expires early in any group.
+  // Timestamps use the latest trash clock of all participants, so that nothing expires early.
   const uint64_t own_clock = tables.settings().trash_clock;
   const bool counts_time = is_one_of<AdvanceTrash>(command.operation);
   Tables joint = Tables::view_over(
@@ -78,7 +78,8 @@ Result<> check_read_sets(const Transaction& transaction) {
   return {};
 }
 
-// Dequeues a counted block, as no local row may have changed. It stays if queued for another file.
+// After CountLiveBytes, takes the block off the queue of truncated blocks, since no local write may
+// have done so. A block that was queued for another file stays.
 void forget_counted_truncation(Tables& tables, const Operation& operation) {
   const auto* counted = std::get_if<CountLiveBytes>(&operation);
   if (counted == nullptr) return;

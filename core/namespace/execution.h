@@ -1,6 +1,6 @@
 #pragma once
-// How a command or a read runs in a partitioned cluster: in this group alone if that is possible,
-// and otherwise on a JointView, with the read sets of a transaction.
+// Runs commands and reads in a partitioned cluster: within this metadata group if possible, and
+// otherwise as a transaction, on a view that adds rows read from other groups.
 
 #include <functional>
 #include <optional>
@@ -17,7 +17,7 @@ class StateMachine;
 // Checks the command's preconditions and applies its operation to the given tables.
 Response execute_command(Tables& tables, const EntryContext& entry, const Command& command);
 
-// Applies the log entry of a command. It may also answer Elsewhere or Unfinished.
+// Applies a command in this metadata group. May answer with a redirect, or Unfinished for a retry.
 Response execute_in_group(Tables& tables, EntryContext entry, const Command& command);
 
 // A dry run by the leader, before it proposes the command with this transaction. Returns nothing if
@@ -26,7 +26,7 @@ std::optional<Conflict> dry_run_command(const StateMachine& machine, const Comma
                                         const Transaction& transaction,
                                         std::vector<ReadSet>* needed = nullptr);
 
-// Runs `read` on a view of this group's rows and the read sets.
+// Runs `read` on a view that joins this metadata group's rows with the rows read from other groups.
 std::optional<Conflict> read_jointly(const Tables& tables, const std::vector<ReadSet>& read_sets,
                                      const std::function<void(const StateMachine&)>& read,
                                      ReadPoint moment = {});

@@ -22,11 +22,11 @@ struct InspectedInode {
   // NOLINTEND(readability-redundant-member-init)
 };
 
-// A group holds the names of all directories above its own. kStale: it was removed.
+// Builds a directory's status and current path from its ancestors. kStale: it was removed.
 Result<InspectedInode> inspect_directory(const Tables& tables, const Asker* asker,
                                          const InodeName& name) {
   const InodeId id = name.file.file;
-  tables.times(id);  // sends the query to the directory's own group
+  tables.times(id);  // this read redirects the query to the directory's metadata group
   const std::vector<InodeId> above = directories_from(tables, id);
   if (!tables.directory(id) || above.back() != kRootDirectory)
     return InspectedInode{{Obstacle::kStale}};
@@ -80,7 +80,7 @@ Result<InspectedInode> inspect_name(const Tables& tables, const Asker* asker,
     row = *tables.file(file);
   }
   InodeStatus status = status_of(file, row);
-  status.links = std::max(status.links, 1U);  // found by a path into the trash
+  status.links = std::max(status.links, 1U);  // a file found by path has a link, even in the trash
   return InspectedInode{{.status = std::move(status)}, found.place.parent(), std::move(row)};
 }
 
@@ -128,7 +128,7 @@ Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* a
   if (query.asker) answer.cluster_version = tables.settings().settings.cluster_version;
   if (query.asker && asker != nullptr) answer.asker = *asker;
   if (row == nullptr) return std::move(answer);
-  // Shells ignore an error of close(2), so open(2) has to fail.
+  // Refuse an unwritable file already at open(2), because shells ignore errors of close(2).
   if ((query.access & static_cast<uint32_t>(Access::kWrite)) != 0 &&
       is_frozen_by_links(tables, *row))
     return InodeFound{Obstacle::kNotPermitted};

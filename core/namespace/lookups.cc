@@ -128,7 +128,7 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
         {std::move(entry->name), attributes_of(*tables_, entry->dentry, layout, target.level() + 1,
                                                static_cast<bool>(query.directory))});
     extra += out.entries.back().attributes.link_target.size();
-    extra += 2 * out.entries.back().attributes.inode.protection.bytes();  // also in the status
+    extra += 2 * out.entries.back().attributes.inode.protection.bytes();  // may be sent twice
     extra += keep_labels(out.entries.back().attributes.inode.labels, query.labels);
     auto& removed = out.entries.back().attributes.removed;
     if (!removed) continue;
@@ -147,7 +147,7 @@ Result<DirectoryUse> StateMachine::use(std::string_view path, const Asker* asker
     return DirectoryUse{.use = use_of(*tables_, *target.entry), .quota = {}};
   }
   Use sum = tables_->use(target.entry->id);
-  sum.plain = sum.links = sum.unfinished = 0;  // partial answers of groups omit these
+  sum.plain = sum.links = sum.unfinished = 0;  // cross-group totals would lack these
   return DirectoryUse{.use = sum, .quota = tables_->directory(target.entry->id)->quota};
 }
 

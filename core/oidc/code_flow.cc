@@ -10,7 +10,7 @@
 namespace dogfs::oidc {
 namespace {
 
-// Some providers refuse a scope that they do not know.
+// By default, requests only scopes that the provider offers, because some refuse unknown scopes.
 std::string scope_text(const ProviderMetadata& provider, const ClientRegistration& client) {
   std::string out = "openid";
   for (const std::string& scope : client.scopes)
@@ -75,7 +75,7 @@ ProviderRequest token_request(const ProviderMetadata& provider, const ClientRegi
   if (client.secret.empty() || provider.secret_in_body) {
     form.emplace_back("client_id", client.id);
     if (!client.secret.empty()) form.emplace_back("client_secret", client.secret);
-  } else {  // RFC 6749, section 2.3.1
+  } else {  // HTTP Basic authentication (RFC 6749, section 2.3.1)
     request.authorization = "Basic " + s3::to_base64(http::percent_encode(client.id) + ':' +
                                                      http::percent_encode(client.secret));
   }

@@ -48,8 +48,8 @@ Result<void> check_answer(const AuthorizationAnswer& answer, const LoginSecrets&
 
 struct ProviderRequest {
   Url url;
-  std::string authorization = {};  // the header's value
-  std::string form = {};           // empty: a GET
+  std::string authorization = {};  // the value of the Authorization header
+  std::string form = {};           // the body of a POST; empty: send a GET
 };
 // The request that exchanges a code for tokens. `provider` must have a token endpoint.
 ProviderRequest token_request(const ProviderMetadata& provider, const ClientRegistration& client,
@@ -58,7 +58,7 @@ ProviderRequest token_request(const ProviderMetadata& provider, const ClientRegi
 
 struct IssuedTokens {
   std::string id_token;
-  std::string access_token;  // empty: there is none that fits into a header
+  std::string access_token;  // empty if missing, or not usable in an HTTP header
 };
 // Parses the token endpoint's response body. kDenied: the provider refuses the code; kUnavailable:
 // it refuses the client, or sends something else.

@@ -14,7 +14,7 @@
 
 namespace dogfs::oidc {
 
-// Without padding.
+// Encodes base64url without padding.
 std::string to_base64url(std::string_view bytes);
 // Accepts only the canonical form that to_base64url() writes.
 std::optional<std::string> from_base64url(std::string_view text);

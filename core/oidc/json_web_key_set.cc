@@ -18,7 +18,7 @@ namespace dogfs::oidc {
 namespace {
 
 constexpr size_t kKeysMax = 100;
-constexpr size_t kKeysTriedMax = 8;  // for a token that names no key
+constexpr size_t kKeysTriedMax = 8;  // keys to try for a token without a key id
 constexpr int kRsaBitsMin = 2048;    // RFC 7518, section 3.3
 constexpr int kRsaBitsMax = 8192;
 constexpr size_t kExponentBytesMax = 8;
@@ -120,7 +120,7 @@ bool is_for_signatures(const nlohmann::json& jwk) {
           std::ranges::count(string_list_member(jwk, "key_ops"), "verify") > 0);
 }
 
-// A token has R and S side by side, and OpenSSL wants them in DER. Empty: the size is wrong.
+// Converts a JWT's ECDSA signature, R then S, to DER for OpenSSL. Empty if the size is wrong.
 std::string ecdsa_as_der(std::string_view bytes, size_t size) {
   if (bytes.size() != 2 * size) return {};
   const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
@@ -146,7 +146,7 @@ bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, const Signature& si
                           EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) > 0)) &&
       EVP_DigestVerify(context.get(), octets(bytes), bytes.size(), octets(signature.signed_text),
                        signature.signed_text.size()) == 1;
-  ERR_clear_error();  // or TLS on this thread would take the error for its own
+  ERR_clear_error();  // a leftover error would be blamed on this thread's next TLS call
   return good;
 }
 

@@ -15,8 +15,8 @@ struct evp_pkey_st;
 namespace dogfs::oidc {
 
 struct Signature {
-  std::string algorithm;  // "RS256"
-  std::string key_id;     // may be empty
+  std::string algorithm;  // such as "RS256"
+  std::string key_id;     // the JWT header's "kid"; may be empty
   std::string signed_text;
   std::string bytes;
 };
@@ -37,7 +37,7 @@ class JsonWebKeySet {
   struct Key {
     std::string id;
     std::string family;     // "RSA", or the curve
-    std::string algorithm;  // empty: any of the family
+    std::string algorithm;  // empty: any algorithm for this key type
     std::shared_ptr<evp_pkey_st> key;
   };
 

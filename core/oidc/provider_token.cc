@@ -13,7 +13,7 @@
 namespace dogfs::oidc {
 namespace {
 
-constexpr size_t kSubjectBytesMax = 255;  // Core, section 2
+constexpr size_t kSubjectBytesMax = 255;  // OpenID Connect Core, section 2
 constexpr size_t kNameBytesMax = 128;
 constexpr int64_t kTimeMax = 253'402'300'799;  // the end of the year 9999
 
@@ -79,8 +79,8 @@ bool is_printable(std::string_view text, size_t bytes_max) {
   });
 }
 
-// Each name on the path may have dots itself, as a URL or a host name has. The longest name that
-// leads to groups counts.
+// Reads the groups at a dotted claim path. Claim names may contain dots themselves, as URLs do, so
+// the longest name that leads to groups wins.
 std::vector<std::string> groups_in(const nlohmann::json& claims, std::string_view path) {
   if (claims.contains(path)) return string_list_member(claims, path);
   for (size_t dot = path.rfind('.'); dot != path.npos && dot > 0; dot = path.rfind('.', dot - 1)) {

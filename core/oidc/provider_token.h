@@ -18,7 +18,7 @@ inline constexpr int64_t kLeewaySeconds = 60;     // allowed clock skew to the p
 
 struct ProviderToken {
   Signature signature;
-  std::string type;    // in lower case; empty: the header names none
+  std::string type;    // the header's "typ" in lower case; empty if absent
   std::string claims;  // JSON; untrusted until the signature is verified
 };
 
@@ -33,11 +33,11 @@ struct TokenRules {
   std::optional<std::string> nonce = {};
 };
 
-// `now`: in seconds since 1970. kDeadline: the token has expired; kDenied: another rule is broken.
+// Validates the claims at Unix time `now`. kDeadline: the token has expired; otherwise kDenied.
 Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, int64_t now);
 
 struct ClaimNames {
-  std::string name;               // empty: preferred_username, or else email
+  std::string name;  // the claim with the display name; empty: preferred_username or email
   std::string groups = "groups";  // a claim, or a path such as realm_access.roles
 };
 

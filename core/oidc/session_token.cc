@@ -15,7 +15,7 @@ constexpr size_t kPersonIdBytes = 16;
 
 }  // namespace
 
-// An issuer has no blank, so no two pairs give the same text.
+// An issuer contains no space, so different pairs of issuer and subject hash different texts.
 std::string person_id(std::string_view issuer, std::string_view subject) {
   const std::string digest =
       s3::Digest::of(s3::Algorithm::kSha256, fmt::format("{} {}", issuer, subject));

@@ -27,7 +27,7 @@ struct TemporaryKey {
   bool operator==(const TemporaryKey&) const = default;
 };
 
-// "sso:" and 32 hexadecimal digits. No local user can have a colon in its id.
+// A single-sign-on user's id: "sso:" and 32 hexadecimal digits. Local ids never have a colon.
 std::string person_id(std::string_view issuer, std::string_view subject);
 
 // Whether the text is meant as one of our tokens. Clients also send tokens of other stores.
@@ -38,7 +38,7 @@ class SessionSeal {
   // A token can be opened only with the same root secret, issuer and client id.
   SessionSeal(std::string_view root_secret, std::string_view issuer, std::string_view client_id);
 
-  // `nonce`: random. The texts of `key` are UTF-8.
+  // Encrypts credentials into a session token. `nonce` must be random, and all texts UTF-8.
   std::string seal(const TemporaryKey& key, const crypto::Nonce& nonce) const;
   // Returns nothing if the token was altered or has another key. Does not check its expiry.
   std::optional<TemporaryKey> open(std::string_view token) const;

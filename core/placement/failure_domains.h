@@ -29,7 +29,7 @@ class FailureDomains {
   size_t count() const { return names_.size(); }
   bool knows(NodeId node) const { return domains_.contains(node); }
   size_t of(NodeId node) const { return domains_.at(node); }
-  // "zone a", "machine 10.0.0.5", or the name of the server.
+  // The failure domain's name for messages: "zone a", "machine 10.0.0.5", or a server's name.
   const std::string& name(size_t domain) const { return names_.at(domain); }
   // Whether all chunk servers that are not gone run on one machine.
   bool is_single_machine() const { return one_machine_; }

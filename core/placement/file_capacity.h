@@ -17,9 +17,9 @@ struct FileCapacity {
 };
 FileCapacity file_capacity(const ClusterMap& map, const Policy& policy);
 
-// The capacity in bytes of one shard position, summed over any number of blocks. `free` has each
-// server's free bytes. A block has `width` shards (at least 1), or as few as `needed` if fewer
-// servers have space.
+// The largest sum of shard sizes, counting one shard per block, that the servers can hold. `free`
+// has each server's free bytes. A block has `width` shards (at least 1), or as few as `needed` if
+// fewer servers have space.
 uint64_t shard_capacity(std::vector<uint64_t> free, uint32_t width, uint32_t needed);
 
 }  // namespace dogfs::placement

@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kReportHoldsFor = std::chrono::seconds(3);
 constexpr Duration kUsualHoldsFor = std::chrono::seconds(60);
 constexpr Duration kRelapseWithin = std::chrono::minutes(10);
-constexpr size_t kComparedMin = 3;  // the suspect and two peers
+constexpr size_t kComparedMin = 3;  // a disk or link needs two peers for comparison
 
 }  // namespace
 
@@ -47,8 +47,8 @@ Duration Outliers::limit() const {
   return std::max(kFactor * usual_, usual_ + kMargin);
 }
 
-// Updates `usual_` from the subjects that are not slow. Returns whether there are enough of them
-// to call one slow.
+// Updates the median latency of the healthy disks or links. Returns whether there are enough of
+// them to mark an outlier as slow.
 bool Outliers::compare_peers(Instant now) {
   std::vector<Duration> latencies;
   for (const auto& [subject, record] : records_)

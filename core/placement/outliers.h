@@ -23,8 +23,8 @@ class Outliers {
   // An outlier is marked slow after this time and this many reports without a break.
   static constexpr Duration kSlowAfter = std::chrono::seconds(3);
   static constexpr uint32_t kReportsMin = 4;
-  // A slow subject is healthy again after this time below half of the limit. Each relapse doubles
-  // the time. Just below the limit recovery takes the longest time.
+  // A slow disk or link is healthy again after this time below half of the latency limit. Each
+  // relapse doubles the time. Between half of the limit and the limit, the maximum applies.
   static constexpr Duration kHealthyAfterMin = std::chrono::seconds(5);
   static constexpr Duration kHealthyAfterMax = std::chrono::seconds(60);
   // The latency of a measurement that never ends: worse than any other.
@@ -46,9 +46,9 @@ class Outliers {
   void forget(const std::function<bool(Subject)>& is_gone);
 
   bool slow(Subject subject) const;
-  // Whether the subject is slow or about to be marked slow, so that it must keep reporting.
+  // Whether the disk or link is slow or about to be marked slow, so that it must keep reporting.
   bool watched(Subject subject) const;
-  // Whether measurements of healthy peers are needed to decide about a subject.
+  // Whether measurements of healthy peers are needed to decide if a disk or link is slow.
   bool needs_peer_reports() const { return wants_peers_; }
   // The median latency of the peers when it was last known.
   std::optional<Duration> median_peer_latency() const {
@@ -61,7 +61,7 @@ class Outliers {
     Instant heard;
     uint64_t reports = 0;
     bool slow = false;
-    // The first report of an unbroken series that speaks against the present verdict.
+    // Since when all reports have contradicted the current classification as slow or healthy.
     std::optional<Instant> contrary_since;
     uint64_t contrary_report = 0;
     Duration healthy_after = kHealthyAfterMin;
@@ -76,7 +76,7 @@ class Outliers {
 
   std::map<Subject, Record> records_;
   Duration usual_{};
-  std::optional<Instant> compared_;  // when `usual_` was found
+  std::optional<Instant> compared_;  // when the peers' median latency was last computed
   bool wants_peers_ = false;
 };
 

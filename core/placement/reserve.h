@@ -14,8 +14,8 @@ namespace dogfs::placement {
 
 // The purpose of a write. The numbers are sent to chunk servers.
 enum class SpaceUse : uint8_t {
-  kNewData = 0,  // takes none of the reserve
-  kRepair = 1,   // may use half of the reserve
+  kNewData = 0,  // may not use the disk's reserved space
+  kRepair = 1,   // may use half of the disk's reserved space
   kFreeing = 2,  // may use the whole reserve, because it frees more bytes than it writes
 };
 
@@ -30,7 +30,7 @@ constexpr uint64_t reserved_bytes_for(SpaceUse use, uint64_t capacity_bytes, uin
   return use == SpaceUse::kRepair ? reserve / 2 : reserve;
 }
 
-// A recoding that shrinks the block may use the same part of the reserve as repair.
+// Re-encoding that shrinks a block may use a disk's reserved space, as far as repair may.
 inline SpaceUse space_use_of_recoding(const Policy& from, const Policy& to) {
   const bool shrinks = to.width() * from.data_shards() < from.width() * to.data_shards();
   return shrinks ? SpaceUse::kRepair : SpaceUse::kNewData;

@@ -19,8 +19,8 @@ namespace dogfs::placement {
 class ClusterMap;
 
 struct ServerLocation {
-  std::string zone;     // "zone a", or the same as `machine`
-  std::string machine;  // "machine 10.0.0.5"
+  std::string zone;     // such as "zone a"; equals `machine` if there is no zone
+  std::string machine;  // such as "machine 10.0.0.5"
   auto operator<=>(const ServerLocation&) const = default;
 };
 
@@ -42,11 +42,11 @@ class Sites {
   // `machines` names the machine of servers whose address does not tell it.
   explicit Sites(const ClusterMap& map, const std::map<NodeId, std::string>& machines = {});
 
-  // An unknown server gets a site of its own.
+  // The server's zone and machine. An unknown server shares them with no other server.
   ServerLocation of(NodeId server) const;
   Count count(std::span<const NodeId> servers) const;
-  // `servers` are those that could vote. Nothing is reported for a group that survives no single
-  // loss anyway, or for a domain that holds all servers.
+  // Finds a zone or machine whose loss costs `voters` their majority. `servers` are all candidates.
+  // Ignores a group that survives no loss anyway, and a domain that holds all servers.
   std::optional<QuorumRisk> find_quorum_risk(std::span<const NodeId> voters,
                                              std::span<const NodeId> servers) const;
 

@@ -19,8 +19,8 @@ enum class SpaceLevel : uint8_t {
   kNone,
 };
 
-// The headroom is for writes that the last heartbeat did not show yet. The cluster map may also lag
-// by an eighth of the free bytes.
+// Classifies a server's free space for a shard. kAmple needs headroom for writes since the last
+// heartbeat, and for a cluster map that lags by up to an eighth of the free bytes.
 constexpr SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_bytes,
                                      uint64_t used_bytes) {
   constexpr uint64_t kFileOverhead = 16 * limits::kKiB;  // header, footer, directory entry
@@ -32,8 +32,8 @@ constexpr SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_byt
   return free - free / 8 >= shard_bytes + headroom ? SpaceLevel::kAmple : SpaceLevel::kTight;
 }
 
-// Like space_level_for(), but respects the server's reserve. `coming_bytes` are already assigned to
-// it.
+// Like space_level_for(), but excludes the server's reserve and the already assigned
+// `coming_bytes`.
 inline SpaceLevel space_level_on(const Node& node, uint64_t shard_bytes, SpaceUse use,
                                  uint64_t coming_bytes = 0) {
   const uint64_t used = node.used_bytes + coming_bytes;

@@ -23,9 +23,9 @@ namespace dogfs::proto {
 
 // The master keys that a metadata server has and needs, as fingerprints.
 struct MasterKeyState {
-  std::vector<uint64_t> stored;  // the keys in its key file or from its key command, in order
+  std::vector<uint64_t> stored;  // master keys in the server's key file or command, in order
   std::vector<uint64_t> held;    // the keys in the server's memory
-  std::string trouble;           // why its file or command could not be read
+  std::string trouble;           // why the server's key file or key command failed
   uint64_t needed = 0;           // the key that the server's key ring needs; 0: the ring is empty
   bool current = false;  // the server's key ring has all changes that earlier leaders acknowledged
 };
@@ -49,8 +49,8 @@ struct MemberStatus {
   StoreId store;
   std::string name;
   std::string address;
-  std::string part;      // "voter", "learner", "joining", "leaving"
-  std::string progress;  // "probe", "replicate", "snapshot"; empty for the leader itself
+  std::string part;      // the member's role: "voter", "learner", "joining" or "leaving"
+  std::string progress;  // Raft replication state: "probe", "replicate", "snapshot"; leader: ""
   LogIndex match;        // the member holds the log durably up to here
   bool heard = false;    // the member answered within an election timeout
   uint64_t snapshot_sent = 0;
@@ -58,7 +58,7 @@ struct MemberStatus {
   bool short_of_space = false;  // the member's disk is full
   uint64_t memory_bytes = 0;
   uint64_t memory_limit_bytes = 0;   // 0: the member does not report its memory
-  uint64_t memory_needed_bytes = 0;  // counted against the limit; 0: not reported
+  uint64_t memory_needed_bytes = 0;  // the usage that counts against the limit; 0: not reported
   bool overloaded = false;           // the member has refused requests in the last seconds
   bool voter = false;
   void describe(auto& fields) {
@@ -115,12 +115,12 @@ struct MetadataStatusReply : RootGroupStatus {
   StoreId store;
   std::string name;  // as the cluster map has it; empty when not known here
   std::string address;
-  std::optional<RepairReport> repair;        // only from the leader
+  std::optional<RepairReport> repair;        // counts of degraded blocks; only from the leader
   uint64_t memory_bytes = 0;                 // resident; 0: not known
   uint64_t memory_limit_bytes = 0;           // 0: not known
   uint64_t memory_needed_bytes = 0;          // counted against the memory limit; 0: not known
   bool overloaded = false;                   // the server has refused requests in the last seconds
-  std::vector<MasterKeyHolder> key_holders;  // this server first; none from earlier releases
+  std::vector<MasterKeyHolder> key_holders;  // servers' master keys, this server's first
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.utf8(2, "role", role);
@@ -157,8 +157,8 @@ struct ServerUse {
   uint64_t shards = 0;
   uint64_t bytes = 0;
   uint64_t reports = 0;  // whole shard reports that this leader has received
-  uint64_t missing = 0;  // shards that the rows name and the last report lacked
-  uint64_t unknown = 0;  // shards of the last report that no row names
+  uint64_t missing = 0;  // shards that the metadata expects but the server's last report lacked
+  uint64_t unknown = 0;  // shards in the server's last report that the metadata does not know
   std::string address;
   bool silent = false;
   void describe(auto& fields) {
@@ -183,7 +183,7 @@ struct ChangeServersReply {
   uint64_t without_place = 0;        // blocks that need more servers than would be left
   bool writable = false;             // files could still be stored
   std::vector<std::string> targets;  // servers that would take the shards of a drain
-  uint64_t bytes_per_second = 0;     // the sum of the targets' limits
+  uint64_t bytes_per_second = 0;     // the sum of the target servers' rate limits
   std::string obstacle;              // why a drain would be refused
   // Blocks that, after a drain, would not survive the loss of a zone or machine.
   uint64_t exposed = 0;
@@ -219,7 +219,7 @@ struct DrainDiskReply {
   bool draining = false;
   uint64_t shards = 0;  // including shards that are being written
   uint64_t logs = 0;
-  std::string trouble;  // why the last move failed
+  std::string trouble;  // why the last move of a shard off this disk failed
   uint64_t bytes = 0;
   std::vector<std::string> targets;
   uint64_t bytes_per_second = 0;  // the drain's rate limit
@@ -271,7 +271,7 @@ struct UnauthenticatedCaller {
 
 // Answers ChangeTrustRequest of trust.proto.
 struct ChangeTrustReply {
-  std::vector<std::string> lines;       // the plan, for a person
+  std::vector<std::string> lines;       // a human-readable description of the change
   std::vector<std::string> locked_out;  // a line for each caller that the change would lock out
   std::string foundation;               // an encoded trust::BootstrapSecrets
   std::string state;                    // an encoded trust::State
@@ -291,7 +291,7 @@ struct ChangeTrustReply {
 
 // A gateway's certificate for HTTPS.
 struct CertifyGatewayReply {
-  std::string chain;    // in PEM; empty: the issuers are still the same
+  std::string chain;    // in PEM; empty: no new certificate is needed
   std::string issuers;  // the fingerprints of the valid authorities
   void describe(auto& fields) {
     fields(1, "chain", chain);

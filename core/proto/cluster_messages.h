@@ -22,7 +22,7 @@ namespace dogfs::proto {
 struct RegisterRequest {
   NodeId node;  // 0: the cluster chooses an id
   placement::NodeKind kind = {};
-  std::string name;  // "chunk-3"
+  std::string name;  // the server's name, such as "chunk-3"
   StoreId store;
   std::string address;  // where others reach the server, "host:port"
   std::string zone;
@@ -50,7 +50,7 @@ struct RegisterReply {
   MapVersion map_version;
   // Directories whose start count shows that they were restored from a copy.
   std::vector<placement::DirectoryStart> restored;
-  uint64_t trust_stamp = 0;  // as in HeartbeatReply
+  uint64_t trust_stamp = 0;  // a hash of the trust state; the server refetches on a mismatch
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "map_version", map_version);
@@ -112,10 +112,10 @@ struct ShardReportRequest {
   }
 };
 
-// The differences between a page and the rows.
+// The differences between a page of a chunk server's shard report and the metadata.
 struct ShardReportReply {
-  uint64_t missing = 0;                          // shards that the rows name and the page lacks
-  uint64_t unknown = 0;                          // shards of the page that no row names
+  uint64_t missing = 0;  // shards that the metadata expects but the report lacks
+  uint64_t unknown = 0;  // reported shards that the metadata does not know
   std::vector<metadata::ShardVerdict> doubtful;  // shards that the server must verify
   BlockId checked;  // the comparison stopped at this block; 0: it covered the whole range
   void describe(auto& fields) {
@@ -132,25 +132,25 @@ struct HeartbeatRequest {
   StoreId store;
   MapVersion map_version;  // the newest cluster map that the sender holds
   std::vector<DiskReport> disks;
-  std::vector<metadata::DeletedShard> deleted;   // repeated until the leader confirms them
+  std::vector<metadata::DeletedShard> deleted;   // completed deletions; resent until confirmed
   std::vector<metadata::ShardVerdict> verdicts;  // check results; repeated until recorded
   std::optional<CompactionReport> compacted;
   std::vector<uint64_t> rewrites;        // the ids of the sender's unfinished RewriteTasks
   bool serves_clients = false;           // the sender is serving client requests right now
   bool overloaded = false;               // the sender has refused requests in the last seconds
-  uint32_t wall_seconds = 0;             // since 1970, modulo 2^32; 0: not reported
-  uint64_t repair_bytes_per_second = 0;  // the sender's limit
+  uint32_t wall_seconds = 0;             // the sender's Unix time, modulo 2^32; 0: not reported
+  uint64_t repair_bytes_per_second = 0;  // the sender's rate limit for repairs
   uint64_t doubts = 0;                   // suspect shards and logs without a recorded check result
   std::vector<BlockId> unsalvageable;    // a repair found a stripe with too few intact cells
   bool report_due = false;             // no whole shard report was compared since the disks changed
-  std::optional<LogMark> furthest;     // the latest mark that any leader sent to this server
+  std::optional<LogMark> furthest;     // the latest log position seen, to detect metadata rollback
   std::vector<BlockId> latest_blocks;  // the blocks that the sender wrote to last
   std::string repair_trouble;          // why the last repair failed; empty after a success
   uint32_t life = 0;                   // a random id of this start of the sender
   uint64_t number = 0;                 // sequence number since the sender started; 0: not reported
-  uint32_t round_trip_us = 0;          // on the sender's quickest path; 0: not known
-  uint64_t leaders_digest = 0;         // of the LeaderTable that the sender holds
-  // The sums of a report to the groups' leaders; sent once.
+  uint32_t round_trip_us = 0;          // the round trip to the sender's fastest peer; 0: not known
+  uint64_t leaders_digest = 0;         // hash of the sender's table of metadata group leaders
+  // The totals of a shard report that went directly to the groups' leaders; sent once.
   std::optional<ShardReportReply> reported;
   uint32_t transfer_us = 0;         // time of a test transfer with the fastest peer; 0: none lately
   bool called_late = false;         // a writer has lately reported the sender as slow
@@ -241,23 +241,23 @@ struct HeartbeatReply {
   std::vector<metadata::DeletedShard> confirmed;  // deletions that the log has recorded
   bool report_wanted = false;                     // send a whole shard report soon
   std::vector<metadata::AppendTask> append_tasks;
-  std::vector<BlockId> sparse_blocks;      // only leaders of earlier releases send them
+  std::vector<BlockId> sparse_blocks;      // blocks to compact; sent only by older releases
   std::vector<std::string> rewrite_tasks;  // each an encoded metadata::RewriteTask
   uint32_t verdicts_recorded = 0;  // how many leading `verdicts` of the request are recorded
   uint32_t cluster_version = 0;
   std::vector<metadata::RepairTask> repair_tasks;
-  std::optional<LogMark> applied;    // absent when the leader cannot vouch for its log
-  uint64_t trust_stamp = 0;          // a server with another trust::State::stamp fetches the state
+  std::optional<LogMark> applied;  // the leader's log position; absent if it may be rolled back
+  uint64_t trust_stamp = 0;        // a hash of the trust state; the server refetches on a mismatch
   std::vector<uint32_t> slow_disks;  // indexes of the disks that must get no new shards
   bool probe_disks = false;          // the leader needs the disks' latencies
   uint64_t tenure = 0;  // the fencing token for ChunkCall; 0: all work comes with heartbeats
   std::optional<LeaderTable> leaders;    // absent: the chunk server is up to date
   std::vector<std::string> callers;      // addresses of metadata servers with work for the server
-  std::string gatherer;                  // the address that takes the server's pulses; empty: none
-  std::vector<uint32_t> verdicts_taken;  // indexes of a ChunkCall's verdicts that are settled
-  bool more_work = false;                // repeat the ChunkCall soon
+  std::string gatherer;                  // where to send short heartbeats (Pulse); empty: nowhere
+  std::vector<uint32_t> verdicts_taken;  // indexes of the check results that need no resending
+  bool more_work = false;                // more work is waiting: call again soon
   bool test_transfers = false;           // the leader needs the times of test transfers
-  bool transfers_suspect = false;        // test often, because the server may soon count as slow
+  bool transfers_suspect = false;        // the server may be slow, so run test transfers often
   // Adds the tasks, orders and confirmations of one group's reply.
   void add_work_of(const HeartbeatReply& group);
   void describe(auto& fields) {
@@ -298,12 +298,12 @@ struct Pulse {
   }
 };
 
-// From a chunk server to any metadata server. A page is answered with a ShardReportReply, the other
-// calls with a HeartbeatReply. A HeartbeatRequest is for all groups that the receiver leads.
+// A chunk server's call to any metadata server. A shard report is answered with ShardReportReply,
+// other calls with HeartbeatReply. A HeartbeatRequest is for all groups that the receiver leads.
 struct ChunkCall {
   NodeId node;
   StoreId store;
-  uint64_t tenure = 0;  // shows that the root group's leader has checked the sender's LogMark
+  uint64_t tenure = 0;  // fencing token, issued after the root leader's check for a rollback
   std::variant<std::monostate, Pulse, HeartbeatRequest, ShardReportRequest> call;
   void describe(auto& fields) {
     fields(1, "node", node);

@@ -48,8 +48,8 @@ struct ChunkServerSummary {
 
 // The chunk servers for which a metadata server has work.
 struct AwaitedServers {
-  std::string address;        // of the metadata server
-  std::vector<NodeId> nodes;  // sorted
+  std::string address;        // the metadata server's address
+  std::vector<NodeId> nodes;  // the chunk servers, sorted by id
   void describe(auto& fields) {
     fields(1, "address", address);
     fields(2, "nodes", nodes, kAnyCount);
@@ -59,7 +59,7 @@ struct AwaitedServers {
 // The state that a metadata server needs to answer chunk servers.
 struct ChunkServerBriefing {
   uint64_t tenure = 0;
-  bool trusted = false;  // the root group's rollback guard trusts the log
+  bool trusted = false;  // the root group has ruled out a rollback of the metadata log
   std::optional<LogMark> applied;
   uint64_t trust_stamp = 0;
   std::optional<LeaderTable> leaders;  // absent: the receiver is up to date
@@ -76,15 +76,15 @@ struct ChunkServerBriefing {
   }
 };
 
-// The request reports the groups that a server leads. The reply reports all groups and the chunk
-// servers.
+// The request reports the metadata groups that a server leads. The reply reports all groups and the
+// chunk servers.
 struct GroupNews {
   std::vector<GroupStatus> groups;
   std::vector<ChunkServerNews> servers;
   std::string rollback;
-  std::vector<BlockId> unreadable_blocks;       // a sample from all groups
-  std::optional<ChunkServerSummary> chunks;     // only in the request
-  std::optional<ChunkServerBriefing> briefing;  // only in the reply
+  std::vector<BlockId> unreadable_blocks;       // a sample from all metadata groups
+  std::optional<ChunkServerSummary> chunks;     // the sender's chunk servers; only in requests
+  std::optional<ChunkServerBriefing> briefing;  // state for serving chunk servers; in replies
   void describe(auto& fields) {
     fields(1, "groups", groups, kAnyCount);
     fields(2, "servers", servers, kAnyCount);

@@ -13,7 +13,7 @@
 
 namespace dogfs::proto {
 
-// A voting member of a group.
+// A voting member of a metadata group.
 struct GroupVoter {
   NodeId node;
   std::string name;
@@ -27,17 +27,17 @@ struct GroupVoter {
   }
 };
 
-// A dead chunk server that no block of a group needs.
+// A dead chunk server that no block of a metadata group needs.
 struct UnneededServer {
   NodeId node;
-  MapVersion changed;  // the map version of the server's row
+  MapVersion changed;  // the cluster map version of the server's last change
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "changed", changed);
   }
 };
 
-// One group's garbage on a chunk server.
+// One metadata group's garbage on a chunk server.
 struct ServerFreeing {
   NodeId node;
   FreeingReport freeing;
@@ -47,17 +47,17 @@ struct ServerFreeing {
   }
 };
 
-// A group, as its leader reported it last. The members from `counters` on are for metadata servers.
+// The last reported status of a metadata group. Fields from `counters` on are for internal use.
 struct GroupStatus {
-  GroupId id;  // also the group's first slot
+  GroupId id;  // also the metadata group's first slot
   uint32_t last_slot = 0;
-  bool available = false;  // the group's leader has answered recently
+  bool available = false;  // the metadata group's leader has answered recently
   NodeId leader;
   Term term;
   std::vector<GroupVoter> voters;
-  bool moving = false;  // the group's members are being changed
+  bool moving = false;  // the metadata group's members are being changed
   uint64_t rows = 0;
-  uint64_t memory_bytes = 0;  // size of the group's keys and values, on each member
+  uint64_t memory_bytes = 0;  // size of the metadata group's keys and values, on each member
   uint64_t load = 0;          // requests a second
   uint64_t files = 0;
   uint64_t shared_directories = 0;
@@ -67,12 +67,12 @@ struct GroupStatus {
   std::vector<uint64_t> all_counters;    // the members of metadata::Counters, in order
   std::vector<uint64_t> space;           // the members of metadata::SpaceCounts, in order
   uint64_t file_bytes = 0;
-  // A committed entry at which the group has only `voters`; 0: they are changing, or the cluster is
-  // below version 14.
+  // A committed log index at which `voters` were the only members; 0 during a membership change, or
+  // before cluster version 14.
   LogIndex settled_at;
   MapVersion map_version;
   std::optional<RepairReport> repair;
-  std::vector<BlockId> unreadable_blocks;  // a sample
+  std::vector<BlockId> unreadable_blocks;  // a sample of the metadata group's unreadable blocks
   uint32_t rollback_seen = 0;
   bool wants_heartbeats = false;
   bool has_urgent_repairs = false;
@@ -81,7 +81,7 @@ struct GroupStatus {
   std::vector<NodeId> silent_members;
 
   std::vector<std::string> voter_names() const;
-  // Empty when the group is not available.
+  // Empty when the metadata group is not available.
   std::string leader_name() const;
   // Whether these servers, by name or id, are the voters, and no change is in progress.
   bool has_settled_voters(const std::vector<std::string>& servers) const;
@@ -122,7 +122,7 @@ struct ChangeGroupsRequest {
   enum class Action : uint8_t { kShow, kSplit, kMove, kAutoOn, kAutoOff };
   Action action = {};
   bool dry_run = false;
-  std::optional<GroupId> group;  // kMove; kSplit: none means the largest
+  std::optional<GroupId> group;  // the group to move or split; a split defaults to the largest
   uint32_t at = 0;    // kSplit: the slot that a dry run chose, which makes a retry harmless
   uint32_t into = 0;  // kSplit: take the next step towards this many groups of equal size
   std::vector<std::string> servers;  // kMove: the new voters, by name or id
@@ -136,7 +136,7 @@ struct ChangeGroupsRequest {
   }
 };
 
-// The plan of a change, and all groups after the change.
+// The plan of a change, and all metadata groups after the change.
 struct ChangeGroupsReply {
   std::vector<std::string> plan;
   std::vector<GroupStatus> groups;

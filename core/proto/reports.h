@@ -20,19 +20,19 @@ struct DiskReport {
   uint64_t capacity_bytes = 0;
   uint64_t used_bytes = 0;
   uint64_t shards = 0;
-  uint64_t scrub_passes = 0;   // since the server started
+  uint64_t scrub_passes = 0;   // full scrubs completed since the server started
   uint64_t scrubbed = 0;       // shards checked in the current pass
   uint64_t doubted = 0;        // shards and logs that the scrub found suspect, since the start
   uint64_t logs_scrubbed = 0;  // checks of append logs, since the start
   uint64_t foreign_files = 0;  // unrecognised files in the shard directories
-  bool unmounted = false;      // the disk failed because it is empty, or was not given
+  bool unmounted = false;      // the directory is empty or not configured, so counts as failed
   bool draining = false;
   // Why a disk with free bytes takes no shards; all its bytes then count as used.
   std::string no_room = {};
-  uint32_t latency_us = 0;  // of a small durable write; 0: not measured lately
+  uint32_t latency_us = 0;  // latency of a small durable write; 0: not measured lately
   bool rotational = false;
   bool slow = false;              // a leader has marked the disk as slow
-  uint32_t usual_latency_us = 0;  // of comparable disks; only in the leader's status
+  uint32_t usual_latency_us = 0;  // typical latency of similar disks; set by the leader
   void describe(auto& fields) {
     fields(1, "capacity_bytes", capacity_bytes);
     fields(2, "used_bytes", used_bytes);
@@ -73,8 +73,8 @@ struct CompactionReport {
 struct FreeingReport {
   uint64_t waiting_bytes = 0;  // garbage in its grace period
   uint64_t ordered_bytes = 0;  // garbage whose deletion is ordered but not yet confirmed
-  uint64_t next_seconds = 0;   // until the first grace period ends
-  uint64_t last_seconds = 0;   // until the last grace period ends
+  uint64_t next_seconds = 0;   // time until the first garbage may be deleted
+  uint64_t last_seconds = 0;   // time until all waiting garbage may be deleted
   // Adds garbage whose grace period ends in `seconds`.
   void add_waiting(uint64_t bytes, uint64_t seconds);
   void add(const FreeingReport& other);
@@ -90,8 +90,8 @@ struct FreeingReport {
 // A chunk server that sends the leader no heartbeats.
 struct AbsenceReport {
   NodeId node;
-  uint32_t since_wall_seconds = 0;  // since 1970, modulo 2^32
-  uint64_t rebuild_in_seconds = 0;  // 0: repair no longer waits for the server
+  uint32_t since_wall_seconds = 0;  // when heartbeats stopped: Unix time, modulo 2^32
+  uint64_t rebuild_in_seconds = 0;  // time until its shards are rebuilt elsewhere; 0: no wait
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "since_wall_seconds", since_wall_seconds);
@@ -104,19 +104,19 @@ struct AbsenceReport {
 struct RepairReport {
   bool surveyed = false;       // this leader has finished a scan; otherwise the counts are unknown
   uint64_t blocks = 0;         // blocks that lack shards, or have shards on unresponsive servers
-  uint64_t at_risk = 0;        // readable, but perhaps not after the next loss
+  uint64_t at_risk = 0;        // blocks that one more loss may make unreadable
   uint64_t unreadable = 0;     // blocks that cannot be read until servers return
   uint64_t lost = 0;           // blocks that appear to be permanently lost
   uint64_t under_way = 0;      // repairs in flight on chunk servers
-  uint64_t without_place = 0;  // no server can take the missing shards
-  uint64_t repaired = 0;       // since this leader was elected
+  uint64_t without_place = 0;  // blocks whose missing shards no server can take
+  uint64_t repaired = 0;       // repairs completed since this leader was elected
   uint64_t moving = 0;         // intact blocks that must leave draining servers
   uint64_t balancing = 0;      // intact blocks that move to another zone or an emptier server
   std::vector<std::string> unreadable_files = {};  // a sample of paths
-  uint64_t without_room = 0;    // the part of `without_place` whose possible servers are full
-  uint64_t damaged = 0;         // too many shards are damaged, perhaps at different offsets
+  uint64_t without_room = 0;    // blocks that cannot be repaired because servers are full
+  uint64_t damaged = 0;         // blocks with too few intact shards, which may still be salvaged
   uint64_t failing = 0;         // blocks whose repair or move has failed several times
-  std::string trouble = {};     // the last failure that a worker reported
+  std::string trouble = {};     // the last repair error that a chunk server reported
   uint64_t exposed = 0;         // blocks unreadable after the loss of one zone or machine
   std::string exposed_to = {};  // an example of a zone or machine counted in `exposed`
   uint32_t margin = 0;          // further losses that the weakest readable degraded block survives
@@ -158,9 +158,9 @@ struct DiskReports {
   bool dead = false;                 // unresponsive for long, whatever its state in the cluster map
   bool unchecked = false;            // the server may have losses that the leader has not recorded
   bool overloaded = false;           // the server has refused requests in the last seconds
-  uint32_t round_trip_us = 0;        // on the server's quickest path; 0: not known
+  uint32_t round_trip_us = 0;        // the round trip to the server's fastest peer; 0: not known
   uint32_t usual_round_trip_us = 0;  // the typical round trip of the other servers
-  uint32_t transfer_us = 0;          // of a test transfer, if that is why the server counts as slow
+  uint32_t transfer_us = 0;          // duration of a test transfer, if it showed the server as slow
   uint32_t usual_transfer_us = 0;
   void describe(auto& fields) {
     fields(1, "node", node);

@@ -14,7 +14,7 @@
 
 namespace dogfs::proto {
 
-// The three lowest bits of a tag.
+// Protobuf's wire types: the three lowest bits of a field's tag.
 enum class WireType : uint8_t { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 = 5 };
 
 template <class T>

@@ -77,7 +77,7 @@ class Scanner {
   }
 
  private:
-  // Groups are what messages were before protobuf 2; nobody writes them any more.
+  // Skips a field in protobuf's deprecated group encoding.
   bool skip_group(uint32_t begin, int depth) {
     for (uint32_t inner = 0; tag(inner);) {
       if ((inner & kTypeMask) == kEndGroup) return inner == ((begin & ~kTypeMask) | kEndGroup);

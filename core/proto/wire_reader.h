@@ -38,7 +38,7 @@ class WireReader {
     if (reader.error_) return fail(*std::move(reader.error_));
     return message;
   }
-  // Overwrites every described member. As for all calls, kInvalid replaces kCorrupt and kTooLarge.
+  // Parses an RPC message over `message`. Reports kCorrupt and kTooLarge as kInvalid.
   template <class T>
   static Result<> read_call(std::string_view bytes, std::string_view what, T& message) {
     WireReader reader(bytes, what);
@@ -137,7 +137,7 @@ class WireReader {
   }
   void constant(int number, std::string_view name, uint32_t value);
 
-  // Of several alternatives the last counts. Only a variant with std::monostate may have none.
+  // Reads a oneof; the last alternative wins. Only a variant with std::monostate may have none.
   template <class... Kinds>
   void one_of(std::string_view, std::variant<Kinds...>& variant) {
     static constexpr std::array kNumbers{kFieldOf<Kinds>.number...};
@@ -150,18 +150,18 @@ class WireReader {
       if (chosen.replaced || kNumbers[i] == chosen.number) (this->*kReaders[i])(chosen, variant);
   }
 
-  // For descriptions that check more than their members one by one.
+  // Fails the parse. For describe() methods that validate several fields together.
   void refuse(Error error);
 
  private:
-  // A field of the messages that are open: the tag, and where its value begins.
+  // A field found in a message being parsed: its tag, and the offset of its value.
   struct Entry {
     uint32_t tag = 0;
     uint32_t at = 0;
   };
   struct Chosen {
     int number = 0;         // 0: no alternative is present
-    size_t from = 0;        // the first entry behind those of other alternatives
+    size_t from = 0;        // index of the first field after all overridden alternatives
     bool replaced = false;  // other alternatives came before the chosen alternative
   };
 
@@ -170,9 +170,9 @@ class WireReader {
   // Opens the outermost message.
   bool begin();
   Result<> call_result() const;
-  // Adds the fields of a part of the bytes to those of the message that is read.
+  // Indexes the fields in `part`, as fields of the message being parsed.
   bool open(std::string_view part);
-  // Reads the fields of that number among these entries, together, as one message.
+  // Parses all occurrences of field `number` in entries [from, to) as one merged message.
   template <class T>
   void message(int number, T& value, size_t from, size_t to) {
     const size_t outer = first_;
@@ -225,7 +225,7 @@ class WireReader {
   std::string checked_text(std::string_view name, std::string_view text, size_t most);
   std::optional<Sha256Digest> checked_digest(std::string_view name, std::string_view bytes);
 
-  // Values of the fields of that number in the message that is read.
+  // These methods return the values of field `number` in the message being parsed.
   std::optional<uint64_t> last_number(int number, WireType type) const;
   std::optional<std::string_view> last_text(int number) const;
   std::vector<uint64_t> numbers(int number, std::string_view name, WireType type, size_t most);
@@ -233,7 +233,7 @@ class WireReader {
   bool is_text(size_t entry, int number) const;
   std::string_view text_at(size_t entry) const;
 
-  std::string_view bytes_;  // of the outermost message
+  std::string_view bytes_;  // the whole input
   std::string_view what_;
   std::vector<Entry> entries_;
   size_t first_ = 0;  // the current message's entries run from this index to the end

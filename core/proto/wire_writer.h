@@ -1,5 +1,5 @@
 #pragma once
-// WireWriter: the protobuf bytes of a message that describes itself, as README.md tells. A value
+// WireWriter: encodes a struct as protobuf, driven by its describe() method (README.md). A value
 // for one message, used by one thread; it cannot fail. Fields go out in the order of the
 // description, so equal values have equal bytes.
 
@@ -152,14 +152,14 @@ class WireWriter {
   void text(int number, std::string_view bytes);
   void put(WireType type, uint64_t raw);
   void varint(uint64_t x);
-  // A field whose length is not known yet. open() leaves one byte for it, which is mostly enough.
+  // Begins a length-delimited field. Reserves one byte for the length, which usually suffices.
   size_t open(int number);
   void close(size_t start);
 
   std::string out_;
   Pass pass_ = Pass::kSingle;
   size_t counted_ = 0;
-  std::vector<size_t> lengths_;  // of the nested fields, in the order of their tags
+  std::vector<size_t> lengths_;  // lengths of the nested fields, in the order of writing
   size_t next_length_ = 0;
 };
 

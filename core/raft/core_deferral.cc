@@ -8,15 +8,15 @@
 namespace dogfs::raft {
 namespace {
 
-// With more entries in flight, they share messages and syncs anyway.
+// The leader defers sends only up to this many uncommitted entries; more are batched anyway.
 constexpr uint64_t kFewEntries = 4;
-// Followers write and apply the deferred entries in one go, which must not hold them up.
+// Bounds the entries withheld from a follower, which later writes and applies them all at once.
 constexpr uint64_t kDeferredEntriesMax = 64;
 constexpr size_t kDeferredBytesMax = 256 * limits::kKiB;
 
 }  // namespace
 
-// Call it after entries of `bytes` bytes were appended, and before they are sent.
+// Decides whether to withhold new entries (`bytes` in all) from slower followers, before sending.
 void Core::defer_if_few(size_t bytes) {
   Leader& leader = leading();
   const uint64_t last = log_.last().index.value;
@@ -37,7 +37,7 @@ void Core::end_deferral() {
   send_appends();
 }
 
-// Runs after a commit. If the leader's disk was slower than all followers, no voter is deferred.
+// After a commit, records which voters had the entry. If all did, no sends to voters are deferred.
 void Core::note_quickest() {
   Leader& leader = leading();
   leader.quickest.clear();
@@ -45,7 +45,7 @@ void Core::note_quickest() {
     if (progress.match() >= log_.commit() && configuration().is_voter(member))
       leader.quickest.push_back(member);
   }
-  if (leader.deferral) send_appends();  // a follower may have overtaken another
+  if (leader.deferral) send_appends();  // the set of quickest followers may have changed
 }
 
 // A follower that is still catching up is never held back.

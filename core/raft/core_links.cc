@@ -32,7 +32,7 @@ Progress::Window Core::window_for(const Member& member) const {
           std::min(options_.append_bytes_in_flight, link.bytes_in_flight)};
 }
 
-// Heartbeats notice a growing queue sooner than the host does.
+// Prefers the delay of Raft heartbeats, which shows queueing sooner than the link estimate does.
 uint64_t Core::round_trip_to(const Member& member, const Progress& progress) const {
   return progress.delay.measured() ? progress.delay.ticks() : link_to(member).round_trip;
 }
@@ -61,9 +61,8 @@ uint64_t Core::election_ticks() const {
   return patience_.ticks({leader_round_trip_.value_or(estimate), estimate});
 }
 
-// An estimate may be far too high just after a partition. So a campaign begins with the distance,
-// or with the delay that the last leader measured. That leader is probably gone, and does not
-// count.
+// Recent round trips may be far too high after a partition. So elections start from the minimum, or
+// from the delay that the last leader measured. That leader is probably gone, and is left out.
 TimeoutEstimator::RoundTrip Core::round_trip_to_quorum() const {
   const auto likely = [this](const Link& link) {
     return std::max(link.distance, std::min(link.round_trip, leader_round_trip_.value_or(0)));
@@ -82,7 +81,7 @@ TimeoutEstimator::RoundTrip Core::round_trip_to_quorum() const {
   return {farthest.likely - nearer_by, farthest.longest};
 }
 
-// The election timer counts as if the network were quick, so a new estimate applies at once.
+// The election timer runs in units of the base timeout, so that a new estimate applies at once.
 uint64_t Core::in_timer_units(uint64_t ticks) const {
   return ticks * options_.election_ticks / election_ticks();
 }

@@ -7,16 +7,16 @@
 namespace dogfs::raft {
 namespace {
 
-// TCP stalls for up to three round trips when it loses a packet twice.
+// The timeout in round trips. TCP stalls for up to three when it loses a packet twice.
 constexpr uint64_t kRoundTripsAwaited = 5;
-// A longer wait would not help: the network is not why terms end then.
+// The most round trips to wait. If terms still end early, the network is not the cause.
 constexpr uint64_t kRoundTripsAwaitedMax = 8;
 constexpr uint64_t kDoublingsMax = 5;
 constexpr uint64_t kShortTermTimeouts = 10;
-// Both constants are in units of the minimum election timeout.
+// The longest timeout, and how long a term must last to halve it, both in minimum timeouts.
 constexpr uint64_t kPatienceMax = 50;
 constexpr uint64_t kPatienceHalvesAfter = 50;
-// A remembered delay loses a quarter in this many ticks.
+// The remembered peak heartbeat delay decays by a quarter in this many ticks.
 constexpr uint64_t kDelayDecaysAfter = 100;
 
 }  // namespace
@@ -46,7 +46,7 @@ void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
     lasting_ = lasting_ * 3 / 4;
     decayed_at_ = now;
   }
-  // A delay has lasted if the last answer of an earlier tick had it, too.
+  // Remember a delay only if the previous answer, from an earlier tick, showed it too.
   if (now > answered_at_) {
     const uint64_t both = std::min(now - sent_at, answered_at_ - sent_at_);
     lasting_ = std::max(lasting_, std::min(both, lasting_ + now - answered_at_));

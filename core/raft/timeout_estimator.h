@@ -13,12 +13,12 @@ class TimeoutEstimator {
 
   struct RoundTrip {
     uint64_t likely = 0;
-    uint64_t longest = 0;  // the upper bound of all measurements; it limits the doubling
+    uint64_t longest = 0;  // the longest round trip measured; caps the timeout's backoff
   };
   uint64_t ticks(RoundTrip round_trip) const;
 
   void tick();
-  // `timeout` was in force when the previous term ended.
+  // Call it when a Raft term begins, with the timeout that applied when the previous term ended.
   void begin_term(uint64_t timeout);
 
  private:

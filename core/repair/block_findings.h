@@ -29,9 +29,9 @@ struct BlockFindings {
   // The sizes of these sets give the members of proto::RepairReport with the same names.
   metadata::BlockSet blocks, damaged, lost, unreadable, moving, exposed, failing, without_place,
       without_room;
-  BlocksByKey<int> by_margin;  // readable blocks that lack a shard
+  BlocksByKey<int> by_margin;  // degraded blocks, by how many more losses they survive
   BlocksByKey<NodeId> on_dead_server;
-  BlocksByKey<int> queue;                 // by rank, then by age
+  BlocksByKey<int> queue;                 // blocks to repair or move, by priority and then by age
   std::map<BlockId, RepairTarget> moves;  // the targets of queued healthy blocks
 };
 

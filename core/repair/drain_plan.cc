@@ -63,7 +63,7 @@ void DrainPlan::add(BlockId block, const BlockRow& row) {
   if (exposed_to(after, domains_) && !exposed_to(row, domains_)) ++exposed_;
 }
 
-// An append log leaves a server by its conversion to shards.
+// Simulates the draining of an append log, which is re-encoded onto other servers, not moved.
 void DrainPlan::convert(BlockId block, const BlockRow& row) {
   if (!row.append) return;
   const placement::Policy& policy = row.append->target;

@@ -23,7 +23,7 @@ class DrainPlan {
             const placement::Strategy& strategy);
   void add(BlockId block, const metadata::BlockRow& row);
 
-  // Blocks on these servers for which only full servers are left, and their bytes that cannot move.
+  // The blocks, and their bytes, that cannot be drained because all possible targets are full.
   uint64_t blocks_without_space() const { return blocks_without_space_; }
   uint64_t bytes_without_space() const { return bytes_without_space_; }
   // Blocks that survive the loss of any zone or machine now, and would not afterwards.

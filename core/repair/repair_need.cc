@@ -15,7 +15,7 @@ using metadata::ShardRow;
 using placement::ClusterMap;
 using placement::NodeState;
 
-// The length of an open log is found by a quorum. That of a pack is known, as far as files use it.
+// The shards needed for a read. An open log needs a quorum to find its length, unless it is a pack.
 int shards_needed_for(const BlockRow& row) {
   if (!row.has_log()) return static_cast<int>(row.policy.data_shards());
   return row.unsealed() && !row.pack

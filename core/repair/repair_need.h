@@ -34,7 +34,7 @@ struct RepairNeed {
 
 // Facts on unresponsive servers that the states in the cluster map cannot express.
 struct UnresponsiveServers {
-  std::set<NodeId> awaited;       // dead, and still given time to come back
+  std::set<NodeId> awaited;       // dead servers that repair still waits for
   std::set<NodeId> dead;          // dead, though the cluster map shows them as draining
   std::set<NodeId> suspect = {};  // suspect, though the cluster map shows them as draining
 };
@@ -43,16 +43,16 @@ struct UnresponsiveServers {
 placement::NodeState state_of(const placement::ClusterMap& map, NodeId node,
                               const UnresponsiveServers& silence = {});
 
-// Blocks that are being written, and garbage, need nothing. An append log gets its margin and no
-// work: it is repaired by being sealed and converted.
+// Computes the repair that a block needs; none for unfinished blocks and garbage. An append log
+// only gets its margin, because sealing and re-encoding repair it.
 RepairNeed need_of(const metadata::BlockRow& row, const placement::ClusterMap& map,
                    const UnresponsiveServers& silence = {});
 
 // Whether an append log was opened on fewer servers than its file's policy calls for.
 bool is_underreplicated_log(const metadata::BlockRow& row);
 
-// A failure domain whose loss would make the block unreadable, were all its shards there. A block
-// without redundancy is exposed to every loss, which is not reported.
+// A failure domain whose loss would make the block unreadable even if it were fully repaired.
+// Returns nothing for a block without redundancy.
 std::optional<size_t> exposed_to(const metadata::BlockRow& row,
                                  const placement::FailureDomains& domains);
 

@@ -30,7 +30,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
       CHECK(row.has_value(), "{}", row.error());
       if (row->held_since == 0 || !MUTANT("M4511", "repair skips held blocks")) visit(id, *row);
     } else if (++others > kOthersMax && key->tag > metadata::Tag::kBlock && id.value < UINT64_MAX) {
-      at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // skips, say, a large directory
+      at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // skip this id's other rows
       others = 0;
       continue;
     }

@@ -19,7 +19,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
                      const metadata::RowBudget& budget, const VisitBlock& visit,
                      BlockId last = BlockId(UINT64_MAX));
 
-// Whether this is the open block of a pack, and no file has bytes in it: losing it is harmless.
+// Whether this is an open block for small files that no file uses yet, so losing it is harmless.
 bool is_unused_pack(const metadata::StateMachine& state, BlockId block,
                     const metadata::BlockRow& row);
 

@@ -27,8 +27,8 @@ class ShardBalancer {
   ShardBalancer(const placement::ClusterMap& map, const std::map<NodeId, ServerSpace>& space,
                 uint32_t apart_percent);
 
-  // The move that helps most. Only for a sealed block without logs that has all shards, and on live
-  // servers.
+  // Proposes the best shard move for a block. The block must be sealed, without append logs, and
+  // have all its shards on live servers.
   std::optional<RepairTarget> move_for(const metadata::BlockRow& row);
   // Whether some server is so much fuller than another that shards may move.
   bool is_uneven() const;

@@ -54,7 +54,7 @@ void StopEffect::add(const BlockRow& row) {
   const int before = margin_of(row, now_, silence_);
   const int after = margin_of(row, then_, silence_);
   const RepairNeed now = need_of(row, now_, silence_);
-  // Shards with damage at different places may be all that a block has.
+  // A block is not hopeless if its damaged shards may still be rebuilt from each other.
   const bool hopeless = now.lost && now.salvage.empty();
   // A server that the leader does not hear may still serve clients, so its shard counts, too.
   const bool worse =

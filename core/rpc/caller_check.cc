@@ -67,7 +67,7 @@ Result<void> CallerCheck::admit(Method method) {
   trust::Trust* const trust = env_.trust();
   if (trust == nullptr) return {};
   const trust::Principal& caller = peer_.principal;
-  // Users come and go without a change of the trust.
+  // Re-identify users on every call, because user changes do not raise the trust generation.
   const bool may_be_user = trust->knows_users() && caller.key && !caller.pinned;
   if ((generation_ != trust->generation() &&
        !MUTANT("M205", "a connection ignores a change of trust")) ||

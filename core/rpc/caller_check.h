@@ -17,13 +17,13 @@ class CallerCheck {
 
   // Identifies the caller. Call it after the handshake.
   void identify();
-  // A client whose key is not known hangs up without a request, so the handshake is audited.
+  // Audits the handshake itself, because a client with an unknown key hangs up without a request.
   void audit_login();
-  // Fails with kDenied, or with kUnavailable if the caller is about to reconnect with its key.
+  // Authorises a call. Gives kDenied, or kUnavailable if the caller will reconnect with its key.
   Result<void> admit(Method method);
   // Returns true once if the caller has a key and should be asked to reconnect with it.
   bool take_upgrade();
-  // At a chunk server, an unknown key counts as authenticated once a capability was accepted.
+  // Whether the caller is authenticated. At a chunk server, an accepted capability is enough.
   bool is_proven(bool was_served) const;
 
  private:

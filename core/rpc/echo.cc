@@ -11,7 +11,7 @@
 namespace dogfs::rpc {
 namespace {
 
-// More than a jumbo frame, and less than TCP's first window.
+// The probe's size: larger than a jumbo frame, but within TCP's initial window.
 constexpr size_t kEchoBytes = 10 * limits::kKiB;
 
 Task<Result<void>> exchange_hellos(Env& env, Stream stream) {

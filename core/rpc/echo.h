@@ -1,6 +1,6 @@
 #pragma once
 // The two probes that tell a path which drops large packets from a server that is down. An echo
-// needs full-sized packets in both directions, and a knock needs only small packets.
+// needs full-sized packets in both directions, and a hello probe needs only small packets.
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -17,7 +17,7 @@ void serve_echo(Server& server);
 Buffer echo_padding();
 
 struct HelloProbe {
-  Duration took{};     // two round trips
+  Duration took{};     // time to connect and exchange hellos: two round trips
   bool local = false;  // the server is on this machine
 };
 // Exchanges hellos on a new connection. It has no TLS, whose certificates may fill a packet, so the

@@ -12,7 +12,7 @@ namespace dogfs::rpc {
 struct OwnLink {
   explicit OwnLink(Env& env) : probed(env) {}
 
-  // Whether some connection is congested, or may only be stalled.
+  // Whether this machine's link was congested so recently that it may still be saturated.
   bool may_be_full(Instant now) const {
     return congested > now - waits::kHedge - stall_allowance(rate);
   }
@@ -21,7 +21,7 @@ struct OwnLink {
   // be full then, and delay all other connections.
   Instant congested = Instant::min();
   uint64_t rate = 0;      // the rate of the connection that was congested last
-  Duration round_trip{};  // of the connection that was measured last; a guess for new connections
+  Duration round_trip{};  // the latest measurement on any connection; a guess for new ones
   Event probed;           // notified when an attempt to connect has its first answer, or has ended
 };
 

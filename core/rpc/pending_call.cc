@@ -10,12 +10,12 @@
 namespace dogfs::rpc {
 namespace {
 
-// For a person. A call may be the last of many, with next to no time left: that says nothing.
+// Words the timeout for an error. A tiny limit is omitted: it is the rest of a longer deadline.
 std::string within_limit(Duration limit) {
   return limit < 1s ? "in time" : fmt::format("within {} ms", to_ms(limit));
 }
 
-// A frame that has begun is sent to its end, even if its call was given up.
+// Retrying these bulk calls doubles the traffic, as an abandoned frame is still sent to its end.
 bool is_costly_to_repeat(Method method) {
   return method == Method::kShardRead || method == Method::kAppendEntries ||
          method == Method::kAppendRecord;
@@ -43,7 +43,7 @@ PendingCall::~PendingCall() {
   if (!channel_.connection_) return;
   if (cost_ > 0) channel_.connection_->consumed(cost_);
   if (unsent || outcome_) return;
-  // A full queue means a peer that does not read: then the connection is about to end.
+  // The cancel is dropped if the queue is full: the peer is not reading, so the connection ends.
   [[maybe_unused]] const bool told =
       channel_.outbox_.push_control({.type = FrameType::kCancel, .call = id_});
 }
@@ -57,12 +57,12 @@ Instant PendingCall::progressed() const {
 Instant PendingCall::moved() const { return std::max(begun_, progressed()); }
 
 Instant PendingCall::due() const {
-  // A look-up is progress at every moment, so a tiny limit would make its caller spin.
+  // A running DNS lookup counts as constant progress, so a tiny timeout would make the caller spin.
   const Duration least =
       channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.likely_round_trip();
   if (MUTANT("M6601")) return begun_ + limit_;
   Duration stall = channel_.stall_allowance_since(begun_);
-  // A connection may stall before it has a rate of its own, or at a rate that was briefly high.
+  // On a congested link, also allow for stalls at its rate: this connection's own may mislead.
   const OwnLink& own = channel_.own_link_;
   if (is_costly_to_repeat(method_) && own.congested > begun_ &&
       channel_.likely_round_trip() >= kWideAreaRoundTrip)

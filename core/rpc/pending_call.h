@@ -35,12 +35,12 @@ class PendingCall {
   Instant moved() const;
   // Like moved(), but Instant::min() until the call has made progress.
   Instant progressed() const;
-  // How much younger the youngest answered call of this connection is. Replies leave in the order
-  // in which they are ready, so this much of the delay is the server's, and not the network's.
+  // How much later than this call the connection's newest answered call began. Replies are sent as
+  // they become ready, so this much of the delay is due to the server, not the network.
   Duration overtaken_by() const;
   // When the call times out unless it makes progress. Progress postpones this, so check again then.
   Instant due() const;
-  // The error of a call without an outcome whose caller waits no longer, after `waited`.
+  // Returns the error to report when the caller stops waiting for this call, after `waited`.
   Error give_up(Duration waited);
 
   // True if the request was not written, and now never will be. The caller then gives the call up.

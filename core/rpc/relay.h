@@ -15,7 +15,7 @@
 
 namespace dogfs::rpc {
 
-// From the caller to the relay.
+// Tells the relaying server which method to call, and on which server.
 struct RelayOrder {
   Method method{};
   Address target;
@@ -23,8 +23,8 @@ struct RelayOrder {
 Buffer encode_relay_order(const RelayOrder& order);
 Result<RelayOrder> decode_relay_order(const Buffer& bytes);
 
-// From the relay to the target: all that the caller's own connection would have shown. It names no
-// role, because the target identifies the caller by its own state of trust.
+// The original caller's connection details, which a relay forwards to the target. They include no
+// role, because the target authorises the caller by its own trust state.
 struct RelayedIdentity {
   Method method{};
   Peer peer;

@@ -10,7 +10,7 @@
 namespace dogfs::rpc {
 namespace {
 
-// A message of Raft needs several turns, and all of them must be short beside an election timeout.
+// The target length of an event-loop turn. Raft needs several turns within an election timeout.
 constexpr Duration kTurnMax = 10ms;
 constexpr size_t kSliceMin = 8;
 constexpr size_t kSliceMax = 256;
@@ -58,7 +58,7 @@ void RequestQueue::add(std::shared_ptr<Session*> session, uint64_t call, Request
   waiting_.push_back({std::move(session), call, refusable ? env_.now() + kQueueTimeMax : kNever});
 }
 
-// Requests wait only when the slice is used up, so that is all there is to wait for.
+// Requests queue only once a turn's quota is used up, so the loop sleeps until that happens.
 Task<> RequestQueue::run() {
   for (;;) {
     while (left_ > 0) co_await due_.wait();

@@ -23,9 +23,9 @@ namespace dogfs::rpc {
 class Session;
 
 enum class RequestPriority : uint8_t {
-  kFirst,      // never waits
-  kInOrder,    // waits, and is not refused: it continues work that has begun
-  kRefusable,  // waits, and is refused when that takes too long
+  kFirst,      // the request bypasses the queue
+  kInOrder,    // the request is queued but never shed, because it continues earlier work
+  kRefusable,  // the request is queued, and shed if it waits too long
 };
 RequestPriority request_priority_of(Method method, const Peer& peer);
 
@@ -36,9 +36,9 @@ class RequestQueue {
 
   // Loops forever, starting or refusing the queued requests.
   Task<> run();
-  // Whether a request may begin now. If so, it counts against this turn's slice of requests.
+  // Whether a request may begin now. If so, it counts against this event-loop turn's quota.
   bool admits_now(RequestPriority urgency);
-  // Later the session is told to begin the call or to refuse it, unless the session is gone.
+  // Queues a call. Its session, if still alive, is later told to begin or to refuse the call.
   void add(std::shared_ptr<Session*> session, uint64_t call, RequestPriority urgency);
 
   // The server has refused a request for overload: here, or for another of its queues.
@@ -59,10 +59,10 @@ class RequestQueue {
 
   Env& env_;
   uint64_t* const also_refused_;
-  Event due_;  // the slice is used up
+  Event due_;  // set when this event-loop turn's quota of requests is used up
   std::deque<Waiting> waiting_;
   size_t slice_ = 32;
-  size_t left_ = slice_;  // requests that may still begin in the current slice
+  size_t left_ = slice_;  // requests that may still begin in this turn of the event loop
   uint64_t refused_ = 0;
   Instant overloaded_until_ = Instant::min();
 };

@@ -13,12 +13,12 @@ namespace dogfs::rpc {
 
 inline constexpr size_t kLogRecordsPerCall = 256;
 
-// `describe` adds the node's own metrics to those of its server and its process.
+// Registers the handlers for metrics and logs. `describe` adds the node's own metrics.
 void serve_telemetry(Env& env, Server& server, std::function<void(Metrics&)> describe);
 
 // Fetches a server's metrics, in the text format of Prometheus.
 Task<Result<std::string>> ask_for_metrics(Client& client, Address server);
-// As Telemetry::records().
+// Fetches a server's log records after number `after`. `requests` includes request traces.
 Task<Result<std::vector<LogRecord>>> ask_for_logs(Client& client, Address server, uint64_t after,
                                                   bool requests);
 // Sends log records to a server, which stores them with its own records.

@@ -18,7 +18,7 @@ constexpr std::string_view kGrantHeader = "x-amz-grant-";
 
 struct PermissionName {
   Permission permission;
-  std::string_view name;    // in XML
+  std::string_view name;    // the permission's name in XML
   std::string_view header;  // the suffix after x-amz-grant-
 };
 constexpr std::array kPermissions = {
@@ -64,7 +64,7 @@ Result<Grant> grant_to_group(std::string_view uri, Permission permission) {
   return refuse(ErrorCode::kInvalidArgument, "Invalid group uri: {}", uri);
 }
 
-// The signs that stand for groups are not ids.
+// Refuses "*" and "+" as user ids, because internally they stand for S3's groups.
 Result<Grant> grant_to_user(std::string grantee, Permission permission, bool by_mail) {
   if (grantee == kEverybody || grantee == kEveryUser)
     return refuse(ErrorCode::kInvalidArgument, "Invalid id: there is no user {}", grantee);
@@ -84,7 +84,7 @@ Result<Grant> read_grant(const pugi::xml_node& node) {
   return grant_to_user(id, *permission, false);
 }
 
-// `id="alice.5f...", uri="http://...", emailAddress="bob@example.org"`
+// Parses an x-amz-grant-* value: `id="alice.5f...", uri="http://...", emailAddress="..."`.
 Result<> read_grant_header(std::string_view text, Permission permission, Acl& out) {
   while (!text.empty()) {
     const size_t comma = std::min(text.find(','), text.size());
@@ -204,7 +204,7 @@ Result<Acl> read_acl(std::string_view xml) {
   return out;
 }
 
-// Groups come first, as in S3.
+// Lists the grants to groups before the grants to users, as S3 does.
 XmlWriter acl_document(const Acl& acl) {
   const auto is_group = [](const Grant& grant) {
     return grant.grantee == kEverybody || grant.grantee == kEveryUser;

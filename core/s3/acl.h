@@ -34,7 +34,7 @@ struct Acl {
   std::string owner;
   std::vector<Grant> grants;
 
-  // `id` is the caller's, or empty if anonymous. With `public_too`, grants to groups count.
+  // Whether the ACL grants the permission to user `id` ("": anonymous). `public_too` counts groups.
   bool allows(std::string_view id, Permission permission, bool public_too) const;
   // Whether the ACL grants any permission to a group.
   bool is_public() const;
@@ -58,18 +58,18 @@ bool has_acl_headers(const http::Headers& headers);
 Result<Acl> read_acl(std::string_view xml);
 XmlWriter acl_document(const Acl& acl);
 
-// "alice.5f3c8d10a2b4e697 READ=* FULL_CONTROL=alice.5f3c8d10a2b4e697", as labels have it.
+// The ACL's stored form, owner first: "alice.5f3c8d10a2b4e697 READ=* FULL_CONTROL=alice.5f3c...".
 std::string acl_text(const Acl& acl);
 std::optional<Acl> parse_acl_text(std::string_view text);
 
-// The name that a person reads: ids of users are a name, a dot, and a unique number.
+// Extracts the display name from a user id, which is a name, a dot and a unique number.
 std::string name_of_id(std::string_view id);
 // The id of a person who comes by single sign-on: this prefix and 32 hexadecimal digits. The
 // cluster has no list of these people.
 inline constexpr std::string_view kPersonPrefix = "sso:";
 bool is_person_id(std::string_view id);
 
-// PublicAccessBlockConfiguration.
+// The four flags of S3's PublicAccessBlockConfiguration.
 struct PublicAccessBlock {
   bool block_acls = false;
   bool ignore_acls = false;

@@ -63,7 +63,7 @@ Result<ListedPage> read_listing(std::string_view xml) {
 std::optional<bool> read_has_versions(std::string_view xml) {
   pugi::xml_document document;
   if (!document.load_buffer(xml.data(), xml.size())) return std::nullopt;
-  // A store that does not know the parameter lists the bucket.
+  // A server that does not know "?versioning" returns a bucket listing instead.
   if (document.child("ListBucketResult")) return false;
   const pugi::xml_node root = document.child("VersioningConfiguration");
   if (!root) return std::nullopt;

@@ -1,6 +1,6 @@
 #pragma once
-// The XML that servers of S3 answer, read by who asks them. Other servers write it in their own
-// way: only what is needed is looked for. Pure functions.
+// Parses the XML responses of other S3 servers. Servers differ in details, so only the needed
+// elements are read. Pure functions.
 
 #include <cstdint>
 #include <optional>
@@ -15,25 +15,24 @@ namespace dogfs::s3 {
 
 struct ListedObject {
   std::string key;
-  std::string tag;  // without quotes
+  std::string tag;  // the ETag, without quotes
   uint64_t size = 0;
-  std::string version = {};  // empty in a listing of objects
+  std::string version = {};  // the version id; empty unless versions are listed
   bool marker = false;
   bool latest = false;
-  std::string modified = {};  // as the server wrote it
+  std::string modified = {};  // the LastModified text, unparsed
 };
 struct ListedPage {
   std::vector<ListedObject> objects;
-  http::Query next;  // asks for the next page; empty: it was the last one
+  http::Query next;  // query parameters for the next page; empty after the last page
 };
-// Of ListObjectsV2 or ListObjectVersions, asked with encoding-type=url.
+// Parses a response to ListObjectsV2 or ListObjectVersions, requested with encoding-type=url.
 Result<ListedPage> read_listing(std::string_view xml);
 
-// Whether an answer to GetBucketVersioning says Enabled or Suspended. Nothing: it is no such
-// answer.
+// Whether a GetBucketVersioning response says Enabled or Suspended; nothing for other documents.
 std::optional<bool> read_has_versions(std::string_view xml);
 
-// "NoSuchBucket: The specified bucket does not exist"; empty: it is no error of S3.
+// Formats an S3 error response as "Code: Message". Returns "" for any other document.
 std::string read_error(std::string_view xml);
 // One element of an error document, such as "Code" or "Region"; empty if it is missing.
 std::string read_error_field(std::string_view xml, const char* name);

@@ -29,7 +29,7 @@ namespace dogfs::s3 {
 // The state from which the signature of the next chunk is computed.
 struct ChunkSigning {
   std::string key;     // the signing key
-  std::string time;    // the same as Authorization::time
+  std::string time;    // the request's timestamp, such as "20130524T000000Z"
   std::string scope;   // the credential scope, as text
   std::string before;  // the signature of the request, later that of the chunk before
 };

@@ -19,7 +19,7 @@ std::unexpected<Error> invalid_cors_rule(std::string_view why) {
   return refuse(ErrorCode::kInvalidRequest, "The CORS configuration is not valid: {}", why);
 }
 
-// A star stands for any text.
+// Matches a CORS pattern, in which a single "*" stands for any text.
 bool matches_wildcard(std::string_view pattern, std::string_view text) {
   const size_t star = pattern.find('*');
   if (star == pattern.npos) return pattern == text;

@@ -1,7 +1,7 @@
 #pragma once
-// Which web pages of other origins may use a bucket, as its owner says (Cross-Origin Resource
-// Sharing), and what a browser is told of it. Pure. The rules are those of the user guide of Amazon
-// S3, "Using cross-origin resource sharing"; the headers those of the Fetch standard.
+// A bucket's CORS rules, and the response headers that follow from them. Pure. The rules are those
+// of the user guide of Amazon S3, "Using cross-origin resource sharing"; the headers those of the
+// Fetch standard.
 
 #include <cstdint>
 #include <optional>
@@ -27,7 +27,7 @@ struct CorsRule {
 Result<std::vector<CorsRule>> read_cors(std::string_view text);
 std::string write_cors(const std::vector<CorsRule>& rules);
 
-// A request from a page of that origin.
+// The parts of a cross-origin request that CORS rules are matched against.
 struct CorsRequest {
   std::string_view origin;
   std::string_view method;

@@ -41,22 +41,22 @@ http::Headers encryption_headers(const Encryption& encryption);
 // Whether the value of this header or form field is a customer's key, or its MD5.
 bool is_secret_header(std::string_view name);
 
-// "backups" for "backups", "alias/backups" and "arn:aws:kms:REGION:ACCOUNT:key/backups". Amazon's
-// own key, "alias/aws/s3", is the default key.
+// Extracts NAME from a KMS key id: "NAME", "alias/NAME" or "arn:aws:kms:REGION:ACCOUNT:key/NAME".
+// Amazon's own key, "alias/aws/s3", maps to the default key.
 std::string_view kms_key_name(std::string_view key_id);
-// SSE-S3 is the default key of the cluster's ring, and aws:kms names any key of it. The empty name
-// stands for no key of the ring.
+// Maps S3 encryption to the name of a cluster key: the default key for SSE-S3, the named key for
+// SSE-KMS, and "" otherwise.
 std::string ring_key_name(const Encryption& encryption);
 Encryption with_ring_key(const std::string& name);
 
 // The document of PutBucketEncryption.
 struct BucketEncryption {
-  Encryption by_default;  // never kCustomer
+  Encryption by_default;  // the encryption of new objects; never SSE-C
   bool bucket_key = false;
   std::optional<bool> blocks_customer_keys;  // absent: the document does not say
   XmlWriter document() const;
 };
-// kMalformedXml, and the errors of read_encryption().
+// Parses a PutBucketEncryption body. Fails with kMalformedXml, or like read_encryption().
 Result<BucketEncryption> read_bucket_encryption(std::string_view text);
 
 }  // namespace dogfs::s3

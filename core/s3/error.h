@@ -84,7 +84,7 @@ enum class ErrorCode : unsigned char {
   kXAmzContentSha256Mismatch,
 };
 
-// "NoSuchKey"
+// The code's name in S3 responses, such as "NoSuchKey".
 std::string_view error_name(ErrorCode code);
 int http_status(ErrorCode code);
 
@@ -100,7 +100,7 @@ struct Error {
 template <class T = void>
 using Result = std::expected<T, Error>;
 
-// Compiled once for all calls of refuse().
+// The non-template part of refuse(), so that the formatting code is compiled only once.
 std::unexpected<Error> format_refusal(ErrorCode code, fmt::string_view text, fmt::format_args args);
 
 template <class... Args>

@@ -10,7 +10,7 @@
 namespace dogfs::s3 {
 namespace {
 
-// A first pass that builds nothing, and stops at the first flaw.
+// A SAX pass that checks syntax, depth, size and duplicate names without building the document.
 class JsonBounds final : public nlohmann::json::json_sax_t {
  public:
   const std::string& flaw() const { return flaw_; }

@@ -12,9 +12,9 @@
 
 namespace dogfs::s3 {
 
-// No document needs more, and nlohmann copies and prints values by recursion.
+// Limits nesting, because nlohmann copies and prints values by recursion. No document needs more.
 inline constexpr size_t kJsonDepthMax = 9;
-// Twice the ETags of the largest multipart upload. A value takes up to 100 bytes of memory.
+// Bounds memory (up to 100 bytes per value), at twice the parts of the largest multipart upload.
 inline constexpr size_t kJsonValuesMax = 20'000;
 
 // The text must be one JSON object. The error completes a sentence about the text: "is nested too

@@ -14,10 +14,10 @@ constexpr std::string_view kAmazonPrefix = "x-amz-";
 constexpr std::string_view kSigningHeaders =
     "x-amz-algorithm x-amz-credential x-amz-date x-amz-expires x-amz-signedheaders "
     "x-amz-signature x-amz-security-token x-amz-content-sha256";
-// The SDK for Java offers with x-amz-te to take an MD5 behind the body, and works without it.
+// Headers that are safe to ignore. Java's SDK only offers a trailing MD5 with x-amz-te.
 constexpr std::string_view kTracingHeaders =
     "x-amz-user-agent x-amz-api-version x-amz-te x-amz-cf-id x-amz-request-id x-amz-id-2";
-// In lower case. Some SDKs repeat the content headers that they signed in a presigned URL.
+// Query parameters of presigned URLs, in lower case. Some SDKs repeat signed content headers there.
 constexpr std::string_view kSigningParameters =
     "awsaccesskeyid signature expires content-type content-md5 cache-control";
 constexpr std::string_view kWriteConditions =

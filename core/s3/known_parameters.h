@@ -24,13 +24,13 @@ namespace dogfs::s3 {
 // that is understood with this value only.
 struct KnownParameters {
   std::string_view parameters;
-  std::array<std::string_view, 6> headers = {};  // in lower case; several lists, to share them
+  std::array<std::string_view, 6> headers = {};  // lower-case lists, which operations can share
 };
 
 struct UnknownName {
-  bool header = false;  // otherwise a query parameter
+  bool header = false;  // true: a header; false: a query parameter
   std::string name;
-  std::optional<std::string> value = std::nullopt;  // present when other values are understood
+  std::optional<std::string> value = std::nullopt;  // set if only this value is unsupported
   // For messages, short and in ASCII: "the header x-amz-mfa".
   std::string text() const;
 };

@@ -5,7 +5,7 @@
 namespace dogfs::s3 {
 namespace {
 
-// S3 rounds up to the next midnight.
+// The expiry time `days` after `time`, rounded up to the next midnight as in S3.
 int64_t days_after(int64_t time, int64_t days, int64_t day) {
   const int64_t end = time + days * day;
   return day == kDaySeconds ? (end / day + 1) * day : end;

@@ -17,7 +17,7 @@ inline constexpr int64_t kDaySeconds = 86'400;
 struct LifecycleObject {
   std::string_view key;
   uint64_t size = 0;
-  std::optional<std::vector<Tag>> tags;  // absent: not known, and taken to fit every rule
+  std::optional<std::vector<Tag>> tags;  // absent: unknown, so every tag filter matches
 };
 
 struct LifecycleRule {

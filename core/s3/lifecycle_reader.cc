@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kRuleIdBytesMax = 255;
 constexpr size_t kLifecycleRulesMax = 1000;
 
-// A bare carriage return would be read back as a line feed.
+// Collects XML output, escaping carriage returns, which a parser would read back as line feeds.
 struct DocumentText final : pugi::xml_writer {
   void write(const void* data, size_t size) override {
     for (const char c : std::string_view(static_cast<const char*>(data), size))
@@ -113,7 +113,7 @@ Result<LifecycleRule> read_lifecycle_rule(const pugi::xml_node& node) {
   return rule;
 }
 
-// Earlier releases stored rules with these mistakes, and such rules still apply.
+// Extra checks for new rules only: earlier releases stored such rules, and those must still load.
 Result<> check_new_rule(const pugi::xml_node& node, const LifecycleRule& rule) {
   constexpr int64_t kNewerVersionsMax = 100;
   const pugi::xml_node expiration = xml::child(node, "Expiration");

@@ -20,7 +20,7 @@ struct LockConfiguration {
 };
 Result<LockConfiguration> read_lock_configuration(std::string_view text);
 
-// An empty document takes the retention away.
+// Parses a PutObjectRetention body. An empty document removes the retention.
 Result<metadata::RetentionRequest> read_retention(std::string_view text, int64_t now);
 Result<metadata::Label> read_legal_hold(std::string_view text);
 // The labels that the headers x-amz-object-lock-* ask for.

@@ -13,7 +13,7 @@
 
 namespace dogfs::s3 {
 
-// The longest body: 10,000 parts with SHA-512 fit.
+// The largest XML request body. It fits a list of 10,000 parts with SHA-512 checksums.
 inline constexpr size_t kXmlBytesMax = 4 << 20;
 // The limit on tags and attributes in a body. It bounds the memory of the parser.
 inline constexpr size_t kXmlMarksMax = 160'000;
@@ -54,7 +54,7 @@ struct BucketConfiguration {
 };
 // The body of CreateBucket, which may be empty.
 Result<BucketConfiguration> read_bucket_configuration(std::string_view xml, size_t tags_max);
-// "Enabled" or "Suspended".
+// Parses a PutBucketVersioning body. Returns "Enabled" or "Suspended".
 Result<std::string> read_versioning(std::string_view xml);
 
 }  // namespace dogfs::s3

@@ -25,7 +25,7 @@ std::vector<std::string> split(std::string_view text, char at) {
   }
 }
 
-// "KEY/20130524/us-east-1/s3/aws4_request"; the key itself may have slashes.
+// Parses "KEY/20130524/us-east-1/s3/aws4_request". The access key itself may contain slashes.
 Result<> read_credential(std::string_view text, std::string_view service, Authorization& out) {
   const auto parts = split(text, '/');
   if (parts.size() < 5 || parts.back() != "aws4_request")
@@ -52,7 +52,7 @@ Result<> check_header_names(std::vector<std::string> names) {
                 http::kHeadersMax);
 }
 
-// "Credential=..., SignedHeaders=a;b, Signature=..."
+// Parses the Authorization header's "Credential=..., SignedHeaders=a;b, Signature=...".
 Result<> read_header(std::string_view text, std::string_view service, Authorization& out) {
   std::string_view credential;
   for (std::string_view rest = text; !rest.empty();) {

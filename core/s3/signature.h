@@ -19,7 +19,7 @@ namespace dogfs::s3 {
 
 // The credential scope. A secret never signs directly, only through a key derived for one day.
 struct Scope {
-  std::string date;  // "20130524"
+  std::string date;  // such as "20130524"
   std::string region;
   std::string service;
   std::string text() const;  // "20130524/us-east-1/s3/aws4_request"
@@ -30,10 +30,10 @@ std::string signing_key(std::string_view secret, const Scope& scope);
 struct Authorization {
   std::string access_key;
   Scope scope;
-  std::string time;  // "20130524T000000Z"
+  std::string time;  // the time of signing, such as "20130524T000000Z"
   std::vector<std::string> signed_headers;
   std::string signature;
-  std::string payload;  // of x-amz-content-sha256: a digest, or a word such as "UNSIGNED-PAYLOAD"
+  std::string payload;  // the x-amz-content-sha256 value: a digest, or e.g. "UNSIGNED-PAYLOAD"
   std::optional<uint64_t> expires;  // the lifetime of a presigned URL, in seconds
 };
 
@@ -59,7 +59,7 @@ std::string sign(const SignedRequest& request, const Authorization& authorizatio
 // Parses the signature of a form's policy; returns nothing if it is unsigned. A scope without a
 // date means Signature Version 2, which forms may still use, and which signs with the raw secret.
 Result<std::optional<Authorization>> read_form_authorization(const FormFields& fields);
-// The policy is signed as it is, in base64. `key` is the signing key, or the secret.
+// Signs a POST policy in its base64 form. `key` is the signing key, or for Version 2 the secret.
 std::string sign_policy(std::string_view policy, const Authorization& authorization,
                         std::string_view key);
 Result<> verify_policy(std::string_view policy, const Authorization& authorization,

@@ -42,8 +42,8 @@ constexpr auto kSubresources = std::to_array<std::string_view>({"accelerate",
                                                                 "versions",
                                                                 "website"});
 
-// Every parameter that names an operation must be signed, also those that are younger than this
-// version: else a link for one operation would open another.
+// Signs every parameter that selects an operation, even if it is newer than Signature Version 2.
+// Otherwise a presigned URL for one operation could be used for another.
 std::string signed_query_v2(std::string_view text) {
   const http::Query given = http::parse_query(text).value_or(http::Query());
   const std::multimap<std::string, std::string> query(given.begin(), given.end());

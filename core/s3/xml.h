@@ -11,7 +11,7 @@ namespace dogfs::s3 {
 
 class XmlWriter {
  public:
-  // The root element, in the namespace of S3's schema or in none.
+  // Opens the root element, with S3's XML namespace if `of_s3` is set.
   explicit XmlWriter(std::string_view root, bool of_s3 = true);
   // Begins a document in the XML namespace of a service other than S3.
   static XmlWriter in_namespace(std::string_view root, std::string_view name);
@@ -39,7 +39,7 @@ class XmlWriter {
   // Writes text into the element that is open.
   XmlWriter&& content(std::string_view value) &&;
 
-  // Ends the root; the writer is used up.
+  // Closes the root element and returns the document, consuming the writer.
   std::string end() &&;
 
  private:

@@ -73,7 +73,7 @@ void drop_layout(const pugi::xml_document& document) {
 
 }  // namespace
 
-// pugixml reads no document type, so that no entity can grow.
+// pugixml ignores DTDs, so entity expansion attacks are impossible.
 Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
                              std::string_view root) {
   if (has_null_character(xml)) return malformed("it has a null character, or is not in UTF-8");

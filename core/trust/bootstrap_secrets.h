@@ -1,5 +1,5 @@
 #pragma once
-// BootstrapSecrets: the bootstrap secrets that make a metadata server the authority of a cluster. A
+// BootstrapSecrets: the keys that make a metadata server the certificate authority of a cluster. A
 // command generates them and writes them to the recovery file before any server receives them. A
 // plain value, and a secret.
 
@@ -11,8 +11,8 @@
 namespace dogfs::trust {
 
 struct BootstrapSecrets {
-  crypto::Key secret{};            // the cluster secret, which wraps the seeds of its authorities
-  crypto::Key seed{};              // the authority's private key
+  crypto::Key secret{};  // encrypts the private keys of the cluster's certificate authorities
+  crypto::Key seed{};    // the authority's private key
   std::vector<std::string> chain;  // the authority's certificate, then those of its predecessors
   std::vector<ClientKey> root_keys;
 
@@ -30,7 +30,7 @@ struct BootstrapSecrets {
 
 inline constexpr std::string_view kRootName = "root";
 
-// The root key as an admin and as a gateway. kInvalid: its secret is too short.
+// Derives the root access key's admin and gateway keys. kInvalid: its secret is too short.
 Result<std::vector<ClientKey>> root_keys_of(std::string_view access_key, std::string_view secret,
                                             const Fingerprint& authority);
 

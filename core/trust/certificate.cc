@@ -131,11 +131,11 @@ struct CertificateFields {
   crypto::Key key;
   bool authority = false;
   Result<Principal> server;
-  std::optional<crypto::Key> signer;  // once its signature was verified
+  std::optional<crypto::Key> signer;  // the issuer's key, once the signature has been verified
 };
 
-// A cluster has few certificates, and every connection shows some. OpenSSL takes 0.3 ms to read and
-// verify each, so the facts are kept. They follow from the bytes alone, and hold no secret.
+// Parses a certificate through a cache: OpenSSL needs 0.3 ms for each, and every connection shows
+// the same few. The cached fields depend only on the bytes, and hold no secret.
 Result<std::shared_ptr<CertificateFields>> facts_of(std::string_view der) {
   constexpr size_t kKeptMax = 1024;
   constexpr size_t kKeptBytesMax = 2048;  // the largest certificate that is cached

@@ -14,13 +14,13 @@
 
 namespace dogfs::trust {
 
-// The limit over a cluster's lifetime: each authority adds about 320 bytes to every chain.
+// The most certificate authorities in a cluster's life: each adds about 320 bytes to every chain.
 inline constexpr size_t kAuthoritiesMax = 64;
 
 // SHA-256 of the key's SubjectPublicKeyInfo, as `openssl pkey -pubout -outform der | sha256sum`.
 using Fingerprint = crypto::Key;
 Fingerprint fingerprint_of(const crypto::Key& key);
-// "sha256:" and 64 hexadecimal digits.
+// Formats a fingerprint as "sha256:" and 64 hexadecimal digits.
 std::string fingerprint_text(const Fingerprint& fingerprint);
 // The prefix "sha256:" is optional. Fails with kInvalid.
 Result<Fingerprint> parse_fingerprint(std::string_view text);
@@ -29,7 +29,7 @@ Result<Fingerprint> parse_fingerprint(std::string_view text);
 // itself. For a client, `certify_self` wraps a key that needs no authority.
 std::string certify_authority(const crypto::Key& issuer_seed, const crypto::Key& key);
 std::string certify_self(const crypto::Key& seed);
-// `server` has a key, and the role kMetadata or kChunk.
+// Issues a server's certificate. `server` must have a key, and the role kMetadata or kChunk.
 std::string certify_server(const crypto::Key& issuer_seed, const Principal& server);
 
 // Returns the public key in a certificate, or kInvalid.
@@ -38,7 +38,7 @@ Result<crypto::Key> certified_key(std::string_view certificate);
 struct CertifiedSubject {
   Principal server;
   crypto::Key issuer{};  // the authority that signed the server's certificate
-  crypto::Key anchor{};  // the authority, among those asked for, to which the chain led
+  crypto::Key anchor{};  // the trusted authority at which the chain ended
 };
 // Follows `chain`, the server's certificate first, up to one of the authorities, or else kDenied.
 Result<CertifiedSubject> verify_chain(std::span<const std::string> chain,

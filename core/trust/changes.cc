@@ -150,13 +150,13 @@ Result<void> add_token(State& state, const crypto::Key& digest, Token token) {
 Result<void> enrol(State& state, const EnrolmentRequest& asked) {
   if (asked.role != Role::kChunk && (asked.role != Role::kMetadata || !asked.node))
     return fail(Code::kInvalid, "a certificate is for a chunk server, or a metadata server's id");
-  // The reply was lost.
+  // A key that is already registered means a retry after a lost reply, which succeeds.
   const auto known = state.servers.find(asked.key);
   if (known != state.servers.end() && known->second.valid() && known->second.role == asked.role &&
       !(asked.token && MUTANT("M210", "a token cannot be retried after a lost reply")))
     return {};
   TRY_VOID(asked.token ? use_token(state, *asked.token, asked) : check_without_token(state, asked));
-  // A chunk server with a token becomes a node when it registers, where its claim is checked.
+  // A chunk server that joins by token gets its node id later, when its registration is checked.
   const bool names_node = asked.role == Role::kMetadata || !asked.token;
   return pin(state, asked.key,
              {.role = asked.role,
@@ -201,7 +201,7 @@ Result<void> check_claim(const State& state, const Principal& server, NodeId nod
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name) {
   const crypto::Key key = server.key.value_or(crypto::Key{});
   if (!state.servers.contains(key)) {
-    // Which of several authorities signed the key is not known here, so it is renewed.
+    // The key's issuer is unknown. Assume the oldest valid authority, so a rotation renews the key.
     const auto oldest = std::ranges::find(state.authorities, false, &Authority::retired);
     TRY_VOID(pin(state, key,
                  {.role = server.role,

@@ -1,6 +1,6 @@
 #pragma once
-// The changes of a cluster's state of trust, as the leader decides them. Pure functions; each is
-// idempotent. After an error the state must be thrown away.
+// Changes to a cluster's certificate authorities, server keys and join tokens, as the leader
+// decides them. Pure functions; each is idempotent. After an error the state must be thrown away.
 
 #include <optional>
 #include <string>
@@ -23,9 +23,9 @@ bool belongs_to(const BootstrapSecrets& foundation, const State& state);
 // kDenied: the state's servers would refuse a certificate by the authority in these bootstrap
 // secrets. That authority may be newer than the state.
 Result<void> check_still_counts(const BootstrapSecrets& foundation, const State& state);
-// Adds the authority in `foundation`, which the newest must have signed. kPrecondition, kTooLarge.
+// Adds a certificate authority, signed by the newest. Errors: kPrecondition, kTooLarge.
 Result<void> add_authority(State& state, const BootstrapSecrets& foundation);
-// Returns nothing if the secret is wrong, or if the authority's seed is not stored.
+// Decrypts an authority's private key. Returns nothing if it is not stored, or `secret` is wrong.
 std::optional<crypto::Key> unwrap_seed(const Authority& authority, const crypto::Key& secret);
 // Retires all authorities but the newest, and forgets their keys and all tokens.
 void retire_authorities(State& state);
@@ -41,17 +41,17 @@ struct EnrolmentRequest {
   bool token_is_late = false;
   bool is_in_map = false;  // the cluster map has a server with this role, node and store
 };
-// Pins a new server's key, by its token or because the cluster does not require proofs. kDenied.
+// Registers a new server's key. kDenied if the cluster requires a join token and none is valid.
 Result<void> enrol(State& state, const EnrolmentRequest& asked);
 // Whether the server is to replace this key.
 bool is_due(const State& state, const ServerKey& key);
-// Pins `next` for the server that has `key`. Both are valid until `next` is confirmed. kDenied.
+// Registers `next` to replace a server's `key`, or gives kDenied. Both are valid until confirm().
 Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next);
 
 // Fails with kDenied unless this server may register as `node`.
 Result<void> check_claim(const State& state, const Principal& server, NodeId node);
-// Makes the server's key that of the node, in place of any other. A key that has a good certificate
-// and no pin is pinned: that of a bootstrap server, or of any server after a disaster.
+// Makes the server's key the node's only key. An unregistered key with a valid certificate is
+// registered here: that of a bootstrap server, or of any server after a disaster recovery.
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name);
 void revoke_node(State& state, NodeId node);
 

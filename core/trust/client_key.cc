@@ -7,7 +7,7 @@
 namespace dogfs::trust {
 namespace {
 
-// TLS 1.3 signs only texts that begin with blanks, so an endorsement cannot pass for a handshake.
+// The text that a client's key signs. TLS 1.3 signs only texts with leading spaces, never this.
 std::string endorsed_text(const Fingerprint& authority) {
   return std::string("DogFS: this key believes the authority ").append(crypto::view(authority));
 }

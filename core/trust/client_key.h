@@ -1,8 +1,8 @@
 #pragma once
-// How an access key serves a native client. An Ed25519 key is derived from its secret, and is shown
-// in TLS. The cluster keeps the public half, with an endorsement: that key's signature of the
-// cluster's authority. A client that is shown its own endorsement knows that it has reached the
-// right cluster, so the access key alone is enough. Pure functions.
+// Authenticates native clients by their S3 access key. An Ed25519 key is derived from its secret,
+// and is shown in TLS. The cluster keeps the public half, with an endorsement: that key's signature
+// of the cluster's authority. A client that is shown its own endorsement knows that it has reached
+// the right cluster, so the access key alone is enough. Pure functions.
 
 #include <string>
 #include <string_view>
@@ -12,12 +12,12 @@
 
 namespace dogfs::trust {
 
-// The public half lets anybody test guesses, so a short secret serves S3 only.
+// The derived public key allows offline guessing, so shorter secrets work only for S3 requests.
 inline constexpr size_t kSecretLettersMin = 32;
 // kInvalid for a secret that is too short.
 Result<void> check_secret(std::string_view secret);
 
-// A gateway has the root key, and derives another key from it than a command does.
+// Gateways and command-line clients derive different TLS keys from the same root access key.
 enum class KeyUse : uint8_t { kClient, kGateway };
 crypto::Key client_seed(std::string_view access_key, std::string_view secret, KeyUse use);
 
@@ -31,7 +31,7 @@ struct ClientKey {
 };
 
 std::string endorse(const crypto::Key& seed, const Fingerprint& authority);
-// The authority that the key endorsed; nothing for bytes that it did not sign.
+// Returns the certificate authority that `key` has signed for; nothing if the signature is wrong.
 std::optional<Fingerprint> endorsed_by(const crypto::Key& key, std::string_view endorsement);
 
 }  // namespace dogfs::trust

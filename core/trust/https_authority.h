@@ -17,22 +17,22 @@ namespace dogfs::trust {
 inline constexpr Duration kHttpsLifetime = std::chrono::days(90);
 
 crypto::OpenSslKey https_key(const crypto::Key& seed);
-// A SubjectPublicKeyInfo in DER.
+// The HTTPS public key for this seed, as a SubjectPublicKeyInfo in DER.
 std::string https_public_key(const crypto::Key& seed);
 
 // Fails with kInvalid unless each name is an IP address, or a host name that may begin with "*.".
 Result<void> check_https_names(std::span<const std::string> names);
 
 struct HttpsIssuer {
-  std::vector<crypto::Key> seeds;  // of all valid authorities, oldest first; never empty
+  std::vector<crypto::Key> seeds;  // private keys of all valid authorities, oldest first; not empty
   crypto::Key nonce{};             // random, for serial numbers
   WallTime now;
 };
 
 // The self-signed certificates of the HTTPS authorities, in PEM. They do not expire.
 std::string https_authorities(const HttpsIssuer& issuer);
-// A chain in PEM. The newest authority signs the key, and each authority signs the next, so a
-// client may trust any of them. kInvalid.
+// Issues a gateway's HTTPS certificate chain in PEM, or fails with kInvalid. The newest authority
+// signs the key, and each authority signs the next, so a client may trust any of them.
 Result<std::string> certify_gateway(const HttpsIssuer& issuer, std::string_view public_key,
                                     std::span<const std::string> names);
 

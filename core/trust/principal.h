@@ -22,7 +22,7 @@ std::string_view mode_name(Mode mode);
 
 // The role of a peer. The numbers are stored, so they never change.
 enum class Role : uint8_t {
-  kNobody = 0,  // showed no key, or a revoked key, to a cluster that requires proofs
+  kNobody = 0,  // has no key, or a revoked key, in a cluster that requires authentication
   kMetadata = 1,
   kChunk = 2,
   kGateway = 3,
@@ -31,7 +31,7 @@ enum class Role : uint8_t {
   // Showed a key that this server does not know. Chunk servers know no users, so every user is a
   // stranger there, and needs a capability.
   kStranger = 6,
-  kUnchecked = 7,  // proved nothing, to a cluster that does not require it
+  kUnchecked = 7,  // unauthenticated, in a cluster that allows that
 };
 std::string_view role_name(Role role);
 
@@ -57,12 +57,12 @@ struct Principal {
   Role role = Role::kUnchecked;
   std::optional<crypto::Key> key{};  // the public key of a peer that uses TLS
   NodeId node{};                     // servers only; 0 until a new chunk server has registered
-  std::string name{};                // of a server or a user
+  std::string name{};                // the name of the server or user
   // Every server knows this key or its certificate: a server, or the root key. Any other caller
   // needs capabilities at chunk servers, whatever the role.
   bool pinned = false;
 
-  // "the chunk server chunk-2", "the user alice", "a caller without credentials".
+  // Describes the peer for messages, such as "the chunk server chunk-2" or "the user alice".
   std::string to_string() const;
 };
 

@@ -24,23 +24,23 @@ std::string root_label(const crypto::Key& identity);
 struct RootKeys {
   std::optional<crypto::Key> current{};  // nothing: the root key is not known
   std::vector<crypto::Key> old{};
-  std::vector<crypto::Key> retired{};  // the latest last; the state of trust does not keep them
+  std::vector<crypto::Key> retired{};  // oldest first; not stored in the replicated trust state
 
   static RootKeys of(const State& state);
   // The current key and the old keys.
   std::vector<crypto::Key> valid() const;
   bool counts(const crypto::Key& key) const;
-  // kPrecondition: the key was retired, or there are too many old keys.
+  // Makes `next` the current root key. kPrecondition: it was retired, or too many old keys exist.
   Result<void> replace(const crypto::Key& next);
   void retire();
 
-  // A line for each key. An empty text has no keys. kCorrupt.
+  // Serialises the keys, one per line. parse() accepts an empty text, and fails with kCorrupt.
   std::string text() const;
   static Result<RootKeys> parse(std::string_view text);
   bool operator==(const RootKeys&) const = default;
 };
 
-// `keys`: as root_keys_of() gives them. kInvalid, and the errors of RootKeys::replace.
+// Installs a new root key, given as by root_keys_of(). Fails with kInvalid or kPrecondition.
 Result<void> add_root_key(State& state, std::span<const ClientKey> keys);
 void retire_root_keys(State& state);
 

@@ -8,7 +8,7 @@
 namespace dogfs::trust {
 namespace {
 
-// The first byte of a row's name.
+// The kind of each stored record of the trust state: the first byte of its name.
 constexpr char kAuthorityRow = 'a';
 constexpr char kModeRow = 'm';
 constexpr char kRootRow = 'r';

@@ -56,10 +56,10 @@ struct State {
   uint64_t version = 0;  // counts changes; 0: the cluster was never secure
   Mode mode = Mode::kOff;
   uint64_t capability_epoch = 0;
-  std::vector<Authority> authorities;  // the oldest first; the last signs
+  std::vector<Authority> authorities;  // oldest first; the last signs new certificates
   std::map<crypto::Key, ServerKey> servers;
-  std::map<crypto::Key, ClientKey> root_keys;  // for commands and for gateways
-  std::map<crypto::Key, Token> tokens;         // by digest
+  std::map<crypto::Key, ClientKey> root_keys;  // the TLS keys derived from root access keys
+  std::map<crypto::Key, Token> tokens;         // join tokens, by the digest of their secret
 
   // The fingerprints of valid authorities. Tokens and endorsements name the first, the oldest.
   std::vector<Fingerprint> fingerprints() const;
@@ -75,7 +75,7 @@ struct State {
   static Result<State> from_rows(uint64_t version, const Rows& rows);
   std::string encode() const;
   static Result<State> decode(std::string_view bytes);
-  // Differs between any two states that chunk servers can tell apart; 0 without an authority.
+  // A hash by which chunk servers detect that their copy is outdated; 0 without an authority.
   uint64_t stamp() const;
   bool operator==(const State&) const = default;
 };

@@ -18,7 +18,7 @@ struct JoinToken {
   Fingerprint authority{};
   std::vector<Address> servers;  // the metadata servers when the token was created
 
-  // "dogfs1-chunk-" and hexadecimal digits, with a checksum.
+  // Formats the token: a prefix such as "dogfs1-chunk-", then hexadecimal digits with a checksum.
   std::string text() const;
   // Blanks, line ends, quotes, a byte order mark and "NAME=" are ignored. Fails with kInvalid; the
   // message never repeats the text.
@@ -26,9 +26,9 @@ struct JoinToken {
   bool operator==(const JoinToken&) const = default;
 };
 
-// Names a token in the cluster.
+// The hash under which the cluster stores a join token.
 crypto::Key token_digest(const crypto::Key& secret);
-// The first digits of the digest, for people.
+// A short id of a join token for display: the first digits of its digest.
 std::string token_id(const crypto::Key& digest);
 
 }  // namespace dogfs::trust

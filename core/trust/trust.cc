@@ -13,7 +13,7 @@ constexpr size_t kVerifiedChainsMax = 4096;
 constexpr size_t kUnprovenHostsMax = 256;
 constexpr size_t kRefusalsMax = 256;
 constexpr Duration kSameRefusalWithin = 5s;
-// Sent instead of an endorsement while users may be missing. Unsigned: it only selects an error.
+// Tells a client that the server's user list may be incomplete. Unsigned: it only selects an error.
 constexpr std::string_view kUsersLag = "?";
 
 }  // namespace
@@ -55,7 +55,7 @@ const std::shared_ptr<const TlsIdentity>& Trust::identity() {
   return identity_;
 }
 
-// --- Calling ---
+// --- Outgoing connections ---
 
 bool Trust::speaks_tls() const { return speaks_tls_ || (server_ && mode_ != Mode::kOff); }
 
@@ -121,7 +121,7 @@ Result<Principal> Trust::check_server(const TlsProof& proof, std::string_view en
   return Principal{.key = proof.key};
 }
 
-// --- Being called ---
+// --- Incoming connections ---
 
 Role Trust::role_of_unknown(Role strict) const {
   return mode_ == Mode::kRequire ? strict : Role::kUnchecked;

@@ -20,7 +20,7 @@ struct ClientCredentials {
   std::string access_key;
   std::string secret;
   KeyUse use = KeyUse::kClient;
-  // Empty: the client trusts the authority that its own key endorsed.
+  // The trusted certificate authorities. Empty: trust the authority that this client's key signed.
   std::vector<Fingerprint> authorities{};
   // The client connects without TLS until a server offers TLS, and demands TLS once the cluster
   // requires it. For a gateway, which has its key in an open cluster, too.
@@ -32,11 +32,11 @@ struct ServerCredentials {
   crypto::Key seed{};
   std::vector<std::string> chain{};            // empty until the server has a certificate
   std::vector<crypto::Key> capability_keys{};  // chunk servers only: newest and previous key
-  uint64_t renewed_epoch = 0;  // the epoch since which the leader uses the newest key; 0: not yet
+  uint64_t renewed_epoch = 0;  // the capability epoch from which the newest key is used; 0: not yet
   std::optional<crypto::Key> cluster_secret{};  // metadata servers only
   std::optional<crypto::Key> next_seed{};       // a new key that awaits its certificate
-  crypto::Key token{};                          // the digest of the token that it joined with
-  std::vector<std::string> token_servers{};     // the addresses in the join token
+  crypto::Key token{};                       // the digest of the join token that this server used
+  std::vector<std::string> token_servers{};  // the addresses in the join token
   State state{};
   bool operator==(const ServerCredentials&) const = default;
 };
@@ -66,18 +66,18 @@ class Trust {
   // For a client: the security mode that a server reported last.
   Mode mode() const { return mode_; }
 
-  // --- Calling ---
+  // --- Outgoing connections ---
   bool speaks_tls() const;
   // Records the mode that a server reported. `proved`: the server presented a valid certificate.
   void note_cluster_mode(Mode mode, bool proved);
   // Identifies the server. kDenied if this node requires authentication and the proof is invalid.
   Result<Principal> check_server(const TlsProof& proof, std::string_view endorsement);
-  // A server that joins trusts the authority of its token, and no other, until it has a state.
+  // Makes a joining server trust only its join token's authority, until it gets the trust state.
   void expect(const Fingerprint& authority);
 
-  // --- Being called ---
+  // --- Incoming connections ---
   Principal identify(const TlsProof* proof);
-  // Null for a key that the state does not have.
+  // Looks up a server's public key in the trust state; null if it is unknown.
   const ServerKey* server_key(const crypto::Key& key) const;
   std::string endorsement_for(const crypto::Key& key) const;
   // Looks up a user's key on a metadata server. It runs for each user request, so it must be fast.
@@ -101,14 +101,14 @@ class Trust {
   // Metadata servers only. Returns nothing while the server lacks the cluster's secret.
   std::optional<crypto::Key> authority_seed(uint32_t authority) const;
 
-  // --- Capabilities ---
-  // The leader raises the epoch now and then. A chunk server takes the epoch before the last that
-  // it heard, and every later epoch: so no clock is needed, and no leader.
+  // --- Capabilities: signed permissions to access shards ---
+  // Capabilities expire by epochs, which the leader raises periodically. A chunk server accepts the
+  // epoch before the latest that it knows, and all later epochs, so it needs no clock or leader.
   uint64_t capability_epoch() const { return state().capability_epoch; }
   // Chunk servers only: the keys with which the leader signs capabilities for this server.
   std::span<const crypto::Mac> capability_keys() const { return own_keys_; }
-  // Metadata servers only: the key for that chunk server, valid until the next change. Null while
-  // either server lacks a certificate.
+  // Metadata servers only: the key that signs capabilities for that chunk server, valid until the
+  // next change. Null while either server lacks a certificate.
   const crypto::Mac* capability_key_for(NodeId node);
   // A key shared by all metadata servers and nobody else; null while this server lacks credentials.
   const crypto::Mac* metadata_key() const { return metadata_key_ ? &*metadata_key_ : nullptr; }
@@ -120,7 +120,7 @@ class Trust {
   Result<Principal> prove_server(const TlsProof& proof);
   Role role_of_unknown(Role strict) const;
 
-  ServerCredentials credentials_;  // a client uses only the seed
+  ServerCredentials credentials_;  // a client uses only the private key (`seed`)
   bool server_ = false;
   bool insists_ = false;  // requires authenticated servers in every mode
   bool speaks_tls_ = false;
@@ -132,14 +132,14 @@ class Trust {
   std::map<std::vector<std::string>, Principal> verified_;  // cache of verified certificate chains
   Users users_;
   std::function<bool()> users_lag_;
-  std::map<std::string, UnauthenticatedCaller> unproven_;  // by host
+  std::map<std::string, UnauthenticatedCaller> unproven_;  // recent callers, by host
   std::vector<crypto::Mac> own_keys_;
   std::map<NodeId, crypto::Mac> node_keys_;
   std::optional<crypto::Mac> metadata_key_;
   std::map<std::string, Instant> refusals_;
 };
 
-// The key with which the leader signs for the chunk server that has the public key `server`.
+// Derives the key that signs access capabilities for the chunk server with the public key `server`.
 crypto::Key capability_key(const crypto::Key& authority_seed, const crypto::Key& server);
 
 }  // namespace dogfs::trust

@@ -12,8 +12,8 @@
 
 namespace dogfs::metadata {
 
-// A precondition: a path, and the digest of everything there that the authorisation may have used
-// (rules/cluster/preconditions.h).
+// A precondition of an authorised command: the metadata at `path`, on which the authorisation
+// relied, must still have this digest (rules/cluster/preconditions.h).
 struct Premise {
   std::string path;
   uint64_t digest = 0;
@@ -30,7 +30,7 @@ struct Clearance {
   static constexpr size_t kPremisesMax = 4 * limits::kJoinedFilesMax;
   // Identifies the sender's key. A session serves only the key that opened it.
   uint64_t holder = 0;
-  bool adopts = false;  // a session without a holder becomes the sender's
+  bool adopts = false;  // bind the session to the sender's key if it has no key yet
   std::vector<Premise> premises = {};
   // If the operation succeeds, the bucket or file at this path gets this ACL; "": it gets none.
   std::string owned_path = {};

@@ -72,7 +72,7 @@ struct FieldVersion {
   uint32_t operator()(const auto&) const { return kFirst; }
 };
 
-// Earlier builds cannot decode such labels, or would overlook the object.
+// Whether the labels exceed the count or size limits that earlier builds can decode.
 bool is_wide(const auto& labels) {
   const auto long_value = [](const auto& label) {
     return label.name.size() > limits::kLabelNameBytesMax ||

@@ -46,79 +46,80 @@ namespace dogfs::metadata {
 //      ages are counted by a trusted clock
 //  18  snapshots of directories, their schedules, and records of backups
 
-// From this version on, an acknowledgement of deleted shards names their generation.
+// From this cluster version on, an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
 
-// From this version on, packs are compacted: their live bytes move to other packs.
+// From this cluster version on, packs (blocks shared by small files) are compacted.
 inline constexpr uint32_t kCompactionVersion = 4;
 
-// From this version on, reports of damaged append-log replicas take effect.
+// From this cluster version on, reports of damaged append-log replicas take effect.
 inline constexpr uint32_t kLogVerdictsVersion = 5;
 
-// From this version on, a file counts its truncations (its content generation).
+// From this cluster version on, a file counts its truncations (its content generation).
 inline constexpr uint32_t kCutsVersion = 5;
 
-// From this version on, garbage records why and when it became garbage.
+// From this cluster version on, garbage records why and when it became garbage.
 inline constexpr uint32_t kWasteVersion = 6;
 
-// From this version on, trash entries record their original paths.
+// From this cluster version on, trash entries record their original paths.
 inline constexpr uint32_t kOriginsVersion = 6;
 
-// From this version on, a chunk server that was replaced comes back with its own data directory,
-// and its starts are counted.
+// From this cluster version on, a chunk server that was replaced comes back with its own data
+// directory, and its starts are counted.
 inline constexpr uint32_t kReturnVersion = 6;
 
-// From this version on, shards are rebuilt elsewhere, and their files say which placement put them
-// there.
+// From this cluster version on, lost shards are rebuilt on other servers, and each shard file
+// records the placement version at which it was written.
 inline constexpr uint32_t kPlacementsVersion = 7;
 
-// From this version on, the gateway works, and a change of content drops a file's digest labels.
+// From this cluster version on, the S3 gateway works, and writes drop a file's stored checksums.
 inline constexpr uint32_t kObjectsVersion = 8;
-// From this version on, legal holds and retentions are enforced.
+// From this cluster version on, legal holds and retentions are enforced.
 inline constexpr uint32_t kLocksVersion = 9;
-// From this version on, an import adopts blocks that were converted after the export.
+// From this cluster version on, a metadata import finds append blocks re-encoded after the export.
 inline constexpr uint32_t kAdoptedConversionsVersion = 9;
 
-// From this version on, placement knows machines and full servers, a rollback of the metadata is
-// recorded, and blocks with damage in many shards are repaired.
+// From this cluster version on, placement knows machines and full servers, a rollback of the
+// metadata is recorded, and blocks with damage in many shards are repaired.
 inline constexpr uint32_t kTrustedStatusVersion = 10;
 // From this version on, the state machine keeps objects and versions (rules/objects/README.md).
 inline constexpr uint32_t kObjectRowsVersion = 11;
-// From this version on, a cluster can be secure, and files can be encrypted.
+// From this cluster version on, a cluster can be secure, and files can be encrypted.
 inline constexpr uint32_t kSecurityVersion = 12;
 
-// From this version on, the metadata can be split into groups.
+// From this cluster version on, the metadata can be split into groups.
 inline constexpr uint32_t kGroupsVersion = 12;
 
 // From this version on, the root key can be replaced, and admins make access keys without it.
 inline constexpr uint32_t kKeyReplacementVersion = 13;
-// From this version on, metadata groups act alone wherever they can (partition/README.md).
+// From this cluster version on, fewer operations need several groups (partition/README.md).
 inline constexpr uint32_t kLocalGroupsVersion = 14;
 // From this version on, the cluster map marks slow chunk servers, and placement avoids them.
 inline constexpr uint32_t kSlowServersVersion = 14;
 
-// From this version on, the cluster can be mounted (rules/posix/README.md).
+// From this cluster version on, the cluster can be mounted (rules/posix/README.md).
 inline constexpr uint32_t kMountsVersion = 15;
 
-// From this version on, every writer is admitted by the same rules.
+// From this cluster version on, all write paths enforce a directory's requirements alike.
 inline constexpr uint32_t kAdmissionVersion = 16;
-// From this version on, each kind of lease has its own limit.
+// From this cluster version on, each kind of lease has its own limit.
 inline constexpr uint32_t kLeaseKindsVersion = 16;
-// From this version on, a committed block is replaced by a known block with the same content.
+// From this cluster version on, blocks are also deduplicated when they are committed.
 inline constexpr uint32_t kLateSharingVersion = 16;
 
-// From this version on, inodes have POSIX ACLs and security attributes.
+// From this cluster version on, inodes have POSIX ACLs and security attributes.
 inline constexpr uint32_t kProtectionVersion = 16;
-// From this version on mounts are listed and evicted, and expired locks can be regained.
+// From this cluster version on mounts are listed and evicted, and expired locks can be regained.
 inline constexpr uint32_t kRegainedLocksVersion = 16;
 
-// From this version on, a stored refusal includes its reason.
+// From this cluster version on, errors cached in client sessions include their ErrorReason.
 inline constexpr uint32_t kStoredReasonsVersion = 16;
 
-// From this version on, stored data is rewritten, and space, memory and time are guarded.
+// From this cluster version on, stored data is compacted and re-encoded in the background, disks
+// keep a reserve of free space, memory is guarded, and ages are measured by a trusted clock.
 inline constexpr uint32_t kAgingVersion = 17;
 
-// From this version on, directories have snapshots.
+// From this cluster version on, directories have snapshots.
 inline constexpr uint32_t kSnapshotsVersion = 18;
 
 // The newest cluster version that this build understands.

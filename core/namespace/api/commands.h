@@ -47,7 +47,7 @@ struct Operation : detail::Operations {
   bool operator==(const Operation& other) const { return equals(other); }
 };
 
-// "make_directory", for errors, traces and metrics.
+// The operation's name for errors, traces and metrics, such as "make_directory".
 std::string_view operation_name(const Operation& operation);
 // The cluster version that introduced the operation. Its fields may need more (version_of()).
 uint32_t operation_version(const Operation& operation);
@@ -65,15 +65,15 @@ bool allowed_in_import(const Operation& operation);
 inline constexpr uint32_t kCommandFormat = 1;
 
 struct Command {
-  ClientId client;               // 0 for a leader operation
+  ClientId client;               // the sender's session; 0 for an operation without a session
   RequestId request;             // from 1 up, unique in the session
   RequestId acknowledged_below;  // answers to lower requests have arrived and may be forgotten
   WallTime wall;  // the leader's clock, for display; its only effect is to prolong a retention
   Operation operation;
-  std::optional<Asker> asker = std::nullopt;          // present: permissions are checked
-  std::optional<Clearance> clearance = std::nullopt;  // only the leader writes it
+  std::optional<Asker> asker = std::nullopt;          // the caller; absent: no permission checks
+  std::optional<Clearance> clearance = std::nullopt;  // authorisation data, added by the leader
   std::optional<Route> route = std::nullopt;
-  std::string transaction = {};  // only the leader writes it (partition/read_set.h)
+  std::string transaction = {};  // an encoded Transaction, added by the leader
   void describe(auto& fields) {
     fields.constant(1, "format", kCommandFormat);
     fields(2, "client", client);
@@ -99,8 +99,8 @@ struct Reply : detail::Replies {
   using detail::Replies::OneOf;
   bool operator==(const Reply& other) const { return equals(other); }
 };
-// kUnknown: the session is expired or the request was acknowledged long ago; whether it was applied
-// is not known any more, and it was not applied now.
+// The result of a command. kUnknown: the session has expired or has forgotten the request. The
+// command was not applied now, but may have been applied earlier.
 using Response = Result<Reply>;
 
 }  // namespace dogfs::metadata

@@ -1,6 +1,6 @@
 #pragma once
-// The names of the content modes, as commands and exports spell them.
-// Pure.
+// The names of the content modes (no hashing, SHA-256, deduplication), as the command line and
+// metadata exports spell them. Pure.
 
 #include <array>
 #include <optional>

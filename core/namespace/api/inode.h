@@ -22,8 +22,8 @@
 
 namespace dogfs::metadata {
 
-// Names a file wherever it is linked: the directory it was made in, which never changes and gives
-// the slot, and its id.
+// Identifies a file regardless of its path, by its id and the directory in which it was created.
+// That directory never changes, and determines the file's metadata partition.
 struct FileHandle {
   InodeId home;
   InodeId file;
@@ -46,9 +46,8 @@ struct FileVersion {
   bool operator==(const FileVersion&) const = default;
 };
 
-// Moves a file that is replaced or removed into a directory (rules/legacy/legacy.h). From cluster
-// version 11 on a bucket with versioning keeps its versions by itself, and takes only `marker` from
-// here.
+// Asks to keep a replaced or removed file as an old version, in a separate directory. From cluster
+// version 11 on, versioned buckets do this themselves and use only `marker` (rules/legacy/).
 struct Keep {
   std::string directory;    // receives the file, and is created if it is missing
   bool unversioned = true;  // also keep a file that has no version id
@@ -73,7 +72,7 @@ enum class FileType : uint8_t {
 constexpr std::pair<FileType, FileType> choices(FileType) {
   return {FileType::kRegular, FileType::kBlockDevice};
 }
-// "symbolic link", for messages.
+// The type's name for messages, such as "symbolic link".
 constexpr std::string_view file_type_name(FileType type) {
   constexpr std::string_view kNames[] = {"file",   "symbolic link",    "named pipe",
                                          "socket", "character device", "block device"};
@@ -105,7 +104,7 @@ struct Label {
 struct InodeAttributes {
   std::string owner;             // "": no owner
   std::string group;             // "": no group
-  std::optional<uint16_t> mode;  // 12 bits
+  std::optional<uint16_t> mode;  // the 12 POSIX permission bits
   std::optional<WallTime> accessed;
   std::vector<Label> labels;  // sorted by kind and name, without duplicates
   Protection protection = {};
@@ -167,8 +166,8 @@ struct Removal {
 struct Asker {
   std::string user;
   std::vector<std::string> groups;
-  // A mount that is shared by the users of a machine, whose kernel checks modes and owners. The
-  // access policies of `user` still apply.
+  // Set by a mount that all users of a machine share: its kernel checks modes and owners instead of
+  // the cluster. The access policies of `user` still apply.
   bool root = false;
   void describe(auto& fields) {
     fields(1, "user", user, limits::kUserNameBytesMax);

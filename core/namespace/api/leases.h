@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 enum class LeaseKind : uint8_t {
   kUpload = 0,  // blocks that a put or a mount is writing
   kPin = 1,     // keeps one version of a file for a reader
-  kCopy = 2,    // the blocks that a copy in steps has shared so far
+  kCopy = 2,    // holds the blocks that a multi-step copy has shared so far
   kClaim = 3,   // a file that a mount has open, with its locks
 };
 constexpr std::pair<LeaseKind, LeaseKind> choices(LeaseKind) {
@@ -27,7 +27,7 @@ constexpr std::string_view lease_kind_name(LeaseKind kind) {
   return kLeaseKindNames[std::to_underlying(kind)];
 }
 
-// A row stores its kind as an epoch. Uploads and pins have epoch 1, and a pin names its file.
+// A lease's row encodes the lease kind in its epoch field. Uploads and pins both use epoch 1.
 inline constexpr Epoch kCopyEpoch{2};
 inline constexpr Epoch kClaimEpoch{3};
 

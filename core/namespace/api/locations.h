@@ -55,9 +55,9 @@ constexpr std::pair<LocatedState, LocatedState> choices(LocatedState) {
   return {LocatedState::kSealed, LocatedState::kSealing};
 }
 
-// A range of a file: [file_offset, file_offset + length) is [block_offset, ...) of the block. An
-// unsealed block is one of two kinds. The open end of the file comes last, with length and
-// block_length 0. In a pack's block the range has its real length, and ends at block_length.
+// Maps `length` bytes at `file_offset` of a file to `block_offset` of a block. If the file is being
+// appended to, its open block comes last, with `length` and `block_length` 0. A range in an open
+// block shared by small files (a pack) has its real length, and ends at `block_length`.
 struct LocatedBlock {
   uint64_t file_offset = 0;
   uint64_t length = 0;
@@ -72,7 +72,7 @@ struct LocatedBlock {
   bool open_end() const { return state != LocatedState::kSealed && length == 0; }
   // Each shard is an append log of this generation, not a shard file. Also true of unsealed blocks.
   bool log = false;
-  Epoch epoch;              // 0 unless `log`
+  Epoch epoch;              // fencing epoch of an append block; 0 for other blocks
   uint32_t ordinal = 0;     // position among the file's append blocks; 0 unless `log`
   uint32_t cell_bytes = 0;  // the stripe unit; 0 on the wire: use FileLocation::cell_bytes
   std::optional<Sha256Digest> digest = std::nullopt;  // covers the whole block
@@ -105,7 +105,7 @@ struct LocatedPiece {
   uint32_t blocks = 0;
   // Present: the stored bytes are the frames of an encrypted segment that hold this slice of it.
   std::optional<SegmentSlice> sealed = {};
-  std::string data_key = {};  // as in LocatedSegment
+  std::string data_key = {};  // decrypts the piece, if it is encrypted
 
   bool is_hole() const { return content.empty() && blocks == 0; }
   void describe(auto& fields) {
@@ -136,9 +136,9 @@ struct FileLocation {
   // Present for an encrypted file. The other lengths and offsets here then count stored bytes.
   std::optional<uint64_t> plain_length = {};
   std::vector<LocatedSegment> segments = {};  // for Reading::kPlain: the segments of this range
-  Opening opening = {};                       // for a user's later requests by handle
-  // The file was written in place. Then `length` counts plain bytes, `pieces` cover the beginning
-  // of the range without a gap, and the file offsets of the blocks mean nothing.
+  Opening opening = {};                       // authorises a user's later requests by file handle
+  // Whether the file was modified in place. If so, `length` counts plaintext, `pieces` cover a
+  // prefix of the requested range without gaps, and the blocks' file offsets are unused.
   bool in_pieces = false;
   std::vector<LocatedPiece> pieces = {};
   FileType type = FileType::kRegular;

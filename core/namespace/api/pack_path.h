@@ -1,6 +1,6 @@
 #pragma once
-// The paths of packs (packs.h), shared by the state machine and by clients, which choose their pack
-// themselves. Pure.
+// The paths of packs, the internal files whose blocks hold many small files (packs.h). The state
+// machine and clients, which choose their pack themselves, share these functions. Pure.
 
 #include <string>
 #include <string_view>
@@ -14,7 +14,7 @@ inline constexpr std::string_view kPacksDirectory = "/.packs";
 
 // The path of the group's pack `number` (below limits::kPacksPerPolicy) for this storage policy.
 std::string pack_path(const placement::Policy& policy, uint32_t number, GroupId group = {});
-// Parses the slot from a pack's name or path. Returns 0 for any other text.
+// Parses the slot (metadata partition key) from a pack's name or path; 0 for any other text.
 Slot slot_of_pack(std::string_view name);
 
 }  // namespace dogfs::metadata

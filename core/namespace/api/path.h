@@ -12,8 +12,8 @@
 
 namespace dogfs::metadata {
 
-// Names from the root down, as views into `path`; none for "/". kInvalid with the reason, kTooLarge
-// over kPathBytesMax, kPathDepthMax or kNameBytesMax.
+// Splits a path into its components, as views into `path`; none for "/". kInvalid with the reason,
+// kTooLarge over kPathBytesMax, kPathDepthMax or kNameBytesMax.
 Result<std::vector<std::string_view>> parse_path(std::string_view path);
 Result<> check_name(std::string_view name);
 

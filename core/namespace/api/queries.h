@@ -66,14 +66,14 @@ struct Attributes {
   // The file is being appended to, and continues past `length` in an open block. For the exact
   // length, locate that block and ask its primary.
   bool appending = false;
-  uint64_t block_bytes = 0;  // this field and the next three are as in LayoutInForce
+  uint64_t block_bytes = 0;  // the effective block size
   uint32_t cell_bytes = 0;
   ContentMode content_mode = ContentMode::kNone;
   LayoutLevels layout_from;
   std::optional<Removal> removed = std::nullopt;  // for a trash entry: its origin, if known
   std::string encryption_key = {};  // for a directory: the key of new files; "": no encryption
   std::optional<FileEncryption> encryption = {};  // files only
-  // For a directory in a partitioned cluster: the slots of its names, a routing hint for Session.
+  // For a directory in a partitioned cluster: a routing hint to the groups that store its entries.
   std::optional<Elsewhere> names = {};
   FileType type = FileType::kRegular;
   std::string link_target = {};  // symbolic links only
@@ -119,10 +119,10 @@ struct Use {
   // The remaining fields are not sent to clients.
   uint64_t locked = 0;         // files under object lock (rules/objects/locks.h)
   uint64_t versions = 0;       // noncurrent versions and delete markers; they are entries, too
-  uint64_t keys = 0;           // current files, and directories that were created explicitly
+  uint64_t keys = 0;           // S3 keys: current files, and explicitly created directories
   uint64_t plain = 0;          // files with unencrypted bytes
   uint64_t links = 0;          // further names of files with hard links
-  uint64_t unfinished = 0;     // unfinished versions (rules/objects/unfinished_versions.h)
+  uint64_t unfinished = 0;     // object versions that a writer still has open
   uint64_t version_bytes = 0;  // noncurrent part of `bytes`; only in a group's local sums
   bool operator==(const Use&) const = default;
 };
@@ -144,7 +144,7 @@ struct DirectoryUse {
 struct ListEntry {
   std::string name;
   Attributes attributes;
-  std::vector<ImageFound> image = {};  // one item for ListQuery::verbatim; a vector saves memory
+  std::vector<ImageFound> image = {};  // the full metadata, in raw listings; a vector saves memory
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "attributes", attributes);
@@ -154,8 +154,8 @@ struct ListEntry {
 };
 
 struct Listing {
-  std::vector<ListEntry> entries;  // by name, bytewise
-  bool more = false;               // ask again after the last name
+  std::vector<ListEntry> entries;  // sorted bytewise by name
+  bool more = false;               // more entries follow: query again after the last name
   void describe(auto& fields) {
     fields(1, "entries", entries, limits::kListPageMax);
     fields(2, "more", more);
@@ -170,7 +170,7 @@ struct PackedRange {
   auto operator<=>(const PackedRange&) const = default;
 };
 
-// The ranges of a pack's block that one file uses.
+// The byte ranges that one file uses in a block shared by small files.
 struct PackedFile {
   FileHandle file;
   std::vector<PackedRange> ranges;  // ascending, none twice
@@ -210,11 +210,11 @@ struct Counters {
   uint64_t append_blocks = 0;       // blocks in append logs: open, sealing or awaiting conversion
   uint64_t former_generations = 0;  // obsolete generations of live blocks, awaiting deletion
   uint64_t placed_bytes = 0;        // shard bytes of live blocks, excluding obsolete generations
-  uint64_t pack_bytes = 0;          // total length of the sealed blocks of packs
+  uint64_t pack_bytes = 0;          // total length of sealed packs (blocks shared by small files)
   uint64_t packed_bytes = 0;        // bytes that files use in blocks of packs, sealed or not
   uint64_t block_bytes = 0;         // total length of sealed live blocks, each counted once
   uint64_t known_blocks = 0;        // sealed blocks that are available for deduplication
-  uint64_t stand_in_blocks = 0;     // sealed blocks whose replicas await their conversion
+  uint64_t stand_in_blocks = 0;     // temporarily replicated blocks that await erasure coding
   uint64_t held_bytes = 0;          // bytes of sealed blocks that only tree snapshots keep
   uint64_t old_rows = 0;            // old rows kept for tree snapshots, counting every group's copy
   uint64_t old_row_bytes = 0;
@@ -225,7 +225,7 @@ struct Counters {
 };
 
 struct ClusterSettings {
-  ClusterId cluster;  // 0: not created yet
+  ClusterId cluster;  // 0: the cluster has not been created yet
   Incarnation incarnation;
   uint32_t cluster_version = 0;
   placement::Policy policy;
@@ -234,7 +234,7 @@ struct ClusterSettings {
   uint32_t inline_bytes = 0;   // files up to this size are stored in their inode
   uint64_t trash_seconds = 0;  // how long removed entries stay in the trash
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
-  bool refuses_stand_ins = false;  // see SetStandIns
+  bool refuses_stand_ins = false;  // forbids temporary replicas in place of erasure coding
   bool operator==(const ClusterSettings&) const = default;
 };
 
@@ -299,8 +299,8 @@ struct ListQuery {
   std::vector<std::string> labels = {};  // names of the labels to return with each entry
   // Set by mounts: the expected directory id, or else kNotFound. Entries then include their status.
   InodeId directory = {};
-  // For administrators: all names as they are stored, hidden names too, with images in place of
-  // attributes. The path may lead to a dormant directory.
+  // A raw listing, for administrators: it includes hidden names, and returns each entry's full
+  // metadata (ImageFound) instead of attributes. The path may name a hidden directory.
   bool verbatim = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -358,8 +358,9 @@ struct UseQuery {
   bool operator==(const UseQuery&) const = default;
 };
 
-// Lists the files that use a pack's sealed and converted block, for compaction. kDenied: the query
-// names a user. kNotFound: the block is gone, or garbage. kPrecondition: another kind of block.
+// Lists the files that use a sealed, re-encoded block of small files, for compaction. kDenied: the
+// query names a user. kNotFound: the block is gone, or garbage. kPrecondition: another kind of
+// block.
 struct ReferrersQuery {
   BlockId block;
   InodeId after;  // the page starts after this file
@@ -370,7 +371,7 @@ struct ReferrersQuery {
   bool operator==(const ReferrersQuery&) const = default;
 };
 
-// Locates a sealed and converted block, for repair. Fails like ReferrersQuery.
+// Locates a block for repair. Refused for users, and for garbage or append-log blocks.
 struct BlockQuery {
   BlockId block;
   void describe(auto& fields) { fields(1, "block", block); }
@@ -415,7 +416,7 @@ struct Answer : detail::Answers {
 };
 using QueryResponse = Result<Answer>;
 
-// "stat", for errors, traces and metrics.
+// The query's name for errors, traces and metrics, such as "stat".
 std::string_view query_name(const Query& query);
 
 // --- Types for the leader's background loops, which keep the timers ---
@@ -440,7 +441,7 @@ enum class Waste : uint8_t {
   kMoved = 1,     // the block's bytes were moved, but an earlier export still refers to them here
   kRemoved = 2,   // the block's files were removed, replaced or truncated, or their lease expired
   kUnread = 3,    // the writer abandoned the block before it was ever readable
-  kReserved = 4,  // the rewriter is writing the block, and a MoveBytes may still put it to use
+  kReserved = 4,  // allocated for compaction, and not yet put to use by MoveBytes
 };
 
 struct GarbageShard {
@@ -457,8 +458,8 @@ struct GarbageBlock {
   PlacementVersion placement_version;
   LogIndex since;  // the log entry that made the block garbage
   Waste waste = Waste::kUnsaid;
-  std::optional<uint64_t> clock;     // StateMachine::trash_clock() at `since`; absent for kUnsaid
-  bool ordered = false;              // chunk servers may be told to delete
+  std::optional<uint64_t> clock;     // the cluster's monotonic seconds at `since`, if known
+  bool ordered = false;              // the deletion is committed, and may be sent to chunk servers
   std::vector<GarbageShard> shards;  // shards that may still exist
   bool operator==(const GarbageBlock&) const = default;
 };
@@ -467,9 +468,9 @@ struct GarbageBlock {
 struct FormerBlock {
   FormerName name;
   PlacementVersion placement_version;  // the block's current placement version
-  std::optional<uint64_t> clock;       // the trash clock when the generation became obsolete
-  bool ordered = false;                // chunk servers may be told to delete
-  std::vector<GarbageShard> shards;    // shards that may still exist
+  std::optional<uint64_t> clock;       // the cluster's monotonic seconds when it became obsolete
+  bool ordered = false;              // the deletion is committed, and may be sent to chunk servers
+  std::vector<GarbageShard> shards;  // shards that may still exist
   bool operator==(const FormerBlock&) const = default;
 };
 
@@ -503,7 +504,7 @@ struct RepairShard {
 // A repair that the leader assigns to the first server in `shards`. Safe to repeat or to drop.
 struct RepairTask {
   BlockId block;
-  PlacementVersion placement;  // the row's version when the repair was planned
+  PlacementVersion placement;  // the block's placement version when the repair was planned
   std::vector<RepairShard> shards;
   bool urgent = false;  // no redundancy is left: the repair goes first and never yields
   void describe(auto& fields) {
@@ -516,8 +517,8 @@ struct RepairTask {
 };
 
 enum class AppendTaskKind : uint8_t {
-  kSeal = 1,     // BeginSeal, find the length, FixAppend
-  kConvert = 2,  // BeginConversion, write the shards, CommitConversion
+  kSeal = 1,     // stop appends to the block, and fix its length
+  kConvert = 2,  // re-encode the sealed block with its file's storage policy
 };
 
 // Work on an append block that the leader hands to one of its replicas, in replies to heartbeats.

@@ -10,16 +10,16 @@
 
 namespace dogfs::metadata {
 
-// True for bookkeeping, and for "%s3-own" and "%s3-key...", the objects whose keys are not paths.
-// Objects are copied with their tree. No pattern matches a reserved name, and no walk removes it.
+// Whether the path is internal (is_bookkeeping()), or is the escaped name of an S3 object whose key
+// is no valid path. Wildcards and tree walks that delete skip both; tree copies keep the objects.
 inline bool is_reserved(std::string_view path) {
   return path == "/.trash" || path == kUsersDirectory || path == kDisabledUsersFile ||
          path == kPacksDirectory || path.substr(path.rfind('/') + 1).starts_with(kReservedName);
 }
 
-// True for /.trash, /.users, /.users-disabled, /.packs, and at any depth the names that begin with
-// "%s3-", such as noncurrent versions and multipart uploads, except the names of objects. No walk
-// enters or copies these, and no mount shows them.
+// Whether the path holds DogFS's internal state and not a user's file: /.trash, /.users,
+// /.users-disabled, /.packs, or a "%s3-" name such as a bucket's multipart uploads. Escaped object
+// keys do not count. Recursive commands skip these paths, and mounts hide them.
 inline bool is_bookkeeping(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   const bool object =

@@ -13,7 +13,7 @@ Result<> check_block_sizes(uint64_t block_bytes, uint64_t cell_bytes) {
     return fail(Code::kInvalid, "cells of {} bytes: 1 to {} are allowed", cell_bytes,
                 limits::kCellBytesMax);
   }
-  // Otherwise no chunk server would ever accept a replica of a full block.
+  // Chunk servers refuse a shard with too many cells, and a replica holds all cells of its block.
   if (block_bytes <= limits::kCellsPerShardMax * cell_bytes) return {};
   return fail(Code::kInvalid, "cells of {} bytes are too small for blocks of {}: need {} or more",
               cell_bytes, block_bytes,

@@ -1,6 +1,6 @@
 #pragma once
-// Ranges of slots, and the arithmetic that servers and clients share. A group owns one range, and
-// its id is the first slot of that range. Pure.
+// Slots are the 16-bit partition keys of the metadata. Each metadata group owns one range of slots,
+// and its id is the first slot of that range. Servers and clients share this arithmetic. Pure.
 
 #include <algorithm>
 #include <cstdint>
@@ -31,7 +31,7 @@ struct SlotRange {
   bool operator==(const SlotRange&) const = default;
 };
 
-// A striped directory divides its slots into stripes, and uses the slot in the middle of each.
+// A striped directory hashes its names over this many equal parts (stripes) of its slot range.
 inline uint64_t stripe_count(SlotRange slots) {
   return std::min<uint64_t>(slots.size(), kGroupsMax);
 }
@@ -40,7 +40,7 @@ inline Slot middle_of_stripe(SlotRange slots, uint64_t stripe) {
   return Slot(static_cast<uint16_t>(slots.first + offset));
 }
 
-// The slot of a name in a directory that is striped over these slots.
+// Hashes a name to its slot (partition key), in a directory that is spread over `slots`.
 inline Slot stripe_slot(SlotRange slots, InodeId directory, std::string_view name) {
   const uint64_t hash = Digest().add(directory.value).add(name).value() >> 16;
   return middle_of_stripe(slots, hash % stripe_count(slots));
@@ -53,7 +53,7 @@ auto group_owning_slot(Groups& groups, Slot slot) {
   return std::prev(groups.upper_bound(GroupId(slot.value)));
 }
 
-// The position of an answer names the group in its highest bits, and the log index in the others.
+// A position packs a metadata group's id into the high bits, and a log index into these low bits.
 inline constexpr int kPositionIndexBits = 48;
 inline LogIndex make_group_position(GroupId group, LogIndex index) {
   return LogIndex(uint64_t{group.value} << kPositionIndexBits | index.value);

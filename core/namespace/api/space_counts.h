@@ -1,6 +1,6 @@
 #pragma once
-// SpaceCounts: the sums of the metadata that the ledger of space (nodes/health/space_ledger.h) is
-// made of. Each group counts its own rows and names, and the cluster's counts are their sum.
+// SpaceCounts: byte totals from which the report of space usage is built
+// (nodes/health/space_ledger.h). Each metadata group counts its own rows; the cluster sums them.
 
 #include <cstdint>
 
@@ -15,13 +15,13 @@ struct SpaceCounts {
   uint64_t upload_bytes = 0;   // running puts, including blocks that are only allocated
   uint64_t removed_bytes = 0;  // unlinked files that are still open, or are being freed
   // Bytes of blocks in use, without redundancy.
-  uint64_t allocated_bytes = 0;  // not committed yet
-  uint64_t data_bytes = 0;       // known to be stored
+  uint64_t allocated_bytes = 0;  // blocks that are allocated but not committed yet
+  uint64_t data_bytes = 0;       // block bytes that are known to be stored
   uint64_t dead_bytes = 0;       // the part of data_bytes that no current file uses
   uint64_t snapshot_bytes = 0;   // the part of data_bytes that only snapshots use
   // Bytes on disks.
   uint64_t shard_bytes = 0;     // size of the shards that store data_bytes
-  uint64_t pack_log_bytes = 0;  // replicas of packs, before their conversion and shortly after
+  uint64_t pack_log_bytes = 0;  // replicas of small-file blocks, until shortly after re-encoding
   void describe(auto& fields) {
     fields(1, "version_bytes", version_bytes);
     fields(2, "trash_bytes", trash_bytes);

@@ -1,6 +1,6 @@
 #pragma once
-// Whether a cluster stores stand-in replicas (core/placement/stand_in.h). The state machine and
-// every report on puts use these functions, so they agree.
+// Whether a cluster allows stand-ins: temporary replicas, written while too few servers are up for
+// erasure coding. The state machine and status reports share these functions, so they agree.
 
 #include <cstdint>
 

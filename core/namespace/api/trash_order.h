@@ -1,6 +1,6 @@
 #pragma once
-// The order of removal among the names in the trash. A name begins with CLOCK-INDEX in
-// hexadecimal. The log index is not padded, so a listing has 10 before f. Pure.
+// Sorts trash entries by time of removal. Their names begin with CLOCK-INDEX in hexadecimal, but
+// the log index is not padded, so plain string order would put 10 before f. Pure.
 
 #include <string_view>
 #include <tuple>

@@ -22,13 +22,13 @@ inline std::string trash_origin_text(InodeId top) {
   return fmt::format("{}{:x}", kTrashOriginSign, top.value);
 }
 
-// The end of CLOCK-INDEX, which no other entry of the trash shares; npos in a name without them.
+// Returns where the unique CLOCK-INDEX prefix of a trash entry's name ends, or npos without it.
 inline size_t trash_stamp_end(std::string_view name) {
   const size_t clock_end = name.find('-');
   return clock_end == std::string_view::npos ? clock_end : name.find_first_of("-~+", clock_end + 1);
 }
 
-// Absent for an entry of the root, and for an entry that was removed before cluster version 10.
+// The top-level directory that a trash entry came from. Absent for the root, or before version 10.
 inline std::optional<InodeId> trash_origin(std::string_view name) {
   const size_t sign = trash_stamp_end(name);
   if (sign == std::string_view::npos || name[sign] != kTrashOriginSign) return std::nullopt;

@@ -93,7 +93,7 @@ class SingleGroupGuard final : public RowGuard {
   }
   void note_allocated_id(uint64_t, Tag) override {}
 
-  // All growth is charged to the quota credits, even growth that no quota may refuse.
+  // Charges all growth to this group's quota shares, even growth that is exempt from quota checks.
   void spend_credits(Tables& tables) const {
     for (const auto& [directory, before] : uses_before_)
       if (!spend_credit(tables, directory,
@@ -134,7 +134,7 @@ class SingleGroupGuard final : public RowGuard {
     return is_name_key(key) ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;
   }
 
-  // Whether no other group holds the row.
+  // Whether no other metadata group holds the row.
   bool is_own(const key::Parsed& key) const {
     const SharedDirectory* shared = mark_of(key);
     if (key.tag == Tag::kShared || is_everywhere(key, shared)) return false;
@@ -145,8 +145,8 @@ class SingleGroupGuard final : public RowGuard {
     return key.tag != Tag::kFile || !tables_.unguarded().shared(file_in(key));
   }
 
-  // Notes that the operation used a row of this group. A path that only passes through shared
-  // directories here may still be referred to another group.
+  // Notes that the operation used a row of this metadata group. A path that only passes through
+  // shared directories here may still be referred to another group.
   void note_local_key(const key::Parsed& parsed, const std::string& key) {
     if (at_home_ || parsed.tag == Tag::kDirectory) return;
     if (parsed.tag == Tag::kDentry)
@@ -177,10 +177,10 @@ class SingleGroupGuard final : public RowGuard {
   const Tables& tables_;
   const SlotRange slots_;
   const bool stale_;
-  bool at_home_ = false;  // the operation has used a row that only this group has
+  bool at_home_ = false;  // the operation has used a row that only this metadata group has
   std::vector<std::string> own_names_;
   bool counted_locked_ = false;
-  std::map<InodeId, Use> uses_before_;  // for directories with quota credits
+  std::map<InodeId, Use> uses_before_;  // initial usage of directories with a shared quota
   std::map<std::string, UndoRecord> undo_;
 };
 

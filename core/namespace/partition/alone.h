@@ -1,6 +1,6 @@
 #pragma once
-// Runs an operation on the rows of one group alone. That is how most operations run: in one log
-// entry, or in one read.
+// Runs an operation on the rows of a single metadata group. That is how most operations run: in one
+// log entry, or in one read.
 
 #include <functional>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
-// Conflict: why an operation cannot continue in this group now. A RowGuard throws it from within a
-// read or a write. README.md says why it is an exception and not a Result.
+// Conflict: why an operation cannot continue in this metadata group now. A RowGuard throws it from
+// within a read or a write. README.md says why it is an exception and not a Result.
 
 #include <optional>
 #include <tuple>
@@ -11,14 +11,14 @@
 
 namespace dogfs::metadata {
 
-// A lock that a transaction needs in each group that overlaps `slots`.
+// A lock that a transaction needs in each metadata group that overlaps `slots`.
 struct WantedLock {
   enum class Kind : uint8_t {
-    kRows,   // the first few rows among `keys`
-    kScan,   // a page of the rows among `keys`, with the trees below
+    kRows,   // a shared lock on the first few rows in `keys`
+    kScan,   // a shared lock on a page of the rows in `keys`, and their subtrees
     kWrite,  // an exclusive lock on `keys`
     kSum,    // the usage total of `directory`
-    kAll,    // the whole group, shared; no row is sent
+    kAll,    // a shared lock on the whole group; no row is sent
   };
   SlotRange slots;
   Kind kind = Kind::kRows;
@@ -39,7 +39,7 @@ inline WantedLock intent_lock_of(SlotRange slots, InodeId directory) {
 
 struct Conflict {
   bool locked = false;  // true: a transaction holds a lock; false: other groups' rows are needed
-  std::optional<Elsewhere> elsewhere = {};  // another group is the better place for the operation
+  std::optional<Elsewhere> elsewhere = {};  // redirects the operation to another metadata group
   std::vector<WantedLock> wants = {};
   bool changed = false;  // a row changed after the read point of a multi-group read
 };

@@ -29,7 +29,7 @@ QuotaCredit quota_left_under(const Tables& tables, InodeId directory) {
   return {room(quota.bytes, used.bytes), room(quota.entries, used.entries)};
 }
 
-// The other groups of the directory. The credits of all of them are asked for in one round.
+// Returns the other groups that share the directory's quota, locking all their shares in one round.
 std::vector<GroupId> other_borrowers(const RowSources& sources, InodeId directory,
                                      SlotRange scope) {
   std::vector<SlotRange> unknown;
@@ -49,7 +49,7 @@ std::vector<GroupId> other_borrowers(const RowSources& sources, InodeId director
   return groups;
 }
 
-// `in_need`: this group has run out of credit, and gets half the free quota plus its even share.
+// Divides the free quota among the groups. With `in_need`, this group gets half, plus its share.
 void lend_quota_credit(JointView& view, InodeId directory, bool in_need) {
   Tables& tables = view.tables();
   const SlotRange scope = tables.unguarded().shared(directory)->scope;

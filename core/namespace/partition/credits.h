@@ -1,7 +1,8 @@
 #pragma once
-// Divides the unused quota of a shared directory among its groups, as credits. A group with credit
-// adds names and bytes without coordination. When its credit is too small, a transaction checks the
-// exact usage and redistributes the remaining quota, including any space that has been freed.
+// Divides the unused quota of a directory among the metadata groups that it spans, as credits. A
+// group with credit adds names and bytes without coordination. When its credit is too small, a
+// transaction checks the exact usage and redistributes the remaining quota, including any space
+// that has been freed.
 
 #include <map>
 #include <vector>
@@ -19,10 +20,10 @@ class Tables;
 QuotaCredit growth_between(const Use& before, const Use& after);
 
 // Charges an operation's growth to the quota credits, or redistributes them. Call it after the
-// operation. Throws a Hindrance if the view lacks rows.
+// operation. Throws a Conflict if the view lacks rows.
 void settle_credits(JointView& view);
 
-// The quota credits to divide in a split, by directory. Call it before the split marks directories.
+// The unused quota that a group's split must divide. Call it before directories are marked shared.
 std::map<InodeId, QuotaCredit> credits_to_split(const Tables& tables);
 // Divides quota credits between the halves of a split. Call it after shared directories are marked.
 void split_credits(Tables& tables, const std::map<InodeId, QuotaCredit>& credits, GroupId upper);

@@ -106,7 +106,7 @@ class SharedMarkUpdater {
     put_mark(tables_, directory, mark);
   }
 
-  // The ancestors of a directory that all groups share are shared likewise.
+  // Copies the directory and its ancestors to all groups, as each group needs its rows' ancestors.
   void share_with_all(InodeId directory) {
     for (; directory; directory = tables_.parent(directory)) {
       const SharedDirectory* known = tables_.unguarded().shared(directory);
@@ -122,7 +122,7 @@ class SharedMarkUpdater {
   }
 
   // Finds the name of a directory. The operation has nearly always loaded that name already, and
-  // then no scan of other groups is needed.
+  // then no scan of other metadata groups is needed.
   std::optional<Name> name_of(InodeId directory) {
     const InodeId parent = tables_.parent(directory);
     if (!parent) return std::nullopt;
@@ -217,8 +217,8 @@ class WriteDistributor {
     for (const auto& [group, participant] : participants) add_for(change, locks, *participant);
   }
 
-  // Each group that gets writes is told which usage totals change, and hides only those from its
-  // readers.
+  // Each metadata group that gets writes is told which usage totals change, and hides only those
+  // from its readers.
   void lock_intents() {
     std::map<uint16_t, SlotRange> asked;
     for (const WantedLock& want : wants_) asked.emplace(want.slots.first, want.slots);
@@ -239,7 +239,7 @@ class WriteDistributor {
     }
   }
 
-  // Nobody else knows a new directory, and its id may differ in the log entry.
+  // The existing directories whose usage changes. No reader knows a new directory's tentative id.
   std::vector<InodeId> changed_sums() const {
     std::vector<InodeId> directories;
     if (MUTANT("M406", "sums can be read during a transaction")) return directories;
@@ -269,7 +269,7 @@ class WriteDistributor {
     return {{key::file(file), key::file({file.home, last_like(file.file)})}};
   }
 
-  // Every write waits at the row of the settings, so few changes lock the row itself.
+  // Locking the settings row blocks all writes, so most changes lock a separate key instead.
   std::vector<KeyInterval> locks_of_settings() const {
     const SettingsRow& before = sources_.own().settings();
     const KeyInterval row = KeyInterval::of(key::settings());
@@ -282,7 +282,7 @@ class WriteDistributor {
     return {tunables};
   }
 
-  // The log entry chooses the index in a new trash name, so all names with its clock are locked.
+  // Whether this is a new trash entry. Its full name is still open, so its time prefix is locked.
   bool is_new_in_trash(const key::Parsed& key, const Change& change) const {
     const SharedDirectory* mark =
         key.tag == Tag::kDentry ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;

@@ -1,8 +1,7 @@
 #pragma once
-// Turns the writes of an operation on a JointView into the writes of each group. First the marks of
-// shared directories and files are updated, so that each group holds the ancestors of its
-// directories and the rows that its names lead to. Then each changed row goes to the groups that
-// hold it.
+// Splits the writes of a cross-group transaction by metadata group. First it updates the marks that
+// say which groups hold copies of a directory or file, so that each group has the ancestors of its
+// directories and the targets of its names. Then each changed row goes to the groups that hold it.
 
 #include <vector>
 

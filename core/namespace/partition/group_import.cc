@@ -25,7 +25,7 @@ std::unexpected<Error> overtaken_import() {
               "another import has begun meanwhile; let it end, or run this import again");
 }
 
-// The root group has the names of the root directory, so it vouches for the whole namespace.
+// Fails unless the cluster is empty. The root group can tell, as it stores the root's entries.
 Result<> check_unused(const Tables& tables) {
   if (tables.first_entry(kRootDirectory, "") || tables.local().snapshots().any())
     return fail(Code::kPrecondition,
@@ -37,8 +37,8 @@ Result<> check_unused(const Tables& tables) {
               tables.local().slots().group());
 }
 
-// Only one import gets an incarnation from the root group. Another group may have copied it
-// already.
+// The settings that the import gives this metadata group. Fails if another import took the
+// incarnation. A non-root group may already have copied the incarnation from the root group.
 Result<SettingsRow> settings_of_import(const Tables& tables, const EntryContext& entry,
                                        const BeginImport& operation) {
   SettingsRow row = tables.settings();
@@ -53,7 +53,7 @@ Result<SettingsRow> settings_of_import(const Tables& tables, const EntryContext&
   return begun.settings();
 }
 
-// A status needs the root directory, and the versions of the cluster map must not go back.
+// The rows that an import keeps: status queries need the root, and map versions must not go back.
 bool outlasts_import(const key::Parsed& key) {
   if (key.tag == Tag::kDirectory || key.tag == Tag::kShared)
     return InodeId(key.id) == kRootDirectory && key.tail.empty();

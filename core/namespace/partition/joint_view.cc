@@ -58,7 +58,7 @@ void JointView::read(const std::string& key) {
   const std::string mark = mark_key(*parsed);
   const auto found = sources_.find(key, mark, owner, is_everywhere(*parsed, shared));
   if (!found) throw_conflict({.wants = locks_wanted_for(*parsed, owner)});
-  // Stale groups need not agree. Operations stop the server if a name or an extent leads nowhere.
+  // A stale read may see a dangling reference, on which the query would crash. Abort it instead.
   if (sources_.stale() && !found->value && (!mark.empty() || parsed->tag == Tag::kBlock))
     throw_conflict({.changed = true});
   known_.insert(key);
@@ -74,14 +74,14 @@ void JointView::load(const key::Parsed& parsed, const std::string& key, std::str
     if (!row.posix.links.empty()) kin_.push_back(row.posix.links);
     if (auto spans = row.spans(); !spans.empty()) kin_.push_back(std::move(spans));
   }
-  // Operations know the directory of packs by its row.
+  // Load the row of /.packs with its name, because only that row marks the directory as special.
   if (parsed.tag == Tag::kDentry && InodeId(parsed.id) == kRootDirectory &&
       parsed.tail == kPacksDirectory.substr(1))
     read(key::directory(decode_dentry(value, kRootDirectory)->id));
 }
 
-// Reads ahead: with a name come its versions, with a block the neighbouring blocks of its file, and
-// with a hard link or a span the others of its file.
+// The locks for a missing row, with prefetching: a name's versions, a block's neighbours in its
+// file, or a file's other hard links and extent-tree rows.
 std::vector<WantedLock> JointView::locks_wanted_for(const key::Parsed& key, Slot owner) {
   const SlotRange slots = SlotRange::of(owner);
   std::vector<WantedLock> out{{slots, WantedLock::Kind::kRows, KeyInterval::of(key::of(key))}};
@@ -103,11 +103,11 @@ std::vector<WantedLock> JointView::locks_wanted_for(const key::Parsed& key, Slot
               {SlotRange::of(slot_of(file.file)), WantedLock::Kind::kRows, KeyInterval::of(row)});
     }
   } else if (key.tag == Tag::kSlot) {
-    // A counter is read only to be raised.
+    // An id counter is read only to be incremented, so request its write lock at once.
     out.push_back({slots, WantedLock::Kind::kWrite, out.front().keys});
     if (shares_work(sources_.own())) out.push_back(intent_lock_of(slots, {}));
   } else if (key.tag == Tag::kBlock || key.tag == Tag::kReferrer) {
-    // A block's read set includes only its first referrers.
+    // Fetching a block brings only its first back-references, so request this reference explicitly.
     const auto want = [&key](BlockId block) -> WantedLock {
       if (key.tag == Tag::kBlock) return want_block(block);
       return {SlotRange::of(slot_of(block)), WantedLock::Kind::kRows,
@@ -116,7 +116,7 @@ std::vector<WantedLock> JointView::locks_wanted_for(const key::Parsed& key, Slot
     out.push_back(want(BlockId(key.id)));
     // Only read_ahead() continues after a missing block, and it requests the neighbours itself.
     if (std::exchange(has_missed_block_, true)) return out;
-    // Files lose their blocks from the end, and are read from the front.
+    // Prefetch in both directions: files are freed from the end, and read from the front.
     const auto at = std::ranges::find(blocks_of_files_, BlockId(key.id)) - blocks_of_files_.begin();
     const size_t first = static_cast<size_t>(at) - std::min<size_t>(at, kBacklogAhead);
     for (size_t i = first; i < std::min(blocks_of_files_.size(), first + kBlocksWantedAhead); ++i)

@@ -1,7 +1,7 @@
 #pragma once
-// JointView: makes empty tables seem to hold the rows of all groups. It loads each row from its
-// RowSources when an operation first uses it. The operation writes to the view, and the view
-// remembers each row as it was before. Lives within one execution.
+// JointView: makes empty tables seem to hold the rows of all metadata groups. It loads each row
+// from its RowSources when an operation first uses it. The operation writes to the view, and the
+// view remembers each row as it was before. Lives within one execution.
 
 #include <map>
 #include <set>
@@ -29,7 +29,7 @@ class JointView final : private RowGuard {
   // The directories whose usage the operation changed, and a directory's usage as it was loaded.
   const std::set<InodeId>& counted() const { return counted_; }
   Use loaded_use(InodeId directory) const;
-  // Counts the row as written, so that it is sent to the groups that must hold it.
+  // Counts the row as written, so that it is sent to the metadata groups that must hold it.
   void touch(const std::string& key) { write(key, {}); }
   // Whether the row belongs to a directory, a file or a block that this operation made.
   bool is_fresh(const key::Parsed& key) const;
@@ -50,7 +50,7 @@ class JointView final : private RowGuard {
 
   const RowSources& sources_;
   Tables* const tables_;
-  std::set<std::string> known_;  // loaded, written, or known not to exist
+  std::set<std::string> known_;  // keys that were loaded, written, or found missing
   std::map<std::string, RowWrite> former_;
   std::map<InodeId, Use> summed_;
   std::set<InodeId> counted_;
@@ -58,7 +58,7 @@ class JointView final : private RowGuard {
   std::set<uint64_t> fresh_inodes_;
   std::set<uint64_t> fresh_blocks_;
   std::vector<BlockId> blocks_of_files_;      // the blocks of all loaded files
-  std::vector<std::vector<FileHandle>> kin_;  // the hard links, or the spans, of each loaded file
+  std::vector<std::vector<FileHandle>> kin_;  // per loaded file: its hard links or extent rows
   bool has_backlog_ = false;
   bool has_missed_block_ = false;
 };

@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A directory with more names is not searched for shared directories.
+// The most entries to scan when looking for subdirectories that span metadata groups.
 constexpr size_t kNamesSearchedMax = 1024;
 
 class LocalReadGuard final : public RowGuard {
@@ -60,7 +60,7 @@ std::optional<InodeId> directory_at(const Tables& tables, std::string_view path)
   return entry->id;
 }
 
-// Ask the group that owns the directory's names first: it may hold the whole subtree.
+// Ask the metadata group that owns the directory's names first: it may hold the whole subtree.
 QueryFanOut fan_out_below(const Tables& tables, InodeId directory) {
   tables.directory(directory);
   const SharedDirectory* mark = tables.unguarded().shared(directory);

@@ -1,6 +1,6 @@
 #pragma once
-// Runs a read on the rows of one group, as if no other group existed. A listing or a usage total
-// then gives only that group's partial answer.
+// Runs a read on the rows of one metadata group, as if no other group existed. A listing or a usage
+// total then gives only that group's partial answer.
 
 #include <functional>
 #include <optional>
@@ -20,7 +20,7 @@ class Tables;
 std::optional<Conflict> read_local_rows(const Tables& tables, const ReadPoint& moment,
                                         const std::function<void()>& work);
 
-// The groups that contribute to the answer of a listing or a usage query.
+// The metadata groups that contribute to the answer of a listing or a usage query.
 struct QueryFanOut {
   SlotRange slots;
   InodeId directory;  // contains all requested entries; 0: the directory does not exist
@@ -33,7 +33,7 @@ bool may_spread(const Query& query);
 // Returns nothing if the query needs no partial answers from groups. Call it within
 // read_in_single_group(), which may redirect the query to the group of its directory.
 std::optional<QueryFanOut> fan_out_of(const Tables& tables, const Query& query);
-// Whether this group's partial answer is the whole answer.
+// Whether this metadata group's partial answer is the whole answer.
 bool is_answer_local(const Tables& tables, const QueryFanOut& spread);
 
 }  // namespace dogfs::metadata

@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A folder with more keys than this in one group is listed only when the merge reaches it.
+// A folder with more keys than this in one metadata group is listed only when the merge reaches it.
 constexpr uint64_t kKeysOfSmallFolder = 32;
 
 class OwnKeys {
@@ -37,7 +37,7 @@ class OwnKeys {
       if (!add(*found)) break;
       if (page_.out.objects.size() > objects && follows(found->home.directory)) continue;
       taken_ += page_.size() - entries;
-      // The copies of other groups' folders give no entries, and there may be very many.
+      // The copies of other metadata groups' folders give no entries, and there may be very many.
       if (notes_.ahead == 0 && taken_ < usual_ &&
           ++examined_ <= uint64_t{2} * query_.range.limit + kKeysOfSmallFolder)
         continue;
@@ -59,7 +59,7 @@ class OwnKeys {
     const bool stands_in =
         home.name == kLastPiece &&
         !tables_.local().slots().contains(slot_of_name(tables_, home.directory, home.name));
-    if (stands_in && found.key == query_.range.after) return true;  // a current version comes first
+    if (stands_in && found.key == query_.range.after) return true;  // the previous page had it
     const size_t objects = page_.out.objects.size();
     const bool has_room = list_key(tables_, query_, found, walk_, page_);
     if (stands_in && page_.out.objects.size() > objects)
@@ -67,7 +67,7 @@ class OwnKeys {
     return has_room;
   }
 
-  // If the key names a shared directory, its current version is inside, and the others beside it.
+  // Whether the key names a directory that spans groups, so that its versions may be in two groups.
   bool names_shared_directory(const KeyLocation& home) const {
     const auto entry = tables_.dentry(home.directory, home.name);
     return entry && tables_.local().is_shared_directory(*entry);
@@ -90,7 +90,7 @@ class OwnKeys {
     return true;
   }
 
-  // The highest ancestor whose keys are all in this group; 0 if the keys are striped.
+  // The highest ancestor whose keys are all in this metadata group; 0 if the keys are striped.
   InodeId folder_of(InodeId directory) const {
     if (const SharedDirectory* mark = tables_.unguarded().shared(directory))
       return mark->naming == NameSlotMapping::kAtHome ? directory : InodeId();
@@ -108,7 +108,7 @@ class OwnKeys {
   const size_t usual_;
   bool may_follow_;
   InodeId followed_;
-  InodeId followed_directory_;  // the last directory found inside the followed folder
+  InodeId followed_directory_;  // the last directory seen in the folder being listed whole
   size_t taken_ = 0;
   size_t examined_ = 0;
 };
@@ -125,7 +125,7 @@ KeyListing list_own_keys(const Tables& tables, const ObjectsQuery& query, const 
 
 PartialAnswer list_cross_group_key(const Tables& view, const ObjectsQuery& query,
                                    const std::string& key) {
-  // A tree that was made natively may have keys that no request can name.
+  // Files created outside S3 may have invalid keys, which are simply split at slashes below.
   const InodeId bucket = find_bucket(view, query.bucket).id;
   if (!bucket) return {KeyListing{ObjectOutcome::kNoSuchBucket}};
   std::vector<std::string> names;

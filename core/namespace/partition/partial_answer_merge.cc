@@ -25,7 +25,7 @@ size_t limit_of(Query query) {
   return range != nullptr ? std::min<size_t>(range->limit, limits::kListPageMax) : 0;
 }
 
-// Hashed names give a group its even share, and rarely two standard deviations more.
+// How many entries to request from each group: its even share plus two standard deviations.
 uint32_t usual_page_size(size_t limit, size_t sources) {
   const size_t even = limit / sources + 1;
   size_t root = 1;
@@ -59,14 +59,14 @@ PartialAnswerMerge::SourceRequest PartialAnswerMerge::ask(size_t source, size_t 
 }
 
 // The page is complete when it is full, no source can have an item within it, and it is known
-// whether an item follows. Otherwise ask the groups whose next items may be on the page.
+// whether an item follows. Otherwise ask the metadata groups whose next items may be on the page.
 std::vector<PartialAnswerMerge::SourceRequest> PartialAnswerMerge::next() {
   std::vector<SourceRequest> asks;
   if (!std::exchange(begun_, true)) {
     for (size_t source = 0; source < sources_.size(); ++source) asks.push_back(ask(source, limit_));
     return asks;
   }
-  std::vector<std::pair<size_t, size_t>> open;  // the items within its bound, and the source
+  std::vector<std::pair<size_t, size_t>> open;  // (items up to its last key, unfinished group)
   for (size_t source = 0; source < sources_.size(); ++source)
     if (!sources_[source].ended) open.emplace_back(items_within(sources_[source]), source);
   if (refusal_ || open.empty()) return asks;
@@ -182,8 +182,8 @@ std::vector<PartialAnswerMerge::Item> PartialAnswerMerge::merged(const std::vect
   return all;
 }
 
-// Several groups may give a prefix, or a copy of a directory. The versions of a key come from one
-// group, and keep their order.
+// Merges items into the page. Drops duplicate prefixes and directories, which several metadata
+// groups may return. The versions of a key come from one group, and keep their order.
 void PartialAnswerMerge::add_items(const std::vector<Item>& items) {
   if (items.empty()) return;
   items_ = merged(items_, items);

@@ -1,7 +1,7 @@
 #pragma once
-// PartialAnswerMerge: merges the partial answers of several groups into one page or total. It says
-// which groups to ask, and asks again where an answer ran out before the page was full. All answers
-// must have the same read point. Pure; lives within one attempt of a read.
+// PartialAnswerMerge: merges the partial answers of several metadata groups into one page or total.
+// It says which groups to ask, and asks again where an answer ran out before the page was full. All
+// answers must have the same read point. Pure; lives within one attempt of a read.
 //
 //   for (auto asks = merge.next(); !asks.empty(); asks = merge.next())
 //     for (each ask) merge.add(ask.source, that group's partial answer);
@@ -19,7 +19,7 @@ namespace dogfs::metadata {
 
 class PartialAnswerMerge {
  public:
-  // The groups are numbered from 0. The query must satisfy may_spread().
+  // `sources` is the number of metadata groups to ask. The query must satisfy may_spread().
   PartialAnswerMerge(Query query, size_t sources);
 
   struct SourceRequest {
@@ -30,7 +30,7 @@ class PartialAnswerMerge {
   // Returns the next requests to send, or none if the answer is complete.
   std::vector<SourceRequest> next();
   void add(size_t source, PartialAnswer share);
-  // Records that this group contributes nothing to the answer.
+  // Records that this metadata group contributes nothing to the answer.
   void skip(size_t source) { sources_[source].ended = true; }
 
   // Returns keys that may span two groups. Each needs list_cross_group_key() before the next round.
@@ -54,7 +54,7 @@ class PartialAnswerMerge {
   struct Source {
     Query query;
     KeyPortion portion;
-    // The group has returned all its items up to this key and upload id.
+    // The metadata group has returned all its items up to this key and upload id.
     std::string bound_key = {};
     std::string bound_upload = {};
     uint64_t ahead = 0;

@@ -77,7 +77,7 @@ void read_ahead(const Tables& view, const Operation& operation) {
       }
     });
   }
-  // Packed files share their blocks, and the first missing block brings its neighbours along.
+  // Drop duplicate lock requests, which shared blocks and prefetching produce.
   const auto key = [](const WantedLock& want) {
     return std::tie(want.keys, want.kind, want.slots.first);
   };

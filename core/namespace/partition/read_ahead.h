@@ -8,7 +8,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// `view` is the tables of a JointView. Throws one Hindrance that lists all missing rows, if any.
+// Throws one Conflict that lists all rows which the operation needs and the JointView lacks.
 void read_ahead(const Tables& view, const Operation& operation);
 
 }  // namespace dogfs::metadata

@@ -19,7 +19,7 @@ constexpr size_t kBlocksAhead = 64;
 constexpr size_t kBytesAheadMax = 256 * limits::kKiB;
 constexpr int kLevelsAhead = 8;
 constexpr size_t kChainRows = 2;         // one name, plus a row to prove that it is the only name
-constexpr size_t kChainStepsMax = 1024;  // total over all chains of one lock set
+constexpr size_t kChainStepsMax = 1024;  // single-entry directories prefetched per request
 
 class LockSetPlanner {
  public:
@@ -43,7 +43,7 @@ class LockSetPlanner {
   }
 
  private:
-  // Takes at least one row, so that every round makes progress.
+  // Adds rows to the lock set within the budget, but at least one, so each round makes progress.
   void take(KeyInterval keys, int levels) {
     for (Cursor at = tables_.unguarded().tree().seek(keys.begin); at.valid() && at.key() < keys.end;
          at.next()) {
@@ -93,7 +93,7 @@ class LockSetPlanner {
     }
   }
 
-  // The directory's name if this group holds exactly one of its names.
+  // Returns the directory's only entry in this metadata group; nothing if it has none or several.
   std::optional<DentryRow> only_name(InodeId directory) const {
     const KeyInterval names = key::all_of(directory.value, Tag::kDentry);
     Cursor at = tables_.unguarded().tree().seek(names.begin);
@@ -103,7 +103,7 @@ class LockSetPlanner {
     return at.valid() && at.key() < names.end ? std::nullopt : std::optional(first);
   }
 
-  // A large directory must not use up the page: its keys may not be wanted at all.
+  // Prefetches only a few entries of a subdirectory, because they may not be needed at all.
   void take_below(InodeId directory, int levels) {
     const size_t allowed = std::min(rows_left_, kFewRows);
     const size_t others = rows_left_ - allowed;
@@ -131,8 +131,8 @@ class LockSetPlanner {
   std::vector<KeyInterval> shared_;
   std::vector<KeyInterval> exclusive_;
   std::vector<InodeId> sums_;
-  // A transaction that tries again wants every level of a chain at once. Each is passed only once.
-  std::set<std::pair<InodeId, int>> followed_;  // with the levels that were left
+  // Visited directories. A retried transaction requests every level of a path; each is walked once.
+  std::set<std::pair<InodeId, int>> followed_;  // directory, and remaining prefetch depth
   std::set<InodeId> summed_;
 };
 

@@ -22,7 +22,7 @@ struct ReadSet {
     std::string value;
     auto fields(this auto& self) { return std::tie(self.key, self.value); }
   };
-  // See RowGuard::read_facts(). Listed only for files that are pinned or being appended to.
+  // Index data about a file that its row lacks. Sent only for pinned files and files with appends.
   struct Facts {
     FileHandle file;
     uint32_t pins = 0;
@@ -30,31 +30,31 @@ struct ReadSet {
     auto fields(this auto& self) { return std::tie(self.file, self.pins, self.unsealed_in); }
   };
 
-  SlotRange slots;  // the participant's slots; a group with locks does not split
+  SlotRange slots;  // the participant's slots; a metadata group with locks does not split
   LogIndex since;
   uint64_t clock = 0;
   uint64_t order = 0;
   LockSet claim;
-  std::vector<Row> rows;  // all rows under the shared locks, with their marks
-  std::vector<Use> sums;  // see set_sums()
+  std::vector<Row> rows;  // all read-locked rows, with their sharing marks
+  std::vector<Use> sums;  // the participant's part of each locked directory usage total
   std::vector<Facts> facts;
   auto fields(this auto& self) {
     return std::tie(self.slots, self.since, self.clock, self.order, self.claim, self.rows,
                     self.sums, self.facts);
   }
 
-  // The participant's part of each sum in `claim.sums`. A packed Use has only its first five
-  // members. So if a later member is not zero, `sums` has a second half with those.
+  // Stores the participant's part of each locked usage total. The encoding of Use has only five
+  // members, so if a later member is nonzero, a second half of `sums` carries the rest.
   void set_sums(const Tables& tables, const std::vector<Use>& parts);
   Use sum(size_t index) const;
 };
 
-// The content of Command::transaction.
+// The state of a cross-group transaction, as logged with its command in Command::transaction.
 struct Transaction {
   TransactionId id;
-  LogIndex index;  // replaces the entry's index in names; unique among the group's commands
+  LogIndex index;  // used instead of the log index in generated names; unique in the metadata group
   std::vector<ReadSet> read_sets = {};
-  std::optional<Elsewhere> referral = {};  // present: nothing is executed, and this is the answer
+  std::optional<Elsewhere> referral = {};  // if set, the command is answered with this redirect
   auto fields(this auto& self) {
     return std::tie(self.id, self.index, self.read_sets, self.referral);
   }
@@ -63,7 +63,7 @@ struct Transaction {
 // How far a participant reads ahead, so that a transaction needs few rounds.
 struct PrefetchLimits {
   uint32_t rows = 0;    // the most rows of one scan
-  bool blocks = false;  // also the blocks of the files that a scan meets
+  bool blocks = false;  // also prefetch the blocks of scanned files
   bool whole = false;   // the whole group is locked for reading, so further rows need no log entry
   bool chains = false;  // always prefetch along single-entry directories, even if unshared
   auto fields(this auto& self) { return std::tie(self.rows, self.blocks, self.whole, self.chains); }
@@ -71,7 +71,7 @@ struct PrefetchLimits {
 
 KeyInterval all_keys();
 
-// Plans the lock set that satisfies the lock requests `wants` in this group.
+// Plans the lock set that satisfies the lock requests `wants` in this metadata group.
 LockSet plan_claim(const Tables& tables, const std::vector<WantedLock>& wants,
                    PrefetchLimits reach);
 // Reads the rows of a lock set that is already held. `applied` is the tables' applied log index.

@@ -1,6 +1,6 @@
 #pragma once
-// Whether the locks of transactions allow an access to a group's rows. Each `require_` function
-// throws a Hindrance if they do not.
+// Whether the locks of transactions allow an access to a metadata group's rows. Each `require_`
+// function throws a Conflict if they do not.
 
 #include <optional>
 #include <string>
@@ -21,8 +21,8 @@ bool is_sum_locked(const Tables& tables, InodeId directory);
 
 // The point in time whose state a read must return.
 struct ReadPoint {
-  // An index that the group had applied before the read point, so rows unchanged since this index
-  // are valid for the read. Absent: read the current state.
+  // An index that the metadata group had applied before the read point, so rows unchanged since
+  // this index are valid for the read. Absent: read the current state.
   std::optional<LogIndex> since = {};
   bool stale = false;  // a stale read: accepts any state and ignores locks
 };

@@ -22,7 +22,7 @@ void add_use(Use& sum, const Use& part) {
 
 RowSources::RowSources(const Tables& own, const std::vector<ReadSet>& read_sets, ReadPoint moment)
     : own_(own), moment_(moment) {
-  std::map<GroupId, LockSet> claims;  // sorted once, at the end
+  std::map<GroupId, LockSet> claims;  // each metadata group's locks, sorted once after the loop
   const auto append = [](auto& all, const auto& more) {
     all.insert(all.end(), more.begin(), more.end());
   };
@@ -111,7 +111,7 @@ std::optional<std::string> RowSources::first_key(const KeyInterval& keys, SlotRa
     if (const auto row = participant->rows.lower_bound(keys.begin); row != participant->rows.end())
       least = std::min(least, row->first);
 
-  // Each group must confirm that it has no key before the smallest key found.
+  // Each metadata group must confirm that it has no key before the smallest key found.
   std::vector<WantedLock> wants;
   wants.reserve(unknown.size());
   for (const SlotRange& range : unknown) wants.push_back({range, WantedLock::Kind::kScan, keys});

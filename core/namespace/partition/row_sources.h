@@ -30,7 +30,7 @@ class RowSources {
   };
   struct Found {
     std::optional<std::string_view> value;
-    std::optional<std::string_view> mark;  // the sharing mark of a directory or a file
+    std::optional<std::string_view> mark;  // says which groups hold copies of the directory or file
   };
 
   // The first two arguments must outlive this object. `moment` applies to the rows of `own`.
@@ -38,7 +38,7 @@ class RowSources {
   bool stale() const { return moment_.stale; }
 
   const Tables& own() const { return own_; }
-  // Null for a slot of the coordinator's group, or of a group that has sent no read set.
+  // Null for a slot of the coordinator's group, or of a metadata group that has sent no read set.
   const Participant* participant_of(Slot slot) const;
   bool same_group(Slot one, Slot other) const;
   // The participants that overlap these slots. Slots that no known group owns go to `unknown`.
@@ -47,10 +47,10 @@ class RowSources {
   uint64_t latest_clock() const { return clock_; }
   uint64_t latest_order() const { return order_; }
 
-  // Returns nothing if the row's group has not been asked yet. `mark`: its mark's key, or empty.
+  // Finds a row and its sharing mark (key `mark`, or ""); nothing if its metadata group is unasked.
   std::optional<Found> find(const std::string& key, const std::string& mark, Slot owner,
                             bool everywhere) const;
-  // The least key among `keys` in the groups that overlap `slots`.
+  // The least key among `keys` in the metadata groups that overlap `slots`.
   std::optional<std::string> first_key(const KeyInterval& keys, SlotRange slots) const;
   Use sum(InodeId directory, SlotRange scope) const;
   ReadSet::Facts facts(FileHandle file) const;

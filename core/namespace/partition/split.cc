@@ -22,7 +22,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Decides which directories and files the split makes shared.
+// Decides which directories and files both halves of a split metadata group must hold.
 class SplitMarks {
  public:
   SplitMarks(Tables& tables, Slot at) : tables_(tables), slots_(tables.local().slots()), at_(at) {}
@@ -75,7 +75,7 @@ class SplitMarks {
     return tables_.settings().settings.cluster_version >= kLocalGroupsVersion;
   }
 
-  // The trash and empty buckets become what they would be if they were made after the split.
+  // Spreads the trash and empty buckets over the slots, as if they were created after the split.
   void choose_top_namings() {
     for (auto at = tables_.next_entry(kRootDirectory, ""); at;
          at = tables_.next_entry(kRootDirectory, at->name)) {
@@ -104,12 +104,12 @@ class SplitMarks {
     }
   }
 
-  // The split's entry cannot reach other groups, so it must not change a mark that they hold. A
-  // directory is therefore striped only if neither it nor any of its files is shared.
+  // Chooses the directories whose entries are hashed over slots. A split cannot update other
+  // metadata groups, so it skips directories that those groups also hold, or hold files of.
   void choose_stripes(uint64_t stripe_names) {
     struct Count {
       uint64_t names = 0;
-      uint64_t in_stripes = 0;  // names whose ids show that they were striped before an export
+      uint64_t in_stripes = 0;  // entries whose ids show hashed placement before an export
       bool shared_files = false;
     };
     std::map<InodeId, Count> counts;
@@ -142,12 +142,12 @@ class SplitMarks {
   Tables& tables_;
   const SlotRange slots_;
   const Slot at_;
-  std::map<InodeId, SharedDirectory> fresh_;  // directories that get another naming
+  std::map<InodeId, SharedDirectory> fresh_;  // directories whose entries get a new slot mapping
   std::map<InodeId, Slot> named_in_;
   std::vector<std::pair<FileHandle, SharedFile>> files_;
 };
 
-// Old rows go with their key: to its owner, and to the groups with a copy of its present row.
+// A row version kept for snapshots goes to the metadata groups that own or copy its current row.
 HoldingGroups holders_of_old_row(const Tables& tables, const SharingMarks& marks,
                                  std::string_view old) {
   if (MUTANT("M4504", "a split leaves old rows behind"))

@@ -24,8 +24,8 @@ void note_dropped_lock(Tables& tables, const LockRow& lock) {
   tables.put(row);
 }
 
-// An outcome without a lock is usually a repetition. It is an error if the lock was released
-// without the outcome, or was taken by an entry that this group's log has lost.
+// Committed writes that find no lock are usually a duplicate message. They are an error if the lock
+// was released without them, or was taken by an entry that this metadata group's log has lost.
 Result<> check_lock_kept(const Tables& tables, LogIndex index, const UnlockRows& step) {
   if (!step.outcome || !shares_work(tables)) return {};
   const LogIndex since = step.outcome->since;

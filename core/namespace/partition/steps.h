@@ -18,7 +18,7 @@ class Tables;
 // Adds to the locks of a transaction. Answers Unfinished if another transaction's locks conflict.
 struct LockRows {
   TransactionId transaction;
-  SlotRange slots;  // the group's slots when the lock set was planned
+  SlotRange slots;  // the metadata group's slots when the lock set was planned
   LockSet claim;
   auto fields(this auto& self) { return std::tie(self.transaction, self.slots, self.claim); }
 };
@@ -33,20 +33,20 @@ struct UnlockRows {
   }
 };
 
-// The step that installs an outcome. The participant answers kCorrupt if it has dropped its lock.
+// The step that applies committed writes at a participant; kCorrupt there if its lock is gone.
 UnlockRows step_to_install(const Tables& coordinator, const TransactionId& transaction,
                            CommittedWrites outcome);
 
-// Erases the coordinator's decision, once every participant has its outcome.
+// Erases the coordinator's commit record, once every participant has applied its writes.
 struct ForgetDecision {
   TransactionId transaction;
   auto fields(this auto& self) { return std::tie(self.transaction); }
 };
 
-// The slots from `at` on become a group of their own. Unfinished: a transaction has locks here.
+// Moves the slots from `at` on to a new metadata group. Answers Unfinished while locks are held.
 struct SplitGroup {
   Slot at;
-  uint64_t stripe_names = 0;  // a directory with at least this many names is striped; 0: none is
+  uint64_t stripe_names = 0;  // directories with this many names are spread over slots; 0: never
   auto fields(this auto& self) { return std::tie(self.at, self.stripe_names); }
 };
 
@@ -67,17 +67,17 @@ struct SetAutomatic {
   auto fields(this auto& self) { return std::tie(self.on); }
 };
 
-// The order is part of the log's format.
+// The order of the alternatives is part of the log's format.
 using GroupStep = std::variant<LockRows, UnlockRows, ForgetDecision, SplitGroup, ConfirmSplit,
                                FollowRoot, SetAutomatic>;
 
 StepGroup as_operation(const GroupStep& step);
 Response apply(Tables& tables, const EntryContext& entry, const StepGroup& operation);
 
-// Ensures that the entries after `index` get a higher order than `order` (GroupRow::order_offset).
+// Advances the group's logical clock, so that entries after `index` are ordered after `order`.
 void raise_order(Tables& tables, LogIndex index, uint64_t order);
 
-// The answer to a client of a release that knows no groups.
+// The error for an old client that cannot route requests to metadata groups.
 Error needs_route();
 
 }  // namespace dogfs::metadata

@@ -18,8 +18,8 @@ namespace {
 constexpr size_t kPlannedBatchBytes = limits::kImportBytesMax / 8;  // a longer row is sent alone
 constexpr size_t kPlannedBatchRows = limits::kImportRowsMax / 2;
 
-// An export has no marks, but a file or directory has the slot of its first name. An empty bucket
-// is striped as a new one would be.
+// Infers from its entries' ids whether a bucket was hashed over slots, which exports do not record.
+// An empty bucket counts as hashed, like a new bucket.
 bool was_striped(const Tables& tables, InodeId bucket) {
   auto at = tables.first_entry(bucket, "");
   if (!at) return true;
@@ -108,7 +108,7 @@ Result<std::vector<Operation>> ImportPlan::finish(const std::vector<GroupId>& gr
   const Stripes stripes = stripes_of_buckets(whole_);
   std::map<GroupId, Tables> shares;
   split_among(std::move(whole_), slots, stripe_names, stripes, shares);
-  // The root group comes last, because its FinishImport decides.
+  // The root group comes last, because its FinishImport commits the whole import.
   for (size_t i = groups.size(); i-- > 0;) {
     const FinishImport last = add_batches(shares.at(groups[i]), targets[i], steps);
     steps.emplace_back(last);

@@ -40,7 +40,7 @@ std::map<BlockId, BlockUsers> users_of_blocks(UnreconciledRows& rows) {
       users[extent.block].bytes[file] += block.pack ? extent.length : 0;
       ++users[extent.block].extents;
       if (!block.pack || !block.unsealed() || extent.length == 0) continue;
-      // The record was acknowledged before the file got it, so the logs have it.
+      // A file refers only to acknowledged appends, so the block's logs must have these bytes.
       block.append->claimed = std::max(block.append->claimed, extent.block_offset + extent.length);
       block.append->begun = true;
     }

@@ -1,6 +1,6 @@
 #pragma once
-// Makes the blocks of UnreconciledRows agree with the extents of their files. No shard is deleted
-// in the process. Pure functions.
+// In a forced recovery, makes the metadata of blocks agree with the extents of their files. No
+// shard is deleted in the process. Pure functions.
 
 #include <set>
 

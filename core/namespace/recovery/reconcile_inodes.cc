@@ -11,7 +11,7 @@ namespace {
 
 using UnreconciledFiles = std::map<FileHandle, FileRow>;
 
-// A span that its group has dropped still has its pieces, but it has lost its inline bytes.
+// Whether the extent-tree row is usable. A dropped row is not: it has lost its inline bytes.
 bool has_span(const UnreconciledFiles& files, FileHandle span) {
   const auto found = files.find(span);
   return found != files.end() && found->second.state == FileState::kSpan;
@@ -28,7 +28,7 @@ bool lacks_rows(const UnreconciledFiles& files, const FileRow& row) {
   });
 }
 
-// A pin is in the slot of its file, so only a file that was taken from a copy can disagree.
+// Recounts each file's pins and leases, which can be wrong if its row came from another group.
 void count_pins(UnreconciledFiles& files) {
   std::map<FileHandle, std::set<InodeId>> claims;
   std::erase_if(files, [&](const auto& pin) {

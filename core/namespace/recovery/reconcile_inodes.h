@@ -8,9 +8,10 @@
 
 namespace dogfs::metadata {
 
-// Erases the files and spans that lack a span, and adds them to `broken`. A file that was written
-// in place has no prefix that could serve as a shorter file. Also erases the hard links of files
-// that are gone. Call it after files that lack blocks were truncated or erased.
+// Erases files that lack a span (a row with part of their extent tree), and incomplete spans, and
+// adds them to `broken`. A file that was written in place has no prefix that could serve as a
+// shorter file. Also erases the hard links of files that are gone. Call it after files that lack
+// blocks were truncated or erased.
 void drop_broken_pieces(UnreconciledRows& rows, std::set<FileHandle>& broken);
 
 // Rebuilds the cross-references between rows: reference counts, leases, pins, locks, links and

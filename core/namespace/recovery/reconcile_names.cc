@@ -278,7 +278,7 @@ class NameReconciler {
   UnreconciledRows::Tree& tree_;
   const SettingsRow& settings_;
   const std::set<InodeId> removed_trees_ = trees_in_outbox();
-  std::set<FileHandle> cut_;  // files that have lost bytes, and still have their names
+  std::set<FileHandle> cut_;  // truncated files that still have their names
   std::set<InodeId> entered_;
   std::map<InodeId, Name> entered_by_;
   std::set<FileHandle> named_files_;

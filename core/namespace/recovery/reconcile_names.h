@@ -1,6 +1,7 @@
 #pragma once
-// Makes one tree of the names, directories and files of UnreconciledRows. README.md has the rules.
-// Pure. It cannot fail: a directory or file that has no name left goes to /lost+found.
+// In a forced recovery, builds one consistent tree from the rows of all metadata groups. README.md
+// has the rules. Pure. It cannot fail: a directory or file that has no name left goes to
+// /lost+found.
 
 #include <string>
 #include <string_view>
@@ -12,7 +13,7 @@ namespace dogfs::metadata {
 
 inline constexpr std::string_view kLostAndFound = "lost+found";
 
-// `settings` have a new incarnation already. Returns a line for each change that a user would see.
+// Repairs the tree, and describes each visible change. `settings` must have the new incarnation.
 std::vector<std::string> reconcile_names(UnreconciledRows& rows, const SettingsRow& settings);
 
 }  // namespace dogfs::metadata

@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A directory is given its naming once, so any group that knows of it is right.
+// Finds the group that owns a row. A directory's slot mapping is set once, so any copy is right.
 class RecoveredOwners {
  public:
   RecoveredOwners(const std::vector<const Tables*>& groups, const std::vector<SlotRange>& slots)

@@ -1,7 +1,7 @@
 #pragma once
-// Tree snapshots in a forced recovery. A snapshot survives if every group still has it: each then
-// has its own rows of that moment, whatever it has lost since. Reconciling the current rows is a
-// change like any other, and saves old rows.
+// Directory snapshots in a forced recovery. A snapshot survives if every metadata group still knows
+// it, because each group then has its rows as of that snapshot. Repairs of current rows preserve
+// the previous values for snapshots, like any other change.
 
 #include <string>
 #include <vector>
@@ -10,11 +10,11 @@
 
 namespace dogfs::metadata {
 
-// `groups` are sorted, and own `slots`. Before reconcile_blocks(): adds the records, and says which
-// blocks to hold. Returns a sentence for each snapshot that is lost.
+// Adds the surviving snapshots to `rows`, and notes the blocks that they may need. Call it before
+// reconcile_blocks(). Returns a sentence for each snapshot that is lost.
 std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& groups,
                                           UnreconciledRows& rows);
-// Adds the groups' old rows, which snapshots need, to the reconciled tables `whole`.
+// Adds the metadata groups' old rows, which snapshots need, to the reconciled tables `whole`.
 void add_old_rows(const std::vector<const Tables*>& groups, const std::vector<SlotRange>& slots,
                   Tables& whole);
 

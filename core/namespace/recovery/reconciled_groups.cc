@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The root group's settings, with an incarnation above those of all groups.
+// The root group's settings, with an incarnation above those of all metadata groups.
 Result<SettingsRow> next_settings(const std::vector<const Tables*>& groups) {
   SettingsRow row = groups.front()->settings();
   for (const Tables* group : groups) {

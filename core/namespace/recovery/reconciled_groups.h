@@ -1,6 +1,6 @@
 #pragma once
 // Makes groups that stopped at different moments agree again, for a forced recovery. Pure; it holds
-// all rows of all groups in memory several times.
+// all rows of all metadata groups in memory several times.
 
 #include <cstdint>
 #include <map>
@@ -24,7 +24,7 @@ struct ReconciledGroups {
 void split_among(Tables tables, std::span<const SlotRange> slots, uint64_t stripe_names,
                  const Stripes& stripes, std::map<GroupId, Tables>& out);
 
-// kPrecondition: a group is missing. kCorrupt: the result would break an invariant.
+// kPrecondition: a metadata group is missing. kCorrupt: the result would break an invariant.
 Result<ReconciledGroups> reconcile_groups(const std::map<GroupId, StateMachine>& groups);
 
 }  // namespace dogfs::metadata

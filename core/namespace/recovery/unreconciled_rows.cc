@@ -8,7 +8,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A directory is given its naming once, so any group that knows of it is right.
+// The directories whose entries span slots. That mapping is set once, so any group's copy is right.
 std::map<InodeId, SharedDirectory> spread_directories(const std::vector<BTree>& groups) {
   std::map<InodeId, SharedDirectory> marks;
   for (const BTree& rows : groups) {
@@ -22,8 +22,8 @@ std::map<InodeId, SharedDirectory> spread_directories(const std::vector<BTree>& 
   return marks;
 }
 
-// A key that the root group has lost may have encrypted a file elsewhere. A ring only grows, so the
-// longest is the newest. It is taken whole, because an older ring may have another master key.
+// Returns the longest, and so newest, key ring of any metadata group, as a key that the root group
+// lost may be in use. Rings are not merged, because an older ring may have another master key.
 std::map<std::string, std::string> longest_ring(const std::vector<BTree>& groups) {
   std::map<std::string, std::string> longest;
   for (const BTree& rows : groups) {

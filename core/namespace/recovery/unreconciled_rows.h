@@ -1,7 +1,6 @@
 #pragma once
-// UnreconciledRows: the rows of groups that stopped at different moments, as those of one
-// namespace. They may contradict each other, wherever one group has lost its part of a transaction.
-// A plain value.
+// UnreconciledRows: the merged rows of metadata groups that stopped at different moments. The rows
+// may contradict each other wherever a group has lost its part of a transaction. A plain value.
 
 #include <map>
 #include <set>
@@ -22,20 +21,20 @@ struct UnreconciledRows {
     std::map<FileHandle, FileRow> files;
   };
 
-  Tree tree;    // the rows from the groups that own them
-  Tree copies;  // other groups' copies; used only to complete `tree`
+  Tree tree;    // the rows from the metadata groups that own them
+  Tree copies;  // other metadata groups' copies; used only to complete `tree`
   std::map<BlockId, BlockRow> blocks;
   std::map<std::string, std::string> others;  // all further rows of the namespace, by key
   Stripes stripes;
   std::set<BlockId> in_snapshots;  // a tree snapshot may need these blocks
 };
 
-// A group that missed a split still claims the slots of the new group. This leaves them to the new
-// group. kPrecondition: no group has some slot.
+// Returns the slot range of each metadata group. Where a group missed its own split and ranges
+// overlap, the new group wins. kPrecondition: some slot belongs to no group.
 Result<std::vector<SlotRange>> slots_in_force(const std::vector<const Tables*>& groups);
 
-// `groups` are sorted, and own `slots`. Leaves out referrers, and each group's local state:
-// settings, sessions, locks and decisions.
+// Merges the rows of the sorted `groups`, which own `slots`. Leaves out the back-references of
+// blocks, and each metadata group's settings, sessions, locks and commit records.
 UnreconciledRows gather_rows(const std::vector<const Tables*>& groups,
                              const std::vector<SlotRange>& slots);
 

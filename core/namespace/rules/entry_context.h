@@ -10,11 +10,11 @@ namespace dogfs::metadata {
 
 struct EntryContext {
   LogIndex index;
-  WallTime wall;                 // for display, and the dates of retentions (locks.h)
+  WallTime wall;                 // the leader's time, used only for display and object-lock dates
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
-  uint64_t holder = 0;           // as Clearance::holder
-  uint64_t order = 0;  // orders entries across groups: above every entry that this entry saw
+  uint64_t holder = 0;           // identifies the key with which the sender authenticated
+  uint64_t order = 0;  // logical (Lamport) time, which orders entries across metadata groups
 };
 
 inline EntryContext context_of(LogIndex index, const Command& command) {

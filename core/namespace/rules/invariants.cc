@@ -25,7 +25,7 @@ struct Contents {
   std::map<std::pair<InodeId, std::string>, DentryRow> dentries;
   std::map<FileHandle, FileRow> files;
   std::map<BlockId, BlockRow> blocks;
-  std::map<BlockId, std::set<FileHandle>> referrers;       // from the referrer rows
+  std::map<BlockId, std::set<FileHandle>> referrers;       // each block's recorded back-references
   std::map<std::pair<BlockId, InodeId>, uint64_t> packed;  // each file's bytes in a pack's block
   std::map<std::pair<InodeId, Sha256Digest>, BlockId> known;
   std::map<ClientId, SessionRow> sessions;
@@ -155,7 +155,7 @@ Result<> check_tops(const Contents& all) {
   return {};
 }
 
-// Each directory is entered from its parent's name or from the outbox, and only once.
+// Checks that each directory is reached exactly once, from the root or from the deletion queue.
 Result<> check_directories(const Contents& all) {
   TRY_VOID(check_tops(all));
   std::vector<InodeId> open(all.trees.begin(), all.trees.end());
@@ -469,7 +469,7 @@ Result<> check_sessions(const Contents& all, const Tables& tables) {
   return {};
 }
 
-// Each pending removal has exactly one outbox row.
+// Checks that each pending removal has exactly one entry in the deletion queue.
 Result<> check_outbox(const Contents& all, const Tables& tables) {
   if (tables.backlog().removals.size() != all.trees.size() + all.dropped.size()) {
     return broken("removals miscounted");
@@ -614,7 +614,7 @@ Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
     ++p.rows;
     ++seen;
   }
-  // Rows of sessions come and go, and do not say whether the import has more.
+  // Skip trailing rows that were not imported, such as sessions, before testing for the end.
   while (at.valid() && !is_exported(*key::parse(at.key()), at.value())) at.next();
   if (at.valid()) return {};
   if (p.rows != rows_expected) {

@@ -124,15 +124,15 @@ class ChangeFinder {
         {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});
   }
 
-  // The row of a file that was outside a snapshot is pruned, and a later row shows in its place.
-  // The names below the top are exact.
+  // Whether the file had this name in the earlier snapshot. The file's row cannot tell, because
+  // versions outside a snapshot's tree are pruned; directory entries inside the tree are exact.
   bool had_name(FileHandle file, InodeId directory, std::string_view name) {
     if (lasting_path(directory).empty()) return false;
     const auto entry = entry_in(from_, directory, name);
     return entry && entry->id == file.file;
   }
 
-  // Also returns nothing while the row is not fetched yet; the page is then computed again.
+  // Looks up a name in a snapshot. An unfetched row gives nothing, and the page is recomputed.
   std::optional<DentryRow> entry_in(SnapshotNumber snapshot, InodeId directory,
                                     std::string_view name) {
     const auto row = source_.try_row(snapshot, key::dentry(directory, name));
@@ -172,7 +172,7 @@ class ChangeFinder {
     out_.changes.push_back(std::move(change));
   }
 
-  // The directory's path if it is the same, below the top, in both snapshots; otherwise empty.
+  // The directory's path if it is in the compared tree and equal in both snapshots; else empty.
   const std::string& lasting_path(InodeId directory) {
     std::vector<std::pair<InodeId, std::string>> way;
     InodeId above = directory;

@@ -1,7 +1,7 @@
 #pragma once
-// The changes between two tree snapshots, from a group's old rows. A page costs the old rows that
-// it passes, whatever the size of the tree. Only the names of files that were changed in place need
-// a search of their directory, because a file's row need not have its name.
+// Lists the changes between two directory snapshots, from the row versions preserved for them. A
+// page costs only the versions that it visits, whatever the size of the tree. Only files changed in
+// place need a search of their directory, because a file's row may not store its name.
 
 #include "core/namespace/api/queries.h"
 #include "core/namespace/snapshots/snapshot_view.h"
@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// `view` shows the earlier snapshot. Returns a Referral if the cursor is in another group.
+// Lists a page of changes since the snapshot in `view`, or redirects to the cursor's group.
 QueryResponse page_of_changes(SnapshotView& view, const SnapshotChangesQuery& query,
                               RowBudget budget);
 

@@ -1,6 +1,6 @@
 #pragma once
-// The rows of tree snapshots on their way from the group that owns them to a read in another group.
-// They never change, so they need no lock and no common moment. Pure.
+// Messages that carry snapshot rows from the metadata group that owns them to a read in another
+// group. Such rows never change, so they need no lock and no common read timestamp. Pure.
 
 #include <cstdint>
 #include <map>
@@ -18,9 +18,9 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// A request for snapshot rows, sent to each group that overlaps `slots`.
+// A request for snapshot rows, sent to each metadata group that overlaps `slots`.
 struct SnapshotRowRequest {
-  SnapshotNumber snapshot = 0;  // 0: a row of the present, such as a block
+  SnapshotNumber snapshot = 0;  // 0: read the current row, as for blocks
   SlotRange slots;
   KeyInterval keys;
   uint32_t names = 0;   // how many names in `keys` to send, with their rows; 0: row `keys.begin`
@@ -37,25 +37,26 @@ struct SnapshotRows {
     OldRow row;
     auto fields(this auto& self) { return std::tie(self.snapshot, self.key, self.row); }
   };
-  // The group has sent all its names among these keys.
+  // A key range for which the answering group has sent all of its directory entries.
   struct Scan {
     SnapshotNumber snapshot = 0;
     KeyInterval keys;
     auto fields(this auto& self) { return std::tie(self.snapshot, self.keys); }
   };
   SlotRange slots;
-  std::vector<Row> rows = {};  // a directory comes with its last_mark()
+  std::vector<Row> rows = {};  // includes the sharing mark of each directory sent
   std::vector<Scan> scans = {};
   std::vector<SnapshotRowRequest> left = {};  // requests left unserved when the row budget ran out
   auto fields(this auto& self) { return std::tie(self.slots, self.rows, self.scans, self.left); }
 };
 
-// kNotFound: the group has forgotten a snapshot. kUnavailable: a present row is locked. kInvalid.
+// Serves another metadata group's read. kNotFound: a snapshot is gone. kUnavailable: a current row
+// is locked. kInvalid: a request is malformed.
 Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables,
                                             std::vector<SnapshotRowRequest> wants,
                                             RowBudget budget);
 
-// All snapshot rows that one read has fetched from other groups.
+// All snapshot rows that one read has fetched from other metadata groups.
 struct FetchedRows {
   struct Group {
     SlotRange slots;
@@ -65,23 +66,23 @@ struct FetchedRows {
   std::map<SnapshotNumber, std::map<std::string, OldRow>> rows;
   uint32_t rounds = 0;
 
-  // A split may spread the names of a directory. So everything is dropped if a group has split.
+  // Records a group's slots. Drops all fetched rows if a group has split, as names may have moved.
   Group& learn(SlotRange slots);
   // Fails with kCorrupt if the rows are malformed.
   Result<> add(SnapshotRows sent);
   const Group* group_of(Slot slot) const;
 };
 
-// Iterates over the names among some keys of one directory that a group owns, as of a snapshot. It
-// also stops at the names that came later or belong to other groups, so that the caller can count
-// its work.
+// Iterates over the names among some keys of one directory that a metadata group owns, as of a
+// snapshot. It also stops at the names that came later or belong to other groups, so that the
+// caller can count its work.
 class SnapshotNameCursor {
  public:
   SnapshotNameCursor(const Tables& tables, SnapshotNumber snapshot, const KeyInterval& keys,
                      const SharedDirectory* mark);
   bool valid() const { return !key_.empty(); }
   const std::string& key() const { return key_; }
-  const std::string& value() const { return value_; }  // empty: skip this name
+  const std::string& value() const { return value_; }  // empty: the caller must skip this entry
   void next();
 
  private:

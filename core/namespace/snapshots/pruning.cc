@@ -9,8 +9,8 @@
 
 namespace dogfs::metadata {
 
-// The rows of directories tell where all other rows were. The absence of a new file keeps its later
-// states from being saved.
+// Directory rows are always kept, to locate other rows. So is the record that a file did not exist
+// yet, which keeps the file's later states from being preserved.
 bool is_needed_everywhere(Tag tag, bool exists) {
   return tag == Tag::kFile ? !exists : tag != Tag::kDentry && tag != Tag::kVersionId;
 }
@@ -55,14 +55,15 @@ bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, c
     return record.path.contains(key.tail) &&
            (record.path + '/').contains('/' + std::string(key.tail) + '/');
   }
-  // Copies share spans, and hard links lead to a file, from any directory.
+  // Keep extent-tree rows and hard-linked files, which any directory may refer to.
   if (peek_file_state(row.value) == FileState::kSpan || was_below(record, row.directory))
     return true;
   return decode<FileRow>(row.value)->posix.is_linked() &&
          !MUTANT("M4506", "pruning ignores hard links");
 }
 
-// Returns false while a row is missing, so that the other snapshots also request their rows.
+// Whether the directory was in the snapshot's tree. False while a row is unfetched, so that the
+// other snapshots request their rows in the same round.
 bool UnneededRowFinder::was_below(const TreeSnapshot& record, InodeId directory) {
   std::set<InodeId> way;
   bool is_below = false;

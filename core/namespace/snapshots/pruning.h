@@ -1,6 +1,7 @@
 #pragma once
-// UnneededRowFinder: finds the old rows of a group that no tree snapshot needs. A snapshot needs
-// the rows that were below its directory when it was taken. Lives within one run of a read.
+// UnneededRowFinder: finds the preserved row versions (old rows) of a metadata group that no tree
+// snapshot needs. A snapshot needs the rows that were below its directory when it was taken. Lives
+// within one run of a read.
 
 #include <map>
 #include <optional>
@@ -13,12 +14,12 @@
 
 namespace dogfs::metadata {
 
-// Whether the old row is needed by any snapshot that it serves, of whatever directory.
+// Whether a preserved row of this kind is needed by snapshots of any directory.
 bool is_needed_everywhere(Tag tag, bool exists);
 
 class UnneededRowFinder {
  public:
-  // `root`: a replica of the root group. A snapshot that is not complete there needs every row.
+  // `root` is a replica of the root metadata group. Snapshots incomplete there keep every row.
   UnneededRowFinder(SnapshotSource& source, const Tables& root) : source_(source), root_(root) {}
 
   // Adds the keys of the unneeded old rows of `from.key`, from `from.number` on. The result is

@@ -11,7 +11,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Beyond this the own group's names are fetched like any others, so that other work can run.
+// After skipping this many names, a scan fetches even local rows in rounds, to let other work run.
 constexpr uint64_t kSkippedNamesPerRun = kRowsPerTurn / 2;
 constexpr uint32_t kSnapshotLevelsAhead = 3;
 constexpr uint32_t kFirstSnapshotReach = 16;
@@ -41,7 +41,7 @@ const std::string& SnapshotSource::first_unscanned_key(const FetchedRows::Group*
   return known != nullptr ? known->end : begin;
 }
 
-// A group keeps old rows of its copies, too. But only the owner knows that a row did not exist.
+// A local copy of a row is enough, but only the owning group can say that a row did not exist.
 std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std::string& key) {
   const auto& fetched = fetched_.rows[snapshot];
   if (const auto known = fetched.find(key); known != fetched.end()) return known->second;
@@ -114,7 +114,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
       least = {at->first, at->second.value};
   if (slots.meets(own_.local().slots())) scan_local_rows(snapshot, keys, least);
 
-  // Each other group must confirm that it has no name before the smallest name found.
+  // Each other metadata group must confirm that it has no name before the smallest name found.
   const size_t wanted = wants_.size();
   for (uint32_t next = slots.first; next <= slots.last;) {
     const Slot slot(static_cast<uint16_t>(next));

@@ -1,7 +1,7 @@
 #pragma once
 // SnapshotSource: where a read finds the rows of tree snapshots: in its own group, or among the
-// rows that it has fetched. For any other row it records a request (a want), and throws a
-// Hindrance. The caller fetches the wants and runs the read again. Lives within one run.
+// rows that it has fetched. For any other row it records a request (a want), and throws a Conflict.
+// The caller fetches the wants and runs the read again. Lives within one run.
 
 #include <cstdint>
 #include <map>
@@ -20,9 +20,9 @@ class SnapshotSource {
   SnapshotSource(const Tables& own, FetchedRows& fetched);
 
   const Tables& own() const { return own_; }
-  // Snapshot 0 reads the current row of a block, of a directory, or of a name in the root.
+  // Returns a row as of a snapshot. Snapshot 0 gives a current block, directory or top-level name.
   OldRow row(SnapshotNumber snapshot, const std::string& key);
-  // Like row(), but only records a missing row. It still throws if a name's directory is missing.
+  // Like row(), but requests a missing row without throwing, unless a name's directory is missing.
   std::optional<OldRow> try_row(SnapshotNumber snapshot, const std::string& key);
   // The mark that says which slots store the directory's names. Null if unshared or nonexistent.
   const SharedDirectory* mark(SnapshotNumber snapshot, InodeId directory);
@@ -34,7 +34,7 @@ class SnapshotSource {
   // The first name among these keys of one directory, considering only names stored in `slots`.
   std::optional<Name> first_name(SnapshotNumber snapshot, const KeyInterval& keys, SlotRange slots);
 
-  // How many names a scan asks for. It grows with each round.
+  // How many directory entries to fetch from another group at once. It grows with each round.
   uint32_t reach() const;
   // From now on, fetching a directory also prefetches its first names.
   void descend() { descends_ = true; }
@@ -42,7 +42,7 @@ class SnapshotSource {
   std::vector<SnapshotRowRequest>& wants() { return wants_; }
 
  private:
-  // The first key from `begin` on that the group's answers have not covered yet.
+  // The first key from `begin` on that the metadata group's answers have not covered yet.
   static const std::string& first_unscanned_key(const FetchedRows::Group* group,
                                                 SnapshotNumber snapshot, const std::string& begin);
   void scan_local_rows(SnapshotNumber snapshot, const KeyInterval& keys, Name& least);
@@ -52,7 +52,7 @@ class SnapshotSource {
   FetchedRows& fetched_;
   std::map<std::pair<SnapshotNumber, InodeId>, std::optional<SharedDirectory>> marks_;
   std::vector<SnapshotRowRequest> wants_;
-  uint64_t skipped_ = 0;  // names that are not in the snapshot
+  uint64_t skipped_ = 0;  // names passed over because they are not in the snapshot
   bool descends_ = false;
 };
 

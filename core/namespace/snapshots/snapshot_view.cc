@@ -107,8 +107,8 @@ void SnapshotView::read(const std::string& key) {
     load(key, source_.row(parsed->tag == Tag::kBlock ? 0 : snapshot(), key));
 }
 
-// Queries stop the server where a name or an extent leads to no row. Here that ends only the read,
-// because a snapshot can be deleted at any time.
+// A dangling name or extent would crash the query. Here it only aborts the read, because a snapshot
+// can be deleted at any time.
 void SnapshotView::load(const std::string& key, OldRow row) {
   if (!known_.insert(key).second) return;
   const Tag tag = key::tag_of(key);
@@ -125,7 +125,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
   } else if (tag == Tag::kFile) {
     FileRow file = *decode<FileRow>(row.value);
     if (file.extents.size() + file.posix.links.size() > 1) files_.push_back(key);
-    // The row of a removed hard link has missed later conversions. A miss repeats the whole read.
+    // A removed hard link's row may overstate the storage policy, so consult the linked file.
     if (file.posix.link && file.block_count() > 0) {
       const auto linked = source_.try_row(snapshot(), key::file(file.posix.link->file));
       if (linked && linked->exists() &&
@@ -158,7 +158,7 @@ void SnapshotView::read_first(const KeyInterval& keys, SlotRange slots) {
   if (name && !shows(*key::parse(name->key)))
     name = source_.first_name(snapshot(), {name->key + '\0', keys.end}, slots);
   if (!name) return;
-  if (keys.end.size() == sizeof(directory.value) + 1)  // not for the versions of one name
+  if (keys.end.size() == sizeof(directory.value) + 1)  // a scan to the directory's end
     scans_[directory] = {{name->key, keys.end}, slots};
   load(name->key, {std::move(name->value)});
 }
@@ -222,7 +222,7 @@ std::optional<Elsewhere> SnapshotView::better_group_for_query() const {
 
 // --- Partial answers ---
 
-// The walk begins at the bucket. Above the prefix it needs no other names, and so no other groups.
+// Hides all siblings on the path to the listed prefix, so that the walk needs no other groups.
 std::optional<InodeId> SnapshotView::focus_on_keys(const ObjectsQuery& query) {
   source_.descend();
   const InodeId bucket = find_bucket(tables_, query.bucket).id;
@@ -256,7 +256,7 @@ std::optional<QueryFanOut> SnapshotView::focus(const Query& query) {
 PartialAnswer SnapshotView::share_of_keys(ObjectsQuery query, const KeyPortion& portion) const {
   query.range.limit = std::min(query.range.limit, portion.usual);
   if (query.range.limit == 0) return {KeyListing{ObjectOutcome::kDone}};
-  InodeId bucket = shared_out_;  // focus() has come down from the bucket
+  InodeId bucket = shared_out_;  // its ancestors are loaded; walk up to the bucket
   while (tables_.unguarded().usage().depth(bucket) > 1) bucket = tables_.parent(bucket);
   PartialAnswer share;
   KeyPage page(query.range);
@@ -264,7 +264,7 @@ PartialAnswer SnapshotView::share_of_keys(ObjectsQuery query, const KeyPortion& 
   KeyWalk walk(tables_, bucket, query.versions);
   walk.skip_to(page.floor());
   while (const auto found = walk.next(query.range.prefix)) {
-    // Every group sees the directory's own key, but only its owner lists that key.
+    // Every metadata group sees the directory's own key, but only its owner lists that key.
     const bool is_foreign =
         found->home.directory == shared_out_ &&
         !tables_.local().owns_slot(slot_of_name(tables_, shared_out_, found->home.name));

@@ -20,7 +20,7 @@
 
 namespace dogfs::metadata {
 
-// Whether Question::snapshot applies to the query.
+// Whether the query reads files or directories, and so can run against a snapshot.
 bool reads_tree(const Query& query);
 
 class SnapshotView final : private RowGuard {
@@ -40,7 +40,7 @@ class SnapshotView final : private RowGuard {
   // view then shows only this group's names there, with their subtrees: a partial answer.
   std::optional<QueryFanOut> focus(const Query& query);
   PartialAnswer share_of_keys(ObjectsQuery query, const KeyPortion& portion) const;
-  // After a read has missed a row: the group that can answer the query more cheaply.
+  // After a read has missed a row: the metadata group that can answer the query more cheaply.
   std::optional<Elsewhere> better_group_for_query() const;
 
  private:
@@ -52,7 +52,7 @@ class SnapshotView final : private RowGuard {
 
   void read(const std::string& key) override;
   void read_first(const KeyInterval& keys, SlotRange slots) override;
-  // A snapshot has no sums and no pins, and nothing writes to it.
+  // No-ops: a snapshot has no usage totals and no pins, and is never written.
   void read_sum(InodeId) override {}
   void read_facts(FileHandle) override {}
   void read_backlog() override {}
@@ -74,11 +74,12 @@ class SnapshotView final : private RowGuard {
   StateMachine machine_;
   Tables& tables_;
   ShownSnapshot shown_;
-  std::set<std::string> known_;  // loaded, or known not to exist
+  std::set<std::string> known_;  // keys that were loaded or found missing
   bool has_path_from_root_ = false;
-  std::map<InodeId, std::vector<std::string>> only_names_;  // these directories show no other names
+  // For directories that are shown only in part: their visible names.
+  std::map<InodeId, std::vector<std::string>> only_names_;
   InodeId shared_out_;
-  // For reading ahead.
+  // The unread rest of each directory scan, for prefetching.
   std::map<InodeId, Scan> scans_;
   size_t names_ahead_ = 0;
   std::vector<std::string> files_;  // keys of loaded files with several blocks or hard links

@@ -15,7 +15,7 @@ constexpr size_t kLeafBytesMin = kLeafBytesMax / 4;
 constexpr size_t kChildrenMax = 64;
 constexpr size_t kChildrenMin = kChildrenMax / 4;
 
-// A leaf has rows and no children; an inner node has children, and between two of them a bound.
+// A B-tree node. A leaf has rows; an inner node has children, with separator keys between them.
 struct Node {
   uint64_t version = 0;
   Leaf rows;
@@ -45,7 +45,7 @@ size_t leaf_cut(const Node& leaf, size_t added, bool ascending) {
   return leaf.rows.bytes() - end > kLeafBytesMax / 2 ? end : added;
 }
 
-// bounds[cut - 1] goes up to the parent, as `bound`.
+// Moves the children from `cut` on to a new node. `bound` gets the separator for the parent.
 std::shared_ptr<Node> split_inner(Node& inner, size_t cut, std::string& bound) {
   auto right = std::make_shared<Node>();
   right->version = inner.version;

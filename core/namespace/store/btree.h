@@ -57,7 +57,7 @@ class BTreeView {
   Cursor seek(std::string_view key) const;
 
   uint64_t size() const { return size_; }
-  // Equal for equal rows, whatever the order in which they were written.
+  // A hash of all rows that does not depend on the order in which they were written.
   uint64_t digest() const { return digest_; }
 
  private:
@@ -73,7 +73,7 @@ class BTree : public BTreeView {
   BTree() = default;
   BTree(BTree&&) = default;
   BTree& operator=(BTree&&) = default;
-  BTree(const BTree&) = delete;  // freeze() instead: two writers of one version would collide
+  BTree(const BTree&) = delete;  // two writers would collide; take a copy with freeze()
   BTree& operator=(const BTree&) = delete;
 
   // Called with the old value just before it is replaced or erased.

@@ -5,7 +5,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Marks a conversion, in the place where the length of a key name would be.
+// Announces a policy conversion in a directory's row, in place of the length of a key name.
 constexpr uint64_t kConversionTail = 255;
 static_assert(kKeyNameBytesMax < kConversionTail);
 

@@ -1,5 +1,5 @@
 #pragma once
-// The optional ends of the rows of directories and blocks, which hold the marks of conversions.
+// Encodes the optional trailing fields of directory and block rows, for policy conversions.
 // Internal to schema.cc and schema_blocks.cc.
 //
 //     directory: [ 255 | serial | rate + 1, or 0 | ranges of slots ] [ name of the key ]

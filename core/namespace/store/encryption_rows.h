@@ -1,6 +1,6 @@
 #pragma once
-// Encodes the segments in the row of a file (drawn in README.md). Pure functions, internal to the
-// coding of rows. Malformed input is recorded in the RowReader.
+// Encodes the list of encrypted segments in the row of a file (drawn in README.md). Pure functions,
+// internal to the coding of rows. Malformed input is recorded in the RowReader.
 
 #include <vector>
 

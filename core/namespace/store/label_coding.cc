@@ -12,9 +12,9 @@ namespace {
 enum class ValueForm : uint8_t {
   kText,
   kConstant,
-  kHex,         // `bytes` bytes, in lower-case digits
-  kBase64,      // `bytes` bytes, in base64 with padding
-  kPrivateAcl,  // "alice.5f3c8d10a2b4e697 FULL_CONTROL=alice.5f3c8d10a2b4e697"
+  kHex,         // a fixed number of bytes, in lower-case hexadecimal
+  kBase64,      // a fixed number of bytes, in padded base64
+  kPrivateAcl,  // an owner-only S3 ACL: "ID FULL_CONTROL=ID"
 };
 
 struct WellKnownLabel {

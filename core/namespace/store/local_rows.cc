@@ -43,7 +43,7 @@ bool LocalRows::space_adds_up() const {
          usage().recount_totals() == usage().totals();
 }
 
-// Each group has a few packs, whose numbers give its first slot.
+// A pack (container of small files) belongs to the group whose first slot its name encodes.
 bool LocalRows::keeps_pack(std::string_view path) const {
   return slot_of_pack(path).value == slots().first;
 }
@@ -117,7 +117,7 @@ std::optional<std::string_view> LocalRows::name_of_directory(InodeId directory) 
   return found->second;
 }
 
-// The group that owns the directory holds its name, too. Each group works on a stamped directory.
+// The owner holds the name too, so a local lookup suffices. All groups work on a partitioned trash.
 std::optional<InodeId> LocalRows::own_top_directory(std::string_view name) const {
   const auto row = tree().find(key::dentry(kRootDirectory, name));
   const auto entry =

@@ -1,7 +1,8 @@
 #pragma once
-// LocalRows: the unguarded, read-only view of a RowStore, for the leader's loops, the guards and
-// the checkers. Its reads lock nothing, wait for no transaction and see no other group. A rule may
-// use them to choose its work, or for state that each group keeps for itself, such as sessions.
+// LocalRows: a read-only view of one metadata group's rows, for the leader's loops, the guards and
+// the checkers. Its reads lock nothing, wait for no transaction and see no other group. An
+// operation may use them to choose its work, or for state that each group keeps for itself, such as
+// sessions.
 //
 // It is passed by value. Returned references are valid until the store changes.
 
@@ -36,27 +37,27 @@ class LocalRows {
   const RewriteIndex& rewrites() const { return store_.indexes().rewrites; }
   const SnapshotIndex& snapshots() const { return store_.indexes().snapshots; }
 
-  // --- Sums ---
+  // --- Counts and byte totals ---
   const Counters& counters() const { return store_.indexes().space.counters(); }
   uint64_t row_bytes() const { return store_.indexes().space.row_bytes(); }
   SpaceCounts space() const;
-  // SpaceCounts::pack_log_bytes of the cluster, if all groups were like this group.
+  // Extrapolates from this group the cluster's bytes in replicas of small-file blocks (packs).
   uint64_t estimated_pack_log_bytes() const;
   // A bound for a walk towards the root, which only a mutant's cycle can reach.
   uint64_t levels_max() const;
-  // For the checkers. Each of these three scans all rows.
+  // These three recompute the indexes' totals by a full scan, for invariant checks.
   Counters recount_counters() const { return SpaceIndex::recount_counters(tree(), groups()); }
   UsageRecount recount_usage() const { return usage().recount(tree(), groups()); }
   bool space_adds_up() const;
 
-  // --- The group ---
+  // --- This metadata group ---
   const GroupRow& group() const { return groups().row(); }
   SlotRange slots() const { return group().slots; }
   bool partitioned() const { return groups().partitioned(); }
   bool owns_slot(Slot slot) const { return slots().contains(slot); }
-  // Whether the rows of this inode, and the times of this directory, belong to this group.
+  // Whether the rows of this inode, and the times of this directory, belong to this metadata group.
   bool owns(InodeId inode) const { return owns_slot(slot_of(inode)); }
-  // Whether this group may open the pack with this path.
+  // Whether this metadata group may append to the pack (container of small files) with this path.
   bool keeps_pack(std::string_view path) const;
   const SharedDirectory* shared(InodeId directory) const { return groups().shared(directory); }
   std::optional<SharedFile> shared(FileHandle file) const;
@@ -64,10 +65,10 @@ class LocalRows {
   SharingMarks marks() const;
   // Whether each group does its own part of the work on shared directories (kLocalGroupsVersion).
   bool shares_work() const;
-  // Whether the directory is shared and has a quota, of which the groups hold credits.
+  // Whether the directory spans groups and has a quota, which is then divided among those groups.
   bool lends(InodeId directory) const;
   std::optional<DecisionRow> decision(const TransactionId& transaction) const;
-  // The stored response to a request that was applied in this group.
+  // The stored response to a request that was applied in this metadata group.
   std::optional<Response> result(ClientId client, RequestId request) const;
 
   // --- Names ---
@@ -76,17 +77,17 @@ class LocalRows {
   // The first name from `from` on. first_own_entry() skips the copies of other groups' names.
   std::optional<NamedDentry> first_held_entry(InodeId directory, std::string_view from) const;
   std::optional<NamedDentry> first_own_entry(InodeId directory, std::string_view from) const;
-  // In the overlay of a tree snapshot, the name at that time. Otherwise the name in this group.
+  // The directory's name as this group knows it; in a view of a snapshot, its name at that time.
   std::optional<std::string_view> name_of_directory(InodeId directory) const;
 
   // --- This group's background work ---
   // A directory of the root, if it exists and this group does its background work.
   std::optional<InodeId> own_top_directory(std::string_view name) const;
-  // The key of the next outbox row of a removal: among the shared trees, or among the rest.
+  // The key of the next queued removal, either of trees that span groups or of all other entries.
   std::optional<std::string> next_removal(const std::string& after, bool of_shared_tree) const;
-  // The next shared directory in removal in which this group owns a name.
+  // The next removed directory that spans groups, and still has entries that this group must free.
   std::optional<InodeId> next_directory_to_sweep(InodeId after) const;
-  // A bucket whose other groups do not know yet that it has no directory kOldVersions.
+  // A bucket without a legacy version directory, whose other groups have yet to be told so.
   std::optional<InodeId> bucket_to_settle() const;
 
  private:

@@ -139,7 +139,7 @@ void put_item(Encoder& out, const NamePlace& place) {
 
 void read_item(RowReader& in, NamePlace& place) {
   place.directory = in.id<InodeId>();
-  place.name = in.text(1, 2 * limits::kNameBytesMax);  // a hidden name is longer than its key's
+  place.name = in.text(1, 2 * limits::kNameBytesMax);  // old versions have longer names
   place.removed = in.number_up_to(1) == 1;
 }
 

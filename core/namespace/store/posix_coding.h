@@ -1,6 +1,6 @@
 #pragma once
-// The end of a file's row that holds its pieces and its PosixRow (drawn in README.md). Internal to
-// schema.cc.
+// Encodes the optional trailing fields of a file's row: the ranges written in place, and the POSIX
+// state (README.md). Internal to schema.cc.
 
 #include "core/namespace/store/row_coding.h"
 #include "core/namespace/store/schema.h"
@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 void put_posix(Encoder& out, const FileRow& file);
 void read_posix(RowReader& in, FileRow& file);
 
-// The end of the row of a session that is listed as a mount, or is evicted.
+// Encodes the trailing fields of a session that belongs to a mount, or was evicted.
 void put_mount(Encoder& out, const SessionRow& session);
 void read_mount(RowReader& in, SessionRow& session);
 

@@ -23,7 +23,7 @@ enum class PieceKind : uint8_t {
 // A range of a file. Its offset follows from the lengths of the pieces before it.
 struct Piece {
   PieceKind kind = PieceKind::kHole;
-  uint64_t length = 0;  // plain bytes
+  uint64_t length = 0;  // in plaintext bytes
   uint64_t content_offset = 0;
   std::optional<SegmentSlice> sealed = {};  // present if the piece is encrypted
   FileHandle span = {};
@@ -64,7 +64,7 @@ struct HardLink {
 struct HeldBytes {
   uint64_t cuts = 0;
   uint32_t pins = 0;
-  FileHandle span = {};  // keeps these contents after the file is overwritten
+  FileHandle span = {};  // the row that preserves this content after the file is overwritten
   bool operator==(const HeldBytes&) const = default;
 };
 
@@ -77,10 +77,10 @@ struct PosixRow {
   std::optional<HardLink> link = {};
   uint32_t claims = 0;
   std::vector<FileLock> locks = {};
-  std::vector<HeldBytes> held = {};  // sorted by content generation
-  uint64_t writer = 0;               // the writer of an unfinished version (WriteInode::writer)
+  std::vector<HeldBytes> held = {};  // content versions pinned by readers, oldest first
+  uint64_t writer = 0;               // the id of the writer that still has this object version open
   bool lingers = false;              // the file was just removed, and a mount may have it open
-  uint32_t sharers = 0;              // for a span: how many pieces and HeldBytes refer to it
+  uint32_t sharers = 0;              // the reference count of an extent-tree row (a span)
   // File locks whose leases expired, oldest first. Each stays until a conflicting lock is granted.
   std::vector<FileLock> lapsed_locks = {};
   uint64_t lock_changes = 0;      // tells a mount whether other mounts have used the locks

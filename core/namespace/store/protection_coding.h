@@ -12,7 +12,7 @@ namespace dogfs::metadata {
 class RowReader;
 
 void put_protection(Encoder& out, const Protection& protection);
-// Refuses the row unless the protection is present, valid, and fits the mode of `into`.
+// Decodes ACLs and security attributes. They must be present, valid, and fit the mode of `into`.
 void read_protection(RowReader& in, InodeAttributes& into);
 
 }  // namespace dogfs::metadata

@@ -1,6 +1,7 @@
 #pragma once
-// The generation of a recoded block spells its storage policy and the incarnation that made it. So
-// a row needs no field for either, and an imported row can adopt shards by their names alone.
+// The generation number of a re-encoded block contains its storage policy and the incarnation that
+// made it. So a row needs no field for either, and an imported row can adopt shards by their names
+// alone.
 //
 //     incarnation 12 bits | counter of the slot 36 bits | Policy::code() 16 bits
 
@@ -12,12 +13,12 @@
 
 namespace dogfs::metadata {
 
-// `unused` is a fresh block id, so generations of a block only rise.
+// Builds a generation number from a fresh block id, so that a block's generations only rise.
 inline Generation recoded_generation(BlockId unused, const placement::Policy& policy) {
   return Generation(unused.value << kSlotBits | policy.code());
 }
 
-// 0 for the generations of puts, logs and converted logs.
+// The cluster incarnation in which the block changed its storage policy; 0 if it never did.
 inline Incarnation recoded_in(Generation generation) {
   return incarnation_of(BlockId(generation.value >> kSlotBits));
 }

@@ -19,7 +19,7 @@ struct RowCounts {
 
 class RowBudget {
  public:
-  // `counter` is the tree's, and outlives the budget.
+  // `counter` is the B-tree's count of reads, and must outlive the budget.
   RowBudget(uint64_t& counter, uint64_t rows) : counter_(&counter), end_(counter + rows) {}
 
   bool left() const { return *counter_ < end_; }

@@ -27,9 +27,9 @@ inline constexpr uint8_t kGroupBit = 2;
 inline constexpr uint8_t kModeBit = 4;
 inline constexpr uint8_t kAccessedBit = 8;
 inline constexpr uint8_t kLabelsBit = 16;
-inline constexpr uint8_t kCompactLabelsBit = 32;  // instead of kLabelsBit (label_coding.h)
+inline constexpr uint8_t kCompactLabelsBit = 32;  // labels follow in compact form (label_coding.h)
 inline constexpr uint8_t kAttributeBits = 47;
-inline constexpr uint8_t kProtectionBit = 64;  // beside kAttributeBits
+inline constexpr uint8_t kProtectionBit = 64;  // ACLs or security attributes follow
 inline constexpr uint16_t kModeMax = 07777;
 
 inline bool label_before(const Label& a, const Label& b) {
@@ -93,7 +93,7 @@ class RowReader {
       if (shift == 63 && byte > 1) break;
       x |= uint64_t{byte & 0x7fu} << shift;
       if (byte < 0x80) {
-        if (byte == 0 && shift > 0) break;  // not the shortest form
+        if (byte == 0 && shift > 0) break;  // reject an overlong encoding
         return x;
       }
     }

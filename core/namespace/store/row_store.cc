@@ -10,7 +10,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Sessions, locks and the rows that each group has for itself are in no answer and in no export.
+// Whether cross-group reads must track changes of such rows: only if answers or exports use them.
 bool is_journaled(Tag tag) {
   return tag != Tag::kSession && tag != Tag::kLock && tag != Tag::kDecision && tag != Tag::kGroup &&
          tag != Tag::kSettings && tag != Tag::kNode && tag != Tag::kSlot && tag != Tag::kCredit &&
@@ -128,7 +128,7 @@ void RowStore::put_directory(InodeId directory, const DirectoryRow& row) {
     count_upwards(row.parent, {.keys = 1}, was_implied ? 1 : -1);
 }
 
-// The copy of a directory's name carries this group's part of its sum upwards, and nothing else.
+// For a copy of another group's entry, only this group's usage below that directory is counted.
 void RowStore::count_entry(InodeId directory, std::string_view name, const DentryRow& entry,
                            int sign) {
   if (indexes_.groups.counts_name(directory, name))
@@ -199,7 +199,7 @@ void RowStore::become_overlay_of(const RowStore& own, uint64_t clock) {
   write(key::settings(), encode(row));
 }
 
-// Loading the row of a pin must not count the pin: load_facts() brings a file's pins.
+// Loading a pin's row must not raise its file's pin count, which load_facts() sets in full.
 void RowStore::load(const std::string& key, std::string_view value) {
   RowGuard* const guard = std::exchange(guard_, nullptr);
   write(key, value);

@@ -1,7 +1,7 @@
 #pragma once
-// RowStore: the B-tree of a group's rows, and its only writer. A write asks the RowGuard, saves old
-// rows for tree snapshots, and updates every index. Readers use a view: Tables, whose reads are
-// guarded, or LocalRows, whose reads are not.
+// RowStore: the B-tree of a metadata group's rows, and its only writer. A write checks locks
+// (RowGuard), saves old rows for tree snapshots, and updates every index. Readers use a view:
+// Tables, whose reads are guarded, or LocalRows, whose reads are not.
 //
 // An overlay is a store that starts empty and stands for all groups, during one transaction or one
 // read of a tree snapshot. Its guard loads each row on first use.
@@ -53,9 +53,9 @@ struct Indexes {
   SnapshotIndex snapshots;
 };
 
-// The facts that the overlay of a tree snapshot needs beside its rows.
+// The data, beyond rows, that a read-only view of a directory snapshot needs.
 struct ShownSnapshot {
-  std::map<InodeId, std::string> directory_names;  // of the directories that were loaded
+  std::map<InodeId, std::string> directory_names;  // names of the directories loaded so far
   // The current row of a top-level directory, or nothing if it no longer has that name.
   std::function<std::optional<DirectoryRow>(std::string_view name, InodeId id)> todays_bucket;
 };
@@ -67,28 +67,27 @@ class RowStore {
   const SettingsRow& settings() const { return settings_; }
   const placement::ClusterMap& map() const { return own().map_; }
   auto& journal(this auto& self) { return self.journal_; }
-  // As BTree::count_reads(). Overlays on this store count there, too.
+  // Counts row reads in `counter`, including reads by the views on this store.
   void count_reads(uint64_t* counter) { rows_.count_reads(counter); }
   // Sets the listeners, which are null or outlive the store. Returns whether they were set already.
   bool tell(const RowListeners* listeners) {
     return std::exchange(listeners_, listeners) == listeners;
   }
 
-  // --- The guard, which is null unless groups or a tree snapshot need one ---
+  // --- The hook that checks each row access; null unless groups or a snapshot need it ---
   RowGuard* guard() const { return guard_; }
   void set_guard(RowGuard* guard) const { guard_ = guard; }
   std::optional<std::string_view> guarded_find(const std::string& key) const;
-  // Comes before a read of anything that the indexes derive from the directory's row.
+  // Locks or loads the directory's row. Call it before reading index data derived from that row.
   void guard_directory(InodeId directory) const;
 
-  // --- Writing ---
-  // These two change no sum of a directory. An erased row must exist.
+  // --- Writing --- write() and erase() do not update directory usage. An erased row must exist.
   void write(const std::string& key, std::string_view value, const BTree::Replaced& replaced = {});
   void erase(const std::string& key);
   // Writes the value. Without a value, erases the row if this store has it.
   void put_row(const std::string& key, const std::optional<std::string>& value);
   void put_directory(InodeId directory, const DirectoryRow& row);
-  // Adds the use of the entry to the directory and its ancestors, or subtracts it.
+  // Adds (sign 1) or subtracts (-1) the entry's usage in the directory and its ancestors.
   void count_entry(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
   // Like count_entry(), for this group's own name. `version`: see UsageIndex::account_file().
   void count_named(InodeId directory, const DentryRow& entry, int sign,
@@ -102,38 +101,38 @@ class RowStore {
     return outcome;
   }
   void note_cut(BlockId block, FileHandle file) { indexes_.rewrites.note_cut(block, file); }
-  // Writes rows of any kind, each at most once, in any order, and keeps the sums right.
+  // Applies a transaction's writes, in any order but once per key, and updates directory usage.
   void install(const std::vector<RowWrite>& writes);
-  // Rises when install() may have changed the users.
+  // A counter that rises whenever a transaction may have changed user records.
   uint64_t user_changes() const { return user_changes_; }
 
   // --- Tree snapshots ---
   void begin_tree_snapshot(const TreeSnapshot& record);
-  // For save_old_rows(): these two bypass the guard.
+  // Write and erase the row versions preserved for snapshots, without checking locks.
   void write_old_row(const std::string& key, std::string_view value);
   void erase_old_row(const std::string& key);
 
   // --- All rows at once: Raft snapshots, imports and splits ---
   BTreeView freeze() { return rows_.freeze(); }
-  // Errors as for check_stored_row().
+  // Validates and adds one loaded row. Fails with kCorrupt or kUnsupported.
   Result<> restore(std::string_view key, std::string_view value);
   // After the last restore(): recounts the indexes that depend on several rows.
   void finish_restore();
   // The check of a running import, or null. It is a cache: the settings say how far it has come.
   std::shared_ptr<ImportCheck>& import_check() { return import_check_; }
-  // The rows of the group that the last log entry split off, until the server takes them.
+  // The rows of the metadata group that the last log entry split off, until the server takes them.
   std::optional<BTreeView>& split_off() { return split_off_; }
 
-  // --- Overlays ---
-  // This store must be empty. It gets the settings of `own`, with `clock` as the trash clock.
+  // --- Overlays: temporary views that join the rows of all groups ---
+  // Makes this empty store an overlay, with the settings of `own` and `clock` as the trash clock.
   void become_overlay_of(const RowStore& own, uint64_t clock);
   bool is_overlay() const { return own_ != nullptr; }
-  // The group's store below an overlay; otherwise this store.
+  // For a temporary view, the underlying store of its metadata group; otherwise this store.
   const RowStore& own() const { return is_overlay() ? *own_ : *this; }
-  // Null unless the overlay shows a tree snapshot.
+  // The directory snapshot that this temporary view shows, or null.
   const ShownSnapshot* shown_snapshot() const { return shown_; }
   void show(const ShownSnapshot* shown) { shown_ = shown; }
-  // The guard fills the overlay through these four methods.
+  // These four methods fill a temporary view with data that was fetched on demand.
   void load(const std::string& key, std::string_view value);
   void load_use(InodeId directory, const Use& use) { indexes_.usage.load_use(directory, use); }
   void load_facts(FileHandle file, uint32_t pins, InodeId unsealed_in);

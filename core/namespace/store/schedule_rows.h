@@ -12,7 +12,7 @@ namespace dogfs::metadata {
 
 std::string schedule_key(ScheduleKind kind, std::string_view name);
 std::string encode_schedule(const Schedule& row);
-// `tail` is the tail of the row's key. Errors: kUnsupported, kCorrupt.
+// Decodes a schedule from its row and the end of its key. Errors: kUnsupported, kCorrupt.
 Result<Schedule> decode_schedule(std::string_view tail, std::string_view bytes);
 
 }  // namespace dogfs::metadata

@@ -40,7 +40,7 @@ constexpr uint8_t kFileMoreBit = 64;  // another byte of bits follows
 constexpr uint8_t kFileSegmentsBit = 128;
 // Bits of the second flag byte, which kFileMoreBit announces.
 constexpr uint8_t kFileAppendsBit = 1;
-constexpr uint8_t kFileHeadBit = 2;  // extents follow the bytes
+constexpr uint8_t kFileHeadBit = 2;  // the file has both inline bytes and extents
 constexpr uint8_t kFileBlockBytesBit = 4;
 constexpr uint8_t kFileCellBytesBit = 8;
 constexpr uint8_t kFilePackBit = 16;
@@ -58,7 +58,7 @@ Encoder key_of(uint64_t id, Tag tag) {
   return out;
 }
 
-// The id that stands for a slot itself: counters of inodes and blocks start above 0.
+// The key prefix of a slot's own rows: the id with counter 0, which no inode or block has.
 uint64_t slot_id(Slot slot) { return compose_id<InodeId>(slot, Incarnation(0), 0).value; }
 
 uint64_t number_at(std::string_view tail, size_t offset) {
@@ -640,7 +640,7 @@ Result<SettingsRow> decode(std::string_view bytes) {
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
   constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
-  // The length of the rest tells which of the fields, of 1, 2, 4 and 8 bytes, are there.
+  // The optional fields have 1, 2, 4 and 8 bytes, so the remaining length tells which are present.
   if (in.plain().remaining() % 2 == 1) row.settings.strategy = in.choice(kOther, kOther);
   if (in.plain().remaining() % 4 == 2) {
     row.rolled_back_from = in.plain().id<Incarnation>();

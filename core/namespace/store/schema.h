@@ -73,7 +73,7 @@ std::string result(ClientId client, RequestId request);
 std::string outbox(Slot slot, OutboxKind kind, uint64_t id);
 std::string settings();
 std::string node(NodeId node);
-// The row with the empty name counts the changes to the other trust rows.
+// The key of a record of the trust state. The empty name holds the count of changes.
 std::string trust(std::string_view name);
 std::string ring_key(uint32_t id);
 
@@ -82,7 +82,7 @@ Slot session_slot(ClientId client);
 
 // The parts of a key. parse() returns nothing for a malformed key.
 struct Parsed {
-  uint64_t id = 0;  // directory, home, block, or the slot's id with counter 0
+  uint64_t id = 0;  // the directory, block or slot that the row belongs to
   Tag tag = Tag::kDirectory;
   std::string_view tail;
 };
@@ -119,7 +119,7 @@ struct DirectoryRow {
   std::optional<uint64_t> block_bytes;
   std::optional<uint32_t> cell_bytes;
   std::optional<ContentMode> content_mode = std::nullopt;
-  bool packs = false;  // the directory of packs (packs.h)
+  bool packs = false;  // this is /.packs, which holds the containers of small files
   std::optional<std::string> encryption_key = std::nullopt;
   std::optional<TreeConversion> conversion = std::nullopt;
   Layout layout() const { return {policy, block_bytes, cell_bytes, content_mode, encryption_key}; }
@@ -144,10 +144,10 @@ struct DentryRow {
 };
 
 enum class FileState : uint8_t {
-  kSpan = 0,       // holds pieces of other files, while any file refers to it (posix_rows.h)
+  kSpan = 0,       // not a file, but a reference-counted node of extent trees (posix_rows.h)
   kUpload = 1,     // unlinked, held by a lease
   kPublished = 2,  // linked by exactly one dentry
-  kDropped = 3,    // unlinked for good, named by an outbox row unless it awaits readers
+  kDropped = 3,    // unlinked for good; queued for deletion unless readers pin it
 };
 
 struct Extent {
@@ -164,7 +164,7 @@ struct FileRow {
   WallTime modified;
   ClientId client;              // the lease's holder; 0 without a lease
   Epoch epoch;                  // the lease's epoch; 0 without a lease
-  std::vector<Extent> extents;  // contiguous from where the content ends
+  std::vector<Extent> extents;  // the file's block ranges, contiguous after its inline bytes
   std::string content;  // an inline file's bytes, or the inline head of a file that was appended to
   uint64_t changes = 0;  // number of changes since the file was published
   InodeAttributes attributes;
@@ -172,15 +172,15 @@ struct FileRow {
   BlockId last_append;       // the last append block that got any bytes; its row may be gone
   uint64_t block_bytes = 0;  // the maximum block size; 0: the cluster's default
   uint32_t cell_bytes = 0;   // the cell size of new blocks; 0: the cluster's default
-  bool pack = false;         // the file is a pack (packs.h)
+  bool pack = false;         // the file is an internal container for small files (packs.h)
   uint64_t cuts = 0;         // the content generation: counts truncations since publication
-  // The file that this row pins (rules/tree/pins.h).
+  // For a reader's lease: the file that it keeps readable (rules/tree/pins.h).
   std::optional<FileHandle> holds = std::nullopt;
   bool awaits_readers = false;  // the file is dropped, but still pinned
   // The segments of an encrypted file. `content` or `extents` hold their stored bytes, in order.
   std::vector<Segment> segments = {};
-  // The pieces of a file that was written in place. They say which bytes the content and the
-  // extents hold. An encrypted file then has one empty segment, which names a key.
+  // For a file that was modified in place: its byte ranges, each mapped to a hole, `content`,
+  // `extents` or a child row. An encrypted file then has one empty segment, which names its key.
   std::vector<Piece> pieces = {};
   PosixRow posix = {};
 
@@ -198,9 +198,9 @@ struct FileRow {
   uint64_t shown_length() const { return posix.link ? posix.link->length : length(); }
   FileHandle identity(FileHandle own) const { return posix.link ? posix.link->file : own; }
   uint64_t data_bytes() const;   // the length without the holes
-  bool has_plain_bytes() const;  // a link's target counts as a name, not as bytes
-  uint32_t block_count() const;  // as Attributes::blocks; not 0 for a file in pieces
-  // The spans that the file's pieces refer to.
+  bool has_plain_bytes() const;  // whether any data is unencrypted; symlink targets do not count
+  uint32_t block_count() const;  // as stat reports it; never 0 for a file modified in place
+  // The child rows in the file's extent tree.
   std::vector<FileHandle> spans() const;
   // Whether the file's last block is open for appends or is being sealed. That extent has length 0.
   bool unsealed() const;
@@ -217,7 +217,7 @@ enum class BlockState : uint8_t {
 };
 
 struct ShardRow {
-  NodeId node;  // 0: unplaced, or (garbage) known to be deleted
+  NodeId node;  // 0: the shard has no server, or is garbage that was deleted
   bool durable = false;
   // The shard was durable, but its server has found it damaged or missing. In an unsealed block:
   // the replica was found damaged.
@@ -230,7 +230,7 @@ struct ShardRow {
 struct NextRow {
   Generation generation;
   uint64_t attempt = 0;
-  std::vector<NodeId> nodes;  // one for each shard; 0: unplaced
+  std::vector<NodeId> nodes;  // the server of each shard; 0: unplaced
   bool operator==(const NextRow&) const = default;
 };
 
@@ -239,7 +239,7 @@ struct FormerRow {
   Generation generation;
   bool ordered = false;  // chunk servers may delete its shards
   std::vector<ShardRow> shards;
-  std::optional<uint64_t> clock = std::nullopt;  // as OutboxRow::clock; below kWasteVersion absent
+  std::optional<uint64_t> clock = std::nullopt;  // the trash clock when it became obsolete
   bool operator==(const FormerRow&) const = default;
 };
 
@@ -248,16 +248,16 @@ struct FormerRow {
 struct AppendRow {
   FileHandle file;  // the block's original file; other files may share a sealed block
   uint32_t ordinal = 0;
-  BlockId previous;  // the file's last_append when this block was created
+  BlockId previous;  // the file's previous append block that got any bytes
   uint64_t capacity = 0;
   placement::Policy target;        // the storage policy that the block will be converted to
-  uint32_t target_cell_bytes = 0;  // as BlockRow::cell_bytes
+  uint32_t target_cell_bytes = 0;  // the cell size after conversion; 0: the cluster's default
   Epoch epoch;
   uint64_t activation = 0;  // identifies the only run of the primary that may append; 0: none yet
   bool begun = false;       // every replica has begun its log: there may be records
-  uint64_t claimed = 0;     // in a pack: the end of the bytes that files use, or once used
-  std::optional<NextRow> next;    // set only once the log is sealed
-  std::vector<FormerRow> former;  // by generation
+  uint64_t claimed = 0;     // end of the bytes that small files ever used; no seal may cut them off
+  std::optional<NextRow> next;    // the running conversion, if any; only for a sealed block
+  std::vector<FormerRow> former;  // obsolete generations that await deletion, oldest first
   bool is_log(Generation generation) const;
   // The storage policy of a generation that is not an append log.
   placement::Policy policy_of(Generation generation) const;
@@ -274,22 +274,22 @@ struct BlockRow {
   PlacementVersion placement_version;
   uint64_t length = 0;  // the allocated length if open, 0 if unsealed, the real length if sealed
   bool shared = false;  // kReferrer rows list the block's files; false: it has a single file
-  bool pack = false;    // files use only parts of the block: it is a pack's, or a write split it
+  bool pack = false;    // files use only ranges of the block, so its live bytes are counted
   std::vector<ShardRow> shards;  // has policy.width() elements
   uint32_t cell_bytes = 0;       // unit of striping; 0: the cluster's
   std::optional<AppendRow> append;
-  // Covers the block's bytes; cleared for garbage.
+  // The SHA-256 of the block's bytes; cleared when the block becomes garbage.
   std::optional<Sha256Digest> digest = std::nullopt;
   InodeId known_in = {};  // the directory whose deduplication index has the block; 0: none
   bool disowned = false;  // a reader found a digest mismatch, so the block is never deduplicated
-  bool moved = false;     // in a pack: some files' bytes were moved to another block
-  // For stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
+  bool moved = false;     // compaction has moved some files' bytes to another block
+  // Set if the block is replicated only because too few servers were up: its intended policy.
   std::optional<placement::Policy> stands_in_for = std::nullopt;
 
   // Not 0: the sealed block has no file, and waits until no tree snapshot needs it. The number
   // differs each time that the block loses its last file.
   uint64_t held_since = 0;
-  // A pending conversion. A weaker policy waits until files from `unchecked_from` on are checked.
+  // The policy to convert to. If it is weaker, files from `unchecked_from` on must first allow it.
   std::optional<placement::Policy> converts_to = std::nullopt;
   std::optional<InodeId> unchecked_from = std::nullopt;
 
@@ -304,7 +304,7 @@ struct BlockRow {
   // The block's final storage policy without its pending conversion (`converts_to`), and with it.
   placement::Policy unmarked_policy() const;
   placement::Policy destined_policy() const;
-  // The weaker of unmarked_policy() and destined_policy(), on which a new referrer can rely.
+  // The weaker of the block's policies with and without its pending conversion: safe to rely on.
   placement::Policy assured_policy() const;
   // Whether this is a pack's block whose live bytes can be moved: it is sealed and converted, and
   // its logs are deleted.
@@ -322,7 +322,7 @@ struct BlockRow {
 // Records that a file, which was made in `home`, refers to a shared block.
 struct ReferrerRow {
   InodeId home;
-  uint64_t bytes = 0;  // the bytes that the file uses in a pack's block; 0 for other blocks
+  uint64_t bytes = 0;  // the bytes that the file uses in a partly used block; 0 for other blocks
   // A fingerprint of the file's ranges, or 0. Equal ranges, as of a copy, count as live only once.
   uint32_t ranges = 0;
   bool operator==(const ReferrerRow&) const = default;
@@ -344,18 +344,19 @@ struct SessionRow {
   Epoch epoch;
   RequestId acknowledged_below;
   uint32_t results = 0;  // the number of stored responses
-  uint64_t holder = 0;   // as Clearance::holder; 0: it was opened without a key
+  uint64_t holder = 0;   // identifies the key that opened the session; 0: no key
   bool evicted = false;
   std::optional<MountRow> mount = {};
   bool operator==(const SessionRow&) const = default;
 };
 
-// Pending cleanup. kGarbage uses since, waste, clock; kDropFile home, waste, clock; others nothing.
+// An entry of the deletion queue. kGarbage uses since, waste and clock; kDropFile uses home, waste
+// and clock; other kinds use no field.
 struct OutboxRow {
   LogIndex since;
   InodeId home;
   Waste waste = Waste::kUnsaid;
-  uint64_t clock = 0;  // SettingsRow::trash_clock at that entry; 0 with kUnsaid
+  uint64_t clock = 0;  // the trash clock when the entry was queued; 0 if `waste` is unknown
   bool operator==(const OutboxRow&) const = default;
 };
 
@@ -369,15 +370,15 @@ struct SlotRow {
 
 struct SettingsRow {
   ClusterSettings settings;
-  uint64_t trash_clock = 0;  // seconds counted while trash, garbage or a retention waited
+  uint64_t trash_clock = 0;  // monotonic seconds; runs while trash, garbage or retentions wait
   bool importing = false;
   uint64_t imported = 0;       // rows imported so far
   uint64_t checked_steps = 0;  // completed steps of the check of the imported rows
   uint64_t next_client = 1;
   uint32_t next_node = 0;
-  Incarnation rolled_back_from{};    // as RecordRollback::seen; 0: no rollback is recorded
+  Incarnation rolled_back_from{};    // after a metadata rollback: the newest incarnation seen
   uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: the current size
-  bool serves_mounts = false;        // set by EnableMounts
+  bool serves_mounts = false;        // the cluster keeps the extra state that POSIX mounts need
   // The largest inline file accepted. Clients and files outlive a reduction of the inline size.
   uint32_t inline_bytes_accepted() const {
     return former_inline_bytes > 0 ? former_inline_bytes : settings.inline_bytes;
@@ -386,9 +387,9 @@ struct SettingsRow {
 };
 
 std::string encode(const DirectoryRow& row);
-// A file in its home directory, as most are, needs no more than the counter of its id.
+// Encodes an entry of `directory`. A file that was created there gets a shorter form of its id.
 std::string encode(const DentryRow& row, InodeId directory);
-// `compact_labels`: from kObjectRowsVersion on.
+// Encodes a file's row. `compact_labels` is allowed only from kObjectRowsVersion on.
 std::string encode(const FileRow& row, bool compact_labels = false);
 std::string encode(const VersionIdRow& row);
 std::string encode(const TimesRow& row);
@@ -443,7 +444,7 @@ bool peek_packs(std::string_view bytes);
 BlockState peek_block_state(std::string_view bytes);
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
-// Returns false only if the block is neither marked for conversion nor a stand-in.
+// A quick test on an encoded block row: false means that the block does not await re-encoding.
 bool peek_recoding(std::string_view bytes);
 // Whether a file row has only inline bytes, was appended to, or was changed, without decoding it.
 bool peek_only_inline(std::string_view bytes);

@@ -18,7 +18,7 @@ constexpr uint8_t kCellBit = 32;
 constexpr uint8_t kLostBit = 64;
 constexpr uint8_t kPackBit = 128;
 constexpr uint8_t kBlockStateBits = 7;
-// Instead of BlockState::kSealed: BlockRow::held_since follows.
+// The stored state of a sealed block that only snapshots keep. BlockRow::held_since follows.
 constexpr uint8_t kHeldState = 0;
 // An escape value: the real state follows in the next byte, with flags about the content.
 constexpr uint8_t kContentState = 7;

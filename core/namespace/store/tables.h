@@ -1,8 +1,8 @@
 #pragma once
-// Tables: the typed, guarded view of a RowStore, and the only view that a rule is given. Each read
-// and write goes to the RowGuard first, which locks the row, fetches it from another group, or ends
-// the operation. So a rule sees one namespace, however many groups hold it. Unguarded state must be
-// asked for by name: local(), unguarded() or store().
+// Tables: typed access to the metadata rows, and the only view that an operation (a rule) gets.
+// Each read and write goes to the RowGuard first, which locks the row, fetches it from another
+// group, or ends the operation. So a rule sees one namespace, however many groups hold it.
+// Unguarded state must be asked for by name: local(), unguarded() or store().
 //
 // Owned by the StateMachine, and owns its store. Reading a row that is there never fails: rows were
 // checked when they came in.
@@ -32,21 +32,21 @@ struct NameChanges {
 
 class Tables {
  public:
-  // Tables whose store is an overlay on the store of `own`.
+  // Makes the empty tables of a transaction or snapshot read, which load their rows on demand.
   static Tables view_over(const Tables& own, uint64_t clock);
 
-  // --- Unguarded state ---
+  // --- Access that bypasses transaction locks ---
   // This group's own rows. In a transaction they lack the transaction's writes.
   LocalRows local() const { return LocalRows(store_.own()); }
-  // In an overlay: only the rows that were loaded or written so far. Otherwise as local().
+  // Like local(), but in a transaction or snapshot view: the rows loaded or written so far.
   LocalRows unguarded() const { return LocalRows(store_); }
   auto& store(this auto& self) { return self.store_; }
 
   // --- Reading ---
-  // Every group has these two. An operation waits for locks on the settings before it starts.
+  // Every group has the settings and the map. Operations await locks on the settings beforehand.
   const SettingsRow& settings() const { return store_.settings(); }
   const placement::ClusterMap& map() const { return store_.map(); }
-  // Unlike settings(), it waits for every transaction that changes a setting.
+  // How long the trash keeps entries. Unlike settings(), it waits for any transaction on a setting.
   uint64_t trash_seconds() const;
 
   std::optional<DirectoryRow> directory(InodeId id) const;
@@ -66,17 +66,17 @@ class Tables {
   // The first file from this id on that refers to a shared block.
   std::optional<FileHandle> first_referrer(BlockId block, InodeId from) const;
 
-  // These four decode no row. Only layout() needs the directory to exist.
+  // Cached properties of a directory, read without decoding. Only layout() needs it to exist.
   const DirectoryTraits& traits(InodeId directory) const;
   InodeId parent(InodeId directory) const { return traits(directory).parent; }
   const Layout& layout(InodeId directory) const;
   const BucketSettings& bucket(InodeId directory) const;
-  // The bytes and entries below a directory, in all groups; zero if it does not exist.
+  // The bytes and entries below a directory, in all metadata groups; zero if it does not exist.
   Use use(InodeId directory) const;
   bool is_pinned(FileHandle file) const;
   // The directory that has the name of a file whose last block is not sealed.
   InodeId directory_of_unsealed(FileHandle file) const;
-  // The work for the leader's steps, as in the indexes. A transaction sees only its first part.
+  // The leader's queues of background work. A transaction sees only the first items of each.
   struct PendingSteps {
     const std::set<std::string>& removals;
     const Retentions& retentions;
@@ -85,11 +85,11 @@ class Tables {
   PendingSteps backlog() const;
 
   // --- Writing ---
-  // Whether a directory is implied may change only while it has a name.
+  // Stores a directory. Its label kImpliedLabel may change only while the directory is linked.
   void put(InodeId directory, const DirectoryRow& row) { store_.put_directory(directory, row); }
   void put(InodeId directory, const TimesRow& row);
-  // The row of the named file or directory must exist: its usage is added to all ancestors. The
-  // length of a file with a name changes only by resize().
+  // Adds a directory entry. The row of the named file or directory must exist: its usage is added
+  // to all ancestors. The length of a file with a name changes only by resize().
   void put(InodeId directory, std::string_view name, const DentryRow& row);
   void put(FileHandle file, const FileRow& row);
   // Updates a file that has a name in `directory`. Its bytes, its lock, its writer, or whether its
@@ -106,7 +106,7 @@ class Tables {
 
   void erase_directory(InodeId directory);
   void erase_dentry(InodeId directory, std::string_view name);
-  // Erases an existing row of any other kind.
+  // Erases an existing row that is neither a directory nor a directory entry.
   void erase(const std::string& key);
   // Records all further changes of names in `changes`; null ends the recording.
   void record_names(NameChanges* changes) { name_changes_ = changes; }
@@ -125,7 +125,7 @@ class Tables {
 bool has_referrers(const Tables& tables, BlockId block);
 bool has_default_acl(const Tables& tables, InodeId directory);
 bool has_no_names(const Tables& tables, InodeId directory);
-// The amount that the name of an entry adds to the use of its directory.
+// The bytes and entries that this entry adds to the usage of its directory.
 Use use_of(const Tables& tables, const DentryRow& entry);
 // Brings the rows of the file's hard links up to date. Tables::resize() does so by itself.
 void update_links(Tables& tables, FileHandle linked, const FileRow& row);

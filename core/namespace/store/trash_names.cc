@@ -13,21 +13,20 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr uint64_t kClocksApartSecondsMax = 3600;  // between the trash clocks of two groups
+constexpr uint64_t kClocksApartSecondsMax = 3600;  // the largest skew of groups' trash clocks
 
 bool has_stamped_names(LocalRows rows, InodeId trash) {
   const SharedDirectory* mark = rows.shared(trash);
   return mark != nullptr && mark->naming == NameSlotMapping::kStamped;
 }
 
-// A trash name is stored with the row that it leads to. A path changes its group only by a
-// transaction, which raises the order and the clock of both groups. So the removals of one path
-// sort correctly.
+// Makes a trash name's stamp that places it in the removed inode's slot. Removals of one path still
+// sort correctly, as a path changes groups only by a transaction, which advances both clocks.
 TrashStamp stamp_with_slot(const Tables& tables, uint64_t order, InodeId trash, InodeId removed) {
   const SlotRange own = tables.local().slots();
   const uint16_t slot = own.contains(slot_of(removed)) ? slot_of(removed).value : own.first;
   const uint64_t latest = tables.store().own().settings().trash_clock + kClocksApartSecondsMax;
-  for (;; ++order) {  // an imported name may have any stamp
+  for (;; ++order) {  // skip stamps that imported entries already use
     const TrashStamp stamp{std::min(stamp_clock(tables), latest),
                            kStampWithSlot | order << 16 | slot};
     const std::string text = fmt::format("{:0{}x}-{:x}", stamp.clock, kClockDigits, stamp.index);
@@ -58,8 +57,8 @@ bool trash_needs_spreading(const Tables& tables) {
   return mark == nullptr || mark->naming == NameSlotMapping::kAtHome;
 }
 
-// Gives each group its part of a trash from before kLocalGroupsVersion. The names in it stay at
-// home. A trash that a split has striped stays as it is.
+// Partitions a trash from before kLocalGroupsVersion among the metadata groups. Existing entries
+// stay where they are. A trash that a split has already hashed over slots is left alone.
 void spread_trash(Tables& tables, InodeId trash) {
   const SharedDirectory* mark = tables.unguarded().shared(trash);
   if (mark != nullptr && mark->naming != NameSlotMapping::kAtHome) return;
@@ -90,9 +89,9 @@ std::optional<NamedDentry> next_to_expire(const Tables& tables, InodeId trash,
   return NamedDentry{entry->name, *tables.dentry(trash, entry->name)};
 }
 
-// Names sort in the order of removal. Groups have logs and clocks of their own. So in a trash that
-// one group keeps for all, the index is a count of the trash's slot, above every log index, and no
-// earlier name has a later clock.
+// Trash names must sort in order of removal, but each metadata group has its own log and clock. So
+// if one group keeps the whole trash, the index comes from a counter above all log indexes, and the
+// clock is raised to that of the latest entry.
 TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, InodeId trash,
                             InodeId removed) {
   constexpr uint64_t kAboveLogIndexes = uint64_t{1} << 47;

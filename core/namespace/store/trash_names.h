@@ -22,18 +22,18 @@ struct TrashStamp {
 // The trash clock at the removal, read from a name in the trash. Nothing if the name has no stamp.
 std::optional<uint64_t> clock_of(std::string_view name);
 // The stamp for a file or a directory that the log entry at `index` moves into the trash. `order`
-// is that log entry's position among the entries of all groups.
+// is that log entry's position among the entries of all metadata groups.
 TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, InodeId trash,
                             InodeId removed);
-// The clock for this group's new stamps. raise_stamp_clock() advances it to another group's clock.
+// The timestamp for this metadata group's new trash entries. raise_stamp_clock() advances it.
 uint64_t stamp_clock(const Tables& tables);
 void raise_stamp_clock(Tables& tables, uint64_t clock);
 
-// For the root group: the trash is on, but the groups do not have their parts of it yet.
+// For the root group: whether the trash is on, but not yet partitioned among the metadata groups.
 bool trash_needs_spreading(const Tables& tables);
 void spread_trash(Tables& tables, InodeId trash);
 
-// The first entry after `after` among those that this group expires.
+// The next trash entry after `after` that this metadata group is responsible for expiring.
 std::optional<NamedDentry> next_to_expire(const Tables& tables, InodeId trash,
                                           std::string_view after);
 // How many of the expired trash entries `due` one log entry may remove.

@@ -11,7 +11,7 @@ namespace {
 // longer, the server is behind a proxy.
 constexpr Duration kProxyDetourMin = 10ms;
 
-// The bytes of these calls reach their replica from another server.
+// Whether the call makes an append replica receive bytes from another server.
 bool fills_replica(Method method) {
   return method == Method::kAppendCatchUp || method == Method::kAppendClose;
 }
@@ -31,8 +31,8 @@ LinkEstimate Channel::estimate() const {
   return link;
 }
 
-// Any reply may be waiting behind the frame that is arriving. That keeps no call for ever, because
-// the server answers each call when its handler's time is over.
+// Any arriving frame counts as progress, since the reply may be queued behind it. No call waits
+// forever, because the server answers each call when its handler times out.
 Instant Channel::progress_for(uint64_t call) const {
   if (resolving_ && !unresolved_) return env_.now();
   if (!connection_) return stepped_;

@@ -11,7 +11,7 @@ namespace {
 // Beyond either bound, the earlier samples of the rate lose half of their weight.
 constexpr uint64_t kRateSampleBytes = 2 * limits::kMiB;
 constexpr Duration kRateSampleTime = 500ms;
-// Shorter than the shortest hedge, so that a busy connection is not taken for a slow server.
+// Below the shortest delay of hedged requests, so a busy link is not mistaken for a slow server.
 constexpr Duration kCongestedAfter = 40ms;
 
 }  // namespace

@@ -13,13 +13,13 @@ class InboundMeter {
  public:
   explicit InboundMeter(Instant now) : heard_(now) {}
 
-  // `continues`: these bytes belong to a frame that had begun before.
+  // Records received bytes. `continues`: they belong to a frame that had already begun.
   void add(uint64_t bytes, bool continues, Instant now);
   // Returns true once for each period in which frames kept the connection busy.
   bool take_congestion();
 
   uint64_t bytes() const { return bytes_; }
-  // Bytes a second, lately; 0: every frame has come in one piece.
+  // The recent receive rate in bytes per second; 0 if every frame arrived in a single read.
   uint64_t rate() const;
   Instant heard() const { return heard_; }
   // When a frame last got further bytes.
@@ -31,7 +31,7 @@ class InboundMeter {
   uint64_t bytes_ = 0;
   uint64_t timed_bytes_ = 0;  // bytes received during timed_
   Duration timed_{};
-  Duration busy_{};  // grows inside frames, and shrinks between them
+  Duration busy_{};  // time spent receiving frames, minus idle time; signals congestion
 };
 
 }  // namespace dogfs::rpc

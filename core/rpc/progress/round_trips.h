@@ -22,7 +22,7 @@ class RoundTrips {
     least_ = std::min(least_, sample);
   }
 
-  // Both are zero before the first sample.
+  // The recent and the minimum round trip. Both are zero before the first sample.
   Duration recent() const { return std::min(last_, before_last_); }
   Duration least() const { return std::min(least_, least_before_); }
 

@@ -12,7 +12,7 @@
 namespace dogfs::s3 {
 namespace {
 
-// In lower case, with a space on both sides of each name.
+// The query parameters that S3 knows, in lower case, with a space on both sides of each name.
 constexpr std::string_view kObjectParameters =
     " acl annotation annotation-prefix annotationname attributes encryption legal-hold "
     "max-annotation-results max-parts part part-number-marker partnumber renameobject restore "

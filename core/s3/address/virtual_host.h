@@ -12,16 +12,16 @@ namespace dogfs::s3 {
 struct VirtualHost {
   std::string name;      // in lower case, without the port
   std::string bucket;    // empty: the path names the bucket
-  bool unknown = false;  // the name is no IP address, no domain, and not below a domain
+  bool unknown = false;  // the host is not an IP address, nor at or below a configured domain
 };
 
-// The longest matching domain wins, so a domain below another domain is not taken for a bucket.
+// Finds the bucket in a Host header. If configured domains are nested, the longest match wins.
 VirtualHost read_host(std::string_view header, std::span<const std::string> domains);
 
 // The buckets that a client may mean by an unknown host: "a" and "a.b" for "a.b.c".
 std::vector<std::string> possible_buckets(const VirtualHost& host);
 
-// `own_names` are names of the gateway that are not a --domain; localhost always counts.
+// Whether the host is localhost or among `own_names`, the gateway's names that are not a --domain.
 bool is_own_name(const VirtualHost& host, std::span<const std::string> own_names);
 // Whether the host is `bucket` in front of one of `own_names`. A name with a single dot does not
 // count: a machine called example.org often has its gateway at files.example.org.

@@ -40,7 +40,7 @@ class JoinedChecksum {
 
   // Adds the checksum of the next part, as raw bytes.
   void add(std::string_view checksum, uint64_t part_bytes);
-  std::string end();  // in base64
+  std::string end();  // returns the combined checksum in base64
 
  private:
   const ChecksumKind kind_;

@@ -11,7 +11,7 @@
 namespace dogfs::s3 {
 namespace {
 
-constexpr size_t kStride = 8;  // bytes that one step takes
+constexpr size_t kStride = 8;  // bytes per step of the table-driven CRC (slicing-by-8)
 using Table = std::array<std::array<uint64_t, 256>, kStride>;
 
 // tables[n][b]: the contribution of a byte b that is followed by n more bytes.
@@ -80,7 +80,7 @@ template <size_t kBytes>
          onto;
 }
 
-// Four lanes are folded side by side, and the tables reduce the last 16 bytes. Needs kRoundBytes.
+// Folds four 16-byte lanes in parallel, then uses tables. Needs at least kRoundBytes of input.
 [[gnu::target("pclmul")]] uint64_t crc_by_folding(std::string_view bytes, uint64_t crc) {
   const auto lane = [&bytes](size_t index) {
     __m128i value;

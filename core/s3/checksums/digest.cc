@@ -130,7 +130,7 @@ class Crc final : public Digest {
 
  private:
   const Function function_;
-  const size_t width_;  // in bytes
+  const size_t width_;  // the size of the CRC in bytes
   uint64_t value_ = 0;
 };
 

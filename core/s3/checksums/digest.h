@@ -34,7 +34,7 @@ class Digest {
   static std::string of(Algorithm algorithm, std::string_view bytes);
 };
 
-// "crc32c", as at the end of the header x-amz-checksum-crc32c.
+// The algorithm's name as in the header x-amz-checksum-NAME, such as "crc32c".
 std::string_view checksum_name(Algorithm algorithm);
 // Ignores case, so it also accepts "CRC32C", as in requests and XML.
 std::optional<Algorithm> parse_checksum_name(std::string_view name);

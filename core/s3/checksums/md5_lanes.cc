@@ -16,7 +16,7 @@ using Md5Vector = uint32_t __attribute__((vector_size(sizeof(uint32_t) * Md5::kL
 constexpr size_t kMd5Words = 16;
 constexpr size_t kMd5Steps = 64;
 
-// The whole part of 2^32 * |sin(i + 1)|.
+// MD5's round constants: floor(2^32 * |sin(i + 1)|).
 constexpr std::array<uint32_t, kMd5Steps> kMd5Sines = {
     0xd76aa478, 0xe8c7b756, 0x242070db, 0xc1bdceee, 0xf57c0faf, 0x4787c62a, 0xa8304613, 0xfd469501,
     0x698098d8, 0x8b44f7af, 0xffff5bb1, 0x895cd7be, 0x6b901122, 0xfd987193, 0xa679438e, 0x49b40821,

@@ -21,7 +21,7 @@ class Md5 {
     Md5* sum = nullptr;
     std::span<const std::string_view> pieces;
   };
-  // As add() for each piece of each input. No two inputs have the same sum.
+  // Hashes several streams in parallel. Each input must refer to a different Md5.
   static void add_together(std::span<const Input> inputs);
 
   void add(std::string_view bytes);

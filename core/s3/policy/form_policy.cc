@@ -34,7 +34,7 @@ bool needs_condition(std::string_view name) {
   return !name.starts_with("x-ignore-") && !name.starts_with("x-amz-checksum-");
 }
 
-// Browsers take the last type of a list, so the condition holds for each type in it.
+// A starts-with condition on Content-Type must hold for each listed type, as browsers use the last.
 bool begins_with(std::string_view name, std::string_view value, std::string_view prefix) {
   if (name != "content-type") return value.starts_with(prefix);
   for (;;) {
@@ -45,7 +45,7 @@ bool begins_with(std::string_view name, std::string_view value, std::string_view
   }
 }
 
-// Stops when the result is longer than a form may be.
+// Replaces each ${filename}, but stops once the result exceeds the size limit of a form.
 std::string with_filename(std::string_view text, std::string_view filename) {
   constexpr std::string_view kVariable = "${filename}";
   std::string out;
@@ -58,7 +58,7 @@ std::string with_filename(std::string_view text, std::string_view filename) {
   return out;
 }
 
-// Encoders for MIME break lines, and some encoders leave the padding out.
+// Decodes base64 leniently: some encoders break lines, or omit the padding.
 std::optional<std::string> decode_form_policy(std::string_view policy) {
   std::string text(policy);
   std::erase_if(text, [](char c) { return c == '\r' || c == '\n' || c == ' '; });
@@ -66,7 +66,7 @@ std::optional<std::string> decode_form_policy(std::string_view policy) {
   return from_base64(text);
 }
 
-// S3 documents more than JSON allows: a comma behind the last item, and the escapes \$ and \v.
+// Converts a POST policy to strict JSON. S3 also allows trailing commas, and the escapes \$ and \v.
 std::string as_strict_json(std::string_view text) {
   std::string out;
   bool quoted = false;
@@ -87,7 +87,7 @@ std::string as_strict_json(std::string_view text) {
   return out;
 }
 
-// Scripts write "2030-6-1T8:05:00", and Java leaves out seconds that are zero.
+// Normalises sloppy ISO times: scripts write "2030-6-1T8:05:00", and Java omits zero seconds.
 std::string as_full_utc_time(std::string text) {
   for (size_t at = text.find_first_of("-T:"); at < text.size();
        at = text.find_first_of("-T:", at + 1))
@@ -113,7 +113,7 @@ std::optional<int64_t> read_form_expiration(const std::string& text) {
   return text[sign] == '+' ? *local - *offset : *local + *offset;
 }
 
-// 1024, "1024" or 1.024e3.
+// Parses a size that is written as 1024, "1024" or 1.024e3.
 std::optional<uint64_t> read_form_size(const json& value) {
   if (value.is_number_unsigned()) return value.get<uint64_t>();
   std::string text = value.is_string() ? value.get<std::string>() : value.dump();

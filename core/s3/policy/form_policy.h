@@ -20,7 +20,7 @@ std::string_view field(const FormFields& fields, std::string_view name);
 // The limit for the names and values of all fields together.
 inline constexpr size_t kFormFieldsBytesMax = size_t{64} * 1024;
 
-// Puts the name of the uploaded file in place of each ${filename}. kMaxPostPreDataLengthExceeded.
+// Replaces each ${filename} in the fields. kMaxPostPreDataLengthExceeded if they grow too large.
 Result<> expand_filename(FormFields& fields, std::string_view filename);
 
 // How many bytes the file may have.

@@ -26,7 +26,7 @@ Match match_element(const PolicyElement& element, std::string_view text,
   return negated_if(element.negated, out);
 }
 
-// `action`: in lower case.
+// Matches the statement's principals and actions. `action` must be in lower case.
 Match match_caller(const PolicyStatement& statement, const PolicyInput& question,
                    std::string_view action, PolicyEvaluation& evaluation) {
   const Match principals = match_principals(statement.principals, question);

@@ -24,10 +24,10 @@ inline constexpr size_t kPolicyBytesMax = 20 << 10;  // as in S3
 inline constexpr std::string_view kResourcePrefix = "arn:aws:s3:::";
 
 struct PolicyInput {
-  std::string action;    // "s3:GetObject"
-  std::string resource;  // "arn:aws:s3:::photos/dog.jpg"
+  std::string action;    // such as "s3:GetObject"
+  std::string resource;  // such as "arn:aws:s3:::photos/dog.jpg"
   std::string user;      // the caller's name; empty: anonymous
-  std::string user_id;   // as in grants
+  std::string user_id;   // the caller's unique id, as ACLs name it
   PolicyFacts facts;
   // If set, it is told how many bytes of `resource` were matched (PolicyEvaluation::note_read).
   std::function<void(size_t bytes)> resource_read = {};
@@ -38,29 +38,29 @@ enum class PolicyDecision : uint8_t { kSilent, kAllowed, kDenied };
 // A decision, and the statement that it comes from.
 struct PolicyRuling {
   PolicyDecision decision = PolicyDecision::kSilent;
-  size_t statement = 0;  // counted from 1; 0: none, or the document is unreadable
+  size_t statement = 0;  // the deciding statement, from 1; 0: none, or an unreadable policy
   std::string sid = {};
-  bool in_doubt = false;  // a Deny that could not be evaluated
+  bool in_doubt = false;  // denied because a Deny statement could not be evaluated
 };
 
 // A user whom a bucket policy names.
 struct NamedPrincipal {
-  std::string place;  // "Statement 2, Principal"
+  std::string place;  // where in the policy, such as "Statement 2, Principal"
   std::string name;
-  std::string id;  // empty: named by name alone
+  std::string id;  // the user's id; empty if the policy gives only a name
 };
 
 struct PolicyDocument;
 
 class Policy {
  public:
-  // For a policy that is about to be stored. kMalformedPolicy, with the place in the document: some
-  // part of it cannot be enforced.
+  // Parses a new policy strictly. Fails with kMalformedPolicy, naming the place in the document, if
+  // any part cannot be enforced.
   static Result<Policy> parse_user_policy(std::string_view json);
   static Result<Policy> parse_bucket_policy(std::string_view json, std::string_view bucket);
-  // For a policy that is stored already, by an earlier release or before its bucket was renamed. A
-  // part that cannot be enforced matches every request in a Deny, and none in an Allow. An
-  // unreadable document denies everything.
+  // Leniently parses a policy stored by an earlier release or before its bucket was renamed. A part
+  // that cannot be enforced matches every request in a Deny, and none in an Allow. An unreadable
+  // document denies everything.
   static Policy load_user_policy(std::string_view json, std::string name);
   static Policy load_bucket_policy(std::string_view json, std::string bucket);
 
@@ -70,7 +70,7 @@ class Policy {
   const std::string& flaw() const;
   const std::vector<NamedPrincipal>& principals() const;
 
-  // A Deny wins over an Allow.
+  // Evaluates the policy for a request. A Deny wins over an Allow.
   PolicyRuling rule(const PolicyInput& question) const;
   PolicyDecision decision_for(const PolicyInput& question) const { return rule(question).decision; }
   // Whether the ruling may depend on the tags of the existing object.

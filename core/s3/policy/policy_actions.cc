@@ -9,7 +9,7 @@
 namespace dogfs::s3 {
 namespace {
 
-// A space follows each name.
+// The S3 actions that apply to objects. A space follows each name.
 constexpr std::string_view kObjectActionNames =
     "AbortMultipartUpload BypassGovernanceRetention DeleteObject DeleteObjectAnnotation "
     "DeleteObjectTagging DeleteObjectVersion DeleteObjectVersionAnnotation "

@@ -17,20 +17,20 @@ namespace dogfs::s3 {
 enum class ActionTarget : uint8_t { kObject, kBucket, kService, kCluster };
 
 struct PolicyAction {
-  std::string name;  // "s3:GetObject"
+  std::string name;  // such as "s3:GetObject"
   std::string lower_name;
   ActionTarget target = ActionTarget::kObject;
 };
 
 std::span<const PolicyAction> policy_actions();
-// The case of `name` does not count. Null: there is no such action.
+// Looks up an action, ignoring case. Returns null if there is no such action.
 const PolicyAction* find_action(std::string_view name);
 
 // Whether this is a known service of AWS or MinIO other than S3, such as "kms" or "admin".
 bool is_other_service(std::string_view service);
-// Whether this action or pattern belongs to another store. The gateway never checks it, though it
-// may offer the same feature under another action. So an Allow is harmless, but a Deny would have
-// no effect.
+// Whether this action or pattern belongs to another S3 implementation. The gateway never checks it,
+// though it may offer the same feature under another action. So an Allow is harmless, but a Deny
+// would have no effect.
 bool is_foreign_action(std::string_view name, bool in_bucket_policy);
 
 // The action that counts when a request names a version: "s3:GetObjectVersion" for "s3:GetObject".

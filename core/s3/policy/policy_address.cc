@@ -33,7 +33,7 @@ std::optional<AddressBytes> as_ipv4(std::string_view text) {
   return out;
 }
 
-// Groups of four digits on both sides of "::", which stands for as many zeros as are missing.
+// Parses an IPv6 address, with an optional "::" and an optional IPv4 suffix.
 std::optional<AddressBytes> as_ipv6(std::string_view text) {
   std::vector<uint8_t> front;
   std::vector<uint8_t> back;

@@ -14,7 +14,7 @@ struct AddressRange {
   std::array<uint8_t, 16> address{};  // an IPv4 address is ::ffff:a.b.c.d
   size_t bits = 128;                  // the length of the prefix
 
-  // "10.0.0.0/8" or "2001:db8::/32"; without a slash a single address.
+  // Parses CIDR notation such as "10.0.0.0/8" or "2001:db8::/32", or a single address.
   static std::optional<AddressRange> parse(std::string_view text);
   bool contains(const AddressRange& other) const;
 };

@@ -28,7 +28,7 @@ std::unexpected<Error> bad_condition(std::string_view why) {
   return refuse(ErrorCode::kMalformedPolicy, "{}", why);
 }
 
-// Refuses values that these keys have in AWS but never in the gateway.
+// Refuses caller identities that occur in AWS but never here, as the condition could never match.
 Result<> check_identity_value(std::string_view key, std::string_view value, bool wild) {
   constexpr std::string_view kUserArn = "arn:aws:iam:::user/";
   if ((key == "aws:userid" || key == "aws:principalaccount") && value == "anonymous")

@@ -19,10 +19,10 @@ namespace dogfs::s3 {
 
 class PolicyCondition {
  public:
-  // Both refuse (kMalformedPolicy) a comparison that cannot be enforced. The message completes a
-  // sentence about the condition, or about the value.
+  // read() and add_value() fail with kMalformedPolicy for a comparison that cannot be enforced. The
+  // message is worded to follow the name of the condition or value.
   static Result<PolicyCondition> read(std::string_view comparison, std::string_view key);
-  // `pattern`: the text, read as pattern_kind().
+  // Adds a value to compare with. `pattern` must be `text`, parsed as pattern_kind().
   Result<> add_value(const std::string& text, PolicyPattern pattern);
   PolicyPattern::Kind pattern_kind() const;
 
@@ -48,7 +48,7 @@ class PolicyCondition {
 
   bool compares_text() const;
   bool suits_key() const;
-  // Dates and truth values are compared as numbers, too.
+  // Converts a number, date or boolean to an integer for comparison.
   std::optional<int64_t> as_number(const std::string& text) const;
   Match compare(int64_t value, const PolicyPattern& with, PolicyEvaluation& evaluation) const;
   Match find(const std::string& value, PolicyEvaluation& evaluation) const;
@@ -59,7 +59,7 @@ class PolicyCondition {
   std::string key_;
   const ConditionKey* definition_ = nullptr;
   std::vector<PolicyPattern> values_;
-  std::vector<AddressRange> ranges_;  // instead of values_, for addresses
+  std::vector<AddressRange> ranges_;  // the values of an IP address condition
 };
 
 }  // namespace dogfs::s3

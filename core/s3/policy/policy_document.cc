@@ -27,7 +27,7 @@ std::string quoted_for_message(std::string_view text) {
   return text.size() > kCitedBytesMax ? out + "..." : out;
 }
 
-// Returns an empty string if the text is valid JSON.
+// Describes where the JSON is malformed. Returns an empty string if it is valid.
 std::string place_of_syntax_error(std::string_view text) {
   try {
     const PolicyJson parsed = PolicyJson::parse(text);
@@ -70,7 +70,7 @@ bool can_have_key(const PolicyAction& action, KeyScope scope) {
   return true;
 }
 
-// Programs that export policies write null or an empty list for the unused element of a pair.
+// Drops null or empty elements, which exporters write for the unused half of Action/NotAction etc.
 PolicyJson without_unused_elements(PolicyJson statement) {
   const auto is_unused = [&](const std::string& name) {
     return statement.contains(name) && statement.at(name).empty();
@@ -92,7 +92,7 @@ std::string_view service_of_arn(std::string_view arn) {
   return arn.substr(0, arn.find(':'));
 }
 
-// These actions need no Allow, so only a denial has an effect. Null: `name` is none of them.
+// Looks up an STS action, or returns null. These need no Allow, so only a Deny has an effect.
 const PolicyAction* find_session_action(std::string_view name) {
   static const std::vector<PolicyAction> kAll = {
       {"sts:AssumeRole", "sts:assumerole", ActionTarget::kService},
@@ -173,7 +173,7 @@ void StatementReader::read() {
   if (!out_.allows && effect != "Deny") reject(out_.incomplete, "Effect must be Allow or Deny");
   read_principals();
   read_actions();
-  // Only foreign actions: the statement allows nothing, whatever its resources and conditions are.
+  // An Allow of only other services' actions grants nothing, so its other elements are not checked.
   if (out_.allows && !out_.actions.negated && actions_.empty() && !document_.of_bucket) return;
   read_resources();
   read_conditions();
@@ -346,7 +346,7 @@ void StatementReader::check_deny_reaches_resources(const std::vector<std::string
   note(fmt::format("{} applies to none of these resources; it needs one like \"{}\"",
                    idle->front()->name, needed));
   if (holds) return;
-  // A stored Deny then covers the buckets that it names, with all their objects.
+  // An already stored Deny that matches nothing is widened to its buckets and all their objects.
   for (const std::string& path : paths) {
     const std::string bucket =
         target > ActionTarget::kBucket ? "*" : path.substr(0, path.find('/'));
@@ -396,7 +396,7 @@ void StatementReader::read_condition(const std::string& comparison, const std::s
   out_.conditions.push_back(*std::move(condition));
 }
 
-// The flaw that makes the whole document unreadable; empty: there is none.
+// Parses the policy into `out`. Returns why the whole document is unreadable, or "" on success.
 std::string read_statements(std::string_view text, PolicyDocument& out) {
   if (text.size() > kPolicyBytesMax)
     return fmt::format("The policy has more than {} bytes", kPolicyBytesMax);
@@ -405,7 +405,7 @@ std::string read_statements(std::string_view text, PolicyDocument& out) {
     const std::string place = place_of_syntax_error(text);
     return "The policy " + (place.empty() ? json.error() : "is not valid JSON at " + place);
   }
-  // `mc admin policy info` prints the policy beside its name and dates.
+  // Unwrap the output of MinIO's `mc admin policy info`, which nests the policy under "Policy".
   if (json->contains("PolicyName") && !json->contains("Statement"))
     if (PolicyJson inner = json->value("Policy", PolicyJson()); inner.is_object())
       *json = std::move(inner);

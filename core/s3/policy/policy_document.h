@@ -12,11 +12,11 @@
 
 namespace dogfs::s3 {
 
-// Action or Resource, or their negation.
+// A statement's Action, NotAction, Resource or NotResource element.
 struct PolicyElement {
   std::vector<PolicyPattern> patterns;
   bool negated = false;
-  bool incomplete = false;  // an item is not understood
+  bool incomplete = false;  // some item could not be parsed, and is missing from `patterns`
 };
 
 struct PolicyPrincipals {
@@ -44,7 +44,7 @@ struct PolicyDocument {
   bool readable = false;
   std::vector<PolicyStatement> statements = {};
   std::vector<NamedPrincipal> principals = {};
-  std::string flaw = {};  // the first flaw, with its place
+  std::string flaw = {};  // the first error found, and where in the document it is
 };
 
 // `name` is the policy's name, or the bucket's name for a bucket policy.

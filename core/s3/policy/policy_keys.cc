@@ -17,7 +17,7 @@ constexpr ConditionKey change_key(std::string_view name, KeyType type = KeyType:
 }
 
 constexpr auto kConditionKeys = std::to_array<ConditionKey>({
-    // The caller, the time and the connection.
+    // Condition keys about the caller, the time and the connection.
     {"aws:currenttime", KeyType::kDate},
     {"aws:epochtime", KeyType::kDate},
     identity_key("aws:principalaccount"),
@@ -33,12 +33,12 @@ constexpr auto kConditionKeys = std::to_array<ConditionKey>({
     {"aws:username"},
     {"aws:viaawsservice", KeyType::kBool},
     {"s3:resourceaccount"},
-    // The signature.
+    // Condition keys about the request's signature.
     {"s3:authtype"},
     {"s3:signatureage", KeyType::kNumber},
     {"s3:signatureversion"},
     {"s3:x-amz-content-sha256"},
-    // The operation.
+    // Condition keys about the operation's parameters and headers.
     {"s3:delimiter", KeyType::kText, KeyScope::kListings},
     {"s3:max-keys", KeyType::kNumber, KeyScope::kListings},
     {"s3:prefix", KeyType::kText, KeyScope::kListings},

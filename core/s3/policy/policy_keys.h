@@ -13,7 +13,7 @@ namespace dogfs::s3 {
 inline constexpr std::string_view kExistingTagKey = "s3:existingobjecttag/";
 
 enum class KeyType : uint8_t { kText, kTexts, kNumber, kDate, kBool, kAddress };
-// The actions whose requests can have a key.
+// The kinds of requests for which a condition key can have a value.
 enum class KeyScope : uint8_t { kAll, kListings, kObjects, kChanges };
 
 struct ConditionKey {
@@ -27,7 +27,7 @@ struct ConditionKey {
 std::span<const ConditionKey> condition_keys();
 // Converts a key to lower case, up to a slash: the name of a tag is case-sensitive.
 std::string policy_key(std::string_view spelled);
-// `key`: a result of policy_key(). Null: the key is not supported.
+// Looks up a condition key that policy_key() has normalised. Returns null if it is unsupported.
 const ConditionKey* find_condition_key(std::string_view key);
 
 }  // namespace dogfs::s3

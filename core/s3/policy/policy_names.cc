@@ -17,7 +17,7 @@ bool is_principal_name(std::string_view name) {
   });
 }
 
-// "alice.5f3c8d10a2b4e697"
+// Whether the text is a user id: "root", a single-sign-on id, or like "alice.5f3c8d10a2b4e697".
 bool is_principal_id(std::string_view text) {
   constexpr size_t kDigits = 16;
   const size_t dot = text.rfind('.');
@@ -35,7 +35,7 @@ std::optional<std::string_view> account_of_arn(std::string_view text) {
   return text.substr(0, text.size() - kRootSuffix.size());
 }
 
-// Where the key begins, with its slash. The name of a variable may have a slash, too.
+// Finds the slash after the bucket in a resource path, skipping slashes inside ${variables}.
 size_t end_of_bucket(std::string_view path) {
   size_t at = 0;
   while (at < path.size() && path[at] != '/')
@@ -92,7 +92,7 @@ bool names_bucket(std::string_view path, std::string_view bucket) {
   return PolicyPattern(pattern, PolicyPattern::Kind::kWild).matches(bucket);
 }
 
-// A * in the name of the bucket also matched the beginning of keys.
+// A bucket pattern with * becomes just *, because its wildcard could also match the start of keys.
 std::string moved_to_bucket(std::string_view path, std::string_view bucket) {
   const size_t end = end_of_bucket(path);
   const bool wild = path.substr(0, end).contains('*') || bucket.contains('$');

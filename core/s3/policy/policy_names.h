@@ -12,9 +12,9 @@ namespace dogfs::s3 {
 
 inline constexpr std::string_view kRootName = "root";  // also the id of the root key
 
-// "arn:aws:iam::ANY:user/PATH/alice", "arn:aws:iam::ID:root", or the id of a user alone.
+// Parses a principal: "arn:aws:iam::ANY:user/PATH/alice", "arn:aws:iam::ID:root", or a user id.
 Result<NamedPrincipal> read_principal_name(std::string_view text);
-// "arn:aws:iam::ACCOUNT:root" with an account that cannot be the id of a user.
+// Whether the text is "arn:aws:iam::ACCOUNT:root" with an account that cannot be a DogFS user id.
 bool is_foreign_account(std::string_view text);
 
 // The path of a resource: the pattern for "bucket" or "bucket/key" in its ARN.

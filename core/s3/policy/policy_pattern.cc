@@ -67,7 +67,7 @@ Match match_symbols(const std::u16string& pattern, std::string_view text,
   return match_if(pattern.find_first_not_of(kAnyText, p) == pattern.npos);
 }
 
-// "aws:username" or "aws:username, 'nobody'".
+// Parses the inside of a policy variable: "aws:username" or "aws:username, 'default'".
 Result<PolicyPattern::Variable> read_variable(std::string_view text) {
   const size_t comma = std::min(text.find(','), text.size());
   PolicyPattern::Variable out{.key = policy_key(http::trimmed(text.substr(0, comma)))};
@@ -138,7 +138,7 @@ bool PolicyPattern::is_fixed() const {
   return std::ranges::all_of(symbols_, [](char16_t c) { return c < kAnyText; });
 }
 
-// kNo: a variable has no value.
+// Substitutes the request's values for the variables. Returns kNo if a variable has no value.
 Match PolicyPattern::expand(PolicyEvaluation& evaluation, Symbols& out) const {
   if (!evaluation.spend(symbols_.size())) return Match::kUnknown;
   size_t next = 0;

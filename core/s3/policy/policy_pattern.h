@@ -19,8 +19,8 @@ namespace dogfs::s3 {
 // A request's values of a condition key, which is spelled as by policy_key(). Empty: it is absent.
 using PolicyFacts = std::function<std::vector<std::string>(std::string_view key)>;
 
-// kUnknown: the policy or the request's value is not understood, or the steps ran out. A Deny then
-// applies, and an Allow does not.
+// The result of matching a request. kUnknown: a value is not understood, or the work limit was
+// reached. A Deny then applies, and an Allow does not.
 enum class Match : uint8_t { kNo, kUnknown, kYes };
 constexpr Match match_if(bool yes) { return yes ? Match::kYes : Match::kNo; }
 constexpr Match negated_if(bool negate, Match match) {
@@ -30,12 +30,12 @@ constexpr Match negated_if(bool negate, Match match) {
 // The work limit for one policy and one request. A step is about one character comparison.
 inline constexpr size_t kPolicyStepsMax = 250'000;
 
-// One evaluation of a policy: the facts, and the steps that are left. The facts outlive it.
+// The state of one policy evaluation: the request's facts, which outlive it, and its work budget.
 class PolicyEvaluation {
  public:
   explicit PolicyEvaluation(const PolicyFacts& facts) : facts_(facts) {}
 
-  // Uses up steps. False: too few were left.
+  // Charges the work budget. Returns false if too few steps were left.
   bool spend(size_t steps);
   // Returns the request's values for the condition key, or nothing if the step limit is reached.
   std::optional<std::vector<std::string>> values(std::string_view key);
@@ -57,7 +57,7 @@ class PolicyPattern {
   enum class Kind : uint8_t { kExact, kAnyCase, kWild };
   struct Variable {
     std::string key;
-    std::optional<std::string> otherwise;  // ${key, 'default'}
+    std::optional<std::string> otherwise;  // the default value in ${key, 'default'}
   };
 
   // A pattern without variables, in which a dollar sign is an ordinary character.
@@ -67,7 +67,7 @@ class PolicyPattern {
 
   // A variable without a value matches nothing.
   Match matches(std::string_view text, PolicyEvaluation& evaluation) const;
-  // For short texts, and a pattern without variables.
+  // Matches without a request's context. Only for short texts and patterns without variables.
   bool matches(std::string_view text) const;
   // The text that a pattern of kExact stands for, or nothing if a variable has no value.
   std::optional<std::string> text(PolicyEvaluation& evaluation) const;
@@ -84,7 +84,7 @@ class PolicyPattern {
 
   Kind kind_;
   Symbols symbols_;
-  std::vector<Variable> variables_;  // in the order of symbols_
+  std::vector<Variable> variables_;  // in the order in which they occur in the pattern
 };
 
 }  // namespace dogfs::s3

@@ -1,6 +1,6 @@
 #pragma once
-// The names of the keys in the ring, for the state machine and for clients.
-// Pure functions, whose errors are written for the person who named the key.
+// The names of the cluster's encryption keys, for the state machine and for clients. Pure
+// functions, whose errors are written for the person who named the key.
 
 #include <string_view>
 
@@ -8,7 +8,7 @@
 
 namespace dogfs::metadata {
 
-// kInvalid, with a message that states which names are allowed.
+// Fails with kInvalid for an invalid name. The message states which names are allowed.
 Result<> check_key_name(std::string_view name);
 // kNotFound, with a message that gives the command to create the key.
 std::unexpected<Error> no_such_key(std::string_view name);

@@ -1,5 +1,5 @@
 #pragma once
-// The key ring: its row, its operation, its queries and their answers. Plain values. The state
+// Messages about the key ring, the cluster's list of named encryption keys. Plain values. The state
 // machine knows keys only in wrapped form. The metadata server adds the parts of an answer that
 // need the master key (nodes/metadata/security/keys).
 
@@ -24,7 +24,7 @@ struct RingKey {
   uint32_t id = 0;  // from 1 up, without gaps
   std::string name;
   WallTime created;
-  uint64_t fingerprint = 0;  // of the key itself
+  uint64_t fingerprint = 0;  // identifies the unwrapped key
   uint64_t master = 0;       // fingerprint of the master key that wraps it
   std::string wrapped;
   void describe(auto& fields) {
@@ -41,7 +41,7 @@ struct RingKey {
 // Replaces the ring. The new ring has every old key, perhaps rewrapped, and may add keys.
 // kPrecondition: the ring was changed since it was read.
 struct ChangeKeyRing {
-  std::vector<RingKey> keys;  // by id
+  std::vector<RingKey> keys;  // sorted by id
   uint64_t from_master = 0;   // RingKey::master of the ring that is replaced; 0: it is empty
   void describe(auto& fields) {
     fields(1, "keys", keys, kRingKeysMax);
@@ -65,7 +65,7 @@ struct KeyRingQuery {
 struct KeyRingFound {
   std::vector<RingKey> keys;
   std::vector<uint64_t> masters = {};  // fingerprints of the master keys of the answering server
-  std::string trouble = {};            // why that server could not read its master keys
+  std::string trouble = {};            // why the answering server could not read its master keys
   ChangeKeyRing change = {};
   void describe(auto& fields) {
     fields(1, "keys", keys, kRingKeysMax);
@@ -76,7 +76,7 @@ struct KeyRingFound {
   bool operator==(const KeyRingFound&) const = default;
 };
 
-// kNotFound: the ring has no key of this name.
+// Asks for a secret to encrypt new files under the named key. kNotFound: no such key.
 struct KeyGrantQuery {
   std::string name;
   void describe(auto& fields) { fields(1, "name", name, kKeyNameBytesMax); }
@@ -86,7 +86,7 @@ struct KeyGrantQuery {
 // A secret from which one writer derives the data keys of its own puts, and no others.
 struct KeyGrant {
   uint32_t ring_key = 0;
-  std::string id = {};  // the prefix of the seeds of those data keys
+  std::string id = {};  // prefix of the seed of each data key derived from this grant
   std::string secret = {};
   void describe(auto& fields) {
     fields(1, "ring_key", ring_key);

@@ -20,11 +20,11 @@ inline constexpr uint64_t kStoredFrameBytes = kPlainFrameBytes + kFrameTagBytes;
 inline constexpr size_t kSegmentsMax = 16'384;  // per file
 inline constexpr size_t kSegmentsPerLocation = 1024;
 
-// Names the data key of a segment. The key follows from the seed and a key of the ring, or from the
-// seed and the customer's key.
+// Identifies the key that encrypts a segment of a file. That key is derived from `seed` and either
+// a key of the cluster's key ring or a customer-provided key.
 struct KeyReference {
   uint32_t ring_key = 0;  // RingKey::id; 0: the customer's key
-  std::string seed;       // kKeySeedBytes
+  std::string seed;       // input of the key derivation, kKeySeedBytes long
   bool by_customer() const { return ring_key == 0; }
   void describe(auto& fields) {
     fields(1, "ring_key", ring_key);
@@ -37,7 +37,7 @@ constexpr uint64_t frame_count(uint64_t plain_bytes) {
   return (plain_bytes + kPlainFrameBytes - 1) / kPlainFrameBytes;
 }
 
-// An empty segment stores nothing.
+// The size after encryption, with header and tags. Empty plaintext takes no bytes.
 constexpr uint64_t stored_bytes_of(uint64_t plain_bytes) {
   if (plain_bytes == 0) return 0;
   return kSegmentHeaderBytes + plain_bytes + frame_count(plain_bytes) * kFrameTagBytes;
@@ -72,10 +72,10 @@ struct Segment {
 struct SegmentSlice {
   KeyReference key;
   uint64_t start = 0;
-  uint64_t written = 0;  // as in Segment
+  uint64_t written = 0;  // plaintext length of the whole segment
 
-  // Where the frames of the first `length` bytes are in the stored segment. Only a slice that
-  // begins the segment has its header.
+  // The stored (encrypted) byte range that holds the slice's first `length` bytes. It includes the
+  // segment's header only if the slice starts at 0.
   uint64_t stored_begin() const {
     return start == 0 ? 0 : kSegmentHeaderBytes + start / kPlainFrameBytes * kStoredFrameBytes;
   }
@@ -93,9 +93,9 @@ struct SegmentSlice {
 
 struct LocatedSegment {
   Segment segment;
-  uint64_t offset = 0;  // in the plain bytes of the file
+  uint64_t offset = 0;  // where the segment starts in the file's plaintext
   uint64_t stored_offset = 0;
-  std::string data_key = {};  // added outside the state machine; empty for a customer's key
+  std::string data_key = {};  // decrypts the segment; empty for a customer-provided key
   void describe(auto& fields) {
     fields(1, "segment", segment);
     fields(2, "offset", offset);
@@ -108,7 +108,7 @@ struct LocatedSegment {
 // How a file is encrypted, according to its first segment.
 struct FileEncryption {
   KeyReference key;
-  std::string key_name;  // in the ring; empty for a customer's key
+  std::string key_name;  // name in the cluster's key ring; empty for a customer-provided key
   void describe(auto& fields) {
     fields(1, "key", key);
     fields(2, "key_name", key_name, kKeyNameBytesMax);

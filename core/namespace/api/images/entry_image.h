@@ -22,7 +22,7 @@ inline constexpr size_t kFingerprintBytesMax = 32;
 
 struct EntryImage {
   bool is_directory = false;
-  // A file always has its ETag as a label. A retention has only its mode and its date.
+  // For a file, the labels always include the ETag. A retention keeps only its mode and date.
   InodeAttributes attributes = {};
   WallTime modified = {};
   std::optional<WallTime> changed = {};
@@ -36,11 +36,11 @@ struct EntryImage {
   std::string target = {};  // the target of a symbolic link
   uint64_t length = 0;
   std::optional<WallTime> noncurrent_since = {};
-  std::vector<Segment> customer_segments = {};  // the file's data are these encrypted segments
+  std::vector<Segment> customer_segments = {};  // set if a customer's key encrypts the data
   std::vector<FileRange> holes = {};            // ascending; queries leave them out
 
   bool needs_mounts() const { return changed || type != FileType::kRegular || !holes.empty(); }
-  // The bytes that a restore has to store.
+  // The number of data bytes that a restore must upload for this entry.
   uint64_t data_bytes() const;
   // An upper bound of the size in a message, without the holes.
   size_t message_bytes() const;
@@ -67,7 +67,7 @@ struct EntryImage {
   bool operator==(const EntryImage&) const = default;
 };
 
-// For administrators. The path may lead through dormant directories.
+// Reads an entry's complete metadata, even below hidden directories. For administrators only.
 struct ImageQuery {
   std::string path;
   uint64_t sequence = 0;  // nonzero: selects a noncurrent version of the name
@@ -84,11 +84,11 @@ struct ImageFound {
   bool dormant = false;   // a directory that holds only noncurrent versions or delete markers
   EntryImage image = {};
   FileHandle file = {};   // the same for all hard links
-  uint64_t contents = 0;  // as in FileLocation
+  uint64_t contents = 0;  // content id, which changes when bytes are overwritten
   uint32_t more_names = 0;
   bool has_holes = false;
   bool partial = false;          // abridged in a listing; an ImageQuery returns the full image
-  std::string fingerprint = {};  // set by a restore; kept until the file's content changes
+  std::string fingerprint = {};  // content identifier set by a restore; valid until the next write
   void describe(auto& fields) {
     fields(1, "name", name, limits::kNameBytesMax);
     fields(2, "sequence", sequence);
@@ -115,20 +115,20 @@ constexpr std::pair<RestoreMode, RestoreMode> choices(RestoreMode) {
 }
 
 enum class RestoreStep : uint8_t {
-  // Makes the directory, or changes it. For a file: takes the bytes of the file or version in its
-  // place, or else shares those of `donor`. kNotFound: neither has the fingerprint.
+  // Creates or updates a directory or file. A file reuses the bytes already at its path, or else
+  // shares the bytes of `donor`. kNotFound: neither matches the content fingerprint.
   kWrite = 0,
   kLink = 1,    // makes another name of the file at `linked_path`
-  kRemove = 2,  // a file, a version, or a directory without files; never into the trash
+  kRemove = 2,  // permanently removes a file, a version, or a directory without files
 };
 constexpr std::pair<RestoreStep, RestoreStep> choices(RestoreStep) {
   return {RestoreStep::kWrite, RestoreStep::kRemove};
 }
 
-// One step of a restore that stores no bytes. Inside a put, it says what the put's bytes become.
+// Restores one entry's metadata from a backup. Inside a put, it describes the uploaded file.
 struct RestoreEntry {
   std::string path;
-  uint64_t sequence = 0;  // as in ImageFound
+  uint64_t sequence = 0;  // nonzero: the entry is a noncurrent version or a delete marker
   RestoreStep step = RestoreStep::kWrite;
   RestoreMode mode = RestoreMode::kAsPut;
   EntryImage image = {};

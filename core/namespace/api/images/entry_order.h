@@ -1,7 +1,7 @@
 #pragma once
-// The order of a directory's entries in a verbatim listing and in a backup: visible names, then
-// dormant directories, then noncurrent versions. For any type with the name, sequence and dormant
-// members of ImageFound. Pure.
+// The order of a directory's entries in a raw listing and in a backup: visible names, then dormant
+// directories (which hold only old versions), then noncurrent versions. For any type with the name,
+// sequence and dormant members of ImageFound. Pure.
 
 #include <string_view>
 #include <tuple>

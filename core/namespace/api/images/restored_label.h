@@ -1,6 +1,6 @@
 #pragma once
-// The label by which a restore recognises a file's bytes without reading them. Its value is a seal
-// and then the restore's fingerprint. Any write to the file makes the seal wrong. Pure.
+// The extended attribute by which a restore recognises a file's content without reading it: a hash
+// of the file's state (the seal), then the content's fingerprint. Writes invalidate the seal. Pure.
 
 #include <bit>
 #include <cstdint>
@@ -13,10 +13,10 @@
 
 namespace dogfs::metadata {
 
-// Images leave this label out.
+// Marks a file that a restore wrote. Backups do not save this attribute.
 inline constexpr std::string_view kRestoredLabel = "s3.restored";
 
-// `contents` is ImageFound::contents, the value of a Digest. The seal continues that Digest.
+// Hashes a file's content id (ImageFound::contents) and length, so any write changes the result.
 inline std::string restored_seal(uint64_t contents, uint64_t length) {
   return fmt::format("{:016x}", std::bit_cast<Digest>(contents).add(length).value());
 }

@@ -11,7 +11,7 @@
 namespace dogfs::metadata {
 
 struct BucketSettings {
-  uint64_t digest = 0;  // of the bucket's id and all its labels
+  uint64_t digest = 0;  // hash of the bucket's id and all its labels
   Versioning versioning = Versioning::kNever;
   RetentionMode retention = RetentionMode::kNone;  // the default for new versions
   int64_t retention_seconds = 0;

@@ -8,7 +8,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The most directory levels below a bucket. The rest of a deeper key is stored as pieces.
+// The most directory levels below a bucket. The rest of a deeper key is escaped into long names.
 constexpr size_t kPlainLevelsMax = 200;
 static_assert(kPlainLevelsMax + 3 + 2 * limits::kKeyBytesMax / kPieceBytesMin <=
               limits::kPathDepthMax);
@@ -28,7 +28,7 @@ std::string unescape_key_component(std::string_view text) {
   return out;
 }
 
-// The length of the longest piece that splits neither a character nor an escape.
+// The length of the longest prefix that fits one name, and splits no character or escape.
 size_t piece_end(std::string_view text) {
   size_t end = 0;
   while (end < text.size()) {

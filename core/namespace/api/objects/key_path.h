@@ -14,28 +14,29 @@
 
 namespace dogfs::metadata {
 
-// Names with this prefix are reserved for DogFS. A key with such a name is stored as pieces.
+// File names with this prefix are reserved for DogFS. Object keys that use it are escaped.
 inline constexpr std::string_view kReservedName = "%s3-";
-// In a bucket: holds a directory for each multipart upload. See also uploads_name().
+// The subdirectory of a bucket that holds its multipart uploads. See also uploads_name().
 inline constexpr std::string_view kUploads = "%s3-uploads";
-// In a bucket, below kObjectRowsVersion: the noncurrent versions of its objects.
+// The subdirectory of a bucket that held noncurrent versions before cluster version 11.
 inline constexpr std::string_view kOldVersions = "%s3-versions";
 // An object whose key is also the path of a directory is stored in that directory, under this name.
 inline constexpr std::string_view kOwnObject = "%s3-own";
-// The prefix of a key's last piece. Alone, it names the object whose key ends with a slash.
+// An object key that is no valid path is stored as several names (pieces). This prefix marks the
+// last piece. Alone, it names the object whose key ends with a slash.
 inline constexpr std::string_view kLastPiece = "%s3-key:";
-// The prefix of each earlier piece: a directory whose names continue the key without a slash.
+// Prefix of a directory name that holds a non-final piece of an object key that is no valid path.
 inline constexpr std::string_view kMorePiece = "%s3-key+";
 inline constexpr size_t kPieceBytesMax = limits::kNameBytesMax - kLastPiece.size();
 inline constexpr size_t kPieceBytesMin = kPieceBytesMax - 3;  // except for the last piece
 
-// The names from the bucket down. kInvalid for an empty key, and for one that is not UTF-8 or has
-// a NUL byte; kTooLarge over limits::kKeyBytesMax.
+// Splits an object key into path components below its bucket. kInvalid: the key is empty, not
+// UTF-8, or has a NUL byte. kTooLarge: it exceeds limits::kKeyBytesMax.
 Result<std::vector<std::string>> names_of_key(std::string_view key);
-// "/photos/a/b.txt"; errors as of names_of_key().
+// The path of the object's file, such as "/photos/a/b.txt". Fails for an invalid key.
 Result<std::string> path_of_key(std::string_view bucket, std::string_view key);
-// The key whose object a path names, also as kOwnObject. key_of_path() returns nothing if the path
-// is in no bucket, or no key leads to it.
+// The bucket and key of the object stored at a path. key_of_path() returns nothing if the path is
+// in no bucket, or no key maps to it.
 struct BucketKey {
   std::string bucket;
   std::string key;
@@ -46,12 +47,12 @@ std::optional<std::string_view> plain_key_of(std::string_view path);
 // Every top-level directory is a bucket, unless its name begins with a dot.
 inline bool may_be_bucket(std::string_view name) { return !name.starts_with('.'); }
 
-// A striped bucket spreads its multipart uploads over numbered directories: "%s3-uploads-17".
+// A bucket that spans metadata groups has numbered upload directories, such as "%s3-uploads-17".
 std::string uploads_name(uint16_t number);
 // Whether the name is kUploads, with or without a number.
 bool is_uploads_name(std::string_view name);
 
-// The name of a part in the directory of its upload, and back.
+// Convert between a multipart part number and the part's file name.
 std::string part_name(uint32_t number);
 std::optional<uint32_t> part_number(std::string_view name);
 

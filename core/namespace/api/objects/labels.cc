@@ -65,7 +65,7 @@ bool describes_content(const Label& label) {
          label.name.starts_with(kChecksumHeader);
 }
 
-// The length is the last twelve digits before the dash.
+// The ETag of an appended file encodes its length in the last twelve hex digits before the dash.
 std::string etag_at_length(std::string etag, uint64_t length) {
   const std::string end = fmt::format("{:012x}-1", length);
   etag.resize(etag.size() - std::min(etag.size(), end.size()));

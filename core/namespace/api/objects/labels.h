@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 using Labels = std::vector<Label>;
 
-// Labels of objects. The cluster writes the first two.
+// Extended attributes of objects. The cluster itself sets the version id and the marker.
 inline constexpr std::string_view kVersionLabel = "s3.version";  // absent: the null version
 inline constexpr std::string_view kMarkerLabel = "s3.marker";    // marks a delete marker
 inline constexpr std::string_view kAclLabel = "s3.acl";          // also set on buckets and uploads
@@ -31,8 +31,9 @@ inline constexpr std::string_view kEmptyEtag = "d41d8cd98f00b204e9800998ecf8427e
 
 // Labels of the directory of a multipart upload, which also has kUploadLabel.
 inline constexpr std::string_view kKeyLabel = "s3.key";
-inline constexpr std::string_view kChecksumKindLabel = "s3.checksum";  // "SHA256 COMPOSITE"
-// Below kObjectRowsVersion: "NAME VERSION", the file that is about to become the object.
+// The checksum algorithm and type of a multipart upload, such as "SHA256 COMPOSITE".
+inline constexpr std::string_view kChecksumKindLabel = "s3.checksum";
+// Before cluster version 11: "NAME VERSION" of the file that will complete a multipart upload.
 inline constexpr std::string_view kJoinedLabel = "s3.joined";
 
 // Labels of buckets.
@@ -41,11 +42,12 @@ inline constexpr std::string_view kLockConfigurationLabel = "s3.object-lock";
 inline constexpr std::string_view kLifecycleLabel = "s3.lifecycle";
 inline constexpr std::string_view kCorsLabel = "s3.cors";
 inline constexpr std::string_view kPolicyLabel = "s3.policy";
-inline constexpr std::string_view kPublicAccessLabel = "s3.public-access-block";  // "1010"
+// S3's four Block Public Access flags as digits, such as "1010".
+inline constexpr std::string_view kPublicAccessLabel = "s3.public-access-block";
 inline constexpr std::string_view kOwnershipLabel = "s3.ownership";
 
-// Labels of other directories, without a value. Implied: the directory exists only for the keys
-// below it. Own: it holds, or once held, a kOwnObject.
+// Valueless labels of directories in a bucket. Implied: the directory exists only for the keys
+// below it. Own: it holds, or once held, the object whose key is the directory's own path.
 inline constexpr std::string_view kImpliedLabel = "s3.implied";
 inline constexpr std::string_view kOwnLabel = "s3.own";
 

@@ -17,7 +17,7 @@ std::string_view lock_label_value(const std::vector<Label>& labels, std::string_
   return {};
 }
 
-// Both labels of a retention are a mode and three numbers.
+// The common format of a requested and a stored retention: a mode and three numbers.
 struct RetentionFields {
   RetentionMode mode = RetentionMode::kNone;
   std::array<int64_t, 3> numbers{};

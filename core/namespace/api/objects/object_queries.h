@@ -29,7 +29,7 @@ struct BucketFound {
   WallTime created = {};
   std::vector<Label> labels = {};
   uint32_t cluster_version = 0;
-  std::string encryption_key = {};  // new objects get this key of the ring; "": no encryption
+  std::string encryption_key = {};  // name of the key for new objects; "": no encryption
   void describe(auto& fields) {
     fields(1, "outcome", outcome);
     fields.fixed(2, "stamp", stamp);
@@ -47,13 +47,13 @@ struct ObjectVersion {
   std::string version;  // kNullVersion for an object that was stored without versioning
   bool latest = false;
   bool delete_marker = false;
-  FileHandle file;  // has no home if the object is a directory (the key "name/")
+  FileHandle file;  // `file.home` is 0 if the object is a directory (the key "name/")
   uint64_t changes = 0;
   uint64_t length = 0;
   WallTime modified;
   std::optional<WallTime> noncurrent_since;
   std::string etag;  // without quotes
-  // The object ends in an open block that `length` and `etag` omit. Client corrects both fields.
+  // The object is being appended to, so `length` and `etag` lag. The client library corrects them.
   bool appending = false;
   std::vector<Label> labels;
   std::string path;  // path of the version's file, if any; empty in listings
@@ -85,7 +85,7 @@ struct WantedBytes {
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
   bool at_end = false;                  // read the last `length` bytes, and ignore `offset`
-  Reading reading = Reading::kUnaware;  // set by Client, not by its callers
+  Reading reading = Reading::kUnaware;  // how to read encrypted data; Client sets it
   void describe(auto& fields) {
     fields(1, "offset", offset);
     fields(2, "length", length);

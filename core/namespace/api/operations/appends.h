@@ -21,7 +21,7 @@
 
 namespace dogfs::metadata {
 
-// A record is acknowledged once this many replicas have it durably.
+// An appended record is acknowledged once this many replicas have it durably.
 inline constexpr size_t append_quorum(size_t replicas) { return replicas / 2 + 1; }
 // Any set of this many replicas includes a replica with every acknowledged record.
 inline constexpr size_t append_seal_quorum(size_t replicas) {
@@ -52,11 +52,12 @@ struct OpenAppend {
   bool operator==(const OpenAppend&) const = default;
 };
 
-// The primary sends this twice: before it sends anything to a replica, and with `begun` once every
-// replica has begun its log, before the first record. Once one run of a primary is activated, every
-// other run (another `activation`) is refused for ever: the first may have acknowledged records
-// that a later run does not know. kNotFound: the file or its block is gone. kPrecondition: not the
-// primary, another epoch or activation, or not appending any more. Answer: AppendActivated.
+// Ties an append block to one run of its primary. The primary sends this twice: before it sends
+// anything to a replica, and with `begun` once every replica has begun its log, before the first
+// record. Once one run of a primary is activated, every other run (another `activation`) is refused
+// for ever: the first may have acknowledged records that a later run does not know. kNotFound: the
+// file or its block is gone. kPrecondition: not the primary, another epoch or activation, or not
+// appending any more. Answer: AppendActivated.
 struct ActivateAppend {
   FileHandle file;
   BlockId block;
@@ -75,10 +76,10 @@ struct ActivateAppend {
   bool operator==(const ActivateAppend&) const = default;
 };
 
-// Appending -> sealing, with the next epoch. For a block that is already sealing, the answer
-// repeats its epoch. A block that was not begun has no records, and becomes garbage at once.
-// kNotFound: the file or its block is gone. Answer: SealBegun; Done if the block is already sealed,
-// or this entry made it garbage.
+// Starts to seal an append block: raises its epoch, which stops appends. For a block that is
+// already sealing, the answer repeats its epoch. A block that was not begun has no records, and
+// becomes garbage at once. kNotFound: the file or its block is gone. Answer: SealBegun; Done if the
+// block is already sealed, or this entry made it garbage.
 struct BeginSeal {
   FileHandle file;
   BlockId block;
@@ -89,19 +90,18 @@ struct BeginSeal {
   bool operator==(const BeginSeal&) const = default;
 };
 
-// Sealing -> sealed log. `length` is the longest log among append_seal_quorum() replicas, and at
-// least as many replicas hold that length durably. With length 0 the block becomes garbage, and the
-// file ends where the block began. A pack's block now belongs only to the files that refer to it,
-// and is garbage without any.
-// Done also if the block is already sealed, at any length. kNotFound: the block is gone, perhaps by
-// a FixAppend of length 0. kPrecondition: another epoch, or a length that cuts off bytes which
-// files refer to.
+// Finishes sealing an append block by fixing its length. `length` is the longest log among
+// append_seal_quorum() replicas, and at least as many replicas hold that length durably. With
+// length 0 the block becomes garbage, and the file ends where the block began. A pack's block now
+// belongs only to the files that refer to it, and is garbage without any. Done also if the block is
+// already sealed, at any length. kNotFound: the block is gone, perhaps by a FixAppend of length 0.
+// kPrecondition: another epoch, or a length that cuts off bytes which files refer to.
 struct FixAppend {
   FileHandle file;
   BlockId block;
   Epoch epoch;  // the epoch from SealBegun
   uint64_t length = 0;
-  std::vector<uint32_t> holders;  // indexes of shards, ascending
+  std::vector<uint32_t> holders;  // indexes of the complete replicas, ascending
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "block", block);
@@ -112,18 +112,18 @@ struct FixAppend {
   bool operator==(const FixAppend&) const = default;
 };
 
-// Places the shards of the next generation, which will replace the log. They use the policy that
-// the file had when the block was made. A repeated attempt gets the same answer. A new attempt gets
-// a new generation, and the abandoned generation is deleted later. kNotFound: the block is gone.
-// kPrecondition: the block is no sealed log of that generation, perhaps because another server
-// converted it. kUnavailable: too few servers, or too many abandoned generations await deletion.
-// A marked block or a stand-in is recoded by the same two operations, without a log.
-// Answer: ConversionBegun.
+// Starts to re-encode a sealed append block, by placing the shards of its next generation. They use
+// the policy that the file had when the block was made. A repeated attempt gets the same answer. A
+// new attempt gets a new generation, and the abandoned generation is deleted later. kNotFound: the
+// block is gone. kPrecondition: the block is no sealed log of that generation, perhaps because
+// another server converted it. kUnavailable: too few servers, or too many abandoned generations
+// await deletion. Ordinary blocks get another storage policy in the same way. Answer:
+// ConversionBegun.
 struct BeginConversion {
   BlockId block;
   Generation generation;      // the generation of the append log
-  uint64_t attempt = 0;       // random, not 0
-  std::vector<NodeId> avoid;  // as in OpenAppend
+  uint64_t attempt = 0;       // random nonzero id, by which a retry is recognised
+  std::vector<NodeId> avoid;  // servers that the sender cannot reach
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "generation", generation);
@@ -133,8 +133,8 @@ struct BeginConversion {
   bool operator==(const BeginConversion&) const = default;
 };
 
-// Reports that at least min_shards shards of the next generation are durable. They become the
-// block, and the logs are deleted later. Done also if that has already happened. A mismatch is
+// Finishes re-encoding a block: at least min_shards new shards are durable. They become the block,
+// and the logs are deleted later. Done also if that has already happened. A mismatch is
 // kPrecondition and deletes nothing. kNotFound: the block is gone.
 struct CommitConversion {
   BlockId block;

@@ -35,7 +35,7 @@ struct OrderDeletion {
 struct DeletedShard {
   BlockId block;
   uint32_t index = 0;
-  Generation generation;  // 0: the generation in the block's row
+  Generation generation;  // 0: the block's current generation
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "shard", index);

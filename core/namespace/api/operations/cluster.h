@@ -86,7 +86,7 @@ struct SetNodeState {
   placement::NodeState state = placement::NodeState::kLive;
   // kPrecondition when the node changed after this version (it came back meanwhile); 0: any.
   MapVersion seen;
-  std::optional<placement::Slowness> slow = {};  // absent: unchanged
+  std::optional<placement::Slowness> slow = {};  // the server's slowness mark; absent: unchanged
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "state", state);
@@ -125,7 +125,7 @@ struct RecordRollback {
   bool operator==(const RecordRollback&) const = default;
 };
 
-// A row of the trust state, which only core/trust interprets. An empty value erases the row.
+// An opaque record about whom the cluster trusts (core/trust). An empty value erases the record.
 struct TrustRow {
   static constexpr size_t kNameBytesMax = 64;
   static constexpr size_t kValueBytesMax = 4096;
@@ -182,15 +182,16 @@ struct SetStrategy {
   bool operator==(const SetStrategy&) const = default;
 };
 
-// Whether new blocks may be stored as stand-in replicas (core/placement/stand_in.h).
+// Sets whether new blocks may be temporarily replicated while too few servers are up for their
+// erasure code (core/placement/stand_in.h).
 struct SetStandIns {
   bool allowed = false;
   void describe(auto& fields) { fields(1, "allowed", allowed); }
   bool operator==(const SetStandIns&) const = default;
 };
 
-// The inline size that clients are told when they register from now on. Earlier clients keep
-// theirs, so the cluster goes on accepting the largest size that it ever had.
+// Sets the size up to which files are stored in their inode. Registered clients keep the old size,
+// so the cluster goes on accepting the largest size that it ever had.
 struct SetInlineBytes {
   uint32_t bytes = 0;
   void describe(auto& fields) { fields(1, "bytes", bytes); }
@@ -200,7 +201,7 @@ struct SetInlineBytes {
 // Advances the trash's clock, which runs only while a leader counts it, and removes at most
 // limits::kTrashStepMax expired names for good. kPrecondition: the clock is not at `from`.
 struct AdvanceTrash {
-  uint64_t from = 0;  // seconds
+  uint64_t from = 0;  // the expected current clock value, in seconds
   uint64_t to = 0;
   void describe(auto& fields) {
     fields(1, "from", from);
@@ -209,8 +210,8 @@ struct AdvanceTrash {
   bool operator==(const AdvanceTrash&) const = default;
 };
 
-// Addresses a step of an import to one group of a partitioned cluster
-// (partition/group_import.h). The group must have exactly these slots.
+// Addresses a step of an import to one group of a partitioned cluster (partition/group_import.h).
+// The group must have exactly this range of slots (partition keys).
 struct ImportTarget {
   uint32_t first_slot = 0;
   uint32_t last_slot = 0;
@@ -230,7 +231,7 @@ struct ImportTarget {
 // which is then taken as interrupted, this starts it again.
 struct BeginImport {
   ClusterId cluster;
-  Incarnation incarnation;  // of the old cluster
+  Incarnation incarnation;  // the incarnation of the exporting cluster
   placement::Policy policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
@@ -239,9 +240,9 @@ struct BeginImport {
   uint64_t trash_clock = 0;
   uint32_t next_node = 0;
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
-  uint32_t former_inline_bytes = 0;  // as in SettingsRow
+  uint32_t former_inline_bytes = 0;  // an earlier, larger inline size that is still accepted
   std::optional<ImportTarget> target = {};
-  bool serves_mounts = false;  // as in SettingsRow
+  bool serves_mounts = false;  // the exporting cluster had mounts enabled
   bool refuses_stand_ins = false;
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
@@ -273,7 +274,7 @@ struct ImportedRow {
 };
 
 struct ImportRows {
-  std::vector<ImportedRow> rows;  // at most limits::kImportRowsMax with kImportBytesMax
+  std::vector<ImportedRow> rows;  // bounded by limits::kImportRowsMax and kImportBytesMax
   std::optional<ImportTarget> target = {};
   void describe(auto& fields) {
     fields(1, "rows", rows, limits::kImportRowsMax);
@@ -295,10 +296,10 @@ struct FinishImport {
   bool operator==(const FinishImport&) const = default;
 };
 
-// The leader of a group has seen that the root group finished the import. It copies servers from
-// the root group's map, and with the last of them the group begins to serve.
+// Ends an import in a non-root metadata group, after the root group has finished. Each entry copies
+// servers from the root group's cluster map; after the last entry the group serves requests.
 struct FollowImport {
-  Incarnation incarnation;         // of the root group
+  Incarnation incarnation;         // the root group's incarnation
   std::vector<std::string> nodes;  // the servers' rows, oldest change first
   bool last = false;
   void describe(auto& fields) {

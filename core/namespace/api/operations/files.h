@@ -33,9 +33,9 @@ struct StartUpload {
   bool overwrite = true;                    // false: refuse now when the file exists
   uint64_t block_bytes = 0;                 // 0: the directory's block size
   uint32_t cell_bytes = 0;                  // 0: the directory's cell size
-  std::optional<ObjectWrite> object = {};   // in place of `path`
+  std::optional<ObjectWrite> object = {};   // an S3 destination, used instead of `path`
   bool encrypted = false;  // required in an encrypted directory, or else kUnsupported
-  // If set, the upload is a WriteInode payload with this file's layout; other fields are ignored.
+  // If set, the upload holds bytes for an in-place write to this file; other fields are ignored.
   std::optional<InodeName> for_file = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -58,7 +58,7 @@ struct AllocateBlocks {
   Epoch epoch;
   uint64_t file_offset = 0;
   std::vector<uint64_t> lengths;  // at most limits::kBlocksPerAllocation
-  // From kAgingVersion on: the writer follows BlocksAllocated::policy (placement/stand_in.h).
+  // The writer accepts temporary replicas instead of erasure coding (from kAgingVersion on).
   bool takes_stand_in = false;
   std::vector<NodeId> failed{};  // servers that have just made the write of a block fail
   void describe(auto& fields) {
@@ -100,7 +100,7 @@ struct CommittedBlock {
   uint64_t length = 0;  // at most what was allocated; less only for the last block of the file
   std::vector<DurableShard> shards;                   // at least min_shards, by index
   std::optional<Sha256Digest> digest = std::nullopt;  // SHA-256 of the block's bytes
-  bool unproven = false;  // a user claims the digest, so the block is not deduplicated
+  bool unproven = false;  // the digest is a user's unverified claim: do not deduplicate
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "generation", generation);
@@ -136,10 +136,10 @@ struct KnownBlock {
   bool operator==(const KnownBlock&) const = default;
 };
 
-// Asks for existing blocks by their digests, instead of allocating blocks. The file shares each
-// block that the volume knows at full width and in the upload's layout, up to the first that it
-// does not (rules/blocks/known_blocks.h). `file_offset` must be the end of the blocks allocated so
-// far. Answer: BlocksUsed.
+// Deduplication: adds existing blocks to an upload by their digests. It stops at the first digest
+// without an indexed block that has all its shards and the upload's layout
+// (rules/blocks/known_blocks.h). `file_offset` must be the end of the blocks allocated so far.
+// Answer: BlocksUsed.
 struct UseBlocks {
   FileHandle file;
   Epoch epoch;
@@ -158,7 +158,7 @@ enum class PublishCondition : uint8_t {
   kOverwrite = 1,
   kIfAbsent = 2,
   kIfVersion = 3,
-  kRewrite = 4,  // as kIfVersion; only the file's key changes (rules/encryption/rewrites.h)
+  kRewrite = 4,  // as kIfVersion, but only re-encrypts the file (rules/encryption/rewrites.h)
 };
 constexpr std::pair<PublishCondition, PublishCondition> choices(PublishCondition) {
   return {PublishCondition::kOverwrite, PublishCondition::kRewrite};
@@ -175,11 +175,11 @@ struct Publish {
   PublishCondition condition = PublishCondition::kOverwrite;
   FileVersion version;               // for kIfVersion: the existing file's version
   InodeAttributes attributes;        // the new file's attributes; the owner defaults to the caller
-  std::optional<WallTime> modified;  // of the new file; absent: now
+  std::optional<WallTime> modified;  // the new file's mtime; absent: now
   std::optional<Keep> keep = {};     // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};  // in place of `path`
+  std::optional<ObjectWrite> object = {};  // an S3 destination, used instead of `path`
   std::optional<KeyReference> key = {};    // present: `length` covers one encrypted segment
-  // At most one entry, which overrides path, condition and attributes. A vector keeps puts small.
+  // Metadata from a backup; overrides path, condition and attributes. A 0-or-1 vector saves memory.
   std::vector<RestoreEntry> restored = {};
   void describe(auto& fields) {
     fields(1, "file", file);
@@ -234,18 +234,18 @@ struct ExpireLease {
 // inline_bytes.
 struct PutInline {
   std::string path;
-  std::optional<placement::Policy> policy;  // as in StartUpload, for blocks added to the file later
+  std::optional<placement::Policy> policy;  // storage policy for blocks added to the file later
   std::string content;
   PublishCondition condition = PublishCondition::kOverwrite;
-  FileVersion version;  // as in Publish
+  FileVersion version;  // for kIfVersion: the existing file's version
   InodeAttributes attributes;
-  uint64_t block_bytes = 0;  // as in StartUpload
+  uint64_t block_bytes = 0;  // block size if the file grows; 0: the directory's
   uint32_t cell_bytes = 0;
-  std::optional<WallTime> modified;         // as in Publish
+  std::optional<WallTime> modified;         // the new file's mtime; absent: now
   std::optional<Keep> keep = {};            // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};   // in place of `path`
+  std::optional<ObjectWrite> object = {};   // an S3 destination, used instead of `path`
   std::optional<KeyReference> key = {};     // present: `content` is one encrypted segment
-  std::vector<RestoreEntry> restored = {};  // as in Publish
+  std::vector<RestoreEntry> restored = {};  // metadata from a backup; at most one item
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -264,27 +264,27 @@ struct PutInline {
   bool operator==(const PutInline&) const = default;
 };
 
-// Creates a small file with one extent, whose bytes were already appended to a pack
-// (rules/blocks/packs.h). Errors as for PutInline. kUnavailable, which is checked before the errors
-// of a full cluster: the block no longer belongs to that pack, or has another policy than the file
-// needs. The client must then store the bytes in another way.
+// Creates a small file with one extent, whose bytes were already appended to a pack, a block shared
+// by small files (rules/blocks/packs.h). Errors as for PutInline. kUnavailable, which is checked
+// before the errors of a full cluster: the block no longer belongs to that pack, or has another
+// policy than the file needs. The client must then store the bytes in another way.
 struct PutPacked {
   std::string path;
-  std::optional<placement::Policy> policy;  // as in StartUpload
+  std::optional<placement::Policy> policy;  // overrides the directory's storage policy
   FileHandle pack;
   BlockId block;
-  uint64_t block_offset = 0;  // the bytes there must have been acknowledged
+  uint64_t block_offset = 0;  // start of the file's bytes, whose append was acknowledged
   uint64_t length = 0;        // 1 to limits::kPackedBytesMax
   PublishCondition condition = PublishCondition::kOverwrite;
-  FileVersion version;  // as in Publish
+  FileVersion version;  // for kIfVersion: the existing file's version
   InodeAttributes attributes;
-  std::optional<WallTime> modified;        // as in Publish
+  std::optional<WallTime> modified;        // the new file's mtime; absent: now
   std::optional<Keep> keep = {};           // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};  // in place of `path`
+  std::optional<ObjectWrite> object = {};  // an S3 destination, used instead of `path`
   std::optional<KeyReference> key = {};    // present: `length` covers one encrypted segment
-  std::string receipt{};                   // from the pack's primary; required of users
+  std::string receipt{};  // the chunk server's proof of the append; required from users
   static constexpr size_t kReceiptBytesMax = limits::kReceiptBytesMax;
-  std::vector<RestoreEntry> restored = {};  // as in Publish
+  std::vector<RestoreEntry> restored = {};  // metadata from a backup; at most one item
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -318,7 +318,7 @@ struct MovePacked {
   uint64_t length = 0;
   FileHandle pack;
   BlockId block;
-  uint64_t block_offset = 0;  // of the copy, which must have been acknowledged
+  uint64_t block_offset = 0;  // where the copied bytes start; their append was acknowledged
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "from", from);
@@ -340,7 +340,7 @@ struct Copy {
   std::optional<FileVersion> from_version = {};    // kPrecondition unless `from` has this version
   std::optional<InodeAttributes> attributes = {};  // replace the source's attributes
   std::optional<Keep> keep = {};                   // keeps the replaced file as a version
-  std::optional<CopySteps> steps = {};             // absent: kTooLarge for many blocks
+  std::optional<CopySteps> steps = {};  // allows several log entries, which large files need
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
     fields(2, "to", to, limits::kPathBytesMax);
@@ -371,7 +371,7 @@ struct Concatenate {
   std::string path;
   std::vector<std::string> sources;          // 1 to limits::kJoinedFilesMax, none twice
   std::optional<uint64_t> at = {};           // kPrecondition unless the file is that long
-  std::vector<RecalledRange> recalled = {};  // only the leader writes it
+  std::vector<RecalledRange> recalled = {};  // bytes of small files, filled in by the leader
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "sources", sources, limits::kJoinedFilesMax, limits::kPathBytesMax);

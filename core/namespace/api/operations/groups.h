@@ -12,17 +12,17 @@
 
 namespace dogfs::metadata {
 
-// How a client addresses a request. A partitioned cluster refuses a request without a route.
+// The metadata group that a request is meant for. A partitioned cluster requires it.
 struct Route {
-  // After this many referrals, the group that has the request executes it as a transaction.
+  // After this many redirects between metadata groups, a request runs as a cross-group transaction.
   static constexpr uint32_t kReferralsMax = 4;
 
   GroupId group;
-  LogIndex seen;  // an index of that group from before the request was first sent
+  LogIndex seen;  // a log index that `group` had reached before the request was first sent
   uint32_t referrals = 0;
-  // Set in a command while an old request holds back `acknowledged_below`: the requests in this
-  // group of which a copy may still arrive, ascending. The answers to all other requests before the
-  // last of these may be forgotten.
+  // The client's requests to this group that may still be retransmitted, ascending. The group may
+  // forget its cached answers to all other requests before the last of these. Set only while an old
+  // request holds back Command::acknowledged_below.
   std::vector<uint64_t> unsettled = {};
   void describe(auto& fields) {
     fields(1, "group", group);
@@ -33,12 +33,12 @@ struct Route {
   bool operator==(const Route&) const = default;
 };
 
-// A referral: the group of `slot` has the rows. Nothing was done. The rest is a hint for later
-// requests: the first `depth` names of the path lead to `directory`, whose names are in the slots
-// from `first` to `last`.
+// A redirect to the metadata group that owns `slot`; the request was not executed. The other fields
+// are a routing hint: the first `depth` names of the path lead to `directory`, whose entries are in
+// the slots from `first` to `last`.
 struct Elsewhere {
   uint32_t slot = 0;
-  InodeId directory;  // 0: there is no hint
+  InodeId directory;  // the directory that the routing hint describes; 0: no hint
   uint32_t depth = 0;
   uint32_t first = 0;
   uint32_t last = 0;
@@ -52,15 +52,15 @@ struct Elsewhere {
   bool operator==(const Elsewhere&) const = default;
 };
 
-// A referral as the answer to a query.
+// The answer to a query that must be sent to another metadata group.
 struct Referral {
   Elsewhere to;
   void describe(auto& fields) { fields(1, "to", to); }
   bool operator==(const Referral&) const = default;
 };
 
-// The entry did nothing, and no session remembers it. The leader retries the command or starts a
-// transaction, so no client sees this answer.
+// The result of a command that could not run yet and changed nothing. It is not cached, and no
+// client sees it: the leader retries the command or starts a transaction.
 struct Unfinished {
   bool locked = false;  // true: a needed row is locked; false: the command needs a transaction
   std::vector<RecalledRange> unread = {};  // ranges that the leader must read for the command
@@ -71,7 +71,7 @@ struct Unfinished {
   bool operator==(const Unfinished&) const = default;
 };
 
-// A step of a transaction or of a split, encoded like a row (partition/steps.h).
+// An encoded step of a cross-group transaction or of a group's split (partition/steps.h).
 struct StepGroup {
   std::string step;
   void describe(auto& fields) { fields(1, "step", step, limits::kProposalBytesMax); }

@@ -5,8 +5,8 @@
 // An operation on a name has its path, and the id of the directory that should hold the name. If
 // the path leads through another directory, the answer is kStale. Id 0 accepts any directory.
 //
-// The `guards` of a change are claims, on any files, whose locks its user holds. If a guard has
-// ended, the answer is kClaimLost and names that claim.
+// The `guards` of a change are claims (open-file leases), on any files, whose locks its user holds.
+// If a guard has ended, the answer is kClaimLost and names that claim.
 
 #include <cstdint>
 #include <optional>
@@ -39,8 +39,8 @@ struct CreateEntry {
   InodeAttributes attributes = {};
   std::optional<WallTime> modified = {};  // a new file's mtime; absent: now
   bool replaces = false;                  // replace an existing file of that name
-  uint64_t writer = 0;                    // as in WriteInode
-  uint32_t umask = 0;  // bits cleared from the mode, unless the directory has a default ACL
+  uint64_t writer = 0;  // identifies the writer, whose writes form one object version
+  uint32_t umask = 0;   // bits cleared from the mode, unless the directory has a default ACL
   std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
@@ -126,7 +126,7 @@ struct FileRange {
   bool operator==(const FileRange&) const = default;
 };
 
-// Bytes that were appended to a pack, as in PutPacked.
+// The location of bytes that the writer has appended to a pack (a block shared by small files).
 struct PackedPayload {
   FileHandle pack;
   BlockId block;
@@ -169,7 +169,7 @@ struct ContentChange {
   // The payload is one of the next four fields.
   std::string content = {};
   std::optional<PackedPayload> packed = {};
-  std::optional<FileHandle> upload = {};  // begun with StartUpload::for_file, and committed
+  std::optional<FileHandle> upload = {};  // a committed upload that holds the new bytes
   std::optional<CopiedPayload> copied = {};
 
   // Nonzero for defragmentation, which rewrites the ranges with the same bytes in fewer pieces.
@@ -191,7 +191,7 @@ struct ContentChange {
   bool operator==(const ContentChange&) const = default;
 };
 
-// As in SetAttributes. Absent members stay unchanged.
+// A change of an inode's attributes. Absent members stay unchanged.
 struct AttributeChange {
   std::optional<std::string> owner = {};
   std::optional<std::string> group = {};
@@ -199,7 +199,7 @@ struct AttributeChange {
   std::optional<WallTime> modified = {};
   std::optional<WallTime> accessed = {};
   std::optional<LabelChange> label = {};
-  // A precondition; fails with kExists or Obstacle::kNoLabel.
+  // Whether `label` must already exist (as XATTR_REPLACE) or must not (as XATTR_CREATE).
   std::optional<bool> label_exists = {};
   ProtectionChange protection = {};  // `label_exists` also applies to its security attributes
 
@@ -224,16 +224,16 @@ struct AttributeChange {
 // Changes the bytes and the attributes of an inode, all or nothing. A file keeps its id.
 struct WriteInode {
   InodeName inode;
-  InodeId claim = {};  // kClaimLost unless this claim on the file still holds; 0: no condition
+  InodeId claim = {};  // an open-file lease that must still hold, or else kClaimLost; 0: none
   std::optional<ContentChange> bytes = {};
   std::optional<KeyReference> key = {};  // present: the payload is one encrypted segment
   AttributeChange change = {};
   // When the change was made, by the sender's clock; absent: now. For a directory it says that a
   // name in it changed then, which counts unless the directory has changed since.
   std::optional<WallTime> changed = {};
-  // Where versions are kept, the first write of a writer makes a version, and its later writes
-  // replace that version. `closes` ends this, and begins the default retention. A change of bytes
-  // that closes without a writer was asked by path, and gets kMissing if the file is removed.
+  // Identifies the writer in a versioned bucket: its first write makes a version, and its later
+  // writes change that version. `closes` finishes the version, and starts the default retention.
+  // Writer 0 with `closes` is a write by path, which gets kMissing if the file was removed.
   uint64_t writer = 0;
   bool closes = false;
   std::vector<FileHandle> guards = {};
@@ -252,9 +252,9 @@ struct WriteInode {
   bool operator==(const WriteInode&) const = default;
 };
 
-// A claim is a pin (HoldFile) on the current bytes of a file that a mount has open. The file
-// outlives its removal while it is claimed. AbandonUpload, with kClaimEpoch, ends a claim, and so
-// do 30 seconds without a renewal. Its locks end with it.
+// Takes a claim: a mount's lease on a file that it has open. The file outlives its removal while it
+// is claimed. AbandonUpload, with kClaimEpoch, ends a claim, and so do 30 seconds without a
+// renewal. Its locks end with it.
 struct ClaimFile {
   InodeName inode;
 
@@ -296,12 +296,12 @@ struct InodeChanged {
   Obstacle obstacle = Obstacle::kNone;
   std::string detail = {};  // human-readable reason for the refusal; may be empty
   InodeStatus status = {};
-  WriteLayout layout = {};  // for CreateEntry and WriteInode
+  WriteLayout layout = {};  // how to store the file's new bytes; for CreateEntry and WriteInode
   WallTime time = {};       // the time of the log entry
   FileHandle claim = {};
-  uint64_t copied = 0;                  // for LockFile: PosixRow::lock_changes
+  uint64_t copied = 0;  // bytes copied; for LockFile, the file's count of lock changes
   std::vector<FileRange> crowded = {};  // fragmented ranges that should be merged
-  std::string ticket = {};              // as in Opening; the leader adds it for a new file
+  std::string ticket = {};              // for a new file: authorises later requests by handle
   InodeId replaced = {};                // the inode that a MoveEntry replaced
 
   void describe(auto& fields) {

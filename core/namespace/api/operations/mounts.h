@@ -15,7 +15,7 @@ inline constexpr size_t kFormerClaimsMax = 64;
 
 // How a mount describes itself to administrators. The cluster does not verify these texts.
 struct MountDescription {
-  uint64_t token = 0;  // random; stays when the mount gets a new worker or session
+  uint64_t token = 0;  // random id of the mount, kept across its restarts and sessions
   std::string host = {};
   std::string mount_point = {};
   std::string path = {};  // the mounted directory of the cluster
@@ -42,7 +42,7 @@ struct AnnounceMount {
   bool operator==(const AnnounceMount&) const = default;
 };
 
-// The group with this slot answers all further changes of that session with Obstacle::kEvicted.
+// Fences a mount: the metadata group of `first_slot` refuses its further changes with kEvicted.
 struct EvictMount {
   ClientId mount = {};
   uint32_t first_slot = 0;
@@ -54,8 +54,8 @@ struct EvictMount {
   bool operator==(const EvictMount&) const = default;
 };
 
-// Ends a claim of another session, with its locks. kDenied unless that session is evicted, or was
-// opened with the sender's key. A claim that has ended already is no error.
+// Ends an open-file lease of another session, with its locks. kDenied unless that session is
+// evicted, or was opened with the sender's key. A lease that has ended already is no error.
 struct RevokeClaim {
   FileHandle claim = {};
 
@@ -63,8 +63,8 @@ struct RevokeClaim {
   bool operator==(const RevokeClaim&) const = default;
 };
 
-// Moves one owner's locks from former claims to the claim that the locks name. The owner's other
-// locks end. Obstacle::kChanged: another owner has locked a part meanwhile. kLocked: a former claim
+// Moves one owner's locks from its former open-file leases to a new lease. The owner's other locks
+// end. Obstacle::kChanged: another owner has locked a part meanwhile. kLocked: a former lease
 // belongs to another session, and has not expired yet.
 struct RegainLocks {
   FileHandle file = {};

@@ -18,7 +18,7 @@ namespace dogfs::metadata {
 
 inline constexpr std::string_view kNullVersion = "null";
 
-// A bucket, in the state on which the sender authorised the request.
+// Names a bucket, with a stamp that detects changes since the sender authorised the request.
 struct BucketName {
   std::string name;
   uint64_t stamp = 0;  // must equal BucketFound::stamp, or else kStale; 0: any
@@ -45,9 +45,9 @@ struct ObjectName {
   bool operator==(const ObjectName&) const = default;
 };
 
-// All must hold, or else kConditionFailed. ETags have no quotes, and "*" is any ETag.
+// Conditions of an S3 request; all must hold, or else kConditionFailed. ETags are unquoted, or "*".
 struct ObjectConditions {
-  std::vector<std::string> match = {};  // empty: no condition
+  std::vector<std::string> match = {};  // If-Match ETags; empty: no condition
   std::vector<std::string> none_match = {};
   std::optional<uint64_t> length = {};
   std::optional<WallTime> modified = {};  // compared in whole seconds
@@ -74,7 +74,7 @@ struct ObjectWrite {
   ObjectName name;
   ObjectConditions conditions = {};
   std::string upload = {};  // the multipart upload, for a part or CompleteMultipart
-  uint32_t part = 0;        // from 1 up; 0: a whole object
+  uint32_t part = 0;        // multipart part number, from 1; 0: a whole object
   void describe(auto& fields) {
     fields(1, "name", name);
     fields.if_set(2, "conditions", conditions);
@@ -100,7 +100,7 @@ struct ChangeBucket {
   BucketName bucket;
   std::vector<LabelChange> labels;
   bool replace_tags = false;  // remove all tags before applying the changes
-  // The ring's key for new objects; "": inherit from the root. kNotFound: no such key.
+  // Names the key that encrypts new objects; "": inherit from the root. kNotFound: no such key.
   std::optional<std::string> encryption_key = {};
   void describe(auto& fields) {
     fields(1, "bucket", bucket);
@@ -138,7 +138,7 @@ struct DeleteObject {
   ObjectConditions conditions = {};
   bool bypass_governance = false;
   std::string marker = {};                // the id of the delete marker; "": the cluster chooses it
-  std::optional<WallTime> modified = {};  // of the delete marker; absent: now
+  std::optional<WallTime> modified = {};  // the delete marker's time; absent: now
   void describe(auto& fields) {
     fields(1, "name", name);
     fields.if_set(2, "conditions", conditions);
@@ -166,7 +166,7 @@ struct CopySteps {
 struct CopyObject {
   ObjectName from;
   ObjectWrite to;
-  std::vector<Label> labels;  // of the copy; its ETag and its list of parts are the source's
+  std::vector<Label> labels;  // the copy's labels; the ETag and part list come from the source
   bool move = false;          // also delete the source, bypassing the trash
   std::optional<CopySteps> steps = {};
   void describe(auto& fields) {
@@ -179,7 +179,7 @@ struct CopyObject {
   bool operator==(const CopyObject&) const = default;
 };
 
-// The answer has the id of the upload in place of a version.
+// Starts a multipart upload. The answer has the upload id in ObjectChanged::version.
 struct BeginMultipart {
   ObjectName name;
   std::vector<Label> labels;  // kept with the upload
@@ -206,7 +206,7 @@ struct NamedPart {
 // Joins the parts into the object, and ends the upload.
 struct CompleteMultipart {
   ObjectWrite to;
-  std::vector<NamedPart> parts;  // ascending
+  std::vector<NamedPart> parts;  // sorted by part number
   std::vector<Label> labels;     // the labels of the completed object
   uint64_t length = 0;           // the sum of the parts' lengths, or else kStale
   void describe(auto& fields) {
@@ -234,8 +234,8 @@ struct AbortMultipart {
 struct HoldFile {
   FileHandle file;
   Opening opening = {};  // required from users; stripped before the command is logged
-  // As in FileLocation. Once mounts are enabled, the pin keeps these bytes while the file is
-  // written in place, and kNotFound says that they are gone. 0: the present bytes.
+  // The content id to pin (FileLocation::contents); 0: the current content. With mounts enabled,
+  // the pin preserves that content across in-place writes. kNotFound: it is already gone.
   uint64_t contents = 0;
 
   void describe(auto& fields) {
@@ -246,8 +246,8 @@ struct HoldFile {
   bool operator==(const HoldFile&) const = default;
 };
 
-// Migrates noncurrent versions from kOldVersions to their keys. The leader proposes it. One step
-// moves whole keys until `limit` versions are moved. Answer: StepTaken.
+// Migrates noncurrent versions from a bucket's legacy directory to beside their keys. The leader
+// proposes it. One step moves whole keys until `limit` versions are moved. Answer: StepTaken.
 struct MoveVersions {
   uint32_t limit = 0;
   void describe(auto& fields) { fields(1, "limit", limit); }
@@ -276,7 +276,7 @@ constexpr std::pair<ObjectOutcome, ObjectOutcome> choices(ObjectOutcome) {
 // The version that was made, changed or removed.
 struct ObjectChanged {
   ObjectOutcome outcome = ObjectOutcome::kDone;
-  std::string version = {};  // "": the bucket never kept versions
+  std::string version = {};  // the version id; "": the bucket never had versioning
   bool delete_marker = false;
   WallTime modified = {};
   void describe(auto& fields) {

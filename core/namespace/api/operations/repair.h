@@ -29,7 +29,7 @@ struct RebuiltShard {
 struct CommitRepair {
   BlockId block;
   Generation generation;
-  // The row's version when the repair began. The new shards' files record the next version.
+  // The block's placement version when the repair began. The new shard files record the next.
   PlacementVersion placement;
   std::vector<RebuiltShard> shards;
   void describe(auto& fields) {
@@ -79,7 +79,7 @@ struct FoundShard {
   BlockId block;
   uint32_t index = 0;
   Generation generation;
-  PlacementVersion placement;  // as the shard's file states it
+  PlacementVersion placement;  // the placement version recorded in the shard file
   NodeId node;
   uint32_t checksum = 0;
   void describe(auto& fields) {
@@ -93,16 +93,16 @@ struct FoundShard {
   bool operator==(const FoundShard&) const = default;
 };
 
-// Reports shards that were moved after their rows were exported. Each replaces the shard that its
-// row names, if that shard is missing. Other reports change nothing.
+// After a metadata import: reports shards that have moved since the export. Each replaces the shard
+// recorded in the metadata, if that shard is missing. Other reports change nothing.
 struct AdoptShards {
   std::vector<FoundShard> shards;
   void describe(auto& fields) { fields(1, "shards", shards, limits::kVerdictsPerEntry); }
   bool operator==(const AdoptShards&) const = default;
 };
 
-// An append log that was converted after its row was exported. The row becomes that of the
-// converted block, if these shards are enough to read it. Otherwise nothing changes.
+// After a metadata import: reports the shards of an append block that was re-encoded since the
+// export. The metadata switches to these shards only if they suffice to read the block.
 struct AdoptConversion {
   uint64_t length = 0;             // the block's length, according to the shard files
   std::vector<FoundShard> shards;  // all from one block and generation

@@ -33,7 +33,7 @@ struct NodeRegistered {
 struct ClientRegistered {
   ClientId client;
   Epoch epoch;
-  uint32_t inline_bytes = 0;  // longer files need an upload
+  uint32_t inline_bytes = 0;  // files up to this size are stored in their inode
   void describe(auto& fields) {
     fields(1, "client", client);
     fields(2, "epoch", epoch);
@@ -63,7 +63,7 @@ struct UploadStarted {
 struct BlocksAllocated {
   placement::Policy policy;
   std::vector<PlacedBlock> blocks;
-  // How many servers suffice for stand-in replicas if these blocks fail. 0: no stand-ins.
+  // If these blocks fail, temporary replicas on this many servers may replace them. 0: not allowed.
   uint32_t stand_in_servers = 0;
   void describe(auto& fields) {
     fields(1, "policy", policy);
@@ -126,15 +126,15 @@ struct AppendLog {
   bool operator==(const AppendLog&) const = default;
 };
 
-// The primary may take records. It must first learn the requests in `previous`, the file's
-// preceding append block. That is absent if there is none, or if its logs were ordered deleted.
+// Allows the primary to accept records. To detect retries, it must first read the requests in
+// `previous`, the file's preceding append block (absent if none, or if its logs are being deleted).
 struct AppendActivated {
-  PlacedBlock block;  // as in AppendOpened
+  PlacedBlock block;  // the append block and its replicas; shard 0 is the primary
   Epoch epoch;
   uint32_t ordinal = 0;
   uint64_t capacity = 0;
   bool first = false;                 // no earlier block has a record of this file
-  std::optional<AppendLog> previous;  // also absent if that block's logs are deleted
+  std::optional<AppendLog> previous;  // the file's preceding append block, if its logs still exist
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "epoch", epoch);
@@ -148,11 +148,11 @@ struct AppendActivated {
 
 struct SealBegun {
   Epoch epoch;
-  PlacedBlock block;  // as in AppendOpened
+  PlacedBlock block;  // the append block and its replicas; shard 0 is the primary
   uint32_t ordinal = 0;
   uint64_t capacity = 0;
   std::vector<uint32_t> lost = {};  // replicas that were reported damaged
-  uint32_t quorum = 0;              // holders that the seal needs; 0: append_seal_quorum()
+  uint32_t quorum = 0;              // complete replicas needed to seal; 0: append_seal_quorum()
   void describe(auto& fields) {
     fields(1, "epoch", epoch);
     fields(2, "block", block);
@@ -165,7 +165,7 @@ struct SealBegun {
 };
 
 struct ConversionBegun {
-  AppendLog log;  // where the bytes are
+  AppendLog log;  // the replicas from which to read the bytes to re-encode
   placement::Policy policy;
   uint32_t cell_bytes = 0;
   PlacedBlock next;  // the new generation: its length, and the shards that have a server

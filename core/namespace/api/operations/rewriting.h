@@ -1,6 +1,7 @@
 #pragma once
-// Operations, queries and tasks of the rewriter (rules/rewriting/README.md). Plain values. Only
-// ConvertTree comes in a session. The other operations are harmless when late or repeated.
+// Operations, queries and tasks of the rewriter, which compacts and re-encodes stored data
+// (rules/rewriting/README.md). Plain values. Only ConvertTree comes in a session. The other
+// operations are harmless when late or repeated.
 
 #include <cstdint>
 #include <optional>
@@ -15,10 +16,10 @@
 
 namespace dogfs::metadata {
 
-// --- Moves ---
+// --- Moving live bytes into new blocks ---
 
-// Places a new block, which is garbage until a MoveBytes takes it. kUnavailable: too few servers
-// are live and have free space. Answer: ConversionBegun, without a log.
+// Allocates a block for compaction, which counts as garbage until MoveBytes uses it. kUnavailable:
+// too few servers are live and have free space. Answer: ConversionBegun, without a log.
 struct ReserveBlock {
   uint32_t slot = 0;
   placement::Policy policy;
@@ -40,7 +41,7 @@ struct MovedRange {
   uint64_t offset = 0;
   uint64_t length = 0;
   uint64_t fingerprint = 0;  // identifies the inline bytes, if `from` is 0
-  uint64_t to_offset = 0;    // in the new block
+  uint64_t to_offset = 0;    // where the bytes start in the new block
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "from", from);
@@ -111,8 +112,8 @@ struct ConvertTree {
 // The progress of converting a large file, which takes several steps.
 struct FileProgress {
   uint64_t offset = 0;   // file offset of the next step; 0: at the start, or past the end
-  uint64_t stamp = 0;    // the conversion restarts if the file's stamp differs
-  bool waiting = false;  // some block so far is not converted yet
+  uint64_t stamp = 0;    // detects changes of the file, which restart its conversion
+  bool waiting = false;  // a block before `offset` still awaits conversion
   void describe(auto& fields) {
     fields(1, "offset", offset);
     fields.fixed(2, "stamp", stamp);
@@ -138,8 +139,8 @@ struct FileStep {
   bool operator==(const FileStep&) const = default;
 };
 
-// Marks the next blocks of each file, and gives a converted file its new storage policy. Answer:
-// the FileProgress of the last step.
+// Marks each file's next blocks for re-encoding, and gives a converted file its new storage policy.
+// Answer: the FileProgress of the last step.
 struct ConvertFiles {
   std::vector<FileStep> steps;
   void describe(auto& fields) { fields(1, "steps", steps, limits::kConversionStepMax); }
@@ -159,14 +160,14 @@ struct ConvertBlocks {
   bool operator==(const ConvertBlocks&) const = default;
 };
 
-// For a shared block marked for a weaker policy: checks that its next batch of files allows that.
+// Before a shared block gets a weaker storage policy, checks that its next few files allow this.
 struct CheckDemands {
   BlockId block;
   void describe(auto& fields) { fields(1, "block", block); }
   bool operator==(const CheckDemands&) const = default;
 };
 
-// Reports that all files whose names are in these slots have been converted.
+// Reports that one metadata group has converted its files of a tree to the new storage policy.
 struct FinishConversion {
   InodeId directory;
   uint64_t serial = 0;

@@ -91,7 +91,7 @@ void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete) {
   attributes.protection.acl.entries.assign(entries.begin() + 1, group_class);
 }
 
-// Without protection the change is empty, so that clusters of earlier versions accept it.
+// An inode without ACLs or security attributes gives an empty change, which older clusters accept.
 ProtectionChange copy_protection_change(const InodeAttributes& attributes) {
   const Protection& protection = attributes.protection;
   if (protection.empty()) return {};

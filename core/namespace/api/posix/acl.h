@@ -17,7 +17,7 @@ Result<> check_protection(const InodeAttributes& attributes);
 
 // Adds the three entries that the mode holds to a stored ACL. An empty ACL stays empty.
 PosixAcl complete_acl(const PosixAcl& stored, uint32_t mode);
-// Also sets the mode's rights, unless the ACL is empty. The ACL has passed check_posix_acl().
+// Stores an ACL that passed check_posix_acl(). A non-empty ACL also sets the mode's permissions.
 void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete);
 // The change that gives another inode the same ACLs and security attributes.
 ProtectionChange copy_protection_change(const InodeAttributes& attributes);
@@ -26,7 +26,7 @@ ProtectionChange copy_protection_change(const InodeAttributes& attributes);
 bool grants_rights(const InodeAttributes& attributes, uint32_t mode, const Asker& asker,
                    uint32_t rights);
 
-// "user::rw-,user:ann:r--,group::---,mask::r--,other::---"
+// Formats an ACL like "user::rw-,user:ann:r--,group::---,mask::r--,other::---".
 std::string posix_acl_text(const PosixAcl& complete);
 
 }  // namespace dogfs::metadata

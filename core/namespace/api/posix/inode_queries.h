@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 
 struct InodeQuery {
-  std::string path = {};  // with `directory`, as in an operation on a name
+  std::string path = {};  // the path to look up; `directory` is its expected parent
   InodeId directory = {};
   InodeName inode = {};  // used if `path` is empty
   uint32_t access = 0;   // access(2) bits; kDenied unless the caller has all these rights
@@ -54,7 +54,7 @@ struct InodeFound {
   Obstacle obstacle = Obstacle::kNone;
   InodeStatus status = {};
   WriteLayout layout = {};
-  // The path of a directory, as it is now. For a user, also the ticket of a file.
+  // A directory's current path, or the ticket with which a user may access a file by handle.
   Opening opening = {};
   // The file's new directory and name, if it has moved away from the path in the query.
   InodeId moved_to = {};

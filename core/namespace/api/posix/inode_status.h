@@ -45,9 +45,9 @@ enum class Obstacle : uint8_t {
   kNoLabel = 12,
   kQuota = 13,
   kFileTooLarge = 14,
-  kNeedsKey = 15,     // encrypt the bytes with the key of the layout, and send them again
-  kNeedsBlocks = 16,  // the bytes cannot stay inline, or in that pack: store them in another way
-  kAppending = 17,    // seal the file's open block, and send again
+  kNeedsKey = 15,     // resend the bytes, encrypted with WriteLayout::key_name
+  kNeedsBlocks = 16,  // the bytes may not be inline or in the chosen shared block: store them anew
+  kAppending = 17,    // the file is being appended to: seal its open block, and retry
   kChanged = 18,      // the bytes to defragment have changed since they were read
   kNotEnabled = 19,   // send EnableMounts first
   kOtherGroup = 20,   // a lease in RenewClaims belongs to another metadata group
@@ -61,7 +61,7 @@ constexpr std::pair<Obstacle, Obstacle> choices(Obstacle) {
 struct InodeStatus {
   static constexpr uint32_t kNoMode = 1 << 16;
 
-  FileHandle file;  // as in InodeName; equal for all hard links of a file
+  FileHandle file;  // identifies the inode; equal for all hard links of a file
   FileType type = FileType::kRegular;
   uint64_t device = 0;
   std::string owner;
@@ -73,11 +73,11 @@ struct InodeStatus {
   WallTime accessed;
   WallTime modified;
   WallTime changed;
-  uint64_t changes = 0;       // as in FileVersion
-  uint64_t contents = 0;      // as in FileLocation
-  bool appending = false;     // as in Attributes
+  uint64_t changes = 0;       // incremented by each change of the file
+  uint64_t contents = 0;      // content id, which changes when bytes are overwritten
+  bool appending = false;     // the file is being appended to, and may exceed `length`
   bool awaits_close = false;  // a version that its writer has not finished (WriteInode::closes)
-  bool striped = false;       // a striped directory; mounts report its times by WriteInode
+  bool striped = false;       // the directory spans metadata groups, so mounts report its times
   bool partial = false;       // another group stores this directory's times: query it by id
   Protection protection = {};
 
@@ -109,9 +109,9 @@ struct InodeStatus {
 // How new bytes of a file have to be stored.
 struct WriteLayout {
   placement::Policy policy;
-  std::string key_name;    // "": they are not encrypted
+  std::string key_name;    // the encryption key to use; "": no encryption
   bool has_quota = false;  // some directory above has a quota
-  bool dedup = false;  // the directory shares blocks, and takes no packed bytes; from version 16
+  bool dedup = false;      // blocks are deduplicated, so do not pack; from cluster version 16
 
   void describe(auto& fields) {
     fields(1, "policy", policy);

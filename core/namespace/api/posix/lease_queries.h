@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 inline constexpr size_t kLeasesPerPage = 200;
 inline constexpr size_t kLocksListedMax = 64;  // per lease
 
-// A page of the leases of the group with this slot. The root group also lists mounts.
+// Lists a page of the leases in the metadata group of `first_slot`. The root group adds mounts.
 struct LeasesQuery {
   uint32_t first_slot = 0;
   FileHandle after = {};
@@ -31,7 +31,7 @@ struct LeasesQuery {
 struct ListedMount {
   ClientId session = {};
   MountDescription description = {};
-  std::string user = {};  // empty for an administrator, and in an open cluster
+  std::string user = {};  // the mounting user; empty for an admin or without authentication
   WallTime heard = {};    // time of the mount's last announcement
   bool evicted = false;
 

@@ -24,7 +24,7 @@ constexpr std::pair<AclTag, AclTag> choices(AclTag) { return {AclTag::kOwner, Ac
 
 struct AclEntry {
   AclTag tag = AclTag::kOwner;
-  std::string name = {};  // of kUser and kGroup, spelled like an inode's owner and group
+  std::string name = {};  // the user or group of a named entry, spelled like an inode's owner
   uint32_t rights = 0;    // read 4, write 2, execute 1
 
   bool is_named() const { return tag == AclTag::kUser || tag == AclTag::kGroup; }
@@ -45,7 +45,7 @@ struct PosixAcl {
 };
 
 struct SecurityAttribute {
-  std::string name;                  // without "security."
+  std::string name;                  // the xattr name without its "security." prefix
   std::optional<std::string> value;  // absent only in a change, which removes the attribute
 
   void describe(auto& fields) {

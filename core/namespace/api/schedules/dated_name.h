@@ -12,7 +12,7 @@
 
 namespace dogfs::metadata {
 
-// "auto-20261231-140000", in UTC.
+// Appends the time in UTC to the prefix, as in "auto-20261231-140000".
 inline std::string dated_name(std::string_view prefix, WallTime time) {
   const int64_t second = time.seconds() % 86'400;
   const std::chrono::year_month_day date{

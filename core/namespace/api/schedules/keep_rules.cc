@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// In the order of KeepRule::KeepPeriod.
+// The unit suffixes of retention rules, indexed by KeepRule::KeepPeriod.
 constexpr std::array<std::string_view, 6> kKeepUnits{"", "h", "d", "w", "mo", "y"};
 
 int64_t number_of_period(KeepRule::KeepPeriod period, WallTime time, size_t index) {

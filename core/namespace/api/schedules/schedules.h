@@ -24,9 +24,9 @@ constexpr std::pair<ScheduleKind, ScheduleKind> choices(ScheduleKind) {
 struct Schedule {
   ScheduleKind kind = ScheduleKind::kSnapshots;
   std::string name = {};       // the path of the directory, or the name of the backup
-  uint64_t every_seconds = 0;  // 0: a backup that is never overdue
-  std::string keep = {};       // as in keep_rules.h; empty: all snapshots are kept
-  WallTime since = {};         // when the row was made
+  uint64_t every_seconds = 0;  // the interval between runs; 0: a backup that is never overdue
+  std::string keep = {};       // retention rules such as "24h,30d"; empty: keep all snapshots
+  WallTime since = {};         // when the schedule was created
   WallTime succeeded = {};     // the end of the last complete run; 0: none
   std::string failure = {};    // the last run's error; empty if it succeeded
 
@@ -104,7 +104,7 @@ struct SchedulesQuery {
 };
 
 struct ScheduleListing {
-  std::vector<Schedule> schedules = {};  // by kind and name
+  std::vector<Schedule> schedules = {};  // sorted by kind and name
 
   void describe(auto& fields) { fields(1, "schedules", schedules, kSchedulesMax); }
   bool operator==(const ScheduleListing&) const = default;

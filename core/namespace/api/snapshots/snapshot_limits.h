@@ -1,7 +1,7 @@
 #pragma once
-// How the cluster's kTreeSnapshotsMax snapshots are shared. The last places are reserved, so that
-// piled-up snapshots stop neither a restore nor a backup. The leader applies these limits before it
-// proposes a snapshot; the state machine knows only kTreeSnapshotsMax. Pure.
+// Limits on the number of snapshots, by their origin. Some capacity is reserved, so that piled-up
+// snapshots stop neither a restore nor a backup. The leader applies these limits before it proposes
+// a snapshot; the state machine knows only kTreeSnapshotsMax. Pure.
 
 #include <cstddef>
 #include <string>

@@ -43,12 +43,12 @@ struct TreeSnapshot {
   std::string path = {};   // the directory's path when the snapshot was taken
   InodeId directory = {};  // 0: the snapshot is incomplete, and hidden from clients
   WallTime created = {};
-  uint64_t clock = 0;  // the root group's trash clock when the snapshot was taken
+  uint64_t clock = 0;  // the cluster's monotonic seconds when the snapshot was taken
   std::optional<WallTime> keep_until = {};
   SnapshotOrigin origin = SnapshotOrigin::kManual;
   uint32_t unsealed_files = 0;  // files whose open append block could not be sealed and is omitted
-  // For an export: the earlier snapshots that were deleted since, in order. An import brings them
-  // back, so their blocks stay. Stored in the root group, and never sent.
+  // For the snapshot behind a metadata export: earlier snapshots that were deleted since, in order.
+  // An import revives them, so their blocks stay. Stored in the root group, and never sent.
   std::vector<SnapshotNumber> deleted_since = {};
   void describe(auto& fields) {
     fields(1, "number", number);
@@ -66,9 +66,9 @@ struct TreeSnapshot {
 
 // --- Operations ---
 
-// The outcome of the leader's work before the entry that creates a snapshot.
+// The result of the leader's preparation of a snapshot, which it adds to CreateTreeSnapshot.
 struct SnapshotCut {
-  SnapshotNumber number = 0;  // already begun in all groups; 0: this entry takes the snapshot
+  SnapshotNumber number = 0;  // a snapshot already begun in all groups; 0: begin it now
   InodeId directory = {};
   uint32_t unsealed_files = 0;
   void describe(auto& fields) {
@@ -86,7 +86,7 @@ struct CreateTreeSnapshot {
   std::string name;
   std::optional<WallTime> keep_until = {};
   SnapshotOrigin origin = SnapshotOrigin::kManual;
-  std::optional<SnapshotCut> cut = {};  // only the leader writes it
+  std::optional<SnapshotCut> cut = {};  // the prepared snapshot, filled in by the leader
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "name", name, limits::kPathBytesMax);
@@ -118,12 +118,12 @@ struct DeleteTreeSnapshot {
 
 // Snapshot maintenance that a leader proposes to its own group. Each part is idempotent.
 struct StepTreeSnapshots {
-  std::optional<TreeSnapshot> begin = {};  // start keeping old rows for this snapshot
-  // Root group only, like `remove`; as if a client had asked.
+  std::optional<TreeSnapshot> begin = {};  // start preserving overwritten rows for this snapshot
+  // Creates a snapshot as a client's request would. Like `remove`, only for the root group.
   std::optional<CreateTreeSnapshot> create = {};
   SnapshotNumber remove = 0;
   std::vector<uint64_t> forget = {};    // snapshots that were deleted, or will never be complete
-  std::vector<std::string> prune = {};  // the keys of old rows that no snapshot needs
+  std::vector<std::string> prune = {};  // keys of preserved row versions that no snapshot needs
   void describe(auto& fields) {
     fields(1, "begin", begin);
     fields(2, "create", create);
@@ -136,7 +136,7 @@ struct StepTreeSnapshots {
 
 struct HeldBlock {
   BlockId block;
-  uint64_t since = 0;  // BlockRow::held_since before the groups were asked
+  uint64_t since = 0;  // BlockRow::held_since when the search for references began
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "since", since);
@@ -144,16 +144,16 @@ struct HeldBlock {
   bool operator==(const HeldBlock&) const = default;
 };
 
-// Makes garbage of held blocks that no old row of any group names.
+// Frees blocks that were kept for snapshots, once no snapshot in any metadata group refers to them.
 struct FreeHeldBlocks {
   std::vector<HeldBlock> blocks;
   void describe(auto& fields) { fields(1, "blocks", blocks, kHeldBlocksPerEntry); }
   bool operator==(const FreeHeldBlocks&) const = default;
 };
 
-// A file of a snapshot, or a part of its blocks. Clients pass it on unread.
+// The metadata of a snapshot's file, or a part of it, which clients pass to CopyFromSnapshot.
 struct SnapshotFilePart {
-  std::string rows = {};  // rules/snapshots/file_parts.h
+  std::string rows = {};  // encoded metadata, opaque to clients (rules/snapshots/file_parts.h)
   uint64_t next = 0;      // SnapshotFileQuery::from of the next part; 0: this part is the last
   void describe(auto& fields) {
     fields(1, "rows", rows, limits::kProposalBytesMax);
@@ -205,7 +205,7 @@ struct TreeSnapshotListing {
 // Reads a file of a tree snapshot; needs Question::snapshot. Answered with a SnapshotFilePart.
 struct SnapshotFileQuery {
   std::string path = {};
-  std::optional<FileHandle> handle = {};  // instead of the path
+  std::optional<FileHandle> handle = {};  // identifies the file instead of `path`
   uint64_t from = 0;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -232,7 +232,7 @@ struct SnapshotChangesQuery {
   std::string path;
   SnapshotNumber until = 0;
   ChangesPosition position = {};
-  // Not empty: only the names that these files have in the directory are wanted. Ascending.
+  // If not empty: sorted file ids. The query then returns only their names in the directory.
   std::vector<uint64_t> files = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -253,7 +253,7 @@ struct SnapshotChange {
   NameKind before = NameKind::kAbsent;
   NameKind after = NameKind::kAbsent;
   bool in_place = false;  // the same file or directory has other bytes or attributes
-  InodeId unnamed = {};   // not 0: `path` is the directory in which this file was changed
+  InodeId unnamed = {};   // a changed file of unknown name; `path` is then its directory
   void describe(auto& fields) {
     fields(1, "path", path);
     fields(2, "before", before);
@@ -264,7 +264,8 @@ struct SnapshotChange {
   bool operator==(const SnapshotChange&) const = default;
 };
 
-// A directory that was added, removed or replaced implies its subtree. A split may repeat changes.
+// A page of differences between two snapshots. An added, removed or replaced directory stands for
+// its whole subtree. Changes may repeat if a metadata group splits meanwhile.
 struct SnapshotChanges {
   std::vector<SnapshotChange> changes = {};
   std::optional<ChangesPosition> next = {};

@@ -24,7 +24,7 @@ Response seal_at(Tables& tables, const EntryContext& entry, BlockId id, uint64_t
   return apply(tables, entry, fix);
 }
 
-// This cluster's own recodings have other generations, so it has ordered none of these deleted.
+// Whether an earlier incarnation re-encoded the block, so no deletion of the shard is in flight.
 bool is_recoded_since(const Tables& tables, const BlockRow& row, const FoundShard& shard) {
   const auto policy = recoded_policy(shard.generation);
   const ClusterSettings& settings = tables.settings().settings;
@@ -93,7 +93,7 @@ bool is_converted_since(const Tables& tables, const FoundShard& shard) {
   if (!row->has_log()) return false;
   const AppendRow& append = *row->append;
   if (shard.generation <= kLogGeneration || shard.index >= append.target.width()) return false;
-  // This cluster's own attempts to convert the block count from the same generation.
+  // This cluster's own conversion attempts reuse those generation numbers, so check for collisions.
   const auto former = std::ranges::find(append.former, shard.generation, &FormerRow::generation);
   if (former != append.former.end()) return !former->ordered;
   if (!append.next || shard.generation == append.next->generation) return true;

@@ -17,15 +17,15 @@ namespace dogfs::metadata {
 // Whether the node is a chunk server that is neither dead nor gone.
 bool server_is_present(const Tables& tables, NodeId id);
 
-// Whether the shard has the checksum that its row demands, and was placed later than the row knows.
+// Whether a reported shard has the expected checksum, and a newer placement than the metadata.
 bool is_ahead_of_row(const Tables& tables, const FoundShard& shard);
-// Returns the block's row with the shard adopted, or nothing unless the row's own shard is missing.
+// Returns the block's row pointing at the reported shard, only if the recorded shard is missing.
 std::optional<BlockRow> row_after_adoption(const Tables& tables, const FoundShard& shard);
 
 // Whether the shard's block was converted or recoded after its row was written, and no deletion
 // order can be in flight for the shard.
 bool is_converted_since(const Tables& tables, const FoundShard& shard);
-// Whether the shards are enough for their block, each on a server of its own.
+// Whether the reported shards suffice to read their block, and are on distinct servers.
 bool is_complete(const Tables& tables, const AdoptConversion& found);
 
 Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion& operation);

@@ -99,7 +99,7 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   return out;
 }
 
-// Packs have no owner, and are created on demand.
+// Finds or prepares a pack, the ownerless container file to which small files are appended.
 Result<Target> find_pack(const Tables& tables, const OpenAppend& operation) {
   TRY(policy, policy_of_pack(operation.path));
   TRY(place, resolve(tables, operation.path));
@@ -149,7 +149,7 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
                 "{} was written in place by a mount; append to it through a mount",
                 shown(operation.path));
   Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
-  // A writer goes on only in a version that appends have made.
+  // A writer may resume only a file that was appended to; otherwise the file was replaced.
   const bool goes_on = operation.continues && out.row.appends > 0;
   if (out.row.unsealed() || (goes_on && !is_retained_after_pause(tables, entry, out.row))) {
     TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
@@ -176,9 +176,9 @@ uint32_t replicas_needed(const FileRow& row) {
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
-// Full servers are left out as long as enough others remain. Otherwise they refuse the writer. A
-// log with fewer replicas may be sealed with a single copy, so only a small cluster goes on with
-// fewer.
+// Chooses servers for an append block. Full servers are used only if too few others remain, and may
+// then refuse the writer. Only a small cluster accepts fewer replicas instead, since such a log may
+// be sealed with a single copy.
 std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                               const std::vector<NodeId>& avoid, uint64_t seed) {
   placement::Choice choice{.count = replicas_wanted(row),
@@ -253,7 +253,7 @@ BlockRow new_block(const Tables& tables, const FileRow& row, const std::vector<N
   return block;
 }
 
-// --- A block that was opened ---
+// --- Activating and sealing an append block ---
 
 struct Found {
   FileRow row;
@@ -477,7 +477,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
     return joined;
   }
   TRY_VOID(check_may_grow(tables, target));
-  // The block is made for this storage policy. The row goes on naming that of its weakest block.
+  // The new block may get a stronger policy, but the file keeps reporting its weakest block's.
   const placement::Policy weakest = row.policy;
   if (has_admission(tables) && !row.pack && !operation.policy)
     row.policy = layout_of_new_bytes(tables, target.place.parent(), row, false).policy;

@@ -1,7 +1,7 @@
 #pragma once
 // Append blocks: opened, activated by their primary, sealed, their length fixed, and converted to
-// the file's policy (commands.h draws their life). Only OpenAppend comes in a session; the others
-// are fenced by epoch, activation, generation and attempt, and do nothing twice.
+// the file's policy (see api/operations/appends.h). Only OpenAppend comes in a session; the others
+// are fenced by epoch, activation, generation and attempt, and are idempotent.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"

@@ -18,7 +18,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The offsets in the files differ if the source has an inline head.
+// Whether `first` is a prefix of `all`. Ignores file offsets, which inline bytes may shift.
 bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& first) {
   const auto same_bytes = [](const Extent& a, const Extent& b) {
     return a.block == b.block && a.block_offset == b.block_offset && a.length == b.length;
@@ -26,7 +26,7 @@ bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& firs
   return std::ranges::mismatch(all, first, same_bytes).in2 == first.end();
 }
 
-// A running conversion may have passed the copy's name already, but not yet reached the source.
+// A copy takes the target policy of a running conversion, which may have passed its name already.
 placement::Policy policy_of_copy_in(const Tables& tables, InodeId home, placement::Policy source) {
   if (tables.settings().settings.cluster_version < kAgingVersion) return source;
   const placement::Policy demanded = layout_in(tables, home).policy;

@@ -30,9 +30,8 @@ class BlockCopy {
   // Whether this entry can share all blocks that are left.
   bool is_last_step() const { return end_ == row_.extents.size(); }
 
-  // Both methods below create their new file or upload for the name `name` in `home`.
-  // Shares the next blocks; call it unless is_last_step(). Answers UploadStarted, or kUnavailable
-  // if there are too many uploads.
+  // Shares the next blocks with an upload for the name `name` in `home`; call it unless
+  // is_last_step(). Answers UploadStarted, or kUnavailable if there are too many uploads.
   Response take_step(InodeId home, std::string_view name);
   struct Copied {
     FileHandle file;
@@ -54,8 +53,8 @@ class BlockCopy {
   const EntryContext& entry_;
   const FileHandle source_;
   const FileRow& row_;
-  std::optional<FileHandle> upload_;    // has the extents before begin_
-  std::optional<FileHandle> outdated_;  // has the extents of an earlier source
+  std::optional<FileHandle> upload_;    // holds the extents that earlier steps copied
+  std::optional<FileHandle> outdated_;  // an upload to discard, because the source has changed
   size_t begin_ = 0;                    // this entry shares the extents from begin_ to end_
   size_t end_ = 0;
 };

@@ -72,18 +72,18 @@ void drop_child(Tables& tables, const EntryContext& entry, InodeId directory,
   const auto file = tables.file(child.dentry.file());
   drop_file(tables, entry, slot_of(directory), child.dentry.file());
   budget.spend(static_cast<uint32_t>(std::min(file->extents.size(), limits::kDirectBlocksMax)));
-  // The rows of the file's other names were written again.
+  // Charge for the file's other hard links, whose rows were rewritten.
   const PosixRow& posix = file->posix;
   budget.spend(posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size()));
 }
 
-// Takes a dropped directory apart, children before parents. A directory below gets an outbox row
-// of its own the moment it loses its name, so that the step may end anywhere.
+// Frees a removed tree, children before parents. Each subdirectory enters the deletion queue as
+// soon as it is unlinked, so that the step may stop at any point.
 void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId root,
                  Budget& budget) {
   struct Level {
     InodeId directory;
-    Slot slot;  // the slot of the directory's outbox row
+    Slot slot;  // the slot whose deletion queue has the directory
   };
   std::vector<Level> path{{root, slot}};
   while (!path.empty() && budget.left()) {
@@ -120,14 +120,14 @@ bool may_use_other_groups(const Tables& tables, const Budget& budget) {
   return budget.spent() == 0 || in_transaction(tables);
 }
 
-// Drops this group's names in a shared directory that is in removal.
+// Frees this group's entries of a removed directory that spans metadata groups.
 void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget& budget) {
   for (auto child = tables.local().first_own_entry(directory, ""); child && budget.left();
        child = tables.local().first_own_entry(directory, child->name + '\0')) {
     const bool shared = tables.local().is_shared_directory(child->dentry);
     if (shared && !may_use_other_groups(tables, budget)) return;
     budget.spend(1);
-    // The child is as it was before this transaction, which may have moved a file to its hard link.
+    // Reread the entry: this transaction may have moved a file into the place of its hard link.
     child->dentry = *tables.dentry(directory, child->name);
     drop_child(tables, entry, directory, *child, budget);
     const InodeId id = child->dentry.id;
@@ -136,8 +136,8 @@ void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget&
   }
 }
 
-// Each group takes its own part of a tree apart. Only a shared directory takes transactions: one
-// drops its name, and another erases its row when all groups have swept it.
+// Each metadata group frees its own part of a removed tree. A directory that spans groups needs two
+// transactions: to unlink it, and to erase its row once all groups have emptied it.
 void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
   for (auto own = tables.local().next_removal("", false); own && budget.left();
        own = tables.local().next_removal(*own, false)) {
@@ -158,7 +158,7 @@ void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
         !MUTANT("M404", "a shared directory is erased before all sweeps"))
       continue;
     tables.erase_directory(directory);
-    // A tree that was removed before the first split has this row in its parent's slot.
+    // Use the queue entry's own slot: before the first split, that was the parent's slot.
     tables.erase(key::outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value));
     budget.spend(1);
   }
@@ -226,8 +226,8 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
   tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
 
-// Corrects the reason for garbage. Other files may be reading an upload's shared block. An import
-// of an earlier export looks for moved bytes in the old block, whichever file left it last.
+// Adjusts why a block is garbage, which sets its grace period. A shared block may have readers, and
+// earlier exports still refer to a block whose bytes were moved.
 Waste waste_of(const BlockRow& block, Waste waste) {
   if (block.moved) return Waste::kMoved;
   return block.shared && waste == Waste::kUnread ? Waste::kRemoved : waste;
@@ -260,7 +260,7 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
     if (has_referrers(tables, id) &&
         !MUTANT("M23", "a block is garbage though a copy refers to it"))
       return;
-    if (block.is_garbage()) return;  // only by the planted bug
+    if (block.is_garbage()) return;  // reachable only with an injected bug
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
   if (!hold_for_snapshots(tables, entry, id, block, waste))
@@ -293,8 +293,8 @@ void give_up_next(const Tables& tables, AppendRow& append) {
                    .shards = {},
                    .clock = garbage_clock(tables)};
   for (const NodeId node : append.next->nodes) former.shards.push_back({.node = node});
-  // The cluster before an import may have finished its recoding. Then these shards are all that is
-  // left.
+  // Do not delete the shards of a re-encoding begun before an import: the old cluster may have
+  // finished it, and then they are the only copy.
   const Incarnation begun_in = recoded_in(former.generation);
   const bool awaits_adoption = begun_in && begun_in < tables.settings().settings.incarnation;
   if (!all_forgotten(former.shards) && !awaits_adoption) append.former.push_back(std::move(former));

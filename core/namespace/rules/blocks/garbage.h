@@ -58,7 +58,7 @@ void release_extents(Tables& tables, const EntryContext& entry, InodeId file,
 void make_garbage(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block,
                   Waste waste);
 
-// The clock that garbage is stamped with; absent below kWasteVersion.
+// The cluster's monotonic seconds, for timestamping garbage; absent before kWasteVersion.
 std::optional<uint64_t> garbage_clock(const Tables& tables);
 
 // Abandons the block's pending conversion, whose target generation becomes obsolete.

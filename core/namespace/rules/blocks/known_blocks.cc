@@ -71,7 +71,7 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
 
 }  // namespace
 
-// The bound ends the walk when a planted bug has made a loop.
+// The step limit ends the walk if an injected bug has made a cycle of directories.
 InodeId volume_of(const Tables& tables, InodeId directory) {
   for (uint64_t steps = 0;
        directory && steps <= tables.unguarded().counters().directories +
@@ -111,7 +111,7 @@ void know_block(Tables& tables, FileHandle file, BlockId id) {
 void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id) {
   if (tables.settings().settings.cluster_version < kLateSharingVersion) return;
   const BlockRow block = *tables.block(id);
-  // A user's digest is disowned from the start: it does not prove that the user has the bytes.
+  // Skip digests that users supplied (`disowned`): they do not prove possession of the bytes.
   if (!block.digest || block.disowned || block.known_in) return;
   const InodeId volume = volume_of(tables, upload.home);
   if (!volume) return;
@@ -120,7 +120,7 @@ void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle up
       find_known(tables, volume, row, {.length = block.length, .digest = *block.digest});
   if (!known) return;
   Extent& extent = *std::ranges::find(row.extents, id, &Extent::block);
-  // The publication would shorten an extent whose bytes are counted.
+  // Publishing would shorten this extent, and so falsify the indexed block's count of live bytes.
   if (extent.length != block.length && tables.block(known)->pack) return;
   const std::vector<Extent> dropped{extent};
   extent.block = known;

@@ -14,14 +14,14 @@ namespace dogfs::metadata {
 // The directory within which files of `directory` are deduplicated, or 0 if they are not.
 InodeId volume_of(const Tables& tables, InodeId directory);
 
-// Adds the block to the deduplication index of the file's volume, if there is a volume, the block
-// has a digest and all its shards, and no equally usable block is indexed. The file must be the
-// block's only referrer, unless the block is already shared.
+// Indexes the block for deduplication, if the file's directory deduplicates, the block has a digest
+// and all its shards, and no equally usable block is indexed. The file must be the block's only
+// referrer, unless the block is already shared.
 void know_block(Tables& tables, FileHandle file, BlockId id);
 
-// For a block that the upload has just sealed: if the volume knows another block with that content,
-// the upload gets the known block, and its own block becomes garbage. So writers that cannot ask
-// first, or that write the same bytes at the same time, store them once, too.
+// Deduplicates a block that the upload has just committed: if an indexed block has the same
+// content, the upload uses that block, and its own becomes garbage. This covers writers that cannot
+// look up digests first, or that write the same bytes concurrently.
 void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id);
 
 // Removes a block that becomes garbage from the deduplication index. The caller writes its row.

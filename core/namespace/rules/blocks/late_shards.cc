@@ -1,4 +1,4 @@
-// PlaceLateShards of uploads.h.
+// Applies PlaceLateShards, which moves an upload's shards from slow servers to spares (uploads.h).
 
 #include <algorithm>
 
@@ -10,8 +10,8 @@
 
 namespace dogfs::metadata {
 
-// The placement version stays: the late copy is an orphan at that version, and a repair that
-// returns to its server writes a higher one.
+// The placement version is not raised: a shard that still reaches the slow server is an orphan at
+// that version, and a later repair onto that server writes a higher version.
 Response apply(Tables& tables, const EntryContext& entry, const PlaceLateShards& operation) {
   TRY(upload, held_upload(tables, entry, operation.file, operation.epoch));
   const auto extent = std::ranges::find(upload.extents, operation.block, &Extent::block);

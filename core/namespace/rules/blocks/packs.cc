@@ -28,7 +28,7 @@ Result<BlockRow> claimable(const Tables& tables, const LockSet& operation,
   auto block = tables.block(operation.block);
   const bool open = block && !block->is_garbage() && block->held_since == 0 && block->pack &&
                     block->append && block->append->file == operation.pack && block->append->begun;
-  // The append block of a file that was truncated is counted like a pack's block, too.
+  // BlockRow::pack is also set on truncated append blocks, so check that the file is in /.packs.
   const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
                        (operation.pack.home == tables.local().usage().packs());
   if (!open || !of_pack) {
@@ -154,7 +154,7 @@ void note_moved(Tables& tables, BlockId id) {
 }
 
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
-  // A removed file that only lingers is about to go, but a pin can last for hours.
+  // Skip a removed file in its short grace period, but not a pinned file: pins can last for hours.
   const bool pinned = row.awaits_readers && (!row.posix.lingers || !row.posix.held.empty());
   return row.state == FileState::kPublished || row.state == FileState::kSpan ||
          (pinned && tables.settings().settings.cluster_version >= kAgingVersion) ||

@@ -40,14 +40,14 @@ void claim_packed(Tables& tables, const PackedPayload& bytes);
 // Records that bytes were moved out of the block, so it is kept for earlier exports once unused.
 void note_moved(Tables& tables, BlockId id);
 
-// Whether the rewriter must move this file's packed bytes. False for a file that is being freed.
+// Whether compaction must preserve this file's bytes. False for a file that is being freed.
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row);
 
 // Records how many bytes of a pack's block the file uses, if it refers to the block. Call it
 // whenever a file's extents change. `copied`: another file may use the same ranges.
 void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId block,
                  bool copied = false);
-// Like note_packed(), for the source of a copy, which may exist only in a snapshot.
+// Records that a copy now shares the block's bytes with `source`, which may be only in a snapshot.
 void note_copied(Tables& tables, FileHandle source, BlockId block);
 
 Response apply(Tables& tables, const EntryContext& entry, const PutPacked& operation);

@@ -64,8 +64,7 @@ bool is_named(const BlockRow& row, NodeId node, const StrayShard& shard) {
                                          &FormerRow::generation) != row.append->former.end();
 }
 
-// An abandoned generation is never reused, though the block may stay at a lower generation for
-// ever.
+// Whether the shard is from an abandoned re-encoding: an orphan, despite its higher generation.
 bool is_abandoned_recoding(const Tables& tables, const BlockRow& row, const StrayShard& shard) {
   const Generation generation = shard.generation;
   if (row.state != BlockState::kSealed || generation <= row.generation ||

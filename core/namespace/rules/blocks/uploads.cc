@@ -50,7 +50,7 @@ uint64_t end_of(const std::vector<Extent>& extents) {
   return extents.empty() ? 0 : extents.back().file_offset + extents.back().length;
 }
 
-// Bounds the work of an entry that keeps only the first `kept` extents.
+// Fails if dropping all extents after the first `kept` is too much work for one log entry.
 Result<> check_given_back(const FileRow& row, size_t kept) {
   const size_t given_back = row.extents.size() - kept;
   if (given_back <= limits::kRemoveStepMax) return {};
@@ -100,7 +100,7 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   for (const FileHandle link : found.row.posix.links)
     if (layout.content_mode == ContentMode::kDedup && !volume_of(tables, directory))
       directory = tables.file(link)->posix.place->directory;
-  // The home of an upload decides whose blocks it may share, and the file may have left its home.
+  // An upload's directory sets its deduplication scope, so use the file's current directory.
   const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
   const Slot slot = slot_of(has_moved ? directory : name.file.file);
   if (!can_add_lease(tables, LeaseKind::kUpload) || !tables.local().groups().has_inodes(slot))
@@ -177,7 +177,7 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
 // Validates the commit, and returns the block's new row.
 Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit) {
   BlockRow block = old;
-  // A stand-in may be recoded before its writer reports its last shards.
+  // Temporary replicas may be re-encoded before the writer's last commit, which is then ignored.
   if (recoded_in(block.generation) && commit.length == block.length) return block;
   if (commit.generation != block.generation) {
     return fail(Code::kPrecondition, "block {} has generation {}, not {}", commit.block,
@@ -263,7 +263,7 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
   TRY(row, upload(tables, file, epoch));
   if (row.holds && !or_hold)
     return fail(Code::kPrecondition, "{} is a hold, not an upload", file.file);
-  // A publication would hand out whole blocks without the checks of a copy.
+  // Publishing a copy's lease as an upload would expose whole blocks without a copy's checks.
   if (row.lease() == LeaseKind::kCopy && !or_hold)
     return fail(Code::kPrecondition, "{} is an unfinished copy, not an upload", file.file);
   if (row.client != entry.client) {
@@ -383,7 +383,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   TRY(to, Destination::of(tables, entry, operation));
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
-  // The directories of a key may come and go while its bytes are written.
+  // Only a put by path must keep its directory: an S3 key's directories may be recreated meanwhile.
   const bool by_path = !operation.object && operation.restored.empty() &&
                        operation.condition != PublishCondition::kRewrite;
   if (by_path && to.home() != operation.file.home) {

@@ -20,7 +20,7 @@ using placement::NodeState;
 using limits::kFirstAssignedNode;
 using placement::DirectoryStart;
 
-constexpr size_t kStartsMax = 64;      // per node: one for each data directory
+constexpr size_t kStartsMax = 64;      // start counters per server, one for each data directory
 constexpr size_t kNameBytesMax = 240;  // leaves space for an id suffix
 
 // Merges reported start counts into the known counts. A lower count, or an equal count from another

@@ -19,7 +19,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Servers may have joined, and clients too, after the export was made: ids begin well above.
+// The node ids to skip after an import, because servers may have joined since the export.
 constexpr uint32_t kNodesSkipped = limits::kNodesMax;
 constexpr int kClientIncarnationShift = 40;
 
@@ -201,7 +201,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kVersionId:
     case Tag::kOutbox: return true;
     case Tag::kOldRow: return is_tree_row(key::tag_of(key.tail));
-    // The snapshot of an earlier export is deleted as soon as this export is complete.
+    // Omit an earlier export's snapshot, which is deleted as soon as this export is complete.
     case Tag::kTreeSnapshot: {
       const auto record = decode<TreeSnapshot>(value);
       return record && record->directory && record->origin != SnapshotOrigin::kExport;
@@ -288,7 +288,7 @@ Response apply(Tables& tables, const EntryContext&, const RecordRollback& operat
   SettingsRow row = tables.settings();
   if (operation.seen.value >= 1u << kIncarnationBits)
     return fail(Code::kInvalid, "there is no incarnation {}", operation.seen);
-  // The incarnation was raised while this entry was on its way: the rollback is accepted.
+  // Ignore a late report: a raised incarnation means that the rollback was already accepted.
   if (operation.seen < row.settings.incarnation) return Done{};
   row.rolled_back_from = std::max(row.rolled_back_from, operation.seen);
   tables.put(row);

@@ -1,7 +1,7 @@
 #pragma once
-// The state machine's part of a Clearance: preconditions, and the owner of a new bucket or file.
-// Pure functions of the tables. The leader computes a precondition with the function that checks
-// it. The digests are stored in the log, so changing them needs a new cluster version.
+// The state machine's part in authorising a command: preconditions, and the owner of a new bucket
+// or file. Pure functions of the tables. The leader computes a precondition with the function that
+// checks it. The digests are stored in the log, so changing them needs a new cluster version.
 
 #include <optional>
 #include <string_view>
@@ -17,7 +17,7 @@ inline constexpr uint64_t kPreconditionTreeEntriesMax = 2000;
 // The entry at the path. Also returns nothing if the path is malformed, or leads through a file.
 std::optional<DentryRow> entry_at(const Tables& tables, std::string_view path);
 
-// The digest covers the kind, owner and labels of the entry, but not the bytes of a file. So the
+// Hashes the kind, owner and labels of the entry at `path`, but not a file's bytes. So the
 // precondition still holds if a file is replaced by a file with the same rights.
 Premise precondition_at(const Tables& tables, std::string_view path, bool tree = false);
 bool preconditions_hold(const Tables& tables, const Clearance& clearance);

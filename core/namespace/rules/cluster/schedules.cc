@@ -99,7 +99,7 @@ std::vector<Schedule> stored_schedules(const Tables& tables) {
 
 Result<ScheduleListing> list_schedules(const Tables& tables, const Asker* asker) {
   TRY_VOID(check_may_schedule(asker));
-  std::ignore = tables.slot(Slot(0));  // sends the query to the root group
+  std::ignore = tables.slot(Slot(0));  // this read redirects the query to the root group
   if (!tables.local().owns_slot(Slot(0)))
     return fail(Code::kUnavailable, "only the root group has the schedules; try again");
   return ScheduleListing{stored_schedules(tables)};

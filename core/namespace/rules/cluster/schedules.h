@@ -14,7 +14,7 @@ Response apply(Tables& tables, const EntryContext& entry, const RemoveSchedule& 
 Response apply(Tables& tables, const EntryContext& entry, const RecordSnapshotRun& operation);
 Response apply(Tables& tables, const EntryContext& entry, const RecordBackupRun& operation);
 
-// The schedules in this group's own rows.
+// Returns the snapshot and backup schedules that this metadata group stores.
 std::vector<Schedule> stored_schedules(const Tables& tables);
 Result<ScheduleListing> list_schedules(const Tables& tables, const Asker* asker);
 

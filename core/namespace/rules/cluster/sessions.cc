@@ -17,8 +17,8 @@ void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   session.acknowledged_below = command.acknowledged_below;
 }
 
-// A request that waits for another group holds the low-water mark back. No copy of a settled
-// request exists any more, so its answer can go although it is above the mark.
+// Drops the cached answers of requests that can no longer be retransmitted, even above the
+// low-water mark, which a request to another metadata group may be holding back.
 void forget_settled(Tables& tables, const Command& command, SessionRow& session) {
   if (!command.route || command.route->unsettled.empty() ||
       tables.settings().settings.cluster_version < kLocalGroupsVersion)
@@ -119,7 +119,7 @@ Response apply_once(Tables& tables, const Command& command,
   SessionRow session = *found;
   if (command.clearance) session.holder = command.clearance->holder;
   Response response = answer_once(tables, command, session, execute);
-  if (std::holds_alternative<AnnounceMount>(command.operation)) {  // it writes this row itself
+  if (std::holds_alternative<AnnounceMount>(command.operation)) {  // changed the session's row
     const SessionRow announced = *tables.unguarded().leases().session(command.client);
     session.evicted = announced.evicted;
     session.mount = announced.mount;

@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A segment takes as much of a row as this many extents.
+// An encrypted segment takes as much space in a file's row as this many extents.
 constexpr size_t kExtentsPerSegment = 5;
 
 enum class KeyOwnerKind : uint8_t { kNone, kRing, kCustomer };
@@ -34,7 +34,7 @@ bool stays_in_encrypted_directory(const Tables& tables, const Rename& operation,
   return returns_from_trash(tables, operation);
 }
 
-// A hard link may lead to a plain file outside the tree.
+// Refuses a tree with unencrypted files, or with hard links, which may lead to unencrypted files.
 Result<> check_tree_is_encrypted(const Tables& tables, InodeId tree, std::string_view path) {
   if (!has_admission(tables) || tables.layout(tree).encryption_key == "") return {};
   const Use use = tables.use(tree);
@@ -45,7 +45,7 @@ Result<> check_tree_is_encrypted(const Tables& tables, InodeId tree, std::string
               use.plain > 0 ? "would stay unencrypted in" : "have hard links, which cannot enter");
 }
 
-// The moved tree would take the place of an empty directory, and end its encryption.
+// Refuses a rename onto an empty directory with its own encryption key, which would be lost.
 Result<> check_encryption_stays(const Tables& tables, const Rename& operation, const Resolved& to) {
   if (!to.entry || to.entry->kind != EntryKind::kDirectory ||
       tables.layout(to.entry->id).encryption_key.value_or("").empty())
@@ -103,7 +103,7 @@ Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
   return unencrypted_file_error(path);
 }
 
-// Files from before the policy may move within the encrypted directory, and back from the trash.
+// Old plaintext files may move within their encrypted directory, and return to it from the trash.
 Result<> check_encrypted_move(const Tables& tables, const Rename& operation, const Resolved& from,
                               const Resolved& to) {
   const bool strict = tables.settings().settings.cluster_version >= kKeyReplacementVersion;

@@ -37,7 +37,7 @@ Result<> check_plain_appends(const LayoutInForce& layout, const FileRow& row,
 // Adds the segments of a file whose bytes are about to be joined to `row`. kPrecondition: the two
 // are not encrypted in the same way.
 Result<> join_segments(FileRow& row, const FileRow& added);
-// kTooLarge: the row would not fit a log entry.
+// Fails with kTooLarge if the file has too many encrypted segments for one log entry.
 Result<> check_segment_count(const FileRow& row);
 // Truncates the file's segments to this plaintext length. Returns the matching stored length.
 uint64_t truncate_segments(FileRow& row, uint64_t length);

@@ -1,6 +1,6 @@
 #pragma once
-// The rows of the key ring. No key is ever deleted or replaced: only its wrapping changes.
-// The operation checks everything before it writes.
+// Stores the key ring, the cluster's named encryption keys. No key is ever deleted or replaced:
+// only its wrapping changes. The operation checks everything before it writes.
 
 #include <optional>
 #include <string_view>
@@ -16,7 +16,7 @@ std::vector<RingKey> key_ring(const Tables& tables);
 // The newest version of the named key; kNotFound if the ring has no such key.
 Result<RingKey> current_key(const Tables& tables, std::string_view name);
 
-// The key that new objects of the bucket get; empty: none.
+// The name of the key that encrypts new objects of the bucket; empty: no encryption.
 std::string bucket_key_name(const Tables& tables, InodeId bucket);
 
 // kUnsupported: the imported row uses encryption, which the cluster version does not have yet.

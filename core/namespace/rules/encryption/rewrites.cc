@@ -67,7 +67,7 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
                     FileRow row) {
   row.modified = old.row.modified;
   row.attributes = old.row.attributes;
-  // Without the label, an ETag follows from the file's id.
+  // Store the old ETag explicitly: the default ETag derives from the file id, which changes.
   if (row.attributes.labels.size() < limits::kObjectLabelsMax &&
       !MUTANT("M385", "a rewrite changes the ETag"))
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, old.etag());
@@ -77,7 +77,7 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
   tables.put(file, row);
   tables.put(old.directory, old.name, dentry);
   drop_file(tables, entry, slot_of(old.directory), old.dentry.file());
-  // A mount leases an open file only after some seconds. Its writes must not vanish in the old row.
+  // Mark the old row, so that writes by a mount that has it open but not yet leased fail visibly.
   if (!tables.settings().serves_mounts || old.dentry.noncurrent_since) return;
   auto dropped = tables.file(old.dentry.file());
   if (!dropped) return;

@@ -13,7 +13,7 @@ namespace dogfs::metadata {
 
 struct RewrittenFile {
   Version old;
-  LayoutInForce layout;  // of the file's directory
+  LayoutInForce layout;  // the layout of the file's directory
 };
 
 // Finds the file to rewrite, by its path or as a version of an object. kPrecondition: the file was

@@ -19,7 +19,7 @@ namespace {
 
 struct ImagedDirectory {
   InodeId id = kRootDirectory;
-  placement::Policy policy;  // of new files
+  placement::Policy policy;  // the storage policy of new files in the directory
 };
 
 std::string seal_of_fingerprint(FileHandle file, const FileRow& row) {
@@ -111,7 +111,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
     image.layout.encryption_key = encryption->key_name;
 }
 
-// Without `exact` it reads no row that may lie in another group.
+// Reads an entry's full metadata. Without `exact`, it skips rows that other groups may store.
 ImageFound image_of_entry(const Tables& tables, const ImagedDirectory& directory,
                           const NamedDentry& entry, bool exact) {
   ImageFound found{.name = std::string(visible_name(entry.name)),
@@ -159,7 +159,7 @@ Result<ImageFound> find_image(const Tables& tables, const Asker* asker, const Im
 
 Result<Listing> list_images(const Tables& tables, const Asker* asker, const ListQuery& query) {
   TRY(directory, directory_of_listing(tables, asker, query));
-  const bool by_id = query.path.empty();  // no ImageQuery could complete a partial image
+  const bool by_id = query.path.empty();  // without a path, the caller cannot fetch details later
   const size_t limit = std::clamp<size_t>(query.limit, 1, limits::kListPageMax);
   Listing out;
   size_t bytes = 0;

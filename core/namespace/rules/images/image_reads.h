@@ -1,6 +1,6 @@
 #pragma once
-// Reads the images of entries (README.md), inside one query or log entry. Paths may lead through
-// dormant directories. Every query gives kDenied to an asker.
+// Reads images, the complete metadata of entries, for backups (README.md). Paths may lead through
+// hidden directories. Only administrators may ask: a query that names a user gets kDenied.
 
 #include <optional>
 #include <string>
@@ -10,12 +10,12 @@
 
 namespace dogfs::metadata {
 
-// `file`: the row's own handle. Empty: no restore has written the file's present bytes.
+// The content fingerprint that a restore stored; empty if none, or if the file was written since.
 std::string fingerprint_of(FileHandle file, const FileRow& row);
 void set_fingerprint(FileHandle file, FileRow& row, std::string_view fingerprint);
 
 Result<ImageFound> find_image(const Tables& tables, const Asker* asker, const ImageQuery& query);
-// For ListQuery::verbatim.
+// Lists a directory with hidden names and each entry's complete metadata (ListQuery::verbatim).
 Result<Listing> list_images(const Tables& tables, const Asker* asker, const ListQuery& query);
 
 }  // namespace dogfs::metadata

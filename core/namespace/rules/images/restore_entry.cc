@@ -45,7 +45,7 @@ Result<> check_restored_settings(const Tables& tables, const Resolved& place,
                              : Result<>();
 }
 
-// A file in the way moves into the directory, as it does for a key below its name.
+// Creates or unhides a directory. A file with its name moves inside, as the object of that key.
 InodeId make_restored_directory(Tables& tables, const EntryContext& entry, const Resolved& place) {
   if (place.entry) tables.erase_dentry(place.parent(), place.name);
   const auto dormant = tables.dentry(place.parent(), dormant_name(place.name));
@@ -59,7 +59,7 @@ InodeId make_restored_directory(Tables& tables, const EntryContext& entry, const
   return id;
 }
 
-// Versions and locks would be out of reach without these two labels.
+// Keeps a bucket's versioning and object-lock settings while it has versions or locked files.
 void keep_bucket_labels(const Tables& tables, InodeId bucket, const Labels& old, Labels& labels) {
   for (const std::string_view name : {kVersioningLabel, kLockConfigurationLabel}) {
     const auto value = find_label(old, LabelKind::kXattr, name);
@@ -88,7 +88,7 @@ Response restore_directory(Tables& tables, const EntryContext& entry,
   row.attributes = image.attributes;
   if (row.parent == kRootDirectory)
     keep_bucket_labels(tables, id, old.attributes.labels, row.attributes.labels);
-  // Otherwise the directory would be a second null version of its key.
+  // Mark the directory as implicit, or it would be a second null version of the key "name/".
   if (row.parent && row.parent != kRootDirectory &&
       find_version_id(tables, id, kLastPiece, kNullVersion))
     set_label(row.attributes.labels, LabelKind::kXattr, kImpliedLabel, "");
@@ -125,8 +125,8 @@ Response restore_without_bytes(Tables& tables, const EntryContext& entry,
   return Done{};
 }
 
-// The source had these links, perhaps from before a quota or versioning. So admits_link() is not
-// asked, unless the file enters another bucket's rules.
+// Restores a hard link. It skips admits_link(), because the saved link may predate a quota or
+// versioning. A put-like restore into a versioned bucket is still refused.
 Response restore_link(Tables& tables, const EntryContext& entry, const RestoreEntry& operation) {
   TRY(place, file_place(tables, entry, {.path = operation.path}));
   TRY(first, resolve(tables, operation.linked_path));
@@ -189,7 +189,7 @@ Response remove_restored_version(Tables& tables, const EntryContext& entry,
   return Done{};
 }
 
-// The own object of a directory takes the directory's name.
+// Removes an entry. If a directory holds only the object of its own key, that file takes its name.
 Response remove_restored(Tables& tables, const EntryContext& entry, const RestoreEntry& operation) {
   if (operation.sequence != 0) return remove_restored_version(tables, entry, operation);
   TRY(place, resolve(tables, operation.path));

@@ -172,7 +172,7 @@ void RestoredPlace::link(Tables& tables, const EntryContext& entry, FileHandle f
   note_own_object(tables, home_, name_);
 }
 
-// Another version may have the sequence. A mirror moves that version aside, and finds it there.
+// If the sequence number is taken, a mirror renumbers its holder; other modes use a new number.
 void RestoredPlace::link_version(Tables& tables, FileHandle file) {
   uint64_t sequence = restored_->sequence;
   const std::string name = version_name(name_, sequence);

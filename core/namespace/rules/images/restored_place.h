@@ -15,8 +15,8 @@ namespace dogfs::metadata {
 
 class RestoredPlace {
  public:
-  // The errors of file_place() and check_image(). kExists: the key has this noncurrent version.
-  // `restored` must outlive the result.
+  // Resolves and validates the destination of a restored file. kExists: the key already has this
+  // noncurrent version. `restored` must outlive the result.
   static Result<RestoredPlace> find(const Tables& tables, const EntryContext& entry,
                                     const RestoreEntry& restored);
 
@@ -27,8 +27,9 @@ class RestoredPlace {
   std::string_view name() const { return name_; }
   bool keeps_versions() const { return key_.has_value(); }
 
-  // Reuses an existing file of this name with the same fingerprint, and gives it the image; skip
-  // the methods below then. Returns false, with nothing written, if there is no such file.
+  // Reuses an existing file of this name with the same fingerprint, and gives it the restored
+  // metadata; skip the methods below then. Returns false, with nothing written, if there is no such
+  // file.
   bool reuse(Tables& tables, const EntryContext& entry);
 
   // kNoSpace: a quota is exceeded. kDenied: a locked file would be lost.
@@ -54,7 +55,7 @@ class RestoredPlace {
   InodeAttributes attributes_;
   std::optional<KeyPlace> key_;
   std::string id_;                   // the version id; empty: the bucket chooses it
-  std::optional<Version> current_;   // the file that has the path
+  std::optional<Version> current_;   // the file that is currently at the destination
   std::optional<Version> replaced_;  // the file or version that is permanently removed
 };
 

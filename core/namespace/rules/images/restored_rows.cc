@@ -60,7 +60,7 @@ bool has_valid_version(const RestoreEntry& restored) {
          (is_noncurrent || !has_label(labels, kMarkerLabel));
 }
 
-// `data` begins at the offset `begin` of the file. Halving keeps the work near linear.
+// Interleaves `data`, from file offset `begin`, with holes. Bisection keeps the work near linear.
 void spread_around_holes(const std::vector<DataRange>& data, uint64_t begin,
                          std::span<const FileRange> holes, std::vector<DataRange>& out) {
   if (holes.empty()) {

@@ -32,23 +32,23 @@ Result<InodeId> noncurrent_directory_for(Tables& tables, const EntryContext& ent
 void keep_as_noncurrent(Tables& tables, const EntryContext& entry, InodeId place,
                         const DentryRow& file);
 
-// kExists: `former` is a noncurrent version, and the newest version is a delete marker. A move to a
-// free name would bring back the deleted object.
+// Fails with kExists if `former` is a noncurrent version behind a delete marker, because moving it
+// to a free name would bring back the deleted object.
 Result<> check_not_hidden(const Tables& tables, const Resolved& former, std::string_view path);
 
-// A removal with Keep. It adds a delete marker even if there is no file.
+// Removes a file but keeps it as an old version. Adds a delete marker even if there is no file.
 Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove& operation,
                          const Resolved& target);
 
-// --- The migration (old_versions.cc) ---
-// Old versions move beside their key, all versions of a key in one entry: when the key is next
-// written, or in the leader's steps. Until then History reads them where they are.
+// --- The migration (old_versions.cc) --- Old versions move beside their key, all versions of a key
+// in one entry: when the key is next written, or in the leader's steps. Until then VersionHistory
+// reads them where they are.
 
-// Moves the old versions of one key, and returns their number.
+// Migrates one key's noncurrent versions out of the legacy directory, and returns their number.
 uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& place);
-// Whether MoveVersions has work left.
+// Whether noncurrent versions still await migration out of a bucket's legacy directory.
 bool old_versions_pending(const Tables& tables);
-// kPrecondition for a change in the kOldVersions of a bucket, once they are being moved.
+// Fails with kPrecondition for a path in a bucket's legacy version directory, once migration is on.
 Result<> check_not_in_old_versions(const Tables& tables, std::string_view path);
 
 Response apply(Tables& tables, const EntryContext& entry, const MoveVersions& operation);

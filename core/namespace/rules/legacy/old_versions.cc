@@ -14,10 +14,10 @@
 namespace dogfs::metadata {
 namespace {
 
-// The prefix of the new names of files in kOldVersions that are not versions.
+// The name prefix for stray files that are rescued from a bucket's legacy version directory.
 constexpr std::string_view kLeftOver = "left-in-s3-versions";
 
-// The directories from the bucket down, through kOldVersions.
+// A path from a bucket down into its legacy tree of noncurrent versions.
 struct OldVersionsPath {
   std::vector<InodeId> directories;
   std::vector<std::string> names;  // names[i] is in directories[i]
@@ -57,7 +57,7 @@ std::optional<InodeId> bucket_with_old_versions(const Tables& tables) {
   return std::nullopt;
 }
 
-// Moves the first key in kOldVersions, or clears the first other entry. Returns the work done.
+// Migrates the first key of the legacy tree, or clears a stray entry. Returns the work done.
 uint32_t move_first(Tables& tables, const EntryContext& entry, InodeId bucket) {
   OldVersionsPath way{.directories = {bucket}, .names = {}};
   way.enter(tables, kOldVersions);
@@ -98,8 +98,8 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
   for (; version; version = history.older_than(*version), --sequence, ++moved) {
     tables.erase_dentry(version->directory, version->name);
     FileRow& row = version->row;
-    // A second null version is left when a crash or the upgrade comes between a gateway's two
-    // entries. It stays if it has bytes, which may also be those of a native put.
+    // A crash or the upgrade between an old gateway's two steps can leave a second null version.
+    // Drop it if it is a delete marker; otherwise it may be a user's file, and gets a new id.
     if (!ids.insert(version->id()).second) {
       if (version->is_marker()) {
         drop_file(tables, entry, slot_of(version->directory), version->dentry.file());
@@ -109,7 +109,7 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
       ++row.changes;
     }
     tables.put(version->dentry.file(), row);
-    // A successor with an earlier time was stored natively, so its time is not when it was written.
+    // A successor that seems older was written outside S3 with a chosen mtime, so use the present.
     const bool known = successor.nanoseconds >= row.modified.nanoseconds;
     version->dentry.noncurrent_since = known ? successor : entry.wall;
     const uint64_t at = MUTANT("M176", "the upgrade reverses the order of noncurrent versions")

@@ -41,8 +41,8 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
   return !has_settings || MUTANT("M170", "a quota's directory is removed with its last key");
 }
 
-// One name in this group avoids asking all groups of a striped directory. In a transaction the
-// first of the group's names may have been erased.
+// Proves from local rows that a directory which spans metadata groups is not empty, to avoid asking
+// them all. Tries a few entries, because a transaction may have erased the first.
 bool has_name_in_this_group(const Tables& tables, InodeId directory) {
   if (tables.settings().settings.cluster_version < kAgingVersion ||
       !tables.local().groups().is_striped(directory))
@@ -57,7 +57,7 @@ bool has_name_in_this_group(const Tables& tables, InodeId directory) {
   return false;
 }
 
-// True if the directory above may be empty now.
+// Removes a visible directory that no key needs. Returns true if its parent may now be empty.
 bool prune_live(Tables& tables, InodeId parent, std::string_view name, InodeId directory) {
   if (has_name_in_this_group(tables, directory)) return false;
   const auto first = tables.next_entry(directory, "");
@@ -179,7 +179,7 @@ void retire_empty_directory(Tables& tables, InodeId parent, std::string_view nam
 }
 
 void prune(Tables& tables, KeyPlace place) {
-  // The object may have been the own object of a directory.
+  // If the key also names a directory, the object was stored inside it; that may now be unneeded.
   if (place.live == place.names.size()) {
     const auto named = tables.dentry(place.parent(), place.name());
     if (named && named->kind == EntryKind::kDirectory)

@@ -34,7 +34,7 @@ std::optional<KeyWalk::Candidate> KeyWalk::next(std::string_view prefix) {
     auto& [key, kind] = first.key();
     Lookahead& ahead = first.mapped();
     if (key > prefix && !key.starts_with(prefix)) break;
-    // Made too long by renames.
+    // Skip keys that renames of their directories have made too long.
     if (key.size() > limits::kPathBytesMax && kind != Kind::kStream) continue;
     if (kind == Kind::kKey) {
       if (key >= floor_) return gather(std::move(key), ahead);
@@ -78,7 +78,7 @@ void KeyWalk::enter(const Lookahead& directory) {
   }
 }
 
-// Behind "a-b" come the keys of the directory "a", whose name sorts before: "-" is less than "/".
+// Adds directories whose names sort before the start but whose keys follow it: "a/x" > "a-b" > "a".
 void KeyWalk::add_shorter_names(const Lookahead& stream) {
   const std::string first = first_wanted(stream);
   for (size_t end = 1; end < std::min(first.size(), limits::kNameBytesMax + 1); ++end) {

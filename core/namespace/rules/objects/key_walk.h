@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 class KeyWalk {
  public:
-  // `versions`: also keys that have no current version.
+  // With `versions`, the walk includes keys that have no current version.
   KeyWalk(const Tables& tables, InodeId bucket, bool versions);
 
   // Skips all keys that sort before `floor`.
@@ -27,15 +27,15 @@ class KeyWalk {
   std::optional<Candidate> next(std::string_view prefix);
 
  private:
-  // For equal keys kKey sorts last, because directories and streams may lead to the same key.
+  // Kinds of pending work. On equal keys kKey sorts last, as the other kinds may yield that key.
   enum class Kind : uint8_t { kDirectory, kStream, kKey };
   struct Lookahead {
     InodeId directory;
     std::string base;  // the prefix of all keys in the directory
-    bool old = false;  // the directory is below kOldVersions
-    // A stream yields the names with one sign (store/hidden_names.h) and one prefix
-    // (api/objects/key_path.h), which sort like their keys. `entry` is the stream's next name, or
-    // the name of a key.
+    bool old = false;  // the directory is in the bucket's legacy tree of versions
+    // A stream iterates over a directory's names that start with `sign` (store/hidden_names.h) and
+    // `beginning` (api/objects/key_path.h); such names sort like their keys. `entry` is the
+    // stream's next name, or the name of a key.
     std::string_view sign = {};
     std::string_view beginning = {};
     NamedDentry entry = {};
@@ -53,7 +53,8 @@ class KeyWalk {
   const Tables& tables_;
   const bool versions_;
   std::string floor_;
-  std::multimap<std::pair<std::string, Kind>, Lookahead> ahead_;  // by the least key each can yield
+  // Pending work, sorted by the least key that each item can yield.
+  std::multimap<std::pair<std::string, Kind>, Lookahead> ahead_;
 };
 
 }  // namespace dogfs::metadata

@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The trash's clock advances in steps. With this slack it does not lock a file beyond its date.
+// The cluster's clock advances in steps. This slack keeps a retention from outlasting its date.
 constexpr int64_t kCountSlackSeconds = 3;
 constexpr int64_t kLookAgainSecondsMax = 60;
 constexpr size_t kReleasesPerEntry = 1000;

@@ -19,7 +19,7 @@ namespace dogfs::metadata {
 Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view path,
                         bool bypass = false);
-// As check_unlocked(), but a move within one bucket is always allowed.
+// Fails with kDenied if the move would take a file under object lock out of its bucket.
 Result<> check_may_move(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view from,
                         std::string_view to);
@@ -30,15 +30,15 @@ Result<InodeAttributes> attributes_of_new_file(const Tables& tables, const Entry
 // Adds the bucket's default retention, unless the labels already have a retention.
 void add_default_retention(const Tables& tables, const EntryContext& entry,
                            const BucketSettings& bucket, Labels& labels);
-// As attributes_of_new_file(), for an existing file. kDenied: the change would weaken its
-// retention.
+// Validates new attributes of an existing file, and starts a requested retention. kDenied: the
+// change would weaken the file's retention.
 Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const EntryContext& entry,
                                                    const FileRow& file, InodeAttributes asked,
                                                    std::string_view path);
 // Removes the lock labels: copies, and files that are made for appends, are not locked.
 InodeAttributes without_lock(const Tables& tables, InodeAttributes attributes);
 
-// Releases a batch of expired retentions, so that directories no longer count their files.
+// Releases a batch of expired retentions, so that their files no longer count as locked.
 void release_retentions(Tables& tables, const EntryContext& entry);
 
 }  // namespace dogfs::metadata

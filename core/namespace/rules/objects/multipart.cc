@@ -24,7 +24,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// In an id that ends with the number of its uploads directory.
+// Where an upload id stores the number of the bucket's subdirectory that holds the upload.
 constexpr size_t kNumberOffset = 33;
 constexpr size_t kNumberDigits = 4;
 
@@ -32,7 +32,7 @@ bool has_numbered_directories(const Tables& tables) {
   return tables.settings().settings.cluster_version >= kLocalGroupsVersion;
 }
 
-// The "f" sorts these ids behind those that the bucket gave out before it had numbered directories.
+// The "f" sorts ids with a directory number after the bucket's earlier ids, which have none.
 std::string new_upload_id(const Tables& tables, const EntryContext& entry, uint64_t nonce,
                           std::optional<uint16_t> number) {
   const auto incarnation = tables.settings().settings.incarnation.value;

@@ -13,7 +13,7 @@
 
 namespace dogfs::metadata {
 
-// The bucket's entries for multipart uploads.
+// The bucket's subdirectories that hold multipart uploads.
 std::vector<DentryRow> uploads_directories(const Tables& tables, InodeId bucket);
 
 // The directory of the upload; 0: the key has no upload of this id.

@@ -60,7 +60,7 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
   return Done{};
 }
 
-// A path with a reserved name is no key, so nothing would wake the dormant directories on its way.
+// Refuses reserved names in a versioned bucket: only real keys unhide their parent directories.
 std::optional<Response> refuse_reserved_path(const Tables& tables, std::string_view path,
                                              size_t existing) {
   const auto names = *parse_path(path);
@@ -88,7 +88,7 @@ Response remove_directory(Tables& tables, const EntryContext& entry, const Remov
   return Done{};
 }
 
-// A gateway of an earlier build removes a version for good by naming it.
+// Adds a delete marker, unless the request names a version to destroy, as older gateways do.
 Response remove_file(Tables& tables, const EntryContext& entry, const Remove& operation,
                      const Resolved& target, KeyPlace& place) {
   if (operation.forever && operation.version && !operation.keep) {

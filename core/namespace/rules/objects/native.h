@@ -1,7 +1,7 @@
 #pragma once
-// Native operations in a bucket that keeps versions, from kObjectRowsVersion on. Each does what the
-// same request of S3 would: it adds versions and delete markers, and destroys none but the null
-// version of a suspended bucket. The callers have checked paths and permissions.
+// File-system (non-S3) operations in a bucket that keeps versions, from kObjectRowsVersion on. Each
+// does what the same request of S3 would: it adds versions and delete markers, and destroys none
+// but the null version of a suspended bucket. The callers have checked paths and permissions.
 //
 // kTooLarge tells the client that one entry cannot change the tree, so it must go file by file.
 
@@ -32,11 +32,11 @@ std::optional<Response> remove_versioned(Tables& tables, const EntryContext& ent
 std::optional<Response> rename_versioned_file(Tables& tables, const EntryContext& entry,
                                               const Rename& operation, const Resolved& from,
                                               const Resolved& to);
-// Whether one entry can move the directory, with the versions in it.
+// Checks that a single log entry can move the directory together with its object versions.
 Result<> check_tree_move(const Tables& tables, const Rename& operation, const Resolved& from,
                          const Resolved& to);
 
-// A file whose bytes are about to change, or to be taken by another file.
+// Applies object lock and versioning to a file that is about to be modified or concatenated.
 class ChangedFile {
  public:
   // kDenied: the file is locked, and its present bytes would be lost.

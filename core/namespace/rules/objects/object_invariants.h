@@ -6,9 +6,10 @@
 
 namespace dogfs::metadata {
 
-// Needs a row for every name. kCorrupt with the first violation found:
-// - a dormant directory is implied, has versions below it, no visible name and no live namesake;
-// - a version is a file that its id finds, and every row of an id finds its version;
+// Checks object versions and pins; every name must lead to a row. kCorrupt with the first violation
+// found:
+// - a hidden directory is implicit, holds only versions, and has no visible twin of the same name;
+// - each version is a file, and versions and the index of version ids agree;
 // - a file that awaits readers is pinned.
 Result<> check_object_rows(const Tables& tables);
 Result<> check_object_row(const Tables& tables, const key::Parsed& key, std::string_view value);

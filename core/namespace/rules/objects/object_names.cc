@@ -102,7 +102,7 @@ bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row) 
   return true;
 }
 
-// Below kObjectRowsVersion a completion is itself a move out of the upload's directory.
+// Keep the id on a move out of the uploads directory, which is how old gateways complete uploads.
 bool forget_upload(std::string_view from, FileRow& row) {
   if (!has_label(row.attributes.labels, kUploadLabel)) return false;
   const auto names = parse_path(from);

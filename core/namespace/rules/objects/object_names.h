@@ -15,24 +15,24 @@
 
 namespace dogfs::metadata {
 
-// Makes the missing directories of a path, as implied directories. A conflicting file becomes the
-// own object of the directory that takes its name. kPrecondition: that file is in the root.
+// Creates the missing parent directories of an object key. A file that has a directory's name moves
+// into that directory, as kOwnObject. kPrecondition: that file is in the root.
 Response make_implied(Tables& tables, const EntryContext& entry, const MakeDirectory& operation,
                       const std::vector<std::string_view>& names);
 
-// Call this when a file gets a name. For kOwnObject it sets kOwnLabel on the directory in the same
-// entry, because a listing that trusts the label would otherwise miss the object.
+// Call this when a file gets a name. If the file is the object whose key is the directory's own
+// path, this labels the directory, because listings look for that object only under the label.
 void note_own_object(Tables& tables, InodeId directory, std::string_view name);
 
 // Removes the ACL of a file that leaves its bucket, because it was granted under that bucket's
 // rules. True if the row changed.
 bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row);
 
-// Removes the upload id from a file that is copied or moved from the path `from`. Only the version
-// that a completion made may answer a repetition of that completion. True if the row changed.
+// Removes the multipart upload id from a file that is copied or moved from `from`, so that only the
+// original version can answer a retried CompleteMultipart. Returns true if the row changed.
 bool forget_upload(std::string_view from, FileRow& row);
 
-// Removes the labels that describe the file's bytes, which are changing. From cluster version 8 on.
+// Removes the ETag and checksums of a file whose bytes change. From cluster version 8 on.
 void forget_content(const Tables& tables, FileRow& row);
 
 }  // namespace dogfs::metadata

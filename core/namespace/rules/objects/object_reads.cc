@@ -48,7 +48,7 @@ std::optional<Version> first_listed(const VersionHistory& history, const Objects
   return current ? current : history.newest_noncurrent();
 }
 
-// Returns false if the page is full.
+// Adds a key's versions to the page, starting at `version`. Returns false if the page is full.
 bool list_versions(const Tables& tables, const VersionHistory& history, const ObjectsQuery& query,
                    const std::string& key, std::optional<Version> version, KeyPage& page) {
   const auto latest = version->is_current() ? std::nullopt : history.latest();
@@ -56,7 +56,7 @@ bool list_versions(const Tables& tables, const VersionHistory& history, const Ob
   std::optional<WallTime> successor;
   while (version) {
     auto older = query.versions ? history.older_than(*version) : std::nullopt;
-    // Report the time that move_old_versions() will store.
+    // For a version that is not migrated yet, report the time that its migration will store.
     if (version->kind == Version::Kind::kOld && successor &&
         successor->nanoseconds >= version->row.modified.nanoseconds)
       version->dentry.noncurrent_since = successor;

@@ -42,7 +42,7 @@ Result<NamedVersion> find_named(Tables& tables, const EntryContext& entry, const
                       std::move(version)};
 }
 
-// For operations that need an object with bytes.
+// Returns kDone if the version exists and is no delete marker, or else the matching S3 error.
 ObjectOutcome check_is_object(const ObjectName& name, const NamedVersion& found) {
   if (found.outcome != ObjectOutcome::kDone) return found.outcome;
   if (found.version && !found.version->is_marker()) return ObjectOutcome::kDone;
@@ -90,7 +90,7 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
     return refused(found.version ? ObjectOutcome::kConditionFailed : ObjectOutcome::kNoSuchKey);
   if (!exists && (conditional || !found.place.keeps_versions())) return ObjectChanged{};
   TRY(lost, check_new_version(tables, entry, found.place, operation.marker));
-  if (!exists) {  // a quota never keeps an object from being deleted
+  if (!exists) {  // check the quota only for a marker that deletes nothing
     const Use more{.entries = 1 + found.place.names.size() - found.place.directories.size()};
     TRY_VOID(
         check_quota(tables, found.place.deepest_live_directory(), {.more = more, .less = lost}));
@@ -144,7 +144,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
     return refused(ObjectOutcome::kAppending);
   if (row.posix.is_linked() && std::ranges::any_of(operation.labels, locks))
     TRY_VOID(check_ordinary_file(row, operation.name.key, "locked"));
-  // Store the ETag, or else that of a natively stored file would change with its tags.
+  // Store the ETag, because the default ETag of a non-S3 file would change with its tags.
   if (!row.unsealed())
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, found.version->etag());
   begin_awaited_retention(tables, entry, found.place.bucket(), operation.labels, row);
@@ -184,7 +184,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY(to, Destination::find(tables, entry, {}, no_keep, write));
   if (auto refusal = to.refusal()) return *std::move(refusal);
   BlockCopy blocks(tables, entry, version.dentry.file(), version.row, operation.steps);
-  // Like a rename, a move keeps its blocks, however weak they are.
+  // Like a rename, a move keeps its blocks even if the target demands more durability.
   TRY_VOID(operation.move ? check_encrypted_for(to.layout(), version.row, operation.from.key)
                           : admit_shared(tables, to.layout(), version.row, blocks.extents(),
                                          operation.from.key));
@@ -202,7 +202,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   }
   TRY_VOID(to.prepare(tables, entry));
   BlockCopy::Copied copy = blocks.finish(to.home(), to.name());
-  // The original moves, because a mount may have it open and go on writing.
+  // Move the original inode and not the copy, because a mount may have it open and keep writing.
   if (operation.move && has_admission(tables) && !version.is_directory() &&
       !version.row.posix.is_linked()) {
     const KeyPlace from = place_of(tables, source.place.bucket(), source.place.names);

@@ -25,7 +25,7 @@ struct FoundKey {
 // Looks up the bucket and the directories of an object's key. Fails for an invalid key.
 Result<FoundKey> find_key(const Tables& tables, const ObjectName& name);
 
-// kStale unless `version` (absent: no object) is the version that `name.judged` demands.
+// Returns kStale unless `version` (absent: no object) is the version that the sender authorised.
 ObjectOutcome check_precondition(const ObjectName& name, const std::optional<Version>& version);
 // Checks the conditions on an existing version: kDone, kConditionFailed or kAppending.
 ObjectOutcome check_conditions(const VersionHistory& history, const ObjectConditions& conditions,

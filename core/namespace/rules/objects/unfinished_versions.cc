@@ -13,8 +13,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// A file that is opened again and again never gets a lease, and the leader may always see it
-// unfinished. A change within this time shows that its writer is alive.
+// A version changed within this time has a live writer, even without a lease: a file that is
+// reopened often, and only briefly, never gets a lease.
 constexpr int64_t kLiveWriterSeconds = 15;
 
 bool lacks_claim_of_writer(const FileRow& row) {

@@ -13,21 +13,21 @@
 
 namespace dogfs::metadata {
 
-// PosixRow::writer of a version that appends began under a default retention. Mounts use odd
-// numbers, so they cannot collide with it.
+// The writer id (PosixRow::writer) of a version that appends created in a bucket with a default
+// retention. Mounts use odd ids, so they cannot collide with it.
 inline constexpr uint64_t kAppendWriter = 4;
 // Appending clients never close a file, so their version is finished after this long a pause.
 inline constexpr int64_t kAppendPauseSeconds = 600;
-// Whether such a pause has started the file's retention, so that an append needs a new version.
+// Whether a long pause in appends has started the file's retention; an append then needs a version.
 bool is_retained_after_pause(const Tables& tables, const EntryContext& entry, const FileRow& row);
-// kAppendWriter where the directory has a default retention; otherwise 0.
+// The writer id for appended files: kAppendWriter under a default retention, otherwise 0.
 uint64_t writer_of_appends(const Tables& tables, InodeId directory);
 
-// Finishes the file, whose name is in `directory`, if it is unfinished. Writes `row`.
+// Closes a version that its writer left open, which starts the default retention. Writes `row`.
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
                     FileRow& row);
 
-// kDenied: the file awaits the default retention in `directory`. `bypass` as in check_unlocked().
+// kDenied if the file is still open and due for a default retention. `bypass` ignores governance.
 Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, const FileRow& row,
                                       std::string_view path, bool bypass);
 
@@ -36,8 +36,8 @@ Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, c
 void begin_awaited_retention(const Tables& tables, const EntryContext& entry, InodeId directory,
                              std::span<const LabelChange> changes, FileRow& row);
 
-// For an unfinished version whose writer may be gone: how long EndLingering waits, beyond the lease
-// of an open file, before it finishes the version. Nothing for other files.
+// How long after its writer's lease has ended an open version is finished automatically. Returns
+// nothing unless the file is such a version, and its writer may be gone.
 std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file);
 void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file);
 

@@ -18,7 +18,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Uploads that began below kObjectRowsVersion have their id only as their name.
+// Maps upload directories to their names, the only place where old uploads store their ids.
 std::map<InodeId, std::string> names_of_uploads(const Tables& tables, InodeId uploads) {
   std::map<InodeId, std::string> out;
   for (auto at = tables.next_entry(uploads, ""); at; at = tables.next_entry(uploads, at->name))
@@ -83,7 +83,7 @@ class UploadReader {
   }
 
   const Tables& tables_;
-  const std::set<MultipartUpload>* all_ = nullptr;   // the same set for all directories
+  const std::set<MultipartUpload>* all_ = nullptr;   // the index of all multipart uploads
   std::set<std::pair<std::string, InodeId>> heads_;  // the next key of each directory
   std::map<InodeId, std::string> names_;
 };
@@ -130,7 +130,7 @@ QueryResponse answer_query(const Tables& tables, const PartsQuery& query) {
     out.more = out.parts.size() >= query.limit;
     if (out.more) break;
     Version part{.dentry = at->dentry, .row = *tables.file(at->dentry.file())};
-    // Only a part that was made outside S3 can have labels that would not fit the answer.
+    // Truncate the ETag and labels to fit the answer. Only parts made outside S3 are affected.
     std::string etag = part.etag().substr(0, 64);
     Labels& labels = part.row.attributes.labels;
     std::erase_if(labels, [](const Label& label) {

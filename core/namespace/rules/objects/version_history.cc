@@ -151,7 +151,7 @@ std::optional<Version> VersionHistory::find(std::string_view id) const {
   return version;
 }
 
-// The id of the null version does not tell its place among the others.
+// The id "null" has no position in the order, so such a key's markers also name the next version.
 std::string VersionHistory::marker(const std::string& id,
                                    const std::optional<Version>& older) const {
   if (!find(kNullVersion)) return id;

@@ -17,15 +17,15 @@ struct KeyLocation {
   InodeId directory;  // 0: the key's directory does not exist
   std::string name;
   bool directory_counts = false;  // the key ends with a slash, so the directory may be its object
-  InodeId old_versions = {};      // the key's directory in kOldVersions; 0: there is none
+  InodeId old_versions = {};      // the key's directory in the legacy tree of versions; 0: none
 };
 KeyLocation key_location_of(const Tables& tables, const KeyPlace& place);
 
 struct Version {
   enum class Kind : uint8_t { kCurrent, kNoncurrent, kOld };
   Kind kind = Kind::kCurrent;
-  InodeId directory;  // holds the version's name
-  std::string name;   // empty: the version is that directory, which a user made
+  InodeId directory;  // the directory that holds the version's entry
+  std::string name;   // empty: the object is `directory` itself, created explicitly
   DentryRow dentry;
   FileRow row;
 

@@ -21,7 +21,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Rises with every entry, also across an import. The gaps are for versions with other ids.
+// A version sequence number that rises with each log entry and import. Gaps are for foreign ids.
 uint64_t sequence_of_entry(const Tables& tables, const EntryContext& entry) {
   const uint64_t order = std::max(entry.order, entry.index.value);
   return uint64_t{tables.settings().settings.incarnation.value} << 48 | order << 2;
@@ -31,7 +31,7 @@ DentryRow name_of_file(FileHandle file) {
   return {.kind = EntryKind::kFile, .id = file.file, .home = file.home};
 }
 
-// The id of a version is its sequence, unless it came from elsewhere or is the null version.
+// Stores a noncurrent version, under the sequence number in its id if that fits, or else the next.
 void add_noncurrent(Tables& tables, const EntryContext& entry, const KeyPlace& place,
                     const Version& version) {
   const auto newest = VersionHistory(tables, place).newest_noncurrent();
@@ -56,7 +56,7 @@ void make_implied_only(Tables& tables, InodeId directory) {
   tables.put(directory, row);
 }
 
-// Unlinking a directory's object makes the directory implied, so that it is no object by itself.
+// Unlinks the current version. For a key "name/", the directory then stops counting as an object.
 void unlink_current(Tables& tables, const KeyPlace& place, const Version& current) {
   if (!current.is_directory()) tables.erase_dentry(current.directory, current.name);
   const bool made = place.name() == kLastPiece && !tables.traits(place.parent()).implied;
@@ -92,7 +92,7 @@ std::string unused_id(const Tables& tables, const EntryContext& entry,
   return id_of_sequence(sequence);
 }
 
-// A copy takes the version's name, so that no other name of the file leads to the version.
+// Replaces a hard-linked version by a copy, so that the other links cannot modify the version.
 void separate_from_links(Tables& tables, const EntryContext& entry, Version& version) {
   if (!has_admission(tables) || !version.row.posix.is_linked() ||
       MUTANT("M3003", "a hard link changes a noncurrent version"))

@@ -20,8 +20,8 @@ bool stays_as_noncurrent(const KeyPlace& place, const Version& current, std::str
 Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,
                               const KeyPlace& place, std::string_view id = {});
 
-// Writes the row of a file without a name, and makes it the current version. A row without a
-// retention gets the bucket's default, unless it is to be appended to.
+// The argument of add_version(), which stores an unlinked file as a key's current version. With
+// `lockable`, a file without a retention gets the bucket's default.
 struct NewVersion {
   FileHandle file;
   FileRow row;
@@ -44,7 +44,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 // Replaces the current version, which must have no open block, by a copy. Returns the original
 // without its name, version id and lock, for the caller to change or move.
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place);
-// An overload for which the caller supplies the copy, which already shares the blocks.
+// Replaces the current version by `copy`, which already shares its blocks. Returns the original.
 NewVersion take_original(Tables& tables, const EntryContext& entry, Version current,
                          NewVersion copy);
 // A new file in `home` with the bytes and the ETag of the source, whose row is not written yet.

@@ -25,7 +25,7 @@ void BlockTransfer::lends(FileHandle holder, std::span<const Extent> extents) {
   for (const Extent& extent : extents) blocks_[extent.block].lender = holder;
 }
 
-// A file with the same byte count but different ranges must lose its ReferrerRow::ranges.
+// Also compares ranges, as equal sizes at other offsets invalidate the stored range fingerprint.
 bool BlockTransfer::is_unchanged(const Tables& tables, const Block& block) {
   const bool has_ranges = tables.settings().settings.cluster_version >= kAgingVersion;
   return std::ranges::equal(block.had, block.has, [&](const auto& before, const auto& after) {
@@ -63,7 +63,7 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     if (is_split && !row.shared && !block.had.empty() &&
         MUTANT("M500", "a block that a write has split is freed"))
       kept = {};
-    // A copy out of a tree snapshot has to find the block's new holder.
+    // A block that moves whole needs no back-reference, unless a snapshot copy must find its owner.
     if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split &&
         !tables.local().snapshots().any())
       continue;

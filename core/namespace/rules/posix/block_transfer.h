@@ -20,7 +20,7 @@ class BlockTransfer {
   void has(FileHandle holder, std::span<const Extent> extents) {
     add(&Block::has, holder, extents);
   }
-  // The holder keeps these blocks, which other rows may get, too.
+  // Records that `holder` keeps these extents, and that other rows may come to share their blocks.
   void lends(FileHandle holder, std::span<const Extent> extents);
 
   // Updates the referrer rows and releases unused blocks. Call it after all file rows are written.

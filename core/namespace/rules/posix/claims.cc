@@ -131,7 +131,7 @@ bool holds_claim(const Tables& tables, const EntryContext& entry, FileHandle fil
   return row && row->epoch == kClaimEpoch && row->holds == file && row->client == entry.client;
 }
 
-// Only the leader's ExpireLease comes without a session.
+// An entry without a client is a lease expiry, whose locks are remembered so they can be regained.
 void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, PosixRow& row) {
   const auto is_ending = [claim](const FileLock& lock) { return lock.claim == claim; };
   if (keeps_lapsed_locks(tables) && std::ranges::any_of(row.locks, is_ending)) {

@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 // Whether the entry's client holds this open-file lease on the file.
 bool holds_claim(const Tables& tables, const EntryContext& entry, FileHandle file, InodeId claim);
 
-// Removes the locks of an open-file lease that ends. An expired lease's locks are kept as lapsed.
+// Removes the locks of an ending open-file lease. Expired locks are remembered, to be regained.
 void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, PosixRow& row);
 
 Response apply(Tables& tables, const EntryContext& entry, const ClaimFile& operation);

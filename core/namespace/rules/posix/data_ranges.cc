@@ -190,7 +190,7 @@ void append_data_range(std::vector<DataRange>& data_ranges, DataRange next) {
   last->content += next.content;
 }
 
-// The parts of an encrypted frame each have the whole frame, which the content holds once.
+// Pieces of one encrypted frame each carry the whole frame, so equal inline bytes are stored once.
 void store_pieces(FileRow& row, std::span<const DataRange> data_ranges) {
   clear_bytes(row);
   std::map<std::string_view, uint64_t> contents;

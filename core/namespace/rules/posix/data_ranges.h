@@ -20,15 +20,15 @@ struct DataRange {
   uint64_t length() const { return piece.length; }
   // The number of entries that this range takes in a row.
   size_t weight() const { return std::max<size_t>(1, extents.size()); }
-  // A subrange; not allowed for a span. If encrypted, it keeps the whole frames that it touches.
+  // Returns a subrange, with whole frames if encrypted. Not allowed for PieceKind::kSpan.
   DataRange part(uint64_t offset, uint64_t length) const;
-  // Shortens the range until weight() is at most `most`, or until one byte is left.
+  // Shortens the range until it has at most `most` extents, or until one byte is left.
   void shorten_to_weight(size_t most);
 };
 
 uint64_t length_of(std::span<const DataRange> data_ranges);
 size_t weight_of(std::span<const DataRange> data_ranges);
-// Whether one row can hold all these ranges as pieces.
+// Whether all these ranges fit into a single metadata row.
 bool fit_one_row(std::span<const DataRange> data_ranges);
 
 // The row's contents as ranges, without an open append block. An unencrypted range has at most one
@@ -45,11 +45,11 @@ void append_data_range(std::vector<DataRange>& data_ranges, DataRange next);
 void store_pieces(FileRow& row, std::span<const DataRange> data_ranges);
 bool store_whole(FileRow& row, std::span<const DataRange> data_ranges);
 
-// The invariant: the pieces use the row's extents exactly, and lie within its content.
+// Whether the row's pieces (byte ranges) use exactly its extents, and fit its inline content.
 bool pieces_match_extents(const FileRow& row);
 
-// Visits in order the data ranges that overlap `range`, through all spans, each with its row. The
-// first and the last range are not clipped. The visitor returns false to stop.
+// Visits in order the data ranges that overlap `range`, each with the row that stores it. The first
+// and the last range are not clipped. The visitor returns false to stop.
 using DataRangeVisitor =
     std::function<bool(FileHandle holder, uint64_t offset, DataRange data_range)>;
 void visit_data_ranges(const Tables& tables, FileHandle file, const FileRow& row, FileRange range,

@@ -1,7 +1,7 @@
 #pragma once
-// The times of directories, once mounts are enabled. They are stored in a row of the directory's
-// slot that no other group has a copy of, so that a new name needs no transaction. The names of a
-// striped directory are in other slots, so mounts report their times (WriteInode::changed).
+// The timestamps of directories, once mounts are enabled. They are in a separate row that only one
+// metadata group holds, so that creating a file needs no transaction. If a directory's entries span
+// groups, mounts report its times instead (WriteInode::changed).
 
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"

@@ -78,7 +78,7 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
   FileRow row = published_row(tables, entry, to.layout(), attributes, operation.modified);
   if (operation.type != FileType::kSymlink)
     inherit_acl(tables, found.place.parent(), EntryKind::kFile, row.attributes);
-  drop_foreign_set_id_bits(tables, entry.asker, row.attributes);  // the answer must show this, too
+  drop_foreign_set_id_bits(tables, entry.asker, row.attributes);  // here, so the reply shows it
   row.content = operation.target;
   row.posix = {.type = operation.type, .device = operation.device};
   if (operation.modified) row.posix.changed = entry.wall;
@@ -98,7 +98,7 @@ Obstacle link_refusal(const Tables& tables, const EntryContext& entry, const Lin
     return Obstacle::kNotPermitted;
   if (!admits_link(tables, path, linked.place, operation.path, place))
     return Obstacle::kCrossDevice;
-  // As with protected_hardlinks of Linux: nobody pins a file that they could not change.
+  // Like Linux's protected_hardlinks: users may link only files that they can read and write.
   for (const Access access : {Access::kRead, Access::kWrite})
     if (!check_open_access(entry.asker, linked.row, access, path)) return Obstacle::kNotPermitted;
   if (linked.row.posix.links.size() + 1 >= limits::kLinksMax) return Obstacle::kTooManyLinks;

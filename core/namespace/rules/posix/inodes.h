@@ -10,8 +10,8 @@
 
 namespace dogfs::metadata {
 
-// PosixRow::writer of a dropped file whose name an encrypted copy has taken. Mounts use odd
-// numbers, so they cannot collide with it.
+// Stored in PosixRow::writer to mark a dropped file that a re-encrypted copy has replaced. Mounts
+// use odd writer ids, so they cannot collide with it.
 inline constexpr uint64_t kRewrittenMark = 2;
 inline bool was_rewritten(const FileRow& row) {
   return row.state == FileState::kDropped && row.posix.writer == kRewrittenMark;

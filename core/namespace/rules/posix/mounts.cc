@@ -17,7 +17,7 @@ bool is_evicted_session(const Tables& tables, ClientId client) {
   return found != sessions.end() && found->second.evicted;
 }
 
-// The first row that an operation reads decides which group executes it. Read the guards later.
+// Reads the changed inode before any lease, because the first read picks the executing group.
 template <class Change>
 void read_subject_of(const Tables& tables, const Change& change) {
   if constexpr (requires { change.inode; }) {
@@ -137,7 +137,7 @@ Response apply(Tables& tables, const EntryContext& entry, const RevokeClaim& ope
 Result<LeaseListing> list_leases(const Tables& tables, const Asker* asker,
                                  const LeasesQuery& query) {
   TRY(slot, administered_slot(asker, query.first_slot));
-  std::ignore = tables.slot(slot);  // sends the query to that slot's group
+  std::ignore = tables.slot(slot);  // this read redirects the query to the slot's metadata group
   if (!tables.local().owns_slot(slot))
     return fail(Code::kUnavailable, "the metadata groups are being split; try again");
   LeaseListing out{.last_slot = uint32_t{tables.local().slots().last}};

@@ -11,7 +11,7 @@ namespace {
 
 // A row is split into parts that are three-quarters full, so that they can grow.
 constexpr size_t kPiecesAfterSplit = limits::kPiecesPerRow * 3 / 4;
-// This many pieces below this mean length are merged, so at most 256 stay in 4 MiB.
+// Runs of this many pieces below this mean length are defragmented, leaving at most 256 per 4 MiB.
 constexpr size_t kCrowdedPiecesMin = 24;
 constexpr uint64_t kCrowdedPieceBytes = 16 * limits::kKiB;
 
@@ -45,7 +45,7 @@ PieceTree::PieceTree(Tables& tables, const EntryContext& entry, FileHandle file,
       keeps_bytes_(keeps_bytes),
       length_(row.length()) {
   root_ = read(file, row, true);
-  // Save pinned contents before any span is opened, because the pins will share the spans.
+  // Preserve the old content for pinned readers first, so the rows they share are copied later.
   if (!keeps_bytes) keep_for_pins();
 }
 
@@ -104,8 +104,8 @@ void PieceTree::replace(uint64_t offset, std::vector<DataRange> data_ranges) {
   length_ = std::max(length_, end);
 }
 
-// The first span that the range touches gets the new data. Spans that lie wholly within the range
-// go without being opened.
+// Replaces `range` in the subtree. The first overlapping child gets the new data, and children
+// wholly inside the range are dropped without being read.
 void PieceTree::splice(Node& node, FileRange range, std::vector<DataRange> data_ranges) {
   if (node.is_leaf()) return splice_leaf(node, range, std::move(data_ranges));
   auto at = node.items.begin();
@@ -166,7 +166,7 @@ void PieceTree::note_if_fragmented(std::span<const DataRange> data_ranges, uint6
     crowded_.push_back({offset, length});
 }
 
-// Writes the spans that were opened below the node, and returns the node's data ranges.
+// Writes back the node's loaded children, and returns the node's new list of data ranges.
 std::vector<DataRange> PieceTree::flatten(Node& node, uint64_t offset) {
   std::vector<DataRange> out;
   for (Item& item : node.items) {
@@ -182,7 +182,7 @@ std::vector<DataRange> PieceTree::flatten(Node& node, uint64_t offset) {
   return out;
 }
 
-// Writes the data ranges into one span, or into several of about equal weight.
+// Writes the data ranges into one tree row, or into several rows of about equal size.
 std::vector<DataRange> PieceTree::store_spans(const std::vector<DataRange>& all, FileHandle reused,
                                               uint64_t offset) {
   const size_t weight = weight_of(all);
@@ -211,9 +211,8 @@ std::vector<DataRange> PieceTree::store_spans(const std::vector<DataRange>& all,
   return spans;
 }
 
-// A reader of a row without pieces knows its stored offsets. So the content generation rises even
-// if only those change, which they do with the form of the row, and when encrypted pieces are
-// merged.
+// Readers of a plain extent list rely on stored offsets. So the content generation also rises when
+// only those change: when the row changes its form, or when encrypted pieces are merged.
 std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) {
   while (root_.items.size() == 1 && !root_.is_leaf()) {
     Node only = std::move(open(root_, root_.items.front()));

@@ -1,8 +1,8 @@
 #pragma once
 // PieceTree: changes ranges of one file, inside one log entry (README.md). It opens only the spans
-// that a range touches, and copies those that are shared. Nothing here can fail, so the caller
-// makes all checks first. The calls come in this order: resize() and replace(), store(), the caller
-// writes the file's row, settle().
+// (rows of the file's extent tree) that a range touches, and copies those that are shared. Nothing
+// here can fail, so the caller makes all checks first. The calls come in this order: resize() and
+// replace(), store(), the caller writes the file's row, settle().
 
 #include <map>
 #include <memory>
@@ -38,11 +38,11 @@ class PieceTree {
   struct Node;
   struct Item {
     DataRange data_range;
-    std::unique_ptr<Node> opened = nullptr;  // the span's pieces, once they are read
+    std::unique_ptr<Node> opened = nullptr;  // the child node, once its row has been read
   };
   struct Node {
     FileHandle handle;
-    bool owned = false;  // no other file shares the span, so it can be overwritten
+    bool owned = false;  // no other file shares this node's row, so it can be overwritten
     std::vector<Item> items;
 
     bool is_leaf() const {
@@ -65,13 +65,13 @@ class PieceTree {
   Tables& tables_;
   const EntryContext& entry_;
   const FileHandle file_;
-  FileRow& row_;  // has its old bytes until store()
+  FileRow& row_;  // describes the old content until store() is called
   const bool keeps_bytes_;
   uint64_t length_;
   Node root_;
   BlockTransfer blocks_;
-  std::map<FileHandle, int64_t> sharers_;  // changes in the reference counts of other spans
-  std::set<FileHandle> taken_apart_;       // owned spans that were opened
+  std::map<FileHandle, int64_t> sharers_;  // pending reference-count changes of tree rows
+  std::set<FileHandle> taken_apart_;       // unshared tree rows that were loaded for modification
   std::set<FileHandle> written_;
   std::vector<FileRange> crowded_;
 };

@@ -20,7 +20,7 @@ const FileRow* row_among(const FileRows& files, FileHandle file) {
   return found == files.end() ? nullptr : &found->second;
 }
 
-// Spans in a cycle keep each other's counts right, and no file reaches them.
+// Counts references to extent-tree rows by walking from the files, so that cycles are caught, too.
 Result<> check_spans(const FileRows& files) {
   std::map<FileHandle, uint32_t> sharers;
   std::vector<FileHandle> reached;

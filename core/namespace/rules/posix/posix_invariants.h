@@ -17,7 +17,7 @@ namespace dogfs::metadata {
 // `files`: all rows of files.
 Result<> check_posix_rows(const Tables& tables, const std::map<FileHandle, FileRow>& files);
 
-// Whether the lengths in a piece match the row of the span that the piece refers to.
+// Whether the lengths in an inner entry of a file's extent tree match its child row, `span`.
 bool agrees_with_span(const Piece& piece, const FileRow& span);
 
 }  // namespace dogfs::metadata

@@ -43,7 +43,7 @@ std::optional<uint64_t> pin_contents(FileHandle file, FileRow& row, uint64_t con
   return found->cuts;
 }
 
-// A counted pin stores in `cuts` the content generation that it holds, plus one.
+// A pin's `cuts` field holds the pinned content generation plus one, or 0 if none is recorded.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row) {
   if (pin_row.lease() == LeaseKind::kClaim) {

@@ -1,6 +1,6 @@
 #pragma once
-// Spans are the rows that hold the pieces of a long file. Copies, versions and pins share them, and
-// each span counts its sharers. These functions keep that count, and the bytes that pins hold.
+// Spans are the rows of a long file's extent tree. Copies, versions and readers' pins share them by
+// reference counting. These functions maintain the counts, and the old content that pins hold.
 
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"
@@ -10,7 +10,7 @@ namespace dogfs::metadata {
 // Identifies one generation of a file's contents for its readers (FileLocation::contents).
 uint64_t content_id_at(InodeId file, uint64_t cuts);
 
-// Changes a span's reference count. At zero, the span is queued for RemoveStep.
+// Changes the reference count of an extent-tree row. At zero, the row is queued for deletion.
 void add_sharers(Tables& tables, const EntryContext& entry, FileHandle span, int64_t change);
 
 // Turns a copy of a file's row into the row of another file with the same bytes. The caller shares
@@ -23,7 +23,7 @@ std::optional<uint64_t> pin_contents(FileHandle file, FileRow& row, uint64_t con
 // Removes a pin, or a mount's lease, from the pinned file's row. True if the row changed.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row);
-// The span that has kept these contents for pins.
+// Returns the row that preserves this earlier content of the file for readers that pinned it.
 std::optional<FileHandle> span_with_contents(FileHandle file, const FileRow& row,
                                              uint64_t contents);
 

@@ -40,7 +40,7 @@ Result<WritePayload> WritePayload::find(const Tables& tables, const EntryContext
     return fail(Code::kInvalid, "a write has one payload for its ranges, and a copy one range");
   if (operation.key && operation.key->by_customer())
     return fail(Code::kInvalid, "a write in place cannot use a customer's key");
-  // A write without bytes may still leave its key in the row.
+  // Validate the encryption key even for a write without bytes, since the row may still store it.
   TRY_VOID(bytes_of_put(tables, {}, operation.key, 0, operation.inode.opening.path));
 
   WritePayload out(change);
@@ -76,7 +76,7 @@ Result<> WritePayload::find_stored(const Tables& tables, const EntryContext& ent
     TRY(committed, committed_extents(tables, upload));
     stored.extents = std::move(committed);
   } else {
-    // Only small files have bytes in the metadata.
+    // Inline bytes are allowed only if the whole file stays within the inline size.
     const uint64_t end = (change_.at_end ? row.length() : 0) + ranges_.back().end();
     if (std::max(end, change_.length.value_or(row.length())) >
         tables.settings().inline_bytes_accepted())
@@ -109,7 +109,7 @@ Result<> WritePayload::find_copied(const Tables& tables, const EntryContext& ent
         const bool is_cut = begin + part.length() < at + whole.length();
         const bool unfit = part.piece.sealed ? part.piece.sealed->key.by_customer()
                                              : needs_key && part.piece.has_bytes();
-        // Inline bytes would make the rows of a large file large.
+        // Refuse to share inline bytes, which would bloat the metadata of a large file.
         if (unfit || !part.content.empty()) obstacle_ = Obstacle::kCrossDevice;
         if (weakest_policy(tables, layout.policy, part.extents) != layout.policy &&
             !MUTANT("M3001", "a mount's range copy shares weaker blocks"))

@@ -27,7 +27,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// An upper bound on the spans that one log entry can create.
+// An upper bound on the extent-tree rows, and so inode ids, that one write can create.
 constexpr uint64_t kIdsPerWriteMax = 1 << 16;
 
 // The attributes after a change, or the reason for refusing the change.
@@ -50,7 +50,7 @@ Result<ChangedAttributes> change_attributes(const EntryContext& entry, EntryKind
     if (!exists && *change.label_exists) return ChangedAttributes{Obstacle::kNoLabel};
   }
   SetAttributes asked = change.at(operation.inode.opening.path);
-  // Without a time of access, the time of modification stands for it.
+  // A missing atime defaults to the mtime, so store the old value before the mtime changes.
   if (change.modified && !operation.bytes && !old.accessed && !change.accessed)
     asked.accessed = modified;
   auto changed = changed_attributes(entry.asker, kind, old, asked);
@@ -111,7 +111,7 @@ class FileWrite {
     } else {
       store_row();
     }
-    // The writer may have lost its version to a legal hold, or its bucket to the trash.
+    // Finish the version on close even if it was meanwhile locked, or its bucket was trashed.
     if (operation_.closes && row_.posix.writer == operation_.writer && is_counted())
       finish_version(tables_, entry_, found_.name.directory, file_, row_);
     out.status = status_of(file_, row_);
@@ -147,7 +147,7 @@ class FileWrite {
       return Obstacle::kFileTooLarge;
     if (is_noncurrent() && row_.posix.is_linked()) return Obstacle::kNotPermitted;
     if (row_.unsealed() && (operation_.bytes || is_noncurrent())) return Obstacle::kAppending;
-    // Appends to an open block take no entry that could drop a new capability.
+    // Appends to an open block bypass the metadata, so they could not clear security.capability.
     if (row_.unsealed() && !operation_.change.protection.security.empty())
       return Obstacle::kAppending;
     if (const auto& label = operation_.change.label; label && key_ && !operation_.bytes)
@@ -176,7 +176,7 @@ class FileWrite {
       return fail(Code::kDenied, "{} has a customer's key; change it through S3", shown(path_));
     if (is_frozen()) return Obstacle::kNotPermitted;
     TRY(payload, WritePayload::find(tables_, entry_, operation_, row_, layout));
-    // Bytes in a pack have no digest. A merge is not tried again, and brings no new content.
+    // Deduplication needs whole blocks. Defragmentation is exempt: it adds no content, nor retries.
     if (change.packed && layout.dedup && !merges_) return Obstacle::kNeedsBlocks;
     if (payload.obstacle() != Obstacle::kNone) return payload.obstacle();
     const std::vector<FileRange>& ranges = payload_.emplace(std::move(payload)).ranges();
@@ -203,7 +203,7 @@ class FileWrite {
     return Obstacle::kNone;
   }
 
-  // A merge makes no version, so it must not touch the bytes of a finished version.
+  // Defragmentation creates no object version, so it must not touch a finished version.
   bool may_merge(uint64_t length) const {
     const ContentChange& change = *operation_.bytes;
     const bool same = change.merges == content_id_at(file_.file, row_.cuts) ||
@@ -233,7 +233,7 @@ class FileWrite {
     found_.standing = kNameless;
   }
 
-  // The labels of S3 are the version's. The other attributes are as the change leaves them.
+  // Starts a new object version if needed: its id and lock are reset; other attributes stay.
   void begin_version() {
     const bool is_new = key_ && version_;
     if (!is_new && !is_noncurrent()) return;
@@ -314,7 +314,7 @@ class FileWrite {
   FileRow& row_;
   const bool merges_;
   bool keeps_bytes_ = false;
-  std::optional<KeyPlace> key_;  // in a bucket that keeps versions
+  std::optional<KeyPlace> key_;  // the file's object key, if its bucket keeps versions
   bool is_own_version_ = false;
   bool began_version_ = false;
   std::optional<ChangedFile> version_;

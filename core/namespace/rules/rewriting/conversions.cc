@@ -60,7 +60,7 @@ std::optional<std::string_view> top_name_above(const Tables& tables, InodeId dir
   return tables.unguarded().name_of_directory(above[above.size() - 2]);
 }
 
-// A rename or an import may have left a conversion mark that all groups have already finished.
+// Also true if all groups are done, so that a record left by a rename or import gets removed.
 bool has_local_conversion(const Tables& tables, InodeId directory) {
   const auto row = tables.directory(directory);
   if (!row || !row->conversion) return false;
@@ -88,7 +88,7 @@ Result<ConversionListing> list_conversions(const Tables& tables, const Asker* as
   TRY_VOID(check_converter(asker));
   if (query.slot >= kSlots) return fail(Code::kInvalid, "there is no slot {}", query.slot);
   const Slot slot(static_cast<uint16_t>(query.slot));
-  std::ignore = tables.slot(slot);  // sends the query to that slot's group
+  std::ignore = tables.slot(slot);  // this read redirects the query to the slot's metadata group
   if (!tables.local().owns_slot(slot))
     return fail(Code::kUnavailable, "the metadata groups are being split; try again");
   ConversionListing out{.blocks = tables.local().counters().converting_blocks,

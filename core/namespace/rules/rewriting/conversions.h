@@ -1,7 +1,7 @@
 #pragma once
-// The conversion of a tree to the storage policies of its directories is a mark in the row of its
-// top directory. Every group that holds this row converts the files that it names, and says when it
-// has finished. The last group takes the mark away.
+// Converts a tree's files to the storage policies of their directories. A running conversion is
+// recorded in the row of the top directory. Each metadata group that holds this row converts its
+// own files, and reports when it is done. The last group removes the record.
 
 #include <cstdint>
 #include <optional>
@@ -14,12 +14,12 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// The name in the root that leads to the directory, as far as this group knows it.
+// The name of the directory's top-level ancestor, if this metadata group knows it.
 std::optional<std::string_view> top_name_above(const Tables& tables, InodeId directory);
 
-// Whether this group still has to convert its files below the directory.
+// Whether this metadata group still has to convert files below the directory to a new policy.
 bool has_local_conversion(const Tables& tables, InodeId directory);
-// This group's share of the lowest rate of its conversions; absent: no limit.
+// This metadata group's share of the lowest rate limit among its policy conversions, if any.
 std::optional<uint64_t> conversion_rate(const Tables& tables);
 
 Result<ConversionListing> list_conversions(const Tables& tables, const Asker* asker,

@@ -1,6 +1,6 @@
 #pragma once
-// InlineRecall: the inverse of a move out of the metadata. It turns the rows of small files back
-// into inline rows, with the bytes that the leader has put into the log entry. Lives in one entry.
+// InlineRecall: moves the bytes of small files from blocks back into their inodes. The leader reads
+// the bytes and puts them into the log entry. Lives for one log entry.
 
 #include <cstdint>
 #include <map>
@@ -26,7 +26,7 @@ class InlineRecall {
   // Makes the row of a small, sealed file inline, and leaves any other row as it is. Zeros stand in
   // for bytes that were not read.
   void make_inline(const Tables& tables, FileRow& row);
-  // If false, the rows must not be stored, and the leader must first read ranges().
+  // Whether all needed bytes were supplied. If not, store no row: the leader must read ranges().
   bool is_complete() const { return is_complete_; }
   const std::vector<RecalledRange>& ranges() const { return ranges_; }
 

@@ -47,19 +47,19 @@ class BlockMarker {
   BlockMarker(const Tables& tables, placement::Policy policy, bool may_weaken, bool shared_too)
       : tables_(tables), policy_(policy), may_weaken_(may_weaken), shared_too_(shared_too) {}
 
-  // `own`: no other file shares the row of `holder`.
+  // Marks a block for conversion if needed. `own`: no other file shares the row of `holder`.
   void mark(BlockId id, FileHandle holder, bool own) {
     auto block = tables_.block(id);
     if (!block || block->is_garbage() || block->state == BlockState::kOpen) return;
     const placement::Policy present = block->converts_to.value_or(block->unmarked_policy());
     if (present != policy_) {
-      // Only the first file of a block asks to weaken it, or each would start the check again.
+      // Only a block's first file may weaken it, or each file would restart the check of all files.
       const bool first = own && (!block->shared ||
                                  (tables_.first_referrer(id, {}) == holder && !block->unsealed()));
       const bool alone =
           first && (!block->shared || !tables_.first_referrer(id, InodeId(holder.file.value + 1)));
       const bool weakens = policy_.is_weaker_than(present);
-      // A snapshot may have another file that shared the block.
+      // Never weaken a shared block while snapshots exist: their files may need its durability.
       const bool may_weaken =
           may_weaken_ && first && !(block->shared && tables_.local().snapshots().any());
       if (present.is_weaker_than(policy_) || ((alone || shared_too_) && (!weakens || may_weaken))) {
@@ -155,7 +155,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   // A removed file may be restored to any place, so its blocks are never weakened.
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);
-  // Writes keep the offsets of pieces, and bring no weaker block.
+  // In-place writes keep offsets and add no weaker block, so they need not restart the conversion.
   FileProgress& progress = marker.rows.progress;
   progress.stamp = Digest()
                        .add(file.file.value)
@@ -191,7 +191,7 @@ Response apply(Tables& tables, const EntryContext&, const ConvertBlocks& operati
   return store_marked(tables, rows_marked_by(tables, operation));
 }
 
-// No file that needs a stronger policy can share the block meanwhile: admission checks the mark.
+// No file that needs more durability can share the block meanwhile: copies check its target.
 Response apply(Tables& tables, const EntryContext&, const CheckDemands& operation) {
   const BlockId id = operation.block;
   auto block = tables.block(id);
@@ -199,7 +199,7 @@ Response apply(Tables& tables, const EntryContext&, const CheckDemands& operatio
   placement::Policy policy = *block->converts_to;
   // A snapshot taken since the marking may hold a removed file that needs the stronger policy.
   if (tables.local().snapshots().any()) policy = stronger_policy(policy, block->unmarked_policy());
-  // Each file of another group costs a round of the transaction.
+  // Each file of another metadata group costs a round of the transaction.
   const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;
   auto file = tables.first_referrer(id, *block->unchecked_from);
   for (size_t seen = 0; file && seen < most; ++seen) {

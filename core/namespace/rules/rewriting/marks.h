@@ -13,7 +13,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// The rows that a step changes.
+// The rows that one step of a storage-policy conversion would change.
 struct MarkedRows {
   std::map<BlockId, BlockRow> blocks;
   std::map<FileHandle, FileRow> files;

@@ -48,7 +48,7 @@ std::vector<FileHandle> countable_files(const Tables& tables, BlockId id, FileHa
   std::vector<FileHandle> files;
   for (auto file = tables.first_referrer(id, {}); file;
        file = tables.first_referrer(id, InodeId(file->file.value + 1))) {
-    // The extents of an upload have their planned lengths, which its publication changes.
+    // Do not count while an upload uses the block: publishing may still shorten its extents.
     if (files.size() == kCountedFilesMax || tables.file(*file)->state == FileState::kUpload)
       return {};
     files.push_back(*file);
@@ -103,7 +103,7 @@ Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const M
   return true;
 }
 
-using RangesByBlock = std::map<BlockId, std::map<uint64_t, MovedRange>>;  // then by offset
+using RangesByBlock = std::map<BlockId, std::map<uint64_t, MovedRange>>;  // by source offset
 
 // The row's extents, with the moved parts in the new block. Neighbours there become one extent.
 std::vector<Extent> extents_after_move(const FileRow& row, const RangesByBlock& moved, BlockId to) {
@@ -182,8 +182,8 @@ uint64_t inline_fingerprint(FileHandle file, std::string_view content) {
   return Digest().add(file.file.value).add(Sha256::of(content).view()).value();
 }
 
-// Without parity a block is less safe than the metadata. Users and their keys must be readable
-// while chunk servers are down.
+// Files stay inline if their policy has no redundancy, as metadata is safer. User records stay,
+// too, because they must be readable while chunk servers are down.
 bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row) {
   return row.state == FileState::kPublished && row.is_inline() &&
          row.content.size() >= limits::kMovedInlineBytesMin && row.policy.parity_shards() > 0 &&

@@ -38,7 +38,7 @@ uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
   return std::clamp(policy.data_shards() + margin, policy.min_shards(), policy.width());
 }
 
-// Work that frees nothing leaves the last free space of a server to clients.
+// A rewrite that frees no space skips nearly full servers, leaving their space to clients.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target) {
   const uint64_t shard_bytes = target.length / target.policy.data_shards();
   auto nodes = placement_strategy(tables).choose(tables.map(), {.count = target.policy.width(),

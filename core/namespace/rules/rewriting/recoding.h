@@ -23,19 +23,19 @@ Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards
 struct RewriteTarget {
   placement::Policy policy;
   uint64_t length = 0;
-  uint32_t needed = 0;  // the least number of servers
+  uint32_t needed = 0;  // the minimum number of servers that must get a shard
   placement::SpaceUse use = placement::SpaceUse::kNewData;
   uint64_t seed = 0;
 };
 // Chooses a server for each shard, or 0. kUnavailable: too few live servers have free space.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target);
-// As place_rewritten(), for a block's next generation. Also kUnavailable if it cannot be read.
+// Chooses servers for re-encoding a block. kUnavailable: too few servers, or it cannot be read.
 Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& block,
                                           uint64_t seed);
 
-// Gives the row the AppendRow that holds its generations, unless it has one.
+// Returns the record of the block's pending and obsolete generations, creating it if needed.
 AppendRow& generations_of(BlockRow& block);
-// For a BeginConversion of a block that is not an append log: gives the row its next generation.
+// Starts to re-encode a block that is not an append log, by adding its next generation to its row.
 Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockRow& block);
 
 }  // namespace dogfs::metadata

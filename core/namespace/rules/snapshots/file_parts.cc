@@ -35,13 +35,13 @@ constexpr size_t kExtentsOfFilePart = 256;
 struct PackedFilePart {
   struct Bytes {
     FileHandle holder;  // the file or span that held these bytes in the snapshot
-    std::string row;    // a row with only extents, or with one piece
+    std::string row;    // the range, encoded as a file row with only extents or one piece
     auto fields(this auto& self) { return std::tie(self.holder, self.row); }
   };
   std::string path;
-  std::string head;  // the file's row without those bytes
+  std::string head;  // the file's encoded row, without its extents and pieces
   bool in_pieces = false;
-  uint64_t from = 0;  // counts bytes of a file in pieces, and extents of any other file
+  uint64_t from = 0;  // where the part starts: a byte offset if `in_pieces`, else an extent index
   std::vector<Bytes> bytes;
   auto fields(this auto& self) {
     return std::tie(self.path, self.head, self.in_pieces, self.from, self.bytes);
@@ -51,7 +51,7 @@ struct PackedFilePart {
 struct FilePart {
   PackedFilePart packed;
   FileRow head;
-  std::vector<DataRange> data_ranges;  // of a file in pieces
+  std::vector<DataRange> data_ranges;  // set if the file was modified in place
   std::vector<Extent> extents;
   std::map<BlockId, FileHandle> holders;
 };
@@ -63,7 +63,7 @@ void append_extents_to(FileRow& row, const std::vector<Extent>& extents) {
   }
 }
 
-// The members that a copy takes from its source, whatever the bytes.
+// The fields that a copy takes from its source's row, without the references to blocks.
 FileRow head_of_copy(const FileRow& row) {
   return {.state = FileState::kPublished,
           .policy = row.policy,
@@ -76,7 +76,7 @@ FileRow head_of_copy(const FileRow& row) {
           .posix = {.type = row.posix.type, .device = row.posix.device}};
 }
 
-// Both functions return where the next part begins.
+// Adds the file's next batch of extents to `part`. Returns where the next part begins, or 0.
 uint64_t add_extents_to_part(FileHandle file, const FileRow& row, PackedFilePart& part) {
   const size_t first = std::min<uint64_t>(part.from, row.extents.size());
   const auto taken = std::span(row.extents).subspan(first);
@@ -152,8 +152,8 @@ Result<> check_file_part(const Tables& tables, const FilePart& part) {
   return sound ? Result<>() : damaged_file_part();
 }
 
-// A block that is not shared does not record its file. While snapshots exist, such a block changes
-// hands only by becoming shared, so the row that had it in the snapshot still has it.
+// Checks that the blocks can still be shared. An unshared block does not record its file, but while
+// snapshots exist it cannot change files, so its row from the snapshot must still have it.
 Result<> check_blocks_of_part(const Tables& tables, const FilePart& part) {
   std::map<FileHandle, ReferredBlocks> present;
   for (const Extent& extent : part.extents) {
@@ -214,7 +214,7 @@ Result<> admit_file_part(const Tables& tables, const Destination& to, const File
   return fail(Code::kPrecondition, ErrorReason::kWeakerBlocks, "{}", admitted.error().message);
 }
 
-// Leaves the row as that of an upload, and `row` with all bytes so far.
+// Shares the part's blocks, and stores the copy as an upload. `row` gets all content so far.
 void take_blocks_of_part(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
                          const FilePart& part) {
   for (const auto& [id, holder] : part.holders) {
@@ -309,7 +309,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
 
   const FileHandle file =
       operation.upload ? *operation.upload : allocate_file(tables, to.home(), to.name());
-  // The blocks may have been converted since the snapshot.
+  // Recompute the storage policy, because the blocks may have been re-encoded since the snapshot.
   if (row.policy.is_weaker_than(to.layout().policy)) row.policy = to.layout().policy;
   row.policy = weakest_policy(tables, row.policy, part.extents);
   take_blocks_of_part(tables, entry, file, row, part);

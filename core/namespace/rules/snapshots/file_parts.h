@@ -2,8 +2,9 @@
 // A copy out of a tree snapshot. A query at the snapshot gives the file in parts, and a log entry
 // for each part shares its blocks with an upload. The entry of the last part links the file.
 //
-// The entries read no old row, so they need no lock on the snapshot. They check each block instead:
-// a block that is not garbage still has its bytes. Old spans are never shared, only their ranges.
+// The entries read no row of the snapshot, so they need no lock on the snapshot. They check each
+// block instead: a block that is not garbage still has its bytes. Extent-tree rows are copied,
+// never shared.
 
 #include <vector>
 

@@ -23,7 +23,7 @@ bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, B
   return true;
 }
 
-// While the groups were asked, a copy may have shared the block and entered a newer snapshot.
+// Rechecks each block: during the leader's search, a copy may have put it into a newer snapshot.
 Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& operation) {
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;

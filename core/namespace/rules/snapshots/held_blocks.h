@@ -1,6 +1,6 @@
 #pragma once
-// Held blocks: while tree snapshots exist, a block that loses its last file stays sealed, until the
-// leader has learnt that no old row of any group names it. So repair and drain treat it as in use.
+// Held blocks: while snapshots exist, a block that loses its last file is kept until the leader has
+// found that no snapshot in any group refers to it. Repair and drain treat the block as in use.
 
 #include "core/namespace/api/queries.h"
 #include "core/namespace/rules/entry_context.h"

@@ -17,7 +17,7 @@ namespace {
 
 constexpr int kSnapshotCounterBits = 32;
 constexpr size_t kSnapshotsPerPage = 256;
-// The trash clock moves in steps, and loses a step with each change of the leader.
+// Slack for a snapshot's expiry: the cluster's clock moves in steps, and loses one per election.
 constexpr int64_t kKeptSnapshotSlackSeconds = 120;
 
 Result<> check_manages_snapshots(const EntryContext& entry) {
@@ -26,7 +26,7 @@ Result<> check_manages_snapshots(const EntryContext& entry) {
               shown(entry.asker->user));
 }
 
-// The date must have come, and the cluster must have counted the time, so no wrong clock ends it.
+// A snapshot stays protected until both wall and monotonic time pass, so no clock jump frees it.
 int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, WallTime now) {
   if (!record.keep_until) return 0;
   const int64_t until = record.keep_until->seconds();
@@ -35,7 +35,7 @@ int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, Wal
                   until - record.created.seconds() - counted - kKeptSnapshotSlackSeconds);
 }
 
-// If a key no longer exists, trailing old rows that only record its absence can go.
+// Erases a preserved row version. If the row is gone, trailing records of its absence go, too.
 void prune_old_row(Tables& tables, const std::string& old) {
   if (!old.starts_with(key::all_old_rows().begin) || !tables.unguarded().tree().find(old)) return;
   tables.store().put_row(old, std::nullopt);
@@ -50,7 +50,7 @@ void prune_old_row(Tables& tables, const std::string& old) {
   for (const std::string& absence : absences) tables.store().put_row(absence, std::nullopt);
 }
 
-// In the root group, the entry that completes the snapshot may have come first.
+// Erases a snapshot's record, unless this is the root group and the snapshot was completed first.
 void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
   const auto record = tables.local().snapshots().records.find(number);
   if (record == tables.local().snapshots().records.end()) return;
@@ -58,7 +58,7 @@ void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
     tables.store().put_row(key::tree_snapshot(number), std::nullopt);
 }
 
-// A snapshot that is not complete yet may become that of an export.
+// Notes the deleted snapshot in later export snapshots, and in incomplete ones that may be exports.
 void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
   const auto& records = tables.local().snapshots().records;
   std::vector<TreeSnapshot> exports;

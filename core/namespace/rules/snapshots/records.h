@@ -17,7 +17,7 @@ SnapshotNumber next_snapshot_number(const Tables& root);
 bool is_snapshot_gone(const Tables& root, SnapshotNumber number);
 Error no_such_snapshot(SnapshotNumber number);
 
-// The refusals of CreateTreeSnapshot that do not depend on the tree.
+// Makes those checks for a new snapshot that need no access to its directory tree.
 Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted);
 // The directory at the path. kNotFound, or kPrecondition for a file.
 Result<InodeId> directory_to_snapshot(const Tables& tables, std::string_view path);

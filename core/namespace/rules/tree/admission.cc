@@ -43,8 +43,8 @@ InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
   return {};
 }
 
-// An extra hard link counts no bytes, and inherits them when the first name is removed. So it must
-// not enter a quota, and its first name must not leave it behind. Only extra links are counted.
+// Only a file's first name is charged for its bytes; another hard link inherits them later. So a
+// move must not separate them by a quota boundary. Usage totals count only the additional links.
 Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, const Resolved& from,
                              const Resolved& to) {
   const InodeId nearest = nearest_byte_quota(tables, to);

@@ -11,7 +11,7 @@
 
 namespace dogfs::metadata {
 
-// --- New bytes ---
+// --- Checks for newly written bytes ---
 
 // The layout of new files in a directory, which may be in removal or gone.
 LayoutInForce layout_in(const Tables& tables, InodeId directory);
@@ -32,15 +32,15 @@ Use quota_freed_by(const Tables& tables, const DentryRow& name);
 // kept. Its names share one row, so they cannot have different versions.
 bool is_frozen_by_links(const Tables& tables, const FileRow& row);
 
-// --- Stored bytes ---
+// --- Checks for existing blocks that a file will share ---
 
 // The weakest among `policy` and the storage policies of the blocks. An append log counts with the
 // storage policy that it will be converted to.
 placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
                                  std::span<const Extent> extents);
 
-// For a copy or a concatenation, which takes `extents` of `source` in this entry. kPrecondition:
-// the bytes are plain and must be encrypted, or, with kWeakerBlocks, are not durable enough.
+// Checks that a copy or concatenation may share `extents` of `source`. kPrecondition: the
+// destination demands encryption that they lack, or (kWeakerBlocks) more durability.
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path);
 
@@ -49,15 +49,15 @@ bool has_weakest_block(const Tables& tables, const FileRow& row, std::span<const
 // Raises the row's storage policy to that of its weakest block, after weaker blocks were replaced.
 void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row);
 
-// --- Names ---
+// --- Checks for links and renames ---
 
 // Whether one file may have a name at both paths. Its names stay in one bucket, under one key of
 // encryption and the same quotas of bytes, and where no versions are kept.
 bool admits_link(const Tables& tables, std::string_view one_path, const Resolved& one,
                  std::string_view other_path, const Resolved& other);
 
-// For a rename or a restore. kPrecondition: the bytes would have to be copied. kTooLarge: a tree
-// has to move file by file.
+// Checks that a rename or restore may move the entry. kPrecondition: its bytes would have to be
+// copied. kTooLarge: the tree has to move file by file.
 Result<> admit_move(const Tables& tables, const Rename& operation, const Resolved& from,
                     const Resolved& to);
 

@@ -88,7 +88,7 @@ std::vector<Extent> cut(const std::vector<Extent>& extents, uint64_t length) {
   return out;
 }
 
-// Truncates a file in pieces, or a file whose pins keep its bytes.
+// Truncates a file that was modified in place, or whose old content readers have pinned.
 Response cut_in_place(Tables& tables, const EntryContext& entry, Found& found, uint64_t length) {
   if (length == found.row.length()) return Done{};
   if (found.change.stays_as_noncurrent())
@@ -138,7 +138,7 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
   return out;
 }
 
-// A file that was moved out of the metadata before an append would otherwise have an inline head.
+// Whether an appended file's first bytes may once have been inline, and were moved to a block.
 bool may_have_moved_head(const Tables& tables, const FileRow& row) {
   return tables.settings().settings.cluster_version >= kAgingVersion && row.appends > 0 &&
          tables.settings().inline_bytes_accepted() >= limits::kMovedInlineBytesMin;
@@ -202,15 +202,15 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
               row.extents.size(), limits::kFileBlocksMax);
 }
 
-// Small files join as if they were inline, wherever their bytes are stored. This changes their rows
-// in `target` and `sources` only if they do not join as they are.
+// Concatenates the files. If their stored forms are incompatible, it tries again after making the
+// small files inline, which changes their rows in `target` and `sources`.
 Result<FileRow> joined_with_recall(const Tables& tables, InlineRecall& recall, Found& target,
                                    std::vector<Found>& sources) {
   auto as_stored = joined(tables, target, sources);
   if (as_stored || tables.settings().settings.cluster_version < kAgingVersion ||
       MUTANT("M5700", "concat refuses inline plus small block files"))
     return as_stored;
-  // The last append block tells the next primary which records were stored.
+  // Keep the target's last append block: the next primary needs it to recognise retried appends.
   if (std::ranges::count(target.row.extents, target.row.last_append, &Extent::block) == 0)
     recall.make_inline(tables, target.row);
   for (Found& source : sources) recall.make_inline(tables, source.row);
@@ -263,7 +263,7 @@ void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from,
   for (const Extent& extent : extents) {
     if (tables.local().rewrites().contains(RewriteReason::kCut, extent.block.value))
       tables.store().note_cut(extent.block, to);
-    // A copy out of a tree snapshot has to find the block's new file.
+    // While snapshots exist, record the block's new file, which a copy from a snapshot must find.
     if (tables.local().snapshots().any()) share_block(tables, extent.block, to, to);
     if (!tables.referrer(extent.block, from)) continue;  // an unshared block has no referrer rows
     tables.erase(key::referrer(extent.block, from));

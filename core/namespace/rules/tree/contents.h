@@ -1,6 +1,6 @@
 #pragma once
-// Operations on the bytes of published files that move none: copy, truncate, concatenate. Blocks
-// are shared or change hands. Each checks everything and then writes.
+// Copy, truncate and concatenate: operations that change the content of files in the metadata
+// alone, by sharing or transferring blocks. Each checks everything and then writes.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"

@@ -112,11 +112,11 @@ std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
   return current ? std::optional(std::move(current->row)) : std::nullopt;
 }
 
-// A gateway of an earlier build sends Keep, and chooses the version id itself.
+// A request with Keep comes from an older gateway, which chooses the version id itself.
 Result<InodeAttributes> Destination::attributes(const Tables& tables, const EntryContext& entry,
                                                 InodeAttributes asked, Origin origin) {
   origin_ = origin == Origin::kSnapshot ? Origin::kOwn : origin;
-  // A put may copy the replaced file's attributes, but a capability must not survive new content.
+  // A put may copy old attributes, but security.capability must not survive new content.
   if (origin == Origin::kRequest) asked.protection.drop_capability();
   const bool of_other_file = origin == Origin::kSource;
   // S3 cannot name a mode, so a put of an object has one only from the source of a copy.
@@ -131,7 +131,7 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
     erase_label(asked.labels, LabelKind::kXattr, kVersionLabel);
     erase_label(asked.labels, LabelKind::kXattr, kMarkerLabel);
   }
-  // A native put keeps the labels of the file that it replaces, which may be an object's.
+  // A non-S3 put may carry over the labels of an S3 object, and then needs the larger label limits.
   const auto replaces_wide = [&] {
     const auto old = target_.entry ? tables.file(target_.entry->file()) : std::nullopt;
     return old && !check_attributes(old->attributes);
@@ -202,7 +202,7 @@ Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle fi
   }
   if (origin_ != Origin::kOwn && !rewritten_ && !part_ && row.posix.type != FileType::kSymlink &&
       has_default_acl(tables, home())) {
-    // A default ACL would widen the rights of a replaced file.
+    // A file that replaces another keeps its permissions, which the default ACL might widen.
     const auto old = replaced_row(tables);
     if (!old || !old->attributes.mode || old->posix.type != FileType::kRegular)
       inherit_acl(tables, home(), EntryKind::kFile, row.attributes);

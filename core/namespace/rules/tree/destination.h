@@ -16,11 +16,11 @@ namespace dogfs::metadata {
 
 class Destination {
  public:
-  // Fails as file_place() does, or for an invalid key. The arguments must outlive the result.
+  // Resolves and checks the path or object key of a new file. Arguments must outlive the result.
   static Result<Destination> find(const Tables& tables, const EntryContext& entry,
                                   const PlaceWanted& wanted, const std::optional<Keep>& keep,
                                   const std::optional<ObjectWrite>& object);
-  // For Publish, PutInline and PutPacked.
+  // Finds the destination of a put: a Publish, PutInline or PutPacked operation.
   template <class Put>
   static Result<Destination> of(const Tables& tables, const EntryContext& entry, const Put& put) {
     if (!put.restored.empty()) return of_restore(tables, entry, put.restored.front(), put.keep);
@@ -34,14 +34,14 @@ class Destination {
   std::optional<Response> refusal() const;
 
   const LayoutInForce& layout() const { return target_.layout; }
-  std::string_view path() const { return path_; }  // for an object: its key
-  // The file that has the path now; nothing for an object.
+  std::string_view path() const { return path_; }  // the file's path, or the object's key
+  // The existing file at the path, which the new file replaces; nothing for an S3 object.
   const std::optional<DentryRow>& replaced() const { return target_.entry; }
   // The directory for the file's row. For an object it may be an ancestor until prepare() has run.
   InodeId home() const {
     return key_ && !part_ ? key_->deepest_live_directory() : target_.parent();
   }
-  // The name in that directory that leads to the file.
+  // The name, in the directory home(), that leads to the file.
   std::string_view name() const;
   // Allocates the handle of an upload to this destination. The upload's home directory decides
   // whose blocks it may share.
@@ -50,10 +50,10 @@ class Destination {
 
   // The source of the requested attributes. It decides whether a replaced file's permissions stay.
   enum class Origin : uint8_t {
-    kRequest,   // the old rights stay unless the request names a mode
-    kSource,    // the source of a copy: the old rights stay
-    kOwn,       // the file is moved here, or created by a mount: the old rights go
-    kSnapshot,  // as kOwn, and the labels may be an object's
+    kRequest,   // from the request: the replaced file's permissions stay unless a mode is given
+    kSource,    // from the source of a copy: the replaced file's permissions stay
+    kOwn,       // from a moved file or a mount: the replaced file's permissions are dropped
+    kSnapshot,  // from a snapshot: like kOwn, but the labels may be an S3 object's
   };
   // The attributes that the new file gets, from those asked for. Errors: kInvalid, kTooLarge.
   Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,
@@ -61,10 +61,10 @@ class Destination {
   // Checks the data of a put against this destination's encryption; see bytes_of_put().
   Result<PutBytes> bytes(const Tables& tables, const std::optional<KeyReference>& key,
                          uint64_t stored_bytes) const;
-  // kTooLarge: the slot has no unused ids for the new file or its directories.
+  // Fails with kTooLarge if no inode ids are left for the new file or its directories.
   Result<> check_room(const Tables& tables) const;
-  // kNoSpace: a quota is exceeded. kDenied: a locked version would be lost. `from`: a directory
-  // that already counts the bytes.
+  // Checks quotas (kNoSpace), and that no locked version would be lost (kDenied). `from` is a
+  // directory whose usage already includes the bytes.
   Result<> check_growth(const Tables& tables, const EntryContext& entry, uint64_t length,
                         InodeId from = {}) const;
   // Creates the directories that link() needs. It can still fail with kDenied, before any write.
@@ -93,9 +93,9 @@ class Destination {
   std::optional<std::string> part_;  // a part's name in the upload's directory (target_)
   std::string version_;              // the requested version id
   ObjectOutcome outcome_ = ObjectOutcome::kDone;
-  std::optional<Version> rewritten_;  // the file whose place the new file takes
+  std::optional<Version> rewritten_;  // when re-encrypting: the file to be replaced
   std::optional<RestoredPlace> restored_;
-  InodeId kept_in_;  // the result of noncurrent_directory_for()
+  InodeId kept_in_;  // the directory that will keep the replaced file as an old version
 };
 
 }  // namespace dogfs::metadata

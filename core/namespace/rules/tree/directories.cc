@@ -179,7 +179,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
     take_away(tables, entry, to.parent(), to.name, *to.entry);
   }
   tables.erase_dentry(from.parent(), from.name);
-  from.entry->removed.reset();  // restored from the trash
+  from.entry->removed.reset();  // clears the trash origin of a restored entry
   if (from.entry->kind == EntryKind::kFile && keeps_objects(tables)) {
     FileRow row = *tables.file(from.entry->file());
     const bool had_acl = drop_foreign_acl(operation.from, operation.to, row);

@@ -23,7 +23,7 @@ Result<> check_version(const Tables& tables, const std::optional<DentryRow>& ent
 struct PlaceWanted {
   std::string_view path;
   PublishCondition condition = PublishCondition::kOverwrite;
-  FileVersion version;  // for kIfVersion
+  FileVersion version;  // for kIfVersion: the version that the existing file must have
 };
 Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
                             const PlaceWanted& wanted);
@@ -33,7 +33,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
 Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length,
                       const std::optional<Keep>& keep = {});
 
-// kTooLarge when the directory's slot has no ids left.
+// Fails with kTooLarge if no inode ids are left for a new file in the target's directory.
 Result<> check_room(const Tables& tables, const Resolved& target, std::string_view path);
 
 // The still empty row of a file that a single entry creates and publishes. `modified` defaults to

@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-enum class Access : uint8_t { kEnter = 1, kWrite = 2, kRead = 4 };  // may be combined
+enum class Access : uint8_t { kEnter = 1, kWrite = 2, kRead = 4 };  // permission bits; combinable
 
 // Fails with kDenied, naming `path`, unless the caller is null or has `access` to this inode.
 Result<> check_access(const Asker* asker, const InodeAttributes& attributes, EntryKind kind,
@@ -39,7 +39,7 @@ struct LabelBounds {
 };
 inline constexpr LabelBounds kFileLabelBounds{limits::kLabelsMax, limits::kLabelsBytesMax,
                                               limits::kLabelNameBytesMax};
-// The cluster adds a version id and a retention, which have to fit the row, too.
+// Leaves space for the labels that the cluster adds to an object, such as version id and retention.
 inline constexpr LabelBounds kObjectLabelBounds{
     limits::kObjectLabelsMax - 8, limits::kObjectLabelsBytesMax, limits::kObjectLabelNameBytesMax};
 Result<> check_attributes(const InodeAttributes& attributes, LabelBounds bounds = kFileLabelBounds);

@@ -34,7 +34,7 @@ std::optional<std::string> name_of(const Tables& tables, InodeId directory) {
   const InodeId above = tables.parent(directory);
   std::string after;
   for (size_t i = 0; i < kNamesTriedMax; ++i) {
-    // A group holds the names of the directories above its own, and asks no other group for them.
+    // Search only local rows where possible: each group holds the names of its rows' ancestors.
     auto entry = shares_work(tables) && !in_transaction(tables)
                      ? tables.local().first_held_entry(above, after + '\0')
                      : tables.next_entry(above, after);
@@ -56,7 +56,7 @@ std::optional<std::string> path_of(const Tables& tables, InodeId directory) {
   return shown(path.empty() ? "/" : path);
 }
 
-// "45 MiB", "1.5 KiB", "100 bytes".
+// Formats a size, such as "45 MiB", "1.5 KiB" or "100 bytes".
 std::string bytes_text(uint64_t bytes) {
   constexpr std::string_view kUnits = "KMGTPE";
   if (bytes < 1024) return fmt::format("{} bytes", bytes);
@@ -97,7 +97,7 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
 
 std::vector<InodeId> upwards(const Tables& tables, InodeId directory) {
   std::vector<InodeId> out;
-  // The counter leaves out a group's copies of shared directories.
+  // Bound the walk by the number of directories, including copies of other groups' directories.
   for (; directory && out.size() <= tables.unguarded().counters().directories +
                                         tables.unguarded().groups().shared_directories();
        directory = tables.parent(directory)) {

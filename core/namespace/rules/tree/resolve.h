@@ -24,7 +24,7 @@ struct Resolved {
   LayoutInForce layout;
 
   bool root() const { return directories.empty(); }
-  // The level of the path's last component, as LayoutLevels counts it.
+  // The depth of the path's last component, where the root has level 1.
   uint32_t level() const { return static_cast<uint32_t>(directories.size()) + 1; }
   InodeId parent() const { return directories.back(); }
 };

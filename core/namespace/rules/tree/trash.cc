@@ -69,7 +69,7 @@ std::string name_in_trash(const Tables& tables, const EntryContext& entry, const
   return out;
 }
 
-// Extracts from a trash name the part that remover() wrote.
+// Extracts the encoded user who removed the entry from its name in the trash.
 std::string_view remover_of(std::string_view name) {
   name.remove_prefix(kClockDigits + 1);
   name.remove_prefix(std::min(name.find_first_not_of(kHex), name.size()));
@@ -245,7 +245,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& op
     return fail(Code::kInvalid, "the clock of the trash cannot go from {} to {}", operation.from,
                 operation.to);
   }
-  // Spreading the trash needs all groups, so a zero-length step does it before a group is lost.
+  // A zero-length step partitions the trash early, because that needs all groups to be available.
   if (operation.to == operation.from && trash_needs_spreading(tables)) {
     spread_trash(tables, own_trash(tables, entry));
     return StepTaken{.more = true};

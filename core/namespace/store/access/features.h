@@ -1,6 +1,6 @@
 #pragma once
-// The features that a cluster has, by its version and its contents. These predicates are safe in a
-// rule: they read the settings, or they return true where false would need the other groups.
+// Predicates for the features that a cluster has, by its version and contents. Operations may use
+// them without locks: they read the settings, or return true if false would need other groups.
 
 #include <cstdint>
 
@@ -26,7 +26,7 @@ inline bool shares_work(const Tables& tables) { return tables.unguarded().shares
 // Whether one log entry may copy an object only if it has at most limits::kSharedPerEntry blocks.
 // A single group takes any number at once, because released gateways cannot copy in steps.
 inline bool bounds_object_copies(const Tables& tables) { return shares_work(tables); }
-// Whether rows of other groups can be used, at no further cost in log entries of this group.
+// Whether the operation runs on a cross-group view, where other metadata groups' rows can be read.
 inline bool in_transaction(const Tables& tables) { return tables.store().is_overlay(); }
 
 // If these return false, an operation can skip its checks of versioning, quotas or object locks.

@@ -14,8 +14,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// A split cannot cut a slot. So once a slot has this many inodes, new directories may go to other
-// slots.
+// A slot (metadata partition) cannot be split. So once it has this many inodes, new directories may
+// go to other slots.
 constexpr uint64_t kInodesOfFullSlot = 1 << 16;
 constexpr uint64_t kEntriesOfLargeTree = 256;
 
@@ -32,8 +32,8 @@ NameSlotMapping naming_at_top(std::string_view name, bool shares_work) {
   return may_be_bucket(name) ? NameSlotMapping::kStriped : NameSlotMapping::kAtHome;
 }
 
-// A split may share a directory that has left the slot of its name, and then its removal needs all
-// groups. So only a directory whose siblings are large leaves. Stripes are spread already.
+// Whether a new directory goes to another slot than its name. Removing it may then need all groups,
+// so this is done only if its siblings are large, and not already hashed over slots.
 bool leaves_full_slot(const Tables& tables, InodeId parent, Slot full) {
   if (tables.slot(full).next_inode <= kInodesOfFullSlot) return false;
   if (!has_cluster_version(tables, kAgingVersion) ||
@@ -111,7 +111,7 @@ InodeId allocate_directory(Tables& tables, InodeId parent, std::string_view name
 }
 
 // Directories spread over all slots, whatever their parent, so that slots can be moved to other
-// groups as load asks. Only counters of the parent's slot take part in the choice.
+// metadata groups as load asks. Only counters of the parent's slot take part in the choice.
 Slot new_directory_slot(Tables& tables, Slot parent) {
   SlotRow row = tables.slot(parent);
   Slot chosen;
@@ -130,7 +130,7 @@ Slot slot_of_name(const Tables& tables, InodeId directory, std::string_view name
   return slot_of_name(directory, tables.unguarded().shared(directory), name);
 }
 
-// In a partitioned cluster the group that has the row frees a removed file or tree.
+// In a partitioned cluster the metadata group that has the row frees a removed file or tree.
 Slot outbox_slot(const Tables& tables, Slot applied_in, InodeId dropped) {
   return tables.local().partitioned() ? slot_of(dropped) : applied_in;
 }

@@ -1,6 +1,6 @@
 #pragma once
-// Allocates the ids of files, directories and blocks, and so chooses their slots and their groups
-// (../README.md, "Slots"). The counters are read and written through the guard.
+// Allocates the ids of files, directories and blocks, and so chooses their metadata partitions
+// (../README.md, "Slots"). Access to the counters respects transaction locks.
 
 #include <string_view>
 
@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// The slot must have unused ids: see GroupIndex::has_inodes() and has_blocks().
+// Allocates an id in a slot (metadata partition), which must have unused ids (see GroupIndex).
 InodeId allocate_inode(Tables& tables, Slot slot_number);
 BlockId allocate_block_id(Tables& tables, Slot slot_number);
 // The id for a file or a directory that is to get this name.
@@ -19,7 +19,7 @@ InodeId allocate_directory(Tables& tables, InodeId parent, std::string_view name
 Slot new_directory_slot(Tables& tables, Slot parent);
 
 Slot slot_of_name(const Tables& tables, InodeId directory, std::string_view name);
-// The slot whose outbox takes a file or a tree that an operation in the slot `applied_in` drops.
+// The slot whose deletion queue takes a file or tree dropped by an operation in `applied_in`.
 Slot outbox_slot(const Tables& tables, Slot applied_in, InodeId dropped);
 // Fails with kUnsupported if no directory can be moved to this path.
 Result<> check_place_of_tree(const Tables& tables, std::string_view path);

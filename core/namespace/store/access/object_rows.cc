@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A split in the middle of a range parts the two slots only once a group is as small as a stripe.
+// The stripe slot nearest to `slot`. Halving splits keep both in one group down to a stripe's size.
 Slot nearest_stripe_slot(SlotRange stripes, Slot slot) {
   const uint64_t offset = std::clamp(slot.value, stripes.first, stripes.last) - stripes.first;
   const uint64_t stripe = (2 * offset + 1) * stripe_count(stripes) / (2 * uint64_t{stripes.size()});
@@ -43,7 +43,7 @@ void put_version_id(Tables& tables, InodeId directory, std::string_view name, st
 }
 
 ObjectPresence objects_below(const Tables& tables, InodeId directory) {
-  if (tables.store().shown_snapshot() != nullptr) return {true, true};  // a snapshot has no sums
+  if (tables.store().shown_snapshot() != nullptr) return {true, true};  // unknown in snapshots
   if (RowGuard* guard = tables.store().guard()) guard->read_holding(directory);
   return ObjectPresence::of(tables.unguarded().usage().below(directory));
 }
@@ -83,7 +83,7 @@ std::optional<uint16_t> choose_uploads_number(const Tables& tables, InodeId buck
   if (mark == nullptr || mark->naming != NameSlotMapping::kStriped) return std::nullopt;
   const SlotRange stripes = mark->stripes;
   const Slot wanted = nearest_stripe_slot(stripes, slot_of_name(tables, parent, name));
-  // Each try succeeds with a chance of 1 in stripe_count(). Any number is correct, if slower.
+  // Search for a number whose name hashes to the wanted slot. Any other is correct, but slower.
   uint16_t number = 0;
   while (number < UINT16_MAX && stripe_slot(stripes, bucket, uploads_name(number)) != wanted)
     ++number;

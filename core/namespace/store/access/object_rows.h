@@ -1,6 +1,6 @@
 #pragma once
-// Guarded access to the rows that only S3 objects have: noncurrent versions, their ids, and
-// multipart uploads (../../rules/objects/README.md).
+// Transaction-safe access to the rows that only S3 objects have: noncurrent versions, their ids,
+// and multipart uploads (../../rules/objects/README.md).
 
 #include <cstdint>
 #include <optional>
@@ -20,16 +20,16 @@ void put_version_id(Tables& tables, InodeId directory, std::string_view name, st
                     const VersionIdRow& row);
 ObjectPresence objects_below(const Tables& tables, InodeId directory);
 
-// Looks up the bucket's directory kOldVersions.
+// Looks up the bucket's legacy directory of noncurrent versions.
 std::optional<DentryRow> find_old_versions(const Tables& tables, InodeId bucket);
-// Tells the groups of a shared bucket that it has no directory kOldVersions, if that is so.
+// If a bucket that spans groups has no legacy version directory, records that for all its groups.
 void settle_bucket(Tables& tables, InodeId bucket);
 
 bool is_multipart_upload(const Tables& tables, const MultipartUpload& upload);
 // Returns a superset of the multipart uploads in the directory `uploads`.
 const std::set<MultipartUpload>& multipart_uploads(const Tables& tables, InodeId uploads);
-// The number for uploads_name() that puts a multipart upload, its parts and their blocks into the
-// stripe of the object's name. Returns nothing if plain kUploads is to be used.
+// Chooses the numbered upload directory that puts a multipart upload into the same metadata
+// partition as its future object. Returns nothing if the unnumbered directory is to be used.
 std::optional<uint16_t> choose_uploads_number(const Tables& tables, InodeId bucket, InodeId parent,
                                               std::string_view name);
 

@@ -13,7 +13,7 @@ namespace dogfs::metadata {
 namespace {
 
 // The highest bits of a client id name the key that opened the session, so that no other key can
-// open it first in another group.
+// open it first in another metadata group.
 constexpr int kHolderTagShift = 52;
 
 uint64_t tag_of_holder(uint64_t holder) {
@@ -39,9 +39,9 @@ ClientId new_client(Tables& tables, uint64_t holder) {
   return client;
 }
 
-// A group opens a client's session with the client's first request. That request must be younger
-// than the end of every earlier session here, because such a session may have applied it already.
-// The session's epoch stores that bound.
+// A metadata group opens a client's session with the client's first request. That request must be
+// younger than the end of every earlier session here, because such a session may have applied it
+// already. The session's epoch stores that bound.
 std::optional<SessionRow> session_for(Tables& tables, const Command& command) {
   const LeaseIndex& leases = tables.local().leases();
   if (!tables.local().partitioned() || !command.route) return leases.session(command.client);

@@ -1,7 +1,7 @@
 #pragma once
 // Opens and ends sessions, and stores the responses to their requests. In a partitioned cluster the
-// root group registers a client, and each other group keeps a session of its own for that client.
-// So no transaction locks a session.
+// root group registers a client, and each other metadata group keeps a session of its own for that
+// client. So no transaction locks a session.
 
 #include <cstdint>
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace dogfs::metadata {
 
-// A fresh client id for the key `holder` (Clearance::holder).
+// Allocates a client id for a caller whose authentication key is identified by `holder`.
 ClientId new_client(Tables& tables, uint64_t holder);
 // The session of a command's client; nothing if it has expired.
 std::optional<SessionRow> session_for(Tables& tables, const Command& command);

@@ -1,7 +1,7 @@
 #pragma once
-// ChangeJournal: the keys of the rows that the latest log entries wrote. A read of several groups
-// asks it whether the rows that it used have changed since a given index. It is no part of the
-// replicated state, and holds keys only while reads ask for them.
+// ChangeJournal: the keys of the rows that the latest log entries wrote. A read of several metadata
+// groups asks it whether the rows that it used have changed since a given index. It is no part of
+// the replicated state, and holds keys only while reads ask for them.
 
 #include <map>
 #include <string>
@@ -30,7 +30,7 @@ class ChangeJournal {
   LogIndex now_;
   LogIndex last_write_;
   LogIndex complete_after_;
-  // When the newer generation is full, the older is dropped.
+  // Two generations of recent writes. When the newer is full, the older is dropped.
   Writes newer_;
   Writes older_;
   LogIndex end_of_older_;

@@ -1,6 +1,6 @@
 #pragma once
-// Which blocks a file has only a part of, as far as the rows of one group show it.
-// The function only reads rows; RewriteIndex keeps its results.
+// Finds the blocks that a file uses only in part, as after a truncation, from one metadata group's
+// rows. The function only reads rows; RewriteIndex keeps its results.
 
 #include <vector>
 
@@ -10,7 +10,7 @@
 namespace dogfs::metadata {
 
 // The partly used blocks whose live bytes are not counted yet. `with_foreign` adds the blocks of
-// other groups that may be partly used: only a transaction can read their lengths.
+// other metadata groups that may be partly used: only a transaction can read their lengths.
 std::vector<BlockId> truncated_blocks(const BTreeView& rows, const FileRow& file,
                                       bool with_foreign);
 

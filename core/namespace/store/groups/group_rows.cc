@@ -71,7 +71,7 @@ void LockSet::add(const LockSet& more) {
   sums.erase(std::ranges::unique(sums).begin(), sums.end());
 }
 
-// Below kLocalGroupsVersion a writer does not say which sums it will change.
+// A writer without intent locks, as before kLocalGroupsVersion, may change any usage total.
 bool LockSet::may_change_sum(InodeId directory) const {
   const auto intends = [this](InodeId id) {
     const std::string key = key::intent(id);

@@ -22,11 +22,11 @@ struct Appended {
   bool operator==(const Appended&) const = default;
 };
 
-// The state that a group keeps from its past transactions, from kLocalGroupsVersion on.
+// The state that a metadata group keeps from its past transactions, from kLocalGroupsVersion on.
 struct TransactionTraces {
-  // The latest trash clock that the group has heard of. No name in the trash gets an earlier stamp.
+  // The latest trash clock seen from any group: the lower bound for new trash entries' timestamps.
   uint64_t stamp_floor = 0;
-  // LockRow::since of the latest exclusive locks that were released without an outcome.
+  // The log indexes that took the latest exclusive locks which were released without a commit.
   std::vector<LogIndex> dropped_locks = {};
   auto fields(this auto& self) { return std::tie(self.stamp_floor, self.dropped_locks); }
   bool operator==(const TransactionTraces&) const = default;
@@ -34,8 +34,8 @@ struct TransactionTraces {
 
 struct GroupRow {
   SlotRange slots;
-  GroupId unconfirmed;        // the group that split off last, until it has committed; 0: none
-  LogIndex expired_at;        // the latest entry that ended a session
+  GroupId unconfirmed;  // the metadata group that split off last, until it has committed; 0: none
+  LogIndex expired_at;  // the latest entry that ended a session
   uint64_t order_offset = 0;  // added to the log index, it orders versions across groups
   bool automatic = false;     // root group only: groups split and move automatically
   Appended<TransactionTraces> traces = {};
@@ -46,25 +46,25 @@ struct GroupRow {
   bool operator==(const GroupRow&) const = default;
 };
 
-// Which slot holds each name of a directory.
+// How the entries of a directory are assigned to slots (metadata partitions).
 enum class NameSlotMapping : uint8_t {
-  kAtHome,      // in the directory's slot
-  kStriped,     // in the slot that the hash of each name gives
-  kNumbered,    // packs: in the slot that the number in each name gives
-  kEverywhere,  // users: in the directory's slot, and every group has copies
-  kStamped,     // the trash: in the slot that the stamp of each name gives, or else at home
+  kAtHome,      // all entries are in the directory's own slot
+  kStriped,     // each entry's slot is a hash of its name
+  kNumbered,    // for /.packs: each entry's name contains its slot
+  kEverywhere,  // for /.users: in the directory's slot, and copied to every metadata group
+  kStamped,     // for the trash: the slot encoded in the name, if any, or else the directory's
 };
 constexpr std::pair<NameSlotMapping, NameSlotMapping> choices(NameSlotMapping) {
   return {NameSlotMapping::kAtHome, NameSlotMapping::kStamped};
 }
 
-// Marks a shared directory. Each group that overlaps `scope` holds its row and its name.
+// Marks a directory that spans metadata groups. Each group in `scope` holds its row and its name.
 struct SharedDirectory {
   SlotRange scope;
   Slot named_in;  // the slot that stores the directory's name
   NameSlotMapping naming = NameSlotMapping::kAtHome;
   SlotRange stripes = {};
-  // Set for a bucket that has no directory kOldVersions, so no group needs to ask for that name.
+  // The bucket has no legacy version directory, so no group needs to ask another group for it.
   Appended<bool> no_old_versions = {};
   auto fields(this auto& self) {
     return std::tie(self.scope, self.named_in, self.naming, self.stripes, self.no_old_versions);
@@ -81,8 +81,8 @@ struct SharedFile {
   bool operator==(const SharedFile&) const = default;
 };
 
-// How much a group may add below a shared directory with a quota, without asking other groups. The
-// credits of all groups together never exceed the unused part of the quota.
+// How much a metadata group may add below a shared directory with a quota, without asking other
+// groups. The credits of all groups together never exceed the unused part of the quota.
 struct QuotaCredit {
   uint64_t bytes = 0;
   uint64_t entries = 0;
@@ -90,7 +90,7 @@ struct QuotaCredit {
   bool operator==(const QuotaCredit&) const = default;
 };
 
-// Only the coordinator's leader of that term decides the transaction.
+// Identifies a cross-group transaction. Only the coordinator's leader of `term` may decide it.
 struct TransactionId {
   GroupId coordinator;
   Term term;
@@ -110,7 +110,7 @@ struct KeyInterval {
   auto operator<=>(const KeyInterval&) const = default;
 };
 
-// Sorted intervals, of which none touches the next.
+// A set of keys, stored as sorted intervals that neither overlap nor touch.
 struct KeySet {
   std::vector<KeyInterval> intervals;
 
@@ -122,15 +122,15 @@ struct KeySet {
   auto fields(this auto& self) { return std::tie(self.intervals); }
 };
 
-// The locks of one transaction in one group.
+// The locks of one transaction in one metadata group.
 struct LockSet {
   KeySet shared;
   KeySet exclusive;
-  std::vector<InodeId> sums;  // sorted: nothing below these directories changes
+  std::vector<InodeId> sums;  // directories whose usage totals are locked; sorted
 
   void add(const LockSet& more);
   bool conflicts_with(const LockSet& other) const;
-  // Whether the transaction's writes may change the directory's sum.
+  // Whether the transaction's writes may change the directory's usage total.
   bool may_change_sum(InodeId directory) const;
   auto fields(this auto& self) { return std::tie(self.shared, self.exclusive, self.sums); }
 };
@@ -148,16 +148,16 @@ struct RowWrite {
   auto fields(this auto& self) { return std::tie(self.key, self.value, self.resized_in); }
 };
 
-// The writes of a committed transaction in one group.
+// The writes of a committed transaction in one metadata group.
 struct CommittedWrites {
   GroupId group;
-  LogIndex since;  // LockRow::since of the group's lock
+  LogIndex since;  // the log index at which the metadata group took the transaction's lock
   uint64_t order = 0;
   std::vector<RowWrite> writes;
   auto fields(this auto& self) { return std::tie(self.group, self.since, self.order, self.writes); }
 };
 
-// Kept by the coordinator until every participant has its outcome.
+// A transaction's commit record. The coordinator keeps it until all participants have their writes.
 struct DecisionRow {
   std::vector<CommittedWrites> outcomes;
   auto fields(this auto& self) { return std::tie(self.outcomes); }
@@ -173,8 +173,8 @@ std::string shared(FileHandle file);
 std::string lock(GroupId group, const TransactionId& transaction);
 std::string decision(const TransactionId& transaction);
 std::string credit(GroupId group, InodeId directory);
-// No row has this key. A writer takes a shared lock on it for each directory whose sum it changes,
-// and for directory 0 to say that it names them all.
+// The key of an intent lock; no row has it. A writer locks it, shared, for each directory whose
+// usage it changes, and for directory 0 to declare that list complete.
 std::string intent(InodeId directory);
 // A lock key without a row. Every change of the settings locks it, from kAgingVersion on.
 std::string tunables();

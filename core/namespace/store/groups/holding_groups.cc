@@ -12,7 +12,7 @@ std::optional<SlotRange> scope_of(const std::optional<SharedDirectory>& shared) 
   return shared ? std::optional(shared->scope) : std::nullopt;
 }
 
-// The name begins with 12 digits of a clock, a dash, and an index of 16 digits (trash_names.h).
+// Parses the slot from a trash name: 12 clock digits, a dash, and a 16-digit index (trash_names.h).
 std::optional<Slot> slot_in_stamp(std::string_view name) {
   constexpr size_t kIndexAt = 13;
   constexpr size_t kIndexDigits = 16;

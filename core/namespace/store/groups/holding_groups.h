@@ -1,6 +1,6 @@
 #pragma once
-// Which slot owns a row, and which groups hold it. Pure functions of keys and of the marks of
-// shared directories and files.
+// Computes which slot (metadata partition) owns a row, and which groups hold copies. Pure functions
+// of keys, and of the marks on directories and files that span groups.
 
 #include <functional>
 #include <optional>
@@ -10,11 +10,11 @@
 
 namespace dogfs::metadata {
 
-// Set in the index of a trash entry whose lowest 16 bits are the slot of its name.
+// Flag in the index part of a trash entry's name: its low 16 bits are the entry's slot.
 inline constexpr uint64_t kStampWithSlot = uint64_t{1} << 63;
 
-// The slot that stores a name. `shared` is the directory's mark, or null. A hidden name has the
-// slot of its visible name.
+// The slot (metadata partition) that stores a directory entry. `shared` is null unless the
+// directory spans groups. A hidden name has the slot of its visible name.
 Slot slot_of_name(InodeId directory, const SharedDirectory* shared, std::string_view name);
 SlotRange slots_of_names(InodeId directory, const SharedDirectory* shared);
 
@@ -32,7 +32,7 @@ inline FileHandle file_in(const key::Parsed& key) {
 
 // The slot that owns a row. For a name, `shared` is its directory's mark, or null.
 Slot owning_slot(const key::Parsed& key, const SharedDirectory* shared);
-// Whether every group holds the row, if it exists.
+// Whether every metadata group holds the row, if it exists.
 bool is_everywhere(const key::Parsed& key, const SharedDirectory* shared);
 
 struct HoldingGroups {

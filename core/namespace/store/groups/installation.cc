@@ -13,9 +13,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// A transaction notes truncated blocks only in its view, so each group finds them again in the
-// written rows. From kAgingVersion on, the transaction has counted the blocks of other groups
-// itself.
+// Queues the partly used blocks of a written file, which the transaction noted only in its
+// temporary view. From kAgingVersion on, the transaction itself handles blocks of other groups.
 void note_installed_truncations(RowStore& store, const RowWrite& write) {
   if (key::tag_of(write.key) != Tag::kFile || !write.value || !peek_changed(*write.value)) return;
   const FileHandle file = file_in(*key::parse(write.key));
@@ -28,8 +27,8 @@ void note_installed_truncations(RowStore& store, const RowWrite& write) {
 
 }  // namespace
 
-// Sums do not depend on the order of the writes: a directory whose name changes is detached from
-// its parent while the rows change, and brings its whole sum when it is attached again.
+// Applies row writes so that usage totals do not depend on their order: a renamed directory is
+// detached from its parent meanwhile, and adds its whole usage when it is reattached.
 class RowStore::Installation {
  public:
   Installation(RowStore& store, const std::vector<RowWrite>& writes)
@@ -77,7 +76,7 @@ class RowStore::Installation {
     renamed_.insert(names.back().entry.id);
   }
 
-  // A name in another group shows only in the file's mark, which the writes may add or remove.
+  // Notes a file whose name another group stores, as its SharedFile row shows before or after.
   void note_foreign_name(const RowWrite& write) {
     if (!write.resized_in && key::tag_of(write.key) != Tag::kShared) return;
     const key::Parsed parsed = *key::parse(write.key);
@@ -119,7 +118,7 @@ class RowStore::Installation {
   std::vector<Name> old_names_;
   std::vector<Name> new_names_;
   std::set<InodeId> renamed_;             // files and directories in old_names_ or new_names_
-  std::set<FileHandle> named_elsewhere_;  // before the writes or after them
+  std::set<FileHandle> named_elsewhere_;  // files whose name is, or was, in another metadata group
 };
 
 void RowStore::install(const std::vector<RowWrite>& writes) {

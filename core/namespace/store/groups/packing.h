@@ -1,6 +1,6 @@
 #pragma once
-// The encoding of the rows, steps and calls of groups. A struct names its members in `fields()`,
-// and they are written in that order, after one format byte. Pure.
+// The binary encoding of the records that metadata groups exchange. A struct names its members in
+// `fields()`, and they are written in that order, after one format byte. Pure.
 
 #include <optional>
 #include <string>
@@ -20,7 +20,7 @@ namespace packing {
 
 inline constexpr uint8_t kFormat = 1;
 
-// The members of a struct. Structs from outside the code of groups have no fields().
+// Returns a struct's members as a tuple. Structs without fields() are listed here by hand.
 template <class T>
 auto members(T& x) {
   using Plain = std::remove_const_t<T>;

@@ -23,10 +23,10 @@ class RowGuard {
   virtual void read_holding(InodeId directory) { read_sum(directory); }
   // Announces a read of a file's pins, or of its directory while it is appended to.
   virtual void read_facts(FileHandle file) = 0;
-  // Announces a read of the removals, retentions and old versions that wait for the leader.
+  // Announces a read of the queues of background work: removals, retentions, version migration.
   virtual void read_backlog() = 0;
 
-  // Announces that the row is written or erased. `resized_in` as in RowWrite.
+  // Announces a write or erasure. For a resized file, `resized_in` is the directory that counts it.
   virtual void write(const std::string& key, InodeId resized_in) = 0;
   // Announces that the file or directory gets a name, or loses it.
   virtual void link(const DentryRow& entry) = 0;

@@ -19,7 +19,7 @@ inline void put_mark(Tables& tables, FileHandle file, const std::optional<Shared
   tables.store().put_row(key::shared(file), mark ? std::optional(pack(*mark)) : std::nullopt);
 }
 
-// Also rewrites the directory's row, so that the transaction sends it to the groups that hold it.
+// Changes which groups hold a directory, and rewrites its row so that those groups receive it.
 inline void replace_mark(Tables& tables, InodeId directory, const SharedDirectory& mark) {
   tables.put(directory, *tables.directory(directory));
   put_mark(tables, directory, mark);

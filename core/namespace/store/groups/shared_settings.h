@@ -1,6 +1,6 @@
 #pragma once
-// Each group has its own row of settings. The part that users set is the same in all groups, and
-// changes by a transaction. The clock and the counters are each group's own.
+// Each metadata group has its own row of settings. The part that users set is the same in all
+// groups, and changes by a transaction. The clock and the counters are each group's own.
 
 #include "core/namespace/store/schema.h"
 

@@ -6,7 +6,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// `bytes` is the size of each shard.
+// Appends the shards that have a server to `out`. `bytes` is the size of each shard.
 void add_placed_shards(const std::vector<ShardRow>& shards, Generation generation, uint64_t bytes,
                        std::vector<GarbageShard>& out) {
   out.reserve(out.size() + shards.size());

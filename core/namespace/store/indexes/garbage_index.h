@@ -1,7 +1,7 @@
 #pragma once
-// GarbageIndex: the garbage and the former generations of a group, by state and by chunk server.
-// It is derived from the rows of blocks on every replica, so a new leader hands out orders and
-// reports their sums without a scan. Owned by the RowStore.
+// GarbageIndex: a metadata group's garbage blocks and obsolete block generations, by state and by
+// chunk server. It is derived from the rows of blocks on every replica, so a new leader orders
+// deletions and reports totals without a scan. Owned by the RowStore.
 
 #include <cstdint>
 #include <map>
@@ -27,7 +27,7 @@ class GarbageIndex {
 
   // Blocks whose deletion, or that of a former generation, is not ordered yet.
   const BlockSet& waiting() const { return waiting_; }
-  // Blocks that cannot be converted until a former generation is deleted.
+  // Blocks that cannot be re-encoded until the shards of an obsolete generation are deleted.
   const BlockSet& blocked_conversions() const { return held_up_; }
   const std::map<NodeId, Server>& servers() const { return servers_; }
 

@@ -50,7 +50,7 @@ SlotRow GroupIndex::slot(Slot slot) const {
   return found == slots_.end() ? SlotRow() : found->second;
 }
 
-// The counters of other groups are not read for this: none of them is near its end.
+// Slots of other groups are assumed to have free ids, so that their counters need not be fetched.
 bool GroupIndex::has_inodes(Slot slot, uint64_t count) const {
   const auto found = slots_.find(slot);
   return found == slots_.end() || found->second.next_inode + count <= kSlotCounterEnd;

@@ -1,6 +1,6 @@
 #pragma once
-// GroupIndex: this group's place in the cluster (../../partition/README.md). It has the group's
-// slots with their id counters, the marks of shared directories, and the open transactions.
+// GroupIndex: this metadata group's place in the cluster (../../partition/README.md). It has the
+// group's slots with their id counters, the marks of shared directories, and the open transactions.
 
 #include <cstdint>
 #include <map>
@@ -12,12 +12,12 @@
 
 namespace dogfs::metadata {
 
-// The ids of a slot count up to here.
+// The exclusive upper limit of a slot's counters for inode and block ids.
 inline constexpr uint64_t kSlotCounterEnd = uint64_t{1} << kCounterBits;
 
 class GroupIndex {
  public:
-  // Turns this into the index of an overlay (../row_store.h), which counts the rows of all groups.
+  // Makes this the index of a cross-group view (../row_store.h), which counts all groups' rows.
   void become_overlay_of(const GroupIndex& own);
 
   const GroupRow& row() const { return group_; }
@@ -25,7 +25,7 @@ class GroupIndex {
   const std::map<TransactionId, LockRow>& locks() const { return locks_; }
   const std::set<TransactionId>& decisions() const { return decisions_; }
 
-  // Null unless several groups hold the directory.
+  // Says which groups hold the directory; null if only one metadata group does.
   const SharedDirectory* shared(InodeId directory) const;
   uint64_t shared_directories() const { return shared_directories_.size(); }
   bool any_shared_file() const { return shared_files_ > 0; }
@@ -35,21 +35,21 @@ class GroupIndex {
   // The slots that may have names below the directory.
   SlotRange slots_of_tree(InodeId directory) const;
 
-  // False for a copy of another group's row or name, which counts in the sums of that group.
+  // Whether the row counts in this group's totals. False for a copy of another group's row.
   bool counts_row(const key::Parsed& key) const;
   bool counts_name(InodeId directory, std::string_view name) const;
   bool counts_name_of(InodeId directory) const;
 
   SlotRow slot(Slot slot) const;
-  // Whether a slot has `count` unused ids. True for the slots of other groups.
+  // Whether a slot has `count` unused ids. True for the slots of other metadata groups.
   bool has_inodes(Slot slot, uint64_t count = 1) const;
   bool has_blocks(Slot slot, size_t count) const;
-  // The number of block ids that were ever allocated in the slots of this group.
+  // The number of block ids that were ever allocated in the slots of this metadata group.
   uint64_t blocks_given_out() const;
 
   // Indexes a group's row, a mark, a lock or a decision. Sign 1 adds the row, and -1 removes it.
   void account(const key::Parsed& parsed, std::string_view value, int sign);
-  // A slot's row that is only replaced needs no call with sign -1.
+  // Indexes (sign 1) or drops (-1) a slot's id counters. Replacing them needs only the first call.
   void account_slot(Slot slot, std::string_view value, int sign);
 
  private:

@@ -19,7 +19,7 @@ class LeaseIndex {
  public:
   std::optional<SessionRow> session(ClientId client) const;
   const std::map<ClientId, SessionRow>& sessions() const { return sessions_; }
-  // Leases of every kind.
+  // All leases on files: uploads, and also pins, copies and open files.
   const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }
   size_t count(LeaseKind kind) const { return counts_[std::to_underlying(kind)]; }
   uint32_t pins_on(FileHandle file) const { return static_cast<uint32_t>(pins_.count(file)); }
@@ -27,7 +27,7 @@ class LeaseIndex {
 
   void account_file(FileHandle file, std::string_view value, int sign);
   void account_pin(FileHandle pinned, int sign);
-  // A session that is only replaced needs no call with sign -1.
+  // Indexes (sign 1) or drops (-1) a session. Replacing a session needs only the first call.
   void account_session(const key::Parsed& parsed, std::string_view value, int sign);
 
  private:

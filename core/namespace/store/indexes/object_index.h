@@ -23,14 +23,14 @@ struct MultipartUpload {
 
 class ObjectIndex {
  public:
-  // Every directory of the root has an entry.
+  // The bucket settings of every top-level directory.
   const std::map<InodeId, BucketSettings>& buckets() const { return buckets_; }
   bool any_versioning() const { return versioned_buckets_ > 0; }
   const std::set<MultipartUpload>& multipart_uploads() const { return multipart_uploads_; }
-  // Directories that have a subdirectory kOldVersions.
+  // Directories that still have a legacy subdirectory of noncurrent versions.
   const std::set<InodeId>& old_version_holders() const { return old_version_holders_; }
 
-  // Returns whether the directory is a multipart upload.
+  // Indexes (sign 1) or drops (-1) a directory. Returns whether it is a multipart upload.
   bool account(InodeId directory, const DirectoryRow& row, int sign);
   void account_name(const key::Parsed& parsed, std::string_view value, int sign);
 

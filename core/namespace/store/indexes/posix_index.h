@@ -1,7 +1,7 @@
 #pragma once
 // PosixIndex: the facts that mounts need and no single row has. These are the name and the number
 // of subdirectories of each directory, and the removed files that may still be open. It knows only
-// the names that this group holds.
+// the names that this metadata group holds.
 
 #include <cstdint>
 #include <map>
@@ -26,7 +26,7 @@ class PosixIndex {
   void account_file(FileHandle file, std::string_view value, int sign);
 
  private:
-  std::map<InodeId, std::pair<InodeId, std::string>> directory_names_;  // with their parents
+  std::map<InodeId, std::pair<InodeId, std::string>> directory_names_;  // parent and name
   std::map<InodeId, uint32_t> subdirectories_;
   std::set<FileHandle> lingering_;
 };

@@ -11,8 +11,8 @@
 
 namespace dogfs::metadata {
 
-// A long first extent waits until half its length has been appended. So a byte of a slow log is
-// written a few times, and not again for every few lines.
+// A long first extent is merged only after half its length has been appended. So the bytes of a
+// slowly growing file are rewritten a few times, and not after every few appends.
 std::span<const Extent> first_joinable_extents(std::span<const Extent> extents) {
   constexpr uint64_t kAlwaysJoinedBytes = 32 * limits::kKiB;
   const auto is_tiny = [](const Extent& extent) {
@@ -63,7 +63,7 @@ void RewriteIndex::note(RewriteReason reason, Key key, int sign, const Candidate
   sign > 0 ? void(queue.insert_or_assign(key, candidate)) : void(queue.erase(key));
 }
 
-// Without a file, the block leaves the queue.
+// Queues a truncated block for counting its live bytes. An empty `file` dequeues the block.
 void RewriteIndex::note_cut(BlockId block, FileHandle file) {
   note(RewriteReason::kCut, {0, block.value}, file.file ? 1 : -1, {{}, file});
 }
@@ -111,7 +111,7 @@ void RewriteIndex::account_block(BlockId block, std::string_view value, int sign
   count(block, counted, 1, now);
 }
 
-// A block without live bytes is about to be garbage, or only snapshots hold it.
+// Blocks without live bytes are skipped: they are about to be garbage, or only snapshots use them.
 void RewriteIndex::count(BlockId block, Counted& counted, int sign, LogIndex now) {
   if (counted.live == 0 || counted.length == 0) {
     if (sign > 0 && counted.live == counted.length) counted_.erase(block);
@@ -143,8 +143,8 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
   note(RewriteReason::kSlowLog, key, sign, {now, file});
 }
 
-// The copy of a truncated file counts no changes, so it is found by its referrer rows. Each block
-// of another group costs a transaction, which is spent only once, for the upgrade.
+// A copy of a truncated file looks unchanged, so it is found through its blocks' back-references.
+// Blocks of other groups cost a transaction each, so they are queued only before the upgrade.
 void RewriteIndex::find_truncated_files(const BTreeView& rows) {
   const auto settings = rows.find(key::settings());
   const bool awaits_upgrade =

@@ -18,13 +18,13 @@ namespace dogfs::metadata {
 
 // Why a block or a file is worth rewriting, the most urgent reason first.
 enum class RewriteReason : uint8_t {
-  kStandIn,  // replicas that stand in for erasure-coded shards
+  kStandIn,  // temporary replicas, written while too few servers were up for erasure coding
   kSparse,   // a block with dead bytes
   kCut,      // a partly used block whose live bytes are not counted yet
-  kInline,   // a file whose bytes take memory
+  kInline,   // a file whose inline bytes take up metadata memory
   kMarked,   // a block that is to get another storage policy
   kSlowLog,  // a file with many tiny append blocks
-  kTiny,     // a pack's block that was sealed with few bytes
+  kTiny,     // a block of small files that was sealed nearly empty
 };
 inline constexpr size_t kRewriteReasons = 7;
 
@@ -43,22 +43,22 @@ class RewriteIndex {
 
   const Queue& queue(RewriteReason reason) const { return queues_[std::to_underlying(reason)]; }
   bool contains(RewriteReason reason, uint64_t id) const;
-  // The directories whose trees are being converted.
+  // The directories whose trees are being converted to another storage policy.
   const std::set<InodeId>& conversions() const { return conversions_; }
 
-  // The bytes that files use in a block with BlockRow::pack. Equal ranges count once, and ranges
-  // that only overlap count for each of their files.
+  // The bytes that files use in a partly used block. Equal ranges count once, and ranges that only
+  // overlap count for each of their files.
   uint64_t live_bytes(BlockId block) const;
   // The unused bytes of partly used, sealed blocks, without their parity or replicas.
   uint64_t dead_bytes() const { return dead_bytes_; }
   // The bytes that the files in the queue kInline keep in memory.
   uint64_t inline_bytes() const { return inline_bytes_; }
 
-  // Sign 1 adds a row, -1 takes it away.
+  // Updates the index for a row that is written (sign 1) or removed (sign -1).
   void account(const key::Parsed& key, std::string_view value, int sign, LogIndex now);
   void account(InodeId directory, const DirectoryRow& row, int sign);
   void note_cut(BlockId block, FileHandle file);
-  // After a restore: queues the files that were truncated below cluster version 17.
+  // After loading a Raft snapshot: queues the files that were truncated before cluster version 17.
   void find_truncated_files(const BTreeView& rows);
 
  private:
@@ -78,7 +78,8 @@ class RewriteIndex {
 
   std::array<Queue, kRewriteReasons> queues_;
   std::map<BlockId, Counted> counted_;
-  std::map<std::tuple<BlockId, uint32_t, uint64_t>, uint64_t> copies_;  // by ranges and bytes
+  // Counts the files that use equal ranges, by block, range fingerprint and size.
+  std::map<std::tuple<BlockId, uint32_t, uint64_t>, uint64_t> copies_;
   std::set<InodeId> conversions_;
   uint64_t dead_bytes_ = 0;
   uint64_t inline_bytes_ = 0;

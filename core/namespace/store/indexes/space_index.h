@@ -1,6 +1,6 @@
 #pragma once
-// SpaceIndex: the sums over single rows, which are the counters of the status and the bytes of the
-// ledger of space. A row that several groups hold counts only in the group that owns it.
+// SpaceIndex: the counts and byte totals over all rows, for reports of status and space usage. A
+// row that several metadata groups hold counts only in the group that owns it.
 
 #include <cstdint>
 #include <string_view>
@@ -16,9 +16,9 @@ namespace dogfs::metadata {
 class SpaceIndex {
  public:
   const Counters& counters() const { return counters_; }
-  // Excludes the figures that LocalRows::space() takes from other indexes.
+  // The byte totals, without those that LocalRows::space() takes from other indexes.
   const SpaceCounts& counts() const { return counts_; }
-  // The size of the keys and values, copies of other groups' rows included.
+  // The size of the keys and values, copies of other metadata groups' rows included.
   uint64_t row_bytes() const { return row_bytes_; }
 
   void account(const key::Parsed& parsed, std::string_view value, int sign,

@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// `directory` has the name of the file; 0: the file has lost its name.
+// Indexes the file's retention under `directory`, or removes it from the index if that is 0.
 void note_retention(Retentions& all, FileHandle file, const FileRow& row, InodeId directory) {
   const auto retention = retention_of(row.attributes.labels);
   if (retention && !retention->released)
@@ -141,7 +141,7 @@ UsageRecount UsageIndex::recount(const BTreeView& rows, const GroupIndex& groups
 
 // From the leaves up: a directory is added to its parent after all its subdirectories.
 uint64_t UsageIndex::sum_upwards(std::map<InodeId, Use>& uses) const {
-  std::map<InodeId, uint64_t> missing;  // directories below that are not added yet
+  std::map<InodeId, uint64_t> missing;  // per directory: subdirectories not yet summed
   const auto above_of = [&](InodeId id) {
     return id == packs_ ? InodeId(0) : summary(id).traits.parent;
   };

@@ -26,10 +26,10 @@ struct DirectoryTraits {
 
 struct DirectorySummary {
   DirectoryTraits traits;
-  Use below;  // usage of this group's names below the directory, excluding the directory
+  Use below;  // usage of this metadata group's names below the directory, excluding the directory
   bool holds_parts = false;     // the directory is a multipart upload
   LogIndex use_changed_at;      // the latest log entry that changed `below`
-  LogIndex holding_changed_at;  // the latest log entry that changed its ObjectPresence
+  LogIndex holding_changed_at;  // when it last began or ceased to hold objects or versions
 };
 
 // Whether any current objects, and any noncurrent versions, are stored below a directory.
@@ -41,7 +41,7 @@ struct ObjectPresence {
   bool operator==(const ObjectPresence&) const = default;
 };
 
-// Files whose retention is not released, by its end on the trash clock, with their directories.
+// Files under object-lock retention, by expiry on the cluster's clock, with their directories.
 using Retentions = std::map<std::pair<uint64_t, FileHandle>, InodeId>;
 
 // The members of UsageIndex that depend on names, counted from the rows.
@@ -68,7 +68,7 @@ class UsageIndex {
   const DirectorySummary& summary(InodeId directory) const;
   Use below(InodeId directory) const { return summary(directory).below; }
   uint32_t depth(InodeId directory) const;
-  // The directory of packs, which the root does not count; 0: there is none.
+  // The id of /.packs, which is excluded from the root's usage; 0: it does not exist.
   InodeId packs() const { return packs_; }
   const std::map<InodeId, Quota>& quotas() const { return quotas_; }
   // Files whose last block is not sealed, with their directories.
@@ -78,25 +78,25 @@ class UsageIndex {
   const Retentions& retentions() const { return retentions_; }
   const Totals& totals() const { return totals_; }
 
-  // A directory keeps its sums when its row is replaced: only forget() drops them.
+  // Indexes (sign 1) or drops (-1) a directory's row. Its usage totals stay until forget().
   void account(InodeId directory, const DirectoryRow& row, bool is_upload, int sign);
   void forget(InodeId directory) { directories_.erase(directory); }
-  // For a file that gets or loses its name in `directory`. Returns the amounts that depend on the
-  // file's row. `version`: whether the name is of a noncurrent version; absent if the name stays.
+  // Indexes a file that gains (sign 1) or loses (-1) its name in `directory`, and returns its
+  // usage. `version`: whether the name is of a noncurrent version; absent if the name stays.
   Use account_file(InodeId directory, FileHandle file, const FileRow& row, int sign,
                    std::optional<bool> version);
-  // Changes the sums of the directory and its ancestors. `guard` may be null.
+  // Adds or subtracts usage in the directory and all its ancestors. `guard` may be null.
   void count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now, RowGuard* guard);
   // Changes the ancestors that count_upwards() updates, without changing any usage total.
   void set_parent(InodeId directory, InodeId parent);
 
-  // Visits each directory once. Directories in a cycle, which is corrupt, lack each other's sums.
+  // Recomputes usage from the rows, visiting each directory once, even in a (corrupt) cycle.
   UsageRecount recount(const BTreeView& rows, const GroupIndex& groups) const;
   // Recomputes the totals from the directories' usage, which must be correct.
   Totals recount_totals() const;
   void adopt(UsageRecount recounted);
 
-  // For an overlay (../row_store.h): the figures that the groups report.
+  // These methods fill a cross-group view (../row_store.h) with figures that the groups report.
   void load_use(InodeId directory, const Use& use);
   void load_unsealed(FileHandle file, InodeId directory) { unsealed_.try_emplace(file, directory); }
   void load_retentions(const Retentions& retentions, size_t most);

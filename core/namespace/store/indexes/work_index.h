@@ -14,15 +14,15 @@ namespace dogfs::metadata {
 
 class WorkIndex {
  public:
-  // The keys of the outbox rows that RemoveStep works on.
+  // The keys of the queue entries for removed files and trees that are not freed yet.
   const std::set<std::string>& removals() const { return removals_; }
-  // The number of outbox rows for garbage blocks in each slot that has any.
+  // The number of garbage blocks queued for deletion in each slot that has any.
   const std::map<Slot, uint64_t>& garbage_slots() const { return garbage_slots_; }
   // Directories in removal, which have no parent any more.
   const std::set<InodeId>& detached() const { return detached_; }
   // Blocks in use that have append logs, open or not.
   const std::set<BlockId>& appends() const { return appends_; }
-  // Blocks in use that have former generations.
+  // Blocks in use whose obsolete generations await deletion.
   const std::set<BlockId>& formers() const { return formers_; }
 
   void account(InodeId directory, const DirectoryRow& row, int sign);

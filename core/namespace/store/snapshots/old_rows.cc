@@ -13,7 +13,7 @@ namespace dogfs::metadata {
 namespace {
 
 constexpr size_t kIdAndTagBytes = sizeof(uint64_t) + 1;
-// In the tail of the key within an old row's key, a zero byte is followed by one of these.
+// Escapes in a key that is embedded in another key: 00 01 is a zero byte, and 00 00 ends the key.
 constexpr char kZeroOfKey = 1;
 constexpr char kEndOfKey = 0;
 

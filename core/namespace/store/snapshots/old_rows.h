@@ -29,7 +29,8 @@ struct OldRow {
   bool operator==(const OldRow&) const = default;
 };
 
-// The old row serves the snapshots up to `number` that no earlier old row of `key` serves.
+// Identifies a preserved version of the row `key`. It is valid for the snapshots up to `number`
+// that no earlier version covers.
 struct OldKey {
   std::string key;
   SnapshotNumber number = 0;
@@ -37,9 +38,9 @@ struct OldKey {
 
 namespace key {
 
-// The record with number 0 in its key has the highest number that the group has begun.
+// The key of a snapshot's record. Key 0 stores the highest snapshot number begun in this group.
 std::string tree_snapshot(SnapshotNumber number);
-// Old rows sort by `key`, and then by number. `key` has at least an id and a tag.
+// The key of a row version kept for snapshots. Sorts by `key` (at least id and tag), then number.
 std::string old_row(std::string_view key, SnapshotNumber number);
 KeyInterval all_old_rows();
 // Parses the tail of an old row's key. Returns nothing if the tail is malformed.
@@ -47,14 +48,14 @@ std::optional<OldKey> old_key_in(std::string_view tail);
 // These two parse the whole key of an old row, which must be valid.
 OldKey old_key_of(std::string_view old);
 SnapshotNumber old_row_snapshot_number(std::string_view old);
-// Whether both keys are of old rows of the same row. `other` may be any key.
+// Whether both keys name preserved versions of the same row. `other` may be any key.
 bool is_same_old_key(std::string_view old, std::string_view other);
 
 }  // namespace key
 
-// The kinds of rows that make up a tree.
+// Whether rows of this kind describe the directory tree, and so are preserved for snapshots.
 bool is_tree_row(Tag tag);
-// Uploads, pins, packs and dropped files are in no snapshot.
+// Whether snapshots include this row. They exclude uploads, pins, packs and dropped files.
 bool is_in_snapshots(Tag tag, std::optional<std::string_view> value);
 
 std::string encode(const OldRow& row);
@@ -63,16 +64,16 @@ template <>
 Result<OldRow> decode(std::string_view bytes);
 template <>
 Result<TreeSnapshot> decode(std::string_view bytes);
-// Checks a record or an old row. Errors as for decode().
+// Validates a snapshot's record or a preserved row version. Errors: kCorrupt, kUnsupported.
 Result<> check_snapshot_row(const key::Parsed& key, std::string_view value);
 
-// The blocks of the extents of an old row, without a block that was open for appends.
+// The blocks that a preserved file row refers to, except a block that was open for appends.
 std::vector<BlockId> blocks_of_old_row(const key::Parsed& key, std::string_view value);
 
-// The mark of a directory among a group's rows. A removed directory with spread names leaves its
-// mark as an old row, which says where the old rows of those names are stored.
+// Returns how a directory's entries are spread over groups. For a removed directory this comes from
+// a preserved row, so that snapshots can still find its entries.
 std::optional<SharedDirectory> last_mark(const BTreeView& rows, InodeId directory);
-// The slot that owns a row of a tree, and its old rows.
+// The slot that owns a row and its preserved versions, even if its directory was removed.
 Slot last_owner(const BTreeView& rows, const key::Parsed& key);
 
 }  // namespace dogfs::metadata

@@ -19,7 +19,7 @@ OldRow as_old_row(LocalRows rows, const key::Parsed& key, std::optional<std::str
   return row;
 }
 
-// A conversion weakens a file's policy, and then its blocks, which the old rows may use, too.
+// Weakens the policy in a file's preserved versions, whose blocks a conversion may weaken, too.
 void lower_old_policies(RowStore& store, const std::string& key, const placement::Policy& policy) {
   const std::string first = key::old_row(key, 0);
   std::vector<std::pair<std::string, std::string>> rows;
@@ -53,7 +53,7 @@ void keep_old_row(RowStore& store, const std::string& key, std::optional<std::st
   store.erase_old_row(absence);
 }
 
-// An old row has the place of its file or directory, so it is saved before that place changes.
+// Preserves a file's or directory's row before a move, since snapshots record its location there.
 void keep_old_place(RowStore& store, const key::Parsed& parsed, std::string_view value,
                     bool is_new) {
   std::string moved;
@@ -100,7 +100,7 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
       MUTANT("M5702", "a snapshot names the policy from before a conversion"))
     return true;
   const placement::Policy policy = peek_file_policy(*after);
-  // A copy that returns to this group may have got a weaker storage policy elsewhere.
+  // A copy that returns to this metadata group may have got a weaker storage policy elsewhere.
   if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !rows.owns(file_in(parsed).file))
     lower_old_policies(store, key, policy);
   return true;

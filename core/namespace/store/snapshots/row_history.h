@@ -17,11 +17,11 @@ namespace dogfs::metadata {
 bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& parsed,
                    std::optional<std::string_view> after);
 
-// A row of a tree as of a snapshot. Only its owner knows for sure that a row did not exist.
+// Reads a row as of a snapshot. Only in the owning group does a miss prove that it did not exist.
 OldRow row_at(LocalRows rows, SnapshotNumber snapshot, const std::string& key);
 // Whether the file is older than the newest snapshot, which may be of another directory.
 bool would_keep(LocalRows rows, FileHandle file);
-// False if the old row is of another group's file, whose conversions no longer reach this group.
+// False for a preserved copy of another group's file, whose storage policy may be outdated.
 bool knows_policy_of(LocalRows rows, const std::string& key, const OldRow& row);
 // The directory with the first name of a published file.
 InodeId directory_of_file(LocalRows rows, FileHandle file);

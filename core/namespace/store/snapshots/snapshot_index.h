@@ -1,6 +1,6 @@
 #pragma once
-// SnapshotIndex: all the state that a group derives from its rows for tree snapshots. Only the
-// RowStore changes it; row_history.h saves and reads the old rows themselves.
+// SnapshotIndex: all the state that a metadata group derives from its rows for tree snapshots. Only
+// the RowStore changes it; row_history.h saves and reads the old rows themselves.
 
 #include <cstdint>
 #include <map>
@@ -15,12 +15,12 @@
 namespace dogfs::metadata {
 
 struct SnapshotIndex {
-  // Only the root group's records say which snapshots are complete.
+  // The snapshots known to this group. Only the root group knows which of them are complete.
   std::map<SnapshotNumber, TreeSnapshot> records;
-  SnapshotNumber highest = 0;                // the latest snapshot that this group has begun
-  std::map<BlockId, uint32_t> named_blocks;  // the number of extents of old rows in each block
+  SnapshotNumber highest = 0;  // the latest snapshot that this metadata group has begun
+  std::map<BlockId, uint32_t> named_blocks;  // references to each block from preserved rows
   std::set<BlockId> held_blocks;             // blocks that no file uses, but a snapshot may
-  // Files whose name is outside their home directory, with the directory of that name.
+  // Files that were moved out of the directory of their creation, with their current directory.
   std::multiset<std::pair<InodeId, InodeId>> moved_files;
   // No row of a tree has changed since `highest` began. A restart forgets this, so no log entry may
   // depend on it.
