@@ -10,7 +10,7 @@
 
 namespace dogfs::net {
 
-// Shared with the threads.
+// The pool's state, shared with its detached threads, which may outlive the pool.
 struct BlockingPool::State {
   struct Entry {
     std::shared_ptr<Job> job;

@@ -16,7 +16,7 @@ class Gate;
 
 class BlockingPool final : public Compute {
  public:
-  // `held` lives until the last thread has ended.
+  // The pool keeps `held` alive until its last thread has ended.
   BlockingPool(size_t threads_max, std::shared_ptr<Gate> gate,
                std::shared_ptr<const void> held = nullptr);
   ~BlockingPool() override;  // jobs that have not started are dropped

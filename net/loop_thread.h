@@ -1,6 +1,6 @@
 #pragma once
-// LoopThread: a further thread of a program, with a Loop and a Process of its own. Node code in it
-// shares nothing with other threads but what its main was given. Owned by the program's main
+// LoopThread: an additional thread of a program, with a Loop and a Process of its own. Its code
+// shares only the captures of its main function with other threads. Owned by the program's main
 // thread. Destroying it cancels its main, and waits for the thread.
 
 #include <functional>
@@ -17,7 +17,7 @@ class LoopThread {
  public:
   using Main = std::move_only_function<Task<>(Env&)>;
 
-  // Errors of Process::make(); kUnavailable: the system gives no thread.
+  // Starts the thread. Fails like Process::make(), or with kUnavailable if no thread is available.
   static Result<std::unique_ptr<LoopThread>> start(const Loop::Options& loop,
                                                    ProcessOptions process, Main main);
   ~LoopThread();

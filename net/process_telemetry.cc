@@ -33,7 +33,7 @@ size_t memory_of(const LogRecord& record) {
 
 }  // namespace
 
-// Numbers begin with the time, so that a reader's place is still good after a restart.
+// Record numbers start at the current time, so that a reader's cursor stays valid after a restart.
 ProcessTelemetry::ProcessTelemetry(Log& log)
     : log_(log),
       started_(system_time()),
@@ -95,7 +95,7 @@ std::vector<LogRecord> ProcessTelemetry::records(uint64_t after, bool requests, 
   return out;
 }
 
-// In logfmt. Quotes and escapes keep what users wrote within its field.
+// Writes one logfmt line. Quoting keeps text from users from forging other fields.
 void ProcessTelemetry::audit(const AuditRecord& record) {
   if (!audit_) return;
   std::string line =
@@ -110,7 +110,7 @@ MemoryUse ProcessTelemetry::memory() const {
   MemoryUse use{.limit_bytes = memory_limit("/")};
   uint64_t pages = 0;
   uint64_t resident = 0;
-  if (std::ifstream("/proc/self/statm") >> pages >> resident)  // proc(5)
+  if (std::ifstream("/proc/self/statm") >> pages >> resident)  // both in pages; see proc(5)
     use.bytes = resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
   return use;
 }

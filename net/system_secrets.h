@@ -1,6 +1,6 @@
 #pragma once
-// The secrets of the real world: OpenSSL's generator for private values. Any thread may ask.
-// A generator that cannot be seeded ends the program.
+// The source of key material outside the simulator: OpenSSL's private random generator. Any thread
+// may ask. A generator that cannot be seeded ends the program.
 
 #include "core/env/secrets.h"
 

@@ -22,7 +22,7 @@ class DiskCalls {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
 
-  // `held` lives as long as any call.
+  // `held` is kept alive until the last system call has returned.
   DiskCalls(Operations& operations, Clock& clock, std::shared_ptr<Gate> gate, size_t threads_max,
             std::shared_ptr<const void> held);
 
@@ -46,7 +46,7 @@ class DiskCalls {
   template <class F>
   struct Call;
   static constexpr int kAttempts = 20;
-  static constexpr size_t kAbandoned = 1;  // a call that finishes completes with 0
+  static constexpr size_t kAbandoned = 1;  // completion value of an abandoned call; otherwise 0
 
   void begin(std::shared_ptr<Job> job, OperationRef op);
   Task<> pause();
@@ -55,8 +55,8 @@ class DiskCalls {
   Clock& clock_;
   std::shared_ptr<Gate> gate_;
   BlockingPool threads_;
-  std::vector<OperationRef> under_way_;  // may include finished operations
-  // Each call holds a share of the token until it has run; abandon() begins a new token.
+  std::vector<OperationRef> under_way_;  // calls in flight; may include finished calls
+  // Each call holds a reference until it has run. abandon() swaps the token, to track those calls.
   std::shared_ptr<const bool> token_ = std::make_shared<const bool>();
   std::vector<std::weak_ptr<const bool>> abandoned_;
 };
@@ -79,7 +79,7 @@ struct DiskCalls::Call final : Job {
 
 template <class F>
 Task<std::invoke_result_t<F>> DiskCalls::make(F call) {
-  const auto job = std::make_shared<Call<F>>(std::move(call));  // shared: the frame may die first
+  const auto job = std::make_shared<Call<F>>(std::move(call));  // may outlive this coroutine
   for (int attempt = 1;; ++attempt) {
     job->token = token_;
     const size_t ended = co_await suspend(operations_, [&](OperationRef op) { begin(job, op); });

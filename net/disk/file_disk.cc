@@ -11,7 +11,7 @@ namespace {
 // The event loop itself reads cached data, up to this size: the bytes stay in one core's cache
 // while they are checked and sent, and two thread switches are saved.
 constexpr size_t kReadAtOnceMax = limits::kMiB;
-// Most replies are sent in the turn that found their pages cached, and need no second check.
+// How long a page-cache check stays valid. Most replies are sent this soon, and need no recheck.
 constexpr auto kPagesBelievedFor = std::chrono::microseconds(200);
 
 class PoolFile final : public File {
@@ -35,8 +35,8 @@ class PoolFile final : public File {
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
     return length <= kReadAtOnceMax ? file_->read_cached(offset, length) : std::nullopt;
   }
-  // A byte is read once, since a sender falls back on read_at_once(), which some file systems
-  // always refuse.
+  // Probes once with a one-byte read, because senders fall back on read_at_once(), which some file
+  // systems never support.
   bool can_send(uint64_t offset, size_t length) override {
     if (length < limits::kStoredReadBytesMin || !is_cached(offset, length)) return false;
     reads_at_once_ = reads_at_once_ || file_->read_cached(offset, 1).has_value();

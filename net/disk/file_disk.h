@@ -14,7 +14,7 @@ namespace dogfs::net {
 
 class FileDisk final : public Disk {
  public:
-  // `path` is where the root is looked up again; it need not have been opened from there.
+  // reattach() looks the directory up at `path`, which may differ from where `root` was opened.
   FileDisk(std::string path, std::shared_ptr<RootDirectory> root, std::unique_ptr<DiskCalls> calls)
       : path_(std::move(path)), root_(std::move(root)), calls_(std::move(calls)) {}
 

@@ -29,7 +29,7 @@ bool is_served_by_program(std::string_view type) {
   return type.starts_with("fuse") || type == "virtiofs";
 }
 
-// A partition has no queue of its own; the disk above it has.
+// Also tries the parent in sysfs, because a partition has no queue directory of its own.
 bool is_rotational(const std::string& directory) {
   struct stat status{};
   if (stat(directory.c_str(), &status) != 0) return false;
@@ -41,7 +41,7 @@ bool is_rotational(const std::string& directory) {
   return false;
 }
 
-// proc(5): "36 35 98:0 /root /mount options [optional fields] - type source options".
+// A mountinfo line is "36 35 98:0 /root /mount options [optional] - type source options" (proc(5)).
 std::string file_system_type(const std::string& directory) {
   struct stat status{};
   if (stat(directory.c_str(), &status) != 0) return {};

@@ -146,14 +146,14 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
   return std::move(into).freeze();
 }
 
-// To a process that neither owns a file nor may write it, mincore() says that all is in memory.
+// Whether mincore() is reliable: it calls all pages cached unless we own or may write the file.
 bool OpenFile::shows_its_pages() const {
   if (struct stat status{}; !shows_its_pages_ && fstat(descriptor_, &status) == 0)
     shows_its_pages_ = status.st_uid == geteuid();
   return shows_its_pages_;
 }
 
-// The mapping is never touched, so it costs no page tables and cannot raise SIGBUS.
+// Maps the range only for mincore(). It is never touched, so it costs no page tables or SIGBUS.
 bool OpenFile::is_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return false;
   if (!check_disk_range(offset, length) || !shows_its_pages()) return false;

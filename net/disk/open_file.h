@@ -49,15 +49,15 @@ class OpenFile {
   // file system then frees.
   bool is_work_to_close() const;
 
-  // See core/env/disk.h.
+  // Reads a range, blocking if needed, with the contract of File::read() in core/env/disk.h.
   Result<Buffer> read(uint64_t offset, size_t length) const;
   // Like read(), but never waits for the disk. Returns nothing if the range is not entirely in the
   // page cache, or if the read fails.
   std::optional<Buffer> read_cached(uint64_t offset, size_t length) const;
   // Whether the page cache has all pages of the range, and has finished reading them.
   bool is_cached(uint64_t offset, size_t length) const;
-  // Also starts writeback of the dirty pages from time to time, so that a sync at the end of a long
-  // file has little left to wait for.
+  // Writes the bytes, and starts writeback of the dirty pages from time to time, so that a sync at
+  // the end of a long file has little left to wait for.
   Result<void> write(uint64_t offset, Buffer bytes) const;
   Result<void> sync() const;
   Result<void> truncate(uint64_t size) const;

@@ -34,8 +34,8 @@ int flags_of(OpenMode mode) {
   UNREACHABLE();
 }
 
-// Reading must not write: the time of the last access, for which the loop would wait for the disk,
-// is left alone. Only the owner of a file may ask for that.
+// Opens with O_NOATIME, because an atime update could block the event loop on the disk. Only the
+// file's owner may use that flag, so EPERM retries without it.
 int open_retrying(int directory, const char* path, int flags) {
   flags |= O_CLOEXEC | O_NOFOLLOW | O_NOATIME;
   for (;;) {
@@ -206,7 +206,7 @@ Result<std::vector<DirectoryEntry>> RootDirectory::list(std::string path) const 
   else
     TRY_VOID(check_path(path));
   TRY(directory, open_directory(path));
-  const int own = dup(directory->descriptor());  // fdopendir takes it over
+  const int own = dup(directory->descriptor());  // fdopendir() takes ownership of its descriptor
   DIR* stream = own >= 0 ? fdopendir(own) : nullptr;
   if (stream == nullptr) {
     const int error = errno;

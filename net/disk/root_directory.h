@@ -46,7 +46,7 @@ class RootDirectory {
   Result<std::shared_ptr<OpenFile>> open_directory(std::string directory) const;
   std::string full(std::string_view path) const;
 
-  std::shared_ptr<OpenFile> root_;  // null: no disk
+  std::shared_ptr<OpenFile> root_;  // null for a process without a data directory
   bool is_local_ = true;
 };
 

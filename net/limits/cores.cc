@@ -11,7 +11,7 @@
 namespace dogfs::net {
 namespace {
 
-// Version 2 writes "no quota" as "max", and version 1 as -1.
+// The cgroup's CPU quota in cores, if any. cgroup v2 writes "no quota" as "max", and v1 as -1.
 std::optional<uint64_t> quota_of_cgroup(const std::filesystem::path& cgroup) {
   int64_t quota = 0;
   int64_t period = 0;
@@ -23,7 +23,7 @@ std::optional<uint64_t> quota_of_cgroup(const std::filesystem::path& cgroup) {
   return static_cast<uint64_t>((quota - 1) / period) + 1;
 }
 
-// The call fails on a machine with more cores than a cpu_set_t has bits.
+// Falls back to all cores if sched_getaffinity() fails, as it does when cpu_set_t is too small.
 uint32_t cores_of_affinity() {
   cpu_set_t allowed{};
   if (::sched_getaffinity(0, sizeof allowed, &allowed) == 0)

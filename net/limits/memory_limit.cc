@@ -25,7 +25,7 @@ uint64_t machine_memory(const std::filesystem::path& meminfo) {
   return kNoMemoryLimit;
 }
 
-// Version 2 writes "no limit" as "max".
+// Reads a cgroup's memory limit. A missing file, or cgroup v2's "max", means no limit.
 uint64_t limit_in_file(const std::filesystem::path& file) {
   uint64_t bytes = 0;
   return std::ifstream(file) >> bytes ? bytes : kNoMemoryLimit;

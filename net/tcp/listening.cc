@@ -69,7 +69,7 @@ Result<ListenAddresses> resolve_listen_addresses(const std::string& host) {
   const auto numeric = asio::ip::make_address(host, error);
   if (!error) return ListenAddresses{.addresses = {numeric}};
   auto found = look_up(host);
-  // Not a usage error, after which systemd would give up: at boot the name may come later.
+  // Report a temporary error, so that systemd retries: at boot the name may not resolve yet.
   if (!found)
     return fail(Code::kUnavailable, "cannot listen on {}: {}", host, found.error().message);
   const bool alone =

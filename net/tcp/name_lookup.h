@@ -26,7 +26,7 @@ class NameLookup {
  public:
   explicit NameLookup(std::shared_ptr<Gate> gate);
 
-  // As in NameCache. A numeric host needs no look-up.
+  // Whether the host is numeric, or has a cached answer.
   bool knows(const std::string& host) const;
   Task<Result<Addresses>> find(Env& env, std::string host);
 

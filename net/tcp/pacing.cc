@@ -34,7 +34,7 @@ std::string avoid_pacing(int socket) {
   return name;
 }
 
-// A route may have given the connection a third algorithm, which stays.
+// Restores only from Reno: a route may have set another congestion control, which must stay.
 void restore_pacing(int socket, const std::string& replaced) {
   if (!replaced.empty() && congestion_control(socket) == kUnpacedControl)
     set_congestion_control(socket, replaced);

@@ -19,7 +19,7 @@ class TcpConnect : public std::enable_shared_from_this<TcpConnect> {
   using Endpoint = asio::ip::tcp::endpoint;
   TcpConnect(asio::io_context& io, Operations& operations, std::vector<Endpoint> endpoints);
 
-  // Completes `op` without an error in either case; refusal() tells whether connecting failed.
+  // Starts to connect. `op` always completes without an error; refusal() reports a failure.
   void start(OperationRef op);
   const std::string& refusal() const { return refusal_; }
   asio::ip::tcp::socket take_socket() { return std::move(*winner_); }

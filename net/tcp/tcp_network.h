@@ -43,12 +43,12 @@ class TcpNetwork final : public Network {
   // perhaps in another network namespace.
   using Enclosure = std::function<void(const std::function<void()>& open)>;
   Task<Result<Stream>> connect_within(Address address, Enclosure enclose);
-  // The name of this machine may stand for an address that no other machine reaches (Debian has it
-  // in /etc/hosts, as 127.0.1.1): then it listens on all addresses, and the log says so. Looks a
-  // name up before it returns.
+  // Resolves the host, blocking, and listens. If this machine's own name resolves only to loopback
+  // (Debian maps it to 127.0.1.1 in /etc/hosts), it listens on all addresses instead, and logs
+  // that.
   Result<std::unique_ptr<Listener>> listen(Address address) override;
   Task<Result<Stream>> start_tls(Stream stream, std::shared_ptr<const TlsIdentity> self) override;
-  // `stream` comes from a listener of this network.
+  // Runs the server side of TLS on `stream`, which must come from a listener of this network.
   Task<Result<Stream>> accept_tls(Stream stream, IdentitySource self) override;
   size_t connections_max() const override;
 

@@ -26,7 +26,7 @@ bool must_wait(const error_code& error) {
 struct Received {
   error_code error;
   size_t count = 0;
-  bool emptied = false;  // the kernel has no further byte, and has not seen the end either
+  bool emptied = false;  // the receive queue is now empty, and no EOF is pending
 };
 
 // With TCP_INQ the kernel says how many bytes are left, and at least 1 once the peer has ended.
@@ -54,8 +54,8 @@ bool is_writable(int socket) {
   return ::poll(&asked, 1, 0) != 0;
 }
 
-// Half of a send buffer may go to the kernel's bookkeeping (socket(7)). If the kernel does not
-// tell, writes wait instead.
+// The usable space in the send buffer, half of which may go to kernel overhead (socket(7)). If the
+// size is unknown, no limit is reported, and writes wait instead.
 size_t free_send_bytes(int socket) {
   std::array<uint32_t, SK_MEMINFO_VARS> memory{};
   socklen_t size = sizeof memory;
@@ -107,7 +107,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   bool peeks = false;
   bool watches_bytes = false;
   bool empty = false;     // a read would block, until the reactor reports readiness
-  bool troubled = false;  // an error may wait behind the last byte
+  bool troubled = false;  // a socket error may be pending after the buffered bytes
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
@@ -166,7 +166,7 @@ void TcpSocket::State::await_room() {
 
 TcpSocket::TcpSocket(Operations& operations, asio::ip::tcp::socket socket)
     : state_(std::make_shared<State>(operations, std::move(socket))) {
-  // Where these fail the connection has ended already, and reading or writing will say how.
+  // Errors are ignored: they mean that the connection has ended, which the next I/O reports.
   error_code error;
   state_->socket.non_blocking(true, error);
   state_->socket.set_option(asio::ip::tcp::no_delay(true), error);
@@ -235,7 +235,7 @@ void TcpSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state.serve_writer();
 }
 
-// After an error the next write fails, too.
+// An error is not reported here, because the next write() fails with it, too.
 size_t TcpSocket::write_at_once(std::span<const asio::const_buffer> from) {
   CHECK(!state_->operations.pending(state_->writer), "two writes at a time");
   error_code error;
@@ -284,7 +284,7 @@ void TcpSocket::close() {
   state.operations.complete(state.reader, asio::error::operation_aborted);
   state.operations.complete(state.writer, asio::error::operation_aborted);
   error_code ignored;
-  state.socket.close(ignored);  // the kernel sends what it has, then the end
+  state.socket.close(ignored);  // the kernel still sends queued bytes, then FIN
 }
 
 Address TcpSocket::peer() const { return state_->peer; }

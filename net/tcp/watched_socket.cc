@@ -10,7 +10,7 @@ namespace {
 
 using Reactor = boost::asio::detail::reactor;
 
-// An operation that is never done. The reactor owns it, and ends it with the socket.
+// A reactor operation that never completes, so it sees every event. It is freed with the socket.
 class EndlessWait final : public boost::asio::detail::reactor_op {
  public:
   explicit EndlessWait(std::move_only_function<void()> ready)

@@ -17,10 +17,10 @@ class WatchedSocket final : public boost::asio::ip::tcp::socket {
   explicit WatchedSocket(boost::asio::ip::tcp::socket socket)
       : boost::asio::ip::tcp::socket(std::move(socket)) {}
 
-  // Call it at most once for each kind. `ready` is also called if the socket is ready already, but
-  // never from this call. An error counts for all kinds, and is told to `wait_error` first. The
-  // reactor holds the socket's lock meanwhile, so `ready` must not close the socket, nor add a
-  // watch.
+  // Calls `ready` whenever the socket becomes ready; use once per kind. `ready` is also called if
+  // the socket is ready already, but never from this call. An error counts for all kinds, and is
+  // told to `wait_error` first. The reactor holds the socket's lock meanwhile, so `ready` must not
+  // close the socket, nor add a watch.
   void watch(wait_type kind, std::move_only_function<void()> ready);
 };
 

@@ -20,7 +20,7 @@ struct CertificateDates {
   Result<void> check(int64_t now, std::string_view subject) const;
 };
 
-// The context's own certificate comes first.
+// The validity periods of the context's certificate chain, leaf certificate first.
 std::vector<CertificateDates> dates_of_chain(ssl_ctx_st* context);
 std::vector<CertificateDates> dates_of_authorities(ssl_ctx_st* context);
 

@@ -16,7 +16,7 @@ void restrict_to_cluster_tls(SSL_CTX* context) {
   CHECK(SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384") == 1);
   CHECK(SSL_CTX_set1_groups_list(context, "X25519") == 1);
   CHECK(SSL_CTX_set1_sigalgs_list(context, "ed25519") == 1);
-  // The machine's openssl.cnf may have set these for its other programs.
+  // Override the settings that the machine's openssl.cnf may have changed for other programs.
   CHECK(SSL_CTX_set1_client_sigalgs_list(context, "ed25519") == 1);
   SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_3);
   CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
@@ -25,7 +25,7 @@ void restrict_to_cluster_tls(SSL_CTX* context) {
   SSL_CTX_clear_options(context, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context, MutualTls::kChainBytesMax);
-  // This replaces the check of the chain. OpenSSL still checks the signature of the handshake.
+  // Accept any chain here; the caller verifies it. OpenSSL still checks the handshake signature.
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_cert_verify_callback(context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
 }

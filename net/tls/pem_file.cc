@@ -16,16 +16,16 @@ constexpr size_t kPemBytesMax = size_t{16} << 20;
 
 // Returns the PEM text without indentation and comments.
 Result<std::string> plain_pem(std::string_view bytes) {
-  // A sequence of ASN.1 whose length takes one or two more bytes.
+  // Detect binary DER, which starts with an ASN.1 SEQUENCE with a one- or two-byte length.
   if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82"))
     return fail(Code::kInvalid, "it is in DER or PKCS #12; convert it with openssl");
-  // Some programs write the zero byte that ends a string. The mark rules out UTF-16.
+  // Strip trailing NUL bytes, which some programs write. An ASCII end marker rules out UTF-16.
   if (bytes.contains("-----END")) bytes = bytes.substr(0, bytes.find_last_not_of('\0') + 1);
   TRY(lines, parse_text_lines(bytes));
   std::string text;
   for (const NumberedLine& line : lines) {
     text.append(without_comment(line.text)) += '\n';
-    // An empty line ends the headers of a key that has a passphrase.
+    // Restore the empty line that must follow the headers of a passphrase-protected key.
     if (line.text.starts_with("DEK-Info:")) text += '\n';
   }
   return text;

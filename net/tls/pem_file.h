@@ -1,6 +1,6 @@
 #pragma once
-// PemFile: a file of certificates or keys as people save it, decoded for OpenSSL. OpenSSL's loaders
-// take a path, so a file that needs decoding is given to them as a copy in memory.
+// PemFile: a file of certificates or keys in any text encoding, decoded for OpenSSL. OpenSSL's
+// loaders take a path, so a file that needs decoding is given to them as a copy in memory.
 
 #include <string>
 
@@ -16,14 +16,14 @@ class PemFile {
   PemFile& operator=(PemFile&&) = delete;
   ~PemFile();
 
-  // Valid as long as this object lives.
+  // The path to pass to OpenSSL, valid as long as this object lives.
   const char* path() const { return path_.c_str(); }
 
  private:
   PemFile(std::string path, int copy);
 
   std::string path_;
-  int copy_;  // a descriptor, or -1
+  int copy_;  // descriptor of the decoded in-memory copy, or -1
 };
 
 }  // namespace dogfs::net

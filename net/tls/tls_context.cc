@@ -22,14 +22,14 @@ std::shared_ptr<SSL_CTX> new_context() {
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   CHECK(context != nullptr && SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) == 1);
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
-  SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);  // tickets cost no memory
-  // Else OpenSSL asks for a passphrase on the terminal.
+  SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);  // resume by tickets only
+  // Fail on encrypted keys; by default OpenSSL would prompt for a passphrase on the terminal.
   SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return -1; });
   return context;
 }
 
-// The threads of a program share their keys, so that any of them resumes a session. New files get
-// new keys.
+// All threads share the session ticket keys, so that any thread can resume a session. New
+// certificate files get new keys.
 void use_shared_ticket_keys(SSL_CTX* context, const std::string& files) {
   static std::mutex mutex;
   static std::optional<std::string> keyed_files;
@@ -85,7 +85,8 @@ Result<void> TlsServer::use(const std::string& chain, EVP_PKEY* key, const std::
   return adopt(std::move(context), "the new certificate", series);
 }
 
-// Every client needs the first two certificates. For the later ones it may have a path of its own.
+// Installs a certificate chain. Only the leaf and its issuer must be within their dates, because
+// clients may have their own path for the rest.
 Result<void> TlsServer::adopt(std::shared_ptr<SSL_CTX> context, const std::string& name,
                               const std::string& series) {
   const int64_t now = env_.wall_now().seconds();
@@ -142,7 +143,7 @@ Result<void> TlsClient::load(const std::string& authorities) {
               authorities, take_tls_error());
 }
 
-// A bundle may keep expired authorities beside their successors.
+// One valid certificate suffices: a CA bundle may keep expired authorities beside their successors.
 Result<void> TlsClient::check_dates(const std::string& authorities) {
   Result<void> valid;
   for (const CertificateDates& dates : dates_of_authorities(context_.get())) {

@@ -25,7 +25,7 @@ class TlsServer {
 
   // Call it before the first stream. A kInvalid error names the file and its fault.
   Result<void> load();
-  // A chain in PEM. Servers with the same `series` resume each other's sessions. kInvalid.
+  // Serves this PEM chain, or gives kInvalid. Servers with equal `series` share session tickets.
   Result<void> use(const std::string& chain, evp_pkey_st* key, const std::string& series);
   // Reloads changed files, and logs when the certificate has expired. secure() does that, too.
   void refresh();
@@ -41,7 +41,7 @@ class TlsServer {
   Env& env_;
   const std::string certificate_;
   const std::string key_;
-  std::string loaded_;               // the stamp of the files at the last attempt
+  std::string loaded_;  // identifies the state of the PEM files at the last attempt to load them
   std::optional<int64_t> retry_at_;  // when a certificate that is not yet valid becomes valid
   int64_t expires_ = 0;
   bool expiry_logged_ = false;
@@ -55,7 +55,7 @@ class TlsClient {
 
   // Call it before the first stream. `authorities` is a PEM file, or "" for the system's. kInvalid.
   Result<void> load(const std::string& authorities);
-  // The server has to prove that it is the host.
+  // Wraps the stream in TLS. The server's certificate must match the host name.
   Stream secure(Stream stream);
   // The last TLS error that ended a stream; empty if there was none.
   const std::string& failure() const { return failure_; }

@@ -13,7 +13,7 @@
 namespace dogfs::net {
 namespace {
 
-// Unused at the start of a block: see "Offsets" in the README.
+// Padding at the start of each buffer, which shifts data in its page: see "Offsets" in the README.
 constexpr size_t kBlockLeadBytes = 1536;
 
 // Before 3.0.14, SSL_free_buffers() also frees a buffer with part of a record (CVE-2024-4741).
@@ -23,7 +23,7 @@ bool is_between_records(const SSL* session) {
 
 }  // namespace
 
-// A session that is within a record will be used again, and loses its buffers after that.
+// Frees the least recently used session's buffers, unless it is mid-record and so will run again.
 void TlsMemory::use(SSL* session) {
   SSL* older = session;
   for (SSL*& place : busy_) {

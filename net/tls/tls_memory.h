@@ -48,11 +48,11 @@ class Ciphertext {
   // Borrows a block, and returns the free space after the queued bytes, which may be moved.
   std::span<char> space();
   void filled(size_t count) { end_ += count; }
-  // False if the block is full.
+  // Queues more bytes. Returns false if they do not fit the buffer.
   bool append(std::span<const char> more);
-  // An empty queue gives its memory back.
+  // Removes `count` bytes from the front. An empty queue returns its buffer to the pool.
   void drop(size_t count);
-  // Called before a wait: gives the block back, unless the bytes fill a good part of it.
+  // Call it before a wait: returns the large buffer to the pool, unless it is well filled.
   void shrink();
 
  private:

@@ -22,13 +22,13 @@ static_assert(kRecordBytes <= SSL3_RT_MAX_PLAIN_LENGTH);
 // and the receiver can measure a narrow link before the first stall.
 constexpr size_t kFirstRecordBytes = 1200;
 constexpr size_t kFirstRecordsTotalBytes = 64 << 10;
-// The records of a burst share a system call. A burst holds a frame of 512 KiB with its header.
+// The most bytes of TLS records per send call: enough for a 512 KiB RPC frame with its header.
 constexpr size_t kBurstBytes = (512 << 10) + kRecordBytes;
 static_assert(kBurstBytes + kRecordBytes <= TlsMemory::kBlockBytes);
-// Of one read of the carrier. They are still in the processor's cache when they are decrypted.
+// The most bytes per socket read, so that they are still in the CPU cache when they are decrypted.
 constexpr size_t kInputBytesMax = 129 << 10;
 constexpr size_t kInputAheadBytes = 2 << 10;
-// Then the loop's other work gets its turn, even if the peer's records hold no data.
+// After this many reads the socket yields to the event loop, even if the records held no data.
 constexpr int kReadsInTurnMax = 5;
 
 std::unique_ptr<TlsTransport> tls_transport_of(Stream stream) {
@@ -86,7 +86,7 @@ std::string take_tls_error() {
   return reason == nullptr ? "an unknown error of TLS" : reason;
 }
 
-// OpenSSL calls bio_read_callback() and bio_write_callback(), which never wait.
+// The state of a TLS connection. OpenSSL does its I/O through two BIO callbacks that never block.
 struct TlsSocket::State : std::enable_shared_from_this<State> {
   State(Operations& o, Stream stream, SSL* session, std::shared_ptr<TlsMemory> shared)
       : operations(o),
@@ -125,28 +125,28 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   std::unique_ptr<SSL, decltype(&SSL_free)> ssl;
   Ciphertext input{*memory};
   Ciphertext output{*memory};
-  std::string later_output;  // OpenSSL's own messages, while `output` is lent to the carrier
-  std::unique_ptr<TlsTransport> carrier;  // closed before the buffers go
+  std::string later_output;  // what OpenSSL writes while a socket write is using `output`
+  std::unique_ptr<TlsTransport> carrier;  // declared after the buffers, so it is closed first
   std::function<void(std::string)> failed;
   std::string failure;
-  // Apart, so that a peer's last words can be read after a write has failed.
+  // Separate errors, so that the peer's last bytes can still be read after a write has failed.
   error_code read_error;
   error_code write_error;
   bool established = false;
   bool awaits_input = false;
   bool output_lent = false;
-  bool ends_burst = false;  // true of the record that OpenSSL writes now
+  bool ends_burst = false;  // the record being encrypted is the last of its send call
   int reads_left = 0;
   size_t first_bytes_left = carrier->is_local() ? 0 : kFirstRecordsTotalBytes;
 
   OperationRef shaker;
   OperationRef reader;
-  asio::mutable_buffer into;        // the part that is not filled yet
-  OperationRef room_waiter;         // until the carrier has taken the output
-  OperationRef space_waiter_below;  // from then on
+  asio::mutable_buffer into;        // the unfilled rest of the reader's buffer
+  OperationRef room_waiter;         // a wait for send space, while encrypted output is still queued
+  OperationRef space_waiter_below;  // a wait for send space, once passed on to the transport
   OperationRef writer;
   std::vector<asio::const_buffer> from;
-  size_t taken = 0;  // encrypted; the writer hears of these bytes when the carrier has them
+  size_t taken = 0;  // bytes encrypted, but reported as written only once the transport has them
 };
 
 const BIO_METHOD* TlsSocket::State::buffer_method() {
@@ -178,7 +178,7 @@ int TlsSocket::State::bio_read_callback(BIO* bio, char* into, size_t room, size_
   return 1;
 }
 
-// A peer that provokes alerts and never reads them ends its connection here.
+// Queues ciphertext, up to a limit that cuts off a peer which provokes alerts but never reads.
 int TlsSocket::State::bio_write_callback(BIO* bio, const char* from, size_t size, size_t* count) {
   State& state = *static_cast<State*>(BIO_get_data(bio));
   std::span<const char> record(from, size);
@@ -216,7 +216,7 @@ void TlsSocket::State::advance() {
     report_taken();
 }
 
-// After a cancelled write, `taken` may exceed the present write.
+// Completes the write. After a cancelled write, more may be encrypted than this write holds.
 void TlsSocket::State::report_taken() {
   const size_t count = std::min(taken, asio::buffer_size(from));
   taken -= count;
@@ -251,7 +251,7 @@ void TlsSocket::State::decrypt() {
   if (total > 0) operations.complete(reader, {}, total);
 }
 
-// Encrypts a burst, begins to send it, and says how many bytes of the pieces it holds.
+// Encrypts one batch of records, and starts to send it. Returns the plaintext bytes consumed.
 size_t TlsSocket::State::encrypt(std::span<const asio::const_buffer> pieces) {
   enter_openssl();
   size_t total = 0;
@@ -260,7 +260,7 @@ size_t TlsSocket::State::encrypt(std::span<const asio::const_buffer> pieces) {
         records.next(first_bytes_left > 0 ? kFirstRecordBytes : kRecordBytes);
     if (record.size() == kFirstRecordBytes)
       first_bytes_left -= std::min(first_bytes_left, record.size());
-    // The output is measured, since a peer may have asked for shorter records.
+    // Use the actual ciphertext size, because the peer may have negotiated shorter records.
     ends_burst =
         records.done() || output.bytes().size() + record.size() + kRecordBytes / 2 > kBurstBytes;
     size_t count = 0;
@@ -287,8 +287,8 @@ bool TlsSocket::State::succeeded(int result) {
   return false;
 }
 
-// Takes little more than OpenSSL has `asked` for and the reader has room for, because the
-// connection has to keep the rest.
+// Reads little more ciphertext than OpenSSL `asked` for or the reader can take, because the
+// connection would have to buffer the surplus.
 void TlsSocket::State::receive(size_t asked) {
   --reads_left;
   const size_t wanted = std::max(asked, into.size()) + kInputAheadBytes;
@@ -307,7 +307,7 @@ void TlsSocket::State::await_input() {
   }));
 }
 
-// Offers the output to the carrier, and `last` behind it. Gives the unsent part of `last`.
+// Sends the queued ciphertext and then `last`, without blocking. Returns the unsent part of `last`.
 std::span<const char> TlsSocket::State::send_at_once(std::span<const char> last) {
   const std::span<const char> first = output.bytes();
   const std::array<asio::const_buffer, 2> both{
@@ -318,7 +318,7 @@ std::span<const char> TlsSocket::State::send_at_once(std::span<const char> last)
   return last.subspan(sent - of_first);
 }
 
-// After a failure the output stays lent, so nothing is sent any more.
+// Starts to send the queued ciphertext. After a failure `output_lent` stays set, which stops sends.
 void TlsSocket::State::send() {
   if (output_lent || output.empty()) return;
   send_at_once({});
@@ -393,8 +393,8 @@ void TlsSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state_->advance();
 }
 
-// While the carrier lacks part of the burst, the last byte does not count as taken. So the caller
-// comes to write(), which waits for the carrier, and does not close the stream too early.
+// While ciphertext is still queued, this reports one byte less than it took. The caller must then
+// call write(), which waits for the flush, and so cannot close the stream too early.
 size_t TlsSocket::write_at_once(std::span<const asio::const_buffer> from) {
   State& state = *state_;
   if (!state.established || state.write_error || state.taken > 0 || !state.output.empty()) return 0;
@@ -416,10 +416,10 @@ void TlsSocket::wait_for_room(OperationRef op) {
   state_->advance();
 }
 
-// The peer is told if the carrier takes that at once.
+// Sends close_notify only if that is possible without waiting.
 void TlsSocket::close() {
   State& state = *state_;
-  // The carrier takes no write while somebody waits for its room.
+  // End any wait for send space first, because the transport accepts no write during such a wait.
   state.operations.complete(state.space_waiter_below, asio::error::operation_aborted);
   if (state.established && !state.write_error) SSL_shutdown(state.ssl.get());
   state.end(asio::error::operation_aborted);

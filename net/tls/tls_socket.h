@@ -1,6 +1,6 @@
 #pragma once
-// TlsSocket: TLS by OpenSSL on top of a carrier. Unless handshake() is called, the handshake is
-// part of the first read or write, so the limits on those bound it, too. It is not
+// TlsSocket: TLS by OpenSSL on top of a TlsTransport. Unless handshake() is called, the handshake
+// is part of the first read or write, so the limits on those bound it, too. It is not
 // asio::ssl::stream, which needs timers and an executor of Asio's own. It may be destroyed at any
 // time; one thread.
 
@@ -29,7 +29,7 @@ class TlsSocket final : public Socket {
 
   void read(asio::mutable_buffer into, OperationRef op) override;
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
-  // A record cannot be taken back, so the next write must begin with the first byte not taken.
+  // Never waits. Encrypted records are final, so the next write must resume where this write ends.
   size_t write_at_once(std::span<const asio::const_buffer> from) override;
   size_t room(size_t unsent_max) override;
   void wait_for_room(OperationRef op) override;

@@ -1,7 +1,7 @@
 #pragma once
 // TlsTransport: a socket that can carry TLS. Its reader can wait without lending a buffer, so an
-// idle connection needs no memory for its input. Every plain socket of the real network is a
-// carrier.
+// idle connection needs no memory for its input. Every plain socket of the real network implements
+// it.
 
 #include "core/env/network.h"
 
@@ -14,7 +14,7 @@ class TlsTransport : public Socket {
   virtual size_t read_at_once(asio::mutable_buffer into, error_code& error) = 0;
   // False if read_at_once() is known to find nothing.
   virtual bool may_have_bytes() const = 0;
-  // Completes when may_have_bytes() holds. It counts as a read.
+  // Completes when bytes may have arrived. No read may be in flight at the same time.
   virtual void wait_for_bytes(OperationRef op) = 0;
 };
 
