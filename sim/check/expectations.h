@@ -1,6 +1,6 @@
 #pragma once
-// Expectations of a scenario that are checked by counts alone, when its run is over. Each violation
-// names the member of `expect` and its limit. Pure.
+// Checks two parts of a scenario's `expect` when its run is over: the limit on elections, and the
+// minimum values of counters. Each violation names the expectation and its limit. Pure.
 
 #include <cstdint>
 #include <optional>

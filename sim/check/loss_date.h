@@ -15,8 +15,8 @@ namespace dogfs::sim {
 // Returns since when the file at the path has been in its final state. The function may be empty.
 using LostAt = std::function<std::optional<Instant>(const std::string& path)>;
 
-// The end of the earliest read of the path from which on all reads had the result of the last, with
-// no change of the path in between. Stats count only if nobody tried to get the path.
+// Returns since when all reads of `path` had the same result as its last read, with no change in
+// between: the end time of the first such read. Stats count only if the path has no gets.
 std::optional<Instant> first_read_like_last(const History& history, const std::string& path);
 
 // A violation that concerns the path, with the time of the loss if that is known.

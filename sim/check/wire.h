@@ -26,7 +26,7 @@ struct WireRecord {
   uint64_t bytes_sent = 0;    // bytes that the client sent
   uint64_t bytes_received = 0;
   uint64_t bytes_from_afar = 0;         // received from other chunk servers than the nearest
-  std::vector<Progress> progress = {};  // ascending, from `began` on
+  std::vector<Progress> progress = {};  // samples of the transfer's progress, in time order
 };
 
 // The transfer must succeed, and move at most 1.05 times the bytes that it needs. Handshakes and

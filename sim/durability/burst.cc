@@ -36,8 +36,8 @@ struct HitDistribution {
   }
 };
 
-// Follows one block through the zones with dead servers. Each of them is any of the zones that have
-// not been passed yet, and so has any of the block's remaining numbers of shards.
+// Computes the probability that a burst loses one block, zone by zone. By symmetry, each visited
+// zone is equally likely to hold any of the block's remaining per-zone shard counts.
 class ZoneWalk {
  public:
   ZoneWalk(const DurabilityModel& model, const Overlap& overlap)
@@ -72,7 +72,9 @@ class ZoneWalk {
   uint32_t zones_left_;
   const uint32_t servers_of_zone_;
   const uint32_t spared_;
-  std::map<std::pair<Overlap::Counts, uint32_t>, double> ways_;  // by zones left and shards missed
+  // The probability of each state: the shard counts of the unvisited zones, and the shards lost so
+  // far.
+  std::map<std::pair<Overlap::Counts, uint32_t>, double> ways_;
   double lost_ = 0;
 };
 
@@ -108,7 +110,7 @@ BurstLoss estimate_burst(const DurabilityModel& model, double share, uint64_t se
       HitDistribution{hardware.servers, dead}.hits_among(model.policy.width());
   const double each = std::reduce(hits.begin() + model.policy.parity_shards() + 1, hits.end());
   BurstLoss loss{dead, model.blocks * each, chance_of_any_block(model.blocks, each)};
-  // Zones leave the mean as it is, but gather the losses in fewer bursts.
+  // Zones do not change the mean loss, but concentrate it in fewer bursts, which lowers `loss.any`.
   constexpr double kCertainBlocks = 1e3;
   const bool one_zone_each = hardware.zones == 0 || hardware.zones == hardware.servers;
   if (one_zone_each || each == 0) return loss;

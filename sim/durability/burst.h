@@ -1,6 +1,6 @@
 #pragma once
-// A burst: some servers, chosen at random, die at once with their disks, so that no repair helps.
-// README.md has the method. A function of its arguments.
+// Estimates the data loss from a burst: randomly chosen servers die at once with their disks, so
+// that no repair helps. README.md has the method. Deterministic.
 
 #include <cstdint>
 

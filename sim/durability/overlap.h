@@ -22,7 +22,7 @@ struct Hardware {
   // Disks, servers and zones are numbered from 0.
   uint32_t server_of(uint32_t disk) const { return disk / disks; }
   uint32_t zone_of(uint32_t server) const { return zones == 0 ? server : server % zones; }
-  // The server n has the node id n + 1.
+  // Builds the cluster map of this hardware. Server n gets the node id n + 1.
   placement::ClusterMap map() const;
 };
 

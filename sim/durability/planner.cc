@@ -12,10 +12,10 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr double kBusyShareMax = 0.5;  // if repair is busy more often, episodes hardly end
+constexpr double kBusyShareMax = 0.5;  // the highest fraction of time that repair may be busy
 constexpr uint64_t kEpisodesAtOnce = 50'000;
 constexpr uint64_t kEpisodesMax = 2'000'000;
-constexpr double kErrorWanted = 0.01;  // relative standard errors
+constexpr double kErrorWanted = 0.01;  // sampling stops at this relative standard error
 constexpr double kErrorMax = 0.3;
 constexpr double kForcedShare = 0.8;  // the fraction of samples biased towards a loss
 constexpr double kRouletteMin = 0.3;
@@ -46,14 +46,14 @@ class FailureEpisodes {
         random_(seed) {}
 
   double failures_per_second() const { return failures_per_second_; }
-  // Summed over the episodes so far: the failures that come while each lasts, after its first.
+  // The weighted number of sampled disk failures that came before an earlier repair had finished.
   double further_failures() const { return further_failures_; }
   double seconds_for_one_disk() {
     const double blocks = model_.blocks * overlap_.chance({}, 0);
     return model_.detection_seconds + rounds_for(blocks) * model_.repair_seconds;
   }
 
-  // Simulates one episode, and returns its weighted contribution to the loss probability.
+  // Simulates from one disk failure to full repair. Returns the weighted probability of a loss.
   double sample_episode() {
     state_ = {.cohorts = {{.blocks = model_.blocks}}};
     weight_ = 1;
@@ -79,7 +79,7 @@ class FailureEpisodes {
   };
   struct State {
     std::vector<BlockCohort> cohorts;
-    double now = 0;  // seconds since the episode began
+    double now = 0;  // seconds since the first disk failed
 
     size_t most_missing() const {
       size_t most = 0;
@@ -97,7 +97,7 @@ class FailureEpisodes {
   struct Window {
     double seconds = 0;
     double chance = 0;    // the probability that the next failure falls in this window
-    bool urgent = false;  // the most endangered blocks still wait
+    bool urgent = false;  // the blocks with the most missing shards are not repaired yet
   };
 
   // Returns a uniform random number in (0, 1).
@@ -240,7 +240,7 @@ class FailureEpisodes {
     repair(state_, last, random);
   }
 
-  // Repairs until the next failure, forced to precede the end. Returns false if the episode ends.
+  // Advances to a next failure, sampled to precede the end of repair. Returns false if none comes.
   bool await_failure(bool may_end) {
     const Random of_repair(random_.next());
     const std::vector<Window> windows = predict_repair_windows(state_, of_repair);

@@ -29,8 +29,8 @@ struct LossEstimate {
   uint64_t episodes = 0;
 };
 
-// Returns kInvalid if repair cannot keep up with the failures, or too few episodes came near a loss
-// to give a figure. The estimate is never 0.
+// Returns kInvalid if repair cannot keep up with the failures, or too few sampled failure sequences
+// came near a loss for an estimate. The estimate is never 0.
 Result<LossEstimate> estimate_loss(const DurabilityModel& model, uint64_t seed);
 
 }  // namespace dogfs::sim

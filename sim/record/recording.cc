@@ -49,7 +49,7 @@ size_t Recording::begin(std::string_view name, Kind kind, Instant at, std::strin
 void Recording::add_operation(std::string_view name, Interval time, Outcome outcome,
                               std::string asked, std::string told, bool declined) {
   if (outcome == Outcome::kPending) outcome = Outcome::kUnknown;
-  // An operation without an answer ends with its client.
+  // An unanswered operation is shown as ending when its client next goes down.
   for (size_t i = 0;
        time.until == kNever && i < spans_.size() && spans_[i].kind != Kind::kOperation; ++i)
     if (spans_[i].kind == Kind::kDown && spans_[i].time.from >= time.from &&

@@ -49,7 +49,7 @@ class Recording {
     Interval time;  // has no end if a partition blocks the message
     std::string text;
   };
-  // One aspect of a node's state, which holds until the next with the same topic.
+  // A text that describes one topic of a node's state, valid until the next text on that topic.
   struct State {
     uint32_t node = 0;
     Instant at;
@@ -78,7 +78,7 @@ class Recording {
   void set_margin(Margin margin);
   // Ends any leadership of the group by this node. A non-empty `label` begins a new leadership.
   void set_lead(std::string_view node, uint64_t group, Instant at, const std::string& label);
-  // A node that goes down leads nothing any more.
+  // Records that a node starts or stops. Stopping also ends all its leaderships.
   void set_running(std::string_view node, Instant at, bool running);
 
   // Returns the node's number, and adds the node if it is new.

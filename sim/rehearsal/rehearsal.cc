@@ -20,10 +20,10 @@ using Fate = Rehearsal::Fate;
 
 constexpr Duration kLookEvery = 250ms;
 constexpr Duration kScanEvery = 1s;
-constexpr Duration kAtRestAfter = 3s;        // time without a shard move, with nothing left to do
-constexpr Duration kGivenUpAfter = 90s;      // time without a shard move
-constexpr Duration kSlowForGoodAfter = 30s;  // time without a shard move
-constexpr Duration kFaultsWithin = 8s;       // counted from the first shard move
+constexpr Duration kAtRestAfter = 3s;    // done if no work is left and no shard moved for so long
+constexpr Duration kGivenUpAfter = 90s;  // gives up if no shard moves for this long
+constexpr Duration kSlowForGoodAfter = 30s;  // the longest wait for a slow server to recover
+constexpr Duration kFaultsWithin = 8s;       // faults come this soon after the first shard move
 constexpr uint32_t kWriters = 16;
 // The overhead that space_level_for() adds to each shard, which does not scale with the shard.
 constexpr uint64_t kFileOverhead = 16 << 10;
@@ -75,7 +75,7 @@ class RehearsalRun {
     return shape;
   }
 
-  // Placement goes by free bytes, so for the fill each disk is as large as its share of the shards.
+  // Sizes each disk by its real shard bytes, so that placement fills it like the real disk.
   Cluster::Tuning tuning() const {
     return {.metadata =
                 [this](nodes::MetadataNodeOptions& options) {
@@ -159,7 +159,7 @@ class RehearsalRun {
       DiskImage& image = hosts()[i]->disk_image();
       const uint64_t taken = image.capacity() - image.space().free_bytes;
       const uint64_t used = std::max(taken, scale_.simulated_bytes(server.used_bytes));
-      // The reserve does not shrink with the disk, so only the space for repairs is scaled.
+      // Scales only the free space beyond the disk's reserve, which does not shrink with the disk.
       constexpr auto kRepair = placement::SpaceUse::kRepair;
       const uint64_t usable =
           server.capacity_bytes - placement::reserved_bytes_for(kRepair, server.capacity_bytes);
@@ -230,8 +230,8 @@ class RehearsalRun {
     sampling_loop();
     for (; now() - moved_ < kGivenUpAfter; co_await desk.env.sleep(2 * kLookEvery)) {
       if (now() < std::max(moved_, fault_free_from_) + kAtRestAfter) continue;
-      // Moves can make their target count as slow. They pause then, and go on when it has
-      // recovered.
+      // Rebalancing pauses while its load makes a new server count as slow, so that is not the end
+      // yet.
       if (count(Fate::kAdded) > 0 && has_slow_server() && now() - moved_ < kSlowForGoodAfter) {
         fault_free_from_ = now();
         continue;

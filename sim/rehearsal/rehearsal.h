@@ -1,6 +1,6 @@
 #pragma once
-// rehearse: one run of an operator's step on a scaled copy of a real cluster (README.md). A
-// function of the rehearsal and the seed.
+// Simulates an operator's change (draining, losing or adding servers) on a scaled-down copy of a
+// real cluster, to predict its duration and risk (README.md). Deterministic for a given seed.
 
 #include <cstdint>
 #include <string>
@@ -56,7 +56,8 @@ struct RehearsalOutcome {
   static RehearsalOutcome from(const Tally& tally);
 };
 
-// Needs bytes_concerned() above 0. Seed 1 has no faults. The result has the outcome in its tally.
+// Simulates the change; seed 1 has no faults. Needs bytes_concerned() above 0. Read the result's
+// counters with RehearsalOutcome::from().
 RunResult rehearse(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options);
 
 }  // namespace dogfs::sim

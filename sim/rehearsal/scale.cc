@@ -11,7 +11,7 @@ constexpr double kBytesMax = 0x1p56;
 
 // Returns the step's duration if the busiest server worked without a pause.
 double ideal_seconds(const Rehearsal& rehearsal) {
-  double staying = 0;  // bytes a second
+  double staying = 0;  // the remaining servers' throughput, in bytes per second
   double lost = 0;
   double held = 0;
   double seconds = 0;

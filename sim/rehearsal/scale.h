@@ -1,6 +1,6 @@
 #pragma once
-// Scale: how much smaller and faster the copy of a rehearsal is than its cluster (README.md). Pure.
-// It converts bytes, rates and times between the two.
+// Scale: converts bytes, rates and times between a real cluster and the smaller, faster copy that a
+// rehearsal simulates (README.md). Pure.
 
 #include <cstdint>
 
@@ -13,7 +13,7 @@ struct Scale {
   // The time from a server's last heartbeat until it counts as dead.
   static constexpr Duration kDeadAfter = 15s;
 
-  // Sets `data` to a first estimate, from the number of shards that each server should get.
+  // Estimates the size ratio `data` from the number of shards that each simulated server gets.
   explicit Scale(const Rehearsal& rehearsal);
 
   uint64_t simulated_bytes(uint64_t real_bytes) const;

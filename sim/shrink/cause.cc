@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kCauseWordsMax = 9;
 
-// Names, paths and numbers differ from seed to seed.
+// Returns the words of a message without names, paths and numbers, which vary from seed to seed.
 std::string seed_independent_words(std::string_view text) {
   std::vector<std::string_view> words;
   for (const auto part : std::views::split(text, ' ')) {
@@ -25,7 +25,7 @@ std::string seed_independent_words(std::string_view text) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
-// "CHECK failed: a < b at core/raft/log.cc:71: ..." has the place "log.cc:71".
+// Extracts "log.cc:71" from a message like "CHECK failed: a < b at core/raft/log.cc:71: ...".
 std::string crash_location(std::string_view text) {
   const size_t check = text.rfind("CHECK failed");
   if (check == std::string_view::npos)
@@ -37,7 +37,7 @@ std::string crash_location(std::string_view text) {
   return fmt::format("a CHECK failed at {}", text.substr(begin, end - begin));
 }
 
-// "no order of ... explains 10..20 ms: root s3 put key=..." is about the operation "s3 put".
+// Extracts "s3 put" from a message like "no order of ... explains 10..20 ms: root s3 put key=...".
 std::string unexplained_operation(std::string_view text) {
   constexpr std::string_view kBeforeAsker = " ms: ";
   const size_t times = text.find(kBeforeAsker);

@@ -10,7 +10,7 @@
 
 namespace dogfs::sim {
 
-// Returns the oracle and its message's first words without names and numbers, or a crash's site.
+// Returns a key to group failures by: the oracle and its first generic words, or a crash's site.
 std::string cause_of(const Violation& violation);
 
 // Returns the first of `found` that breaks the same guarantee as `wanted`. Some oracles check many

@@ -30,7 +30,7 @@ PointOfNoReturn find_inevitability(const InevitabilityOptions& options,
   };
   Instant low;
   Instant high = options.noticed;
-  // Some violations carry the time at which their operation or their gap began.
+  // Also searches after `noticed`, since some violations are dated at the start of their operation.
   if (is_inevitable(low)) {
     high = low;
   } else {

@@ -15,7 +15,7 @@ namespace dogfs::sim {
 // The results of rerunning from one moment with different random choices.
 struct ContinuationResults {
   Instant from;
-  uint32_t each = 0;  // the number of reruns with the planned faults, and also without
+  uint32_t each = 0;  // this many reruns keep the planned faults, and as many drop them
   uint32_t failed_as_planned = 0;
   uint32_t failed_without_faults = 0;
 

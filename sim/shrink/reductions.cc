@@ -16,7 +16,7 @@ void offer(Candidates& candidates, const Scenario& scenario, Change change) {
   change(candidates.emplace_back(scenario));
 }
 
-// For a Workload, Appending, Reading, Objects or Mounts, which `load_in` finds in a scenario.
+// Adds candidates in which one workload, which `load_in` selects from a scenario, is lighter.
 template <class LoadIn>
 void offer_lighter(Candidates& candidates, const Scenario& scenario, LoadIn load_in) {
   const auto change = [&](auto how) {
@@ -73,7 +73,7 @@ void round_times(Scenario& scenario, Duration grain) {
   shape.latency_max = nearest(shape.latency_max, grain / 100);
 }
 
-// The fault comes once, at its first or its last time; or half as often.
+// Adds candidates in which a repeating fault comes only the first time, the last, or half as often.
 void offer_fewer_repetitions(Candidates& candidates, const Scenario& scenario, size_t index) {
   const std::vector<Duration> times = times_of(scenario.faults[index], scenario.faults_until);
   if (!scenario.faults[index].every) return;
@@ -148,7 +148,7 @@ Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
   return candidates;
 }
 
-// The fault budget keeps the faults within what a smaller cluster survives.
+// Shrinks the cluster. With `within_budget`, faults that it cannot tolerate are then skipped.
 Candidates fewer_servers(const Scenario& scenario, const Violation& wanted) {
   Candidates candidates;
   if (wanted.oracle == Oracle::kService) return candidates;  // service needs the spare servers

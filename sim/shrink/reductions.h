@@ -18,10 +18,10 @@ struct ScenarioRemoval {
   std::vector<std::string> (*things)(const Scenario&, const Violation& wanted);
   Scenario (*without)(const Scenario&, const std::vector<std::string>& things);
 };
-extern const ScenarioRemoval kParts;  // kinds of clients, operators, security, groups, the drill
-extern const ScenarioRemoval kFaultKinds;  // all faults of one kind and victim
+extern const ScenarioRemoval kParts;  // removes workloads, operators, security, groups or the drill
+extern const ScenarioRemoval kFaultKinds;  // removes all faults of one kind and victim
 extern const ScenarioRemoval kFaults;
-extern const ScenarioRemoval kSettings;  // cluster settings, and kinds of operations
+extern const ScenarioRemoval kSettings;  // removes cluster settings, and kinds of operations
 
 using Reduction = Candidates (*)(const Scenario&, const Violation& wanted);
 // Ends the scenario soon after the violation. The run is unchanged up to that point.

@@ -1,4 +1,4 @@
-// The reductions that leave things out.
+// The shrinking steps that remove faults, workloads and settings from a scenario.
 #include <algorithm>
 
 #include <nlohmann/json.hpp>
@@ -12,12 +12,12 @@ namespace {
 using nlohmann::ordered_json;
 using RemovableItems = std::vector<std::string>;
 
-// Without writers there is always a gap between writes, and another load gets other service.
+// Whether shrinking must keep the workload, because write gaps and service levels depend on it.
 bool needs_its_load(const Violation& wanted) {
   return wanted.expectation == "write_gap_max" || wanted.oracle == Oracle::kService;
 }
 
-// Parts and settings are members of the scenario's file, named by JSON pointers.
+// Returns the removable parts of the scenario, as JSON pointers into its file.
 RemovableItems parts_in(const Scenario& scenario, const Violation& wanted) {
   const ordered_json file = json_of(scenario);
   RemovableItems parts;
@@ -68,7 +68,7 @@ Scenario without_members(const Scenario& scenario, const RemovableItems& pointer
   for (auto pointer = pointers.rbegin(); pointer != pointers.rend(); ++pointer)
     file.patch_inplace({{{"op", "remove"}, {"path", *pointer}}});
   Scenario smaller = scenario_from(file);
-  // Only these clients upgrade an old cluster.
+  // Starts at the newest version if no S3 or open-file client is left to upgrade the cluster.
   if (smaller.objects.clients + smaller.reading.clients == 0) smaller.cluster.version.reset();
   if (smaller.cluster.sites.empty()) leave_sites(smaller);
   if (!smaller.cluster.older_build) {

@@ -11,11 +11,11 @@
 namespace dogfs::sim {
 namespace {
 
-// Any change alters a run's random choices, so a candidate gets as many seeds as fit these events.
+// Event budgets for trying a candidate on several seeds, since any change reshuffles a run.
 constexpr uint64_t kEventsPerCandidate[] = {60'000, 200'000, 600'000};
 constexpr uint64_t kSeedsPerCandidateMax = 24;
 
-// Smaller runs would miss the other expectations, which would say nothing.
+// Drops the expectations other than `wanted`, which a smaller run could miss without any bug.
 void expect_only(const Violation& wanted, Expectation& expect) {
   expect.operations_min = 0;
   expect.situation.clear();
@@ -43,7 +43,7 @@ class Shrinker {
   }
 
  private:
-  // First the steps that make runs cheaper and leave the failure as likely as it was.
+  // Tries all reductions, first those that make runs cheaper but the failure no less likely.
   void make_round() {
     reduce(end_at_violation);
     remove(kParts);
@@ -93,7 +93,7 @@ class Shrinker {
         std::clamp<uint64_t>(events_per_candidate_ / std::max<uint64_t>(best_.result.events, 1), 1,
                              kSeedsPerCandidateMax);
     std::vector<Reproducer> capsules;
-    std::vector<std::pair<size_t, uint64_t>> origins;  // the candidate, and the capsule's digest
+    std::vector<std::pair<size_t, uint64_t>> origins;  // each run's candidate index and digest
     for (size_t place = first; place < candidates.size(); ++place) {
       Scenario& candidate = candidates[place];
       if (candidate == best_.capsule.scenario) continue;

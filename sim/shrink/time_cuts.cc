@@ -12,7 +12,7 @@ constexpr Duration kTimeGrain = 100ms;
 
 Duration rounded_up(Duration time) { return (time + kTimeGrain - 1ns) / kTimeGrain * kTimeGrain; }
 
-// `move` gives the new time for an old one, and keeps their order.
+// Maps all times of the scenario through `move`, which must preserve their order.
 template <class Move>
 Scenario with_times(Scenario scenario, Move move) {
   for (Fault& fault : scenario.faults) {
@@ -74,7 +74,7 @@ Candidates end_sooner(const Scenario& scenario, const Violation&) {
           ending_at(scenario, end * 5 / 6)};
 }
 
-// Without a fault budget, two losses may need the time between them for repair.
+// Without `within_budget`, cuts only before the first fault: repair may need the later gaps.
 Candidates close_gaps(const Scenario& scenario, const Violation&) {
   std::vector<Duration> marks = {1s, scenario.faults_until};
   for (const Fault& fault : scenario.faults) {

@@ -6,11 +6,11 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint64_t kKeptAfterLossPercent = 70;
-constexpr uint64_t kRenoGrowthPercent = 53;                      // of a packet in each round trip
-constexpr uint64_t kDelayEndsSlowStartFrom = 16 * kPacketBytes;  // eight acknowledgements
-constexpr uint64_t kGrowthBeforeLossPercent = 5;  // at least, of the window in each round trip
+constexpr uint64_t kRenoGrowthPercent = 53;  // window growth per round trip, in percent of a packet
+constexpr uint64_t kDelayEndsSlowStartFrom = 16 * kPacketBytes;  // HyStart needs 8 ACKs a round
+constexpr uint64_t kGrowthBeforeLossPercent = 5;  // the window's minimum growth per round trip
 
-// CUBIC's distance from its plateau: 0.4 packets times the cube of the seconds.
+// CUBIC's window, relative to its size at the last loss: 0.4 packets times the seconds cubed.
 int64_t cubic_bytes(Duration from_plateau) {
   const int64_t ms = std::clamp<Duration>(from_plateau, -100s, 100s) / 1ms;
   return ms * ms * ms * int64_t{kPacketBytes} / 2'500'000'000;
@@ -44,8 +44,8 @@ void CongestionWindow::acknowledge(uint64_t bytes, Instant sent, Instant now) {
     plateau_at_.reset();
 }
 
-// HyStart: a queue that lasts for a whole round shows that the path is full. Linux needs enough
-// samples in that round, and judges a connection only once.
+// HyStart: ends slow start if queueing delay lasted for a whole round trip. As in Linux, that needs
+// enough samples, and happens only once until the next timeout.
 void CongestionWindow::end_round(Instant now) {
   const Duration tolerated = std::clamp<Duration>(trip_min_ / 8, 4ms, 16ms);
   if (!delay_found_ && bytes_ < threshold_ && round_.acknowledged >= kDelayEndsSlowStartFrom &&
@@ -75,7 +75,7 @@ void CongestionWindow::avoid_congestion(uint64_t acknowledged, Instant now) {
 void CongestionWindow::lose(Instant sent, Instant now) {
   if (sent < reduced_) return;
   reduced_ = now;
-  // A sender that loses before its last plateau makes room for newer connections.
+  // CUBIC's fast convergence: a loss below the last maximum yields bandwidth to newer connections.
   plateau_ = bytes_ < plateau_ ? bytes_ * (100 + kKeptAfterLossPercent) / 200 : bytes_;
   plateau_at_.reset();
   bytes_ = threshold_ = std::max(2 * kPacketBytes, bytes_ * kKeptAfterLossPercent / 100);

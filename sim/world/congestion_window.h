@@ -16,19 +16,19 @@ class CongestionWindow {
 
   uint64_t bytes() const { return bytes_; }
 
-  // A window grows only while the sender uses it.
+  // Records how much of the window is in use, since an unused window must not grow.
   void note_bytes_in_flight(uint64_t bytes);
-  // `sent`: when these bytes left.
+  // Grows the window for `bytes` that were sent at `sent`, and are acknowledged at `now`.
   void acknowledge(uint64_t bytes, Instant sent, Instant now);
-  // The losses of one round trip count once.
+  // Shrinks the window for a lost packet that was sent at `sent`, at most once per round trip.
   void lose(Instant sent, Instant now);
-  // The same for a loss that only the sender's timer has found.
+  // Shrinks the window to one packet after a retransmission timeout.
   void time_out(Instant sent, Instant now);
   // Halves the window for each `timeout` in which nothing was sent (RFC 2861).
   void restart(Duration idle, Duration timeout);
 
  private:
-  // Of the time until a packet that was sent in it is acknowledged.
+  // Statistics of one round trip, which ends when a packet sent after `began` is acknowledged.
   struct Round {
     Instant began{};
     Duration trip_min = Duration::max();
@@ -40,7 +40,7 @@ class CongestionWindow {
   void avoid_congestion(uint64_t acknowledged, Instant now);
 
   uint64_t bytes_ = kInitialBytes;
-  uint64_t threshold_ = UINT64_MAX;  // of slow start
+  uint64_t threshold_ = UINT64_MAX;  // the slow start threshold (ssthresh)
   uint64_t plateau_ = 0;             // the window at the last loss
   uint64_t reno_bytes_ = 0;          // the window that Reno would have
   std::optional<Instant> plateau_at_;

@@ -1,5 +1,5 @@
-// How a Connection handles a link that is cut, loses packets or changes bytes. Each piece meets the
-// link as it is when the piece's turn has come, so the end of a fault is felt at once.
+// How a Connection handles a link that is cut, loses packets or changes bytes. The link's state is
+// read when data is due for delivery, so the end of a fault takes effect at once.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -40,7 +40,7 @@ Instant Flow::now() const { return fabric_.world_.now(); }
 
 Duration Flow::round_trip() const { return fabric_.round_trip(there_, back_); }
 
-// The limit of unsent bytes is looked at only between segments.
+// `unsent_max` is checked only between segments, so one write may exceed it by up to a segment.
 size_t Flow::free_bytes(size_t unsent_max) const {
   const size_t unused = buffer_bytes_ - (written_ - acknowledged_);
   const size_t unsent = written_ - sent_;
@@ -118,7 +118,7 @@ void Flow::send_more() {
   }
 }
 
-// The path's bandwidth may have dropped since the segment was sized.
+// Resends the first lost segment, and splits it if the bandwidth has dropped since it was sized.
 void Flow::retransmit_first() {
   const uint64_t offset = lost_.extract(lost_.begin()).value();
   if (const size_t step = step_bytes(); segment(offset).bytes > step) {
@@ -136,7 +136,7 @@ void Flow::transmit(uint64_t offset) {
   enqueue(offset, 0);
 }
 
-// A segment meets the path as it is at each hop, so the end of a fault is felt at once.
+// Queues a segment at one hop. Rereads the path, so that the end of a fault takes effect at once.
 void Flow::enqueue(uint64_t offset, size_t hop) {
   const Path::Queues queues = there_.queues();
   const auto through =
@@ -151,7 +151,7 @@ void Flow::enqueue(uint64_t offset, size_t hop) {
   }
 }
 
-// The acknowledgement of a later segment reveals a loss. Without one, the sender's timer has to.
+// Schedules the detection of a drop: by a later segment's acknowledgement, or else by a timeout.
 void Flow::notice_drop(uint64_t offset) {
   Segment& dropped = segment(offset);
   const Segment& last = segments_.rbegin()->second;

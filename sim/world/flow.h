@@ -35,7 +35,7 @@ class Flow {
 
   Flow(Fabric& fabric, Path& there, Path& back, Ends ends);
 
-  // How many bytes write() takes. `unsent_max` is as in Socket::room().
+  // Returns how many bytes write() accepts. `unsent_max`, unless 0, limits the unsent bytes queued.
   size_t free_bytes(size_t unsent_max) const;
   // Whether enough buffer space is free to wake a blocked writer.
   bool is_writable(size_t unsent_max) const;
@@ -89,7 +89,7 @@ class Flow {
   size_t buffer_bytes_;
   size_t receive_window_;
   std::string bytes_;  // the stream's tail, which includes all undelivered bytes
-  // Offsets in the stream, in descending order.
+  // The stream offsets up to which bytes have reached each stage. None exceeds the one before it.
   uint64_t written_ = 0, sent_ = 0, delivered_ = 0, acknowledged_ = 0;
   size_t in_flight_ = 0;
   std::map<uint64_t, Segment> segments_;  // sent and not delivered, by offset

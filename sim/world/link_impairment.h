@@ -40,7 +40,7 @@ struct LinkImpairment {
   uint32_t lost_per_million = 0;     // packets lost per million
   uint32_t changed_per_million = 0;  // packets with a changed byte that TCP's checksum misses
   std::vector<std::shared_ptr<Bottleneck>> bottlenecks{};
-  uint32_t packet_bytes_max = 0;  // longer IP packets vanish; full ones have 1500. 0: no limit
+  uint32_t packet_bytes_max = 0;  // the MTU (a full packet has 1500 bytes); 0: no limit
 };
 
 }  // namespace dogfs::sim

@@ -19,7 +19,7 @@ std::optional<Instant> Bottleneck::pass(size_t bytes, Instant now) {
   };
   const Instant turn = std::max(busy_until, now);
   const Duration depth = std::max(queue, time_of(kQueuedPacketsMin * kPacketBytes));
-  // The first packet decides, or else a long segment would never get into a busy queue.
+  // Only the first packet must fit, or else a long segment would never get into a busy queue.
   if (turn - now + time_of(std::min(bytes, kPacketBytes)) > depth) return std::nullopt;
   busy_until = turn + time_of(bytes);
   return busy_until;

@@ -28,7 +28,7 @@ struct HostPort {
   Duration latency{};
 };
 
-// Bytes of streams, without headers and retransmissions.
+// Counts the TCP payload on a path, without headers and retransmissions.
 struct PathTraffic {
   uint64_t bytes_sent = 0;  // bytes that sockets accepted for sending
   uint64_t bytes_arrived = 0;

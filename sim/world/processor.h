@@ -20,14 +20,14 @@ struct ProcessorCosts {
   Duration request{};       // per request: authorising, executing and answering it
 };
 
-// These costs are assumed. sim/run/workloads/groups/README.md compares them with real servers.
+// A metadata server's assumed CPU costs; sim/run/workloads/groups/README.md has real figures.
 inline constexpr ProcessorCosts kMetadataProcessor{.event = 500ns,
                                                    .piece = 10us,
                                                    .byte_sent = 10ns,
                                                    .byte_received = 10ns,
                                                    .byte_handled = 40ns,
                                                    .request = 25us};
-// Chunk servers and clients mostly move bulk bytes.
+// The CPU costs of chunk servers and clients, which mostly move bulk bytes.
 inline constexpr ProcessorCosts kBulkProcessor{.event = 500ns,
                                                .piece = 10us,
                                                .byte_sent = 1ns,
@@ -42,7 +42,7 @@ class Processor {
 
   // Implements World::Owner::holds_back: returns true if the event must wait for the processor.
   bool holds_back(OperationRef op);
-  // Call when the process is paused, and holds this event back itself.
+  // Call when an event is deferred because its process is paused, not because the CPU is busy.
   void forget(OperationRef op) {
     if (admitted_ == op) admitted_.reset();
   }
@@ -67,7 +67,7 @@ class Processor {
   Instant busy_until_;
   Duration spent_{};
   std::deque<OperationRef> waiting_;
-  std::optional<OperationRef> admitted_;  // scheduled again, and not yet run
+  std::optional<OperationRef> admitted_;  // the waiting event that was released, but has not run
   bool admits_later_ = false;
 };
 

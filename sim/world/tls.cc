@@ -14,8 +14,8 @@
 namespace dogfs::sim {
 namespace {
 
-// A message is this byte and a field. The field of a proof has further fields: the key, and then
-// the certificates. A field is four bytes of length and the content.
+// The first byte of a handshake message. One field follows: a four-byte length and the content. A
+// peer's identity nests further fields: its key, and then its certificates.
 constexpr char kHandshakeRecord = 0x16;
 constexpr size_t kLengthBytes = sizeof(uint32_t);
 constexpr size_t kHandshakeBytesMax = 100 << 10;  // OpenSSL's limit for a chain

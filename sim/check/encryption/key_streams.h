@@ -18,7 +18,7 @@ class KeyStreams {
            Violations& violations);
 
  private:
-  std::map<std::string, std::string> frames_;  // frame names, by the start of their key stream
+  std::map<std::string, std::string> frames_;  // maps the start of each key stream to its frame
 };
 
 }  // namespace dogfs::sim

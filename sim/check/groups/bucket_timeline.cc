@@ -71,7 +71,7 @@ BucketTimeline::Span BucketTimeline::span_surely_present(Naming naming) const {
   return {changes[naming.change].answered, last ? kUnanswered : changes[naming.change + 1].asked};
 }
 
-// Returns the times when the file may have had no name, a name outside the page, or a listed name.
+// Returns when `page` may have been right about `file`: it was absent, out of range or listed.
 BucketTimeline::Spans BucketTimeline::when_page_fits(File file, const Page& page) const {
   const std::vector<Change>& changes = files_[file];
   Spans spans{{0, changes.front().answered}};

@@ -15,7 +15,7 @@
 
 namespace dogfs::sim {
 
-// Separates the key from the version's rank in a name. The newest version sorts first.
+// In a name, separates the object key from the rank, which orders its versions newest first.
 inline constexpr char kRankSeparator = '\x01';
 
 class BucketTimeline {
@@ -29,21 +29,21 @@ class BucketTimeline {
     bool delimited = false;  // the listing uses a slash as its delimiter
     bool versions = false;
     std::string after = {};                 // the last entry of the page before
-    std::vector<std::string> entries = {};  // keys, common prefixes, or names with ranks
+    std::vector<std::string> entries = {};  // keys, common prefixes, or keys with version ranks
     bool more = false;
   };
 
-  // Writers call these before they send a request.
+  // Record that a change of a file begins. Call before sending its request.
   File create(std::string name);
   void rename(File file, std::string name);
   void remove(File file) { rename(file, ""); }
-  // Writers call these when the reply arrives, and neither after an unknown outcome.
+  // Record that the file's pending change succeeded or was refused. Skip both if that is unknown.
   void done(File file);
   void refused(File file);
 
-  // Readers call this before they send a request.
+  // Returns the logical start time of a read. Call before sending its request.
   Moment ask() { return ++now_; }
-  // Call when the reply arrives. Returns the reason if no moment since `asked` explains the reply.
+  // Call when a listing page arrives. Returns an error text if it matches no state since `asked`.
   std::optional<std::string> page_contradiction(Moment asked, const Page& page) const;
   // Checks a reported total. `entries` counts files, versions and folders.
   std::optional<std::string> contradiction_of_sum(Moment asked, uint64_t entries) const;

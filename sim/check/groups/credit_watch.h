@@ -9,8 +9,9 @@
 
 namespace dogfs::sim {
 
-// Returns kCorrupt if the groups' credits and usage for a directory exceed its quota. Checks
-// nothing while a group has locks, because that group may still await a transaction's outcome.
+// Returns kCorrupt if a directory's usage plus the groups' credits (their shares of the unused
+// quota) exceed its quota. Checks nothing while a group has locks: a transaction may be half
+// applied.
 Result<> check_quota_credits(const std::vector<const metadata::Tables*>& groups);
 
 }  // namespace dogfs::sim

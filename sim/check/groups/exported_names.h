@@ -1,6 +1,6 @@
 #pragma once
-// Checks by its names that a metadata export shows one point in time. An export that reads two
-// groups at different times loses or doubles a name that moved between them. Pure.
+// Checks from the directory entries that a metadata export shows one point in time. An export that
+// reads two groups at different times loses or doubles a name that moved between them. Pure.
 
 #include <vector>
 

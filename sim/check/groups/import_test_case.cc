@@ -101,7 +101,7 @@ class ImportTestCase {
     return std::move(planned).finish(ids, random_.between(2, 20));
   }
 
-  // All steps of an import into one group but the last.
+  // Returns the operations that import `exported` into one group, without the final operation.
   std::vector<metadata::Operation> batches(const WholeExport& exported) {
     constexpr uint64_t kBatchRowsMax = 16;
     std::vector<metadata::Operation> steps{exported.settings};
@@ -190,7 +190,7 @@ class ImportTestCase {
 
   static Result<> check_rows(const WholeExport& exported, const metadata::Tables& joined) {
     TRY_VOID(metadata::check_invariants(joined));
-    // Servers of the earlier export stay known.
+    // Skips the rows of servers, since those of the earlier, interrupted import remain.
     const auto counts = [](std::string_view key, std::string_view value) {
       return metadata::key::tag_of(key) != metadata::Tag::kNode &&
              metadata::is_exported(*metadata::key::parse(key), value);

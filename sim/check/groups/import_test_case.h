@@ -1,9 +1,9 @@
 #pragma once
-// Imports the exports of a run into a new partitioned cluster of state machines, with random slots.
-// The import of the earlier export is interrupted at a random step, and that of the later export
-// runs to its end. No group may serve before the last step. Afterwards the groups must agree, keep
-// every invariant, and hold exactly the settings and rows of the later export, with every append
-// block closed. The same holds for a cluster of one group. Pure.
+// Imports the exports of a run into a new partitioned cluster of state machines, with random key
+// ranges. The import of the earlier export is interrupted at a random step, and that of the later
+// export runs to its end. No group may serve before the last step. Afterwards the groups must
+// agree, keep every invariant, and hold exactly the settings and rows of the later export, with
+// every append block closed. The same holds for a cluster of one group. Pure.
 
 #include <vector>
 

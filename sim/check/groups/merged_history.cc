@@ -10,7 +10,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A change that was refused may name the position of a query that it made on its way.
+// Returns the operation's index in the merged log. A refused change is placed like a read.
 LogIndex merged_position(const Operation& operation, const MergedLog& log, Violations& violations) {
   const GroupId group = metadata::group_of_position(operation.position);
   const LogIndex index = metadata::index_at(operation.position);

@@ -8,7 +8,8 @@
 namespace dogfs::sim {
 
 // A change is placed at its log entry. A read is placed at the entry that it was answered from, or
-// at the merged index that was reached when it began, whichever is later. Position 0 stays.
+// at the merged index that was reached when it began, whichever is later. Position 0 (none) is
+// unchanged.
 //
 // Reports kLinearizability for a position that is in no log, and for a read that missed an entry of
 // its group that was committed before it began. Reports kExactlyOnce for an operation that was

@@ -26,8 +26,8 @@ Result<metadata::StateMachine> state_of(const metadata::Snapshot& snapshot) {
   return state;
 }
 
-// A leader that means to refer a request logs an empty renewal in place of its operation. If the
-// session has answered that request before, the entry is a repetition like any other.
+// Restores the operation of a repeated request. A leader that means to redirect a request logs an
+// empty RenewLease instead, but a session that has answered it before just repeats that answer.
 void restore_operation(metadata::Command& command, const std::vector<CommittedCommand>& earlier) {
   if (command.operation != metadata::Operation(metadata::RenewLease{})) return;
   const auto first = std::ranges::find_if(earlier, [&](const CommittedCommand& other) {
@@ -44,7 +44,7 @@ std::map<std::string, std::string> session_rows(const metadata::Tables& group) {
   return rows;
 }
 
-// The joined state has only the sessions of the root group.
+// Recounts one group's cached session results. The merged state has only the root group's sessions.
 Result<> check_session_results(const metadata::Tables& group) {
   std::map<ClientId, uint32_t> found, counted;
   for (auto at = group.local().tree().seek(""); at.valid(); at.next()) {
@@ -177,7 +177,7 @@ const metadata::StateMachine& MergedLog::state() const {
   return joined_;
 }
 
-// A group with locks may still wait for the outcome of a decided transaction.
+// Avoids merging all groups, unless the slot's group has locks: a transaction may be half applied.
 const metadata::StateMachine& MergedLog::state_of_slot(Slot slot) const {
   for (const auto& [id, group] : groups_) {
     const metadata::Tables& rows = group.shadow.state().tables();

@@ -33,25 +33,26 @@ class MergedLog {
  public:
   using LedgerOf = std::function<const RaftSafety&(GroupId)>;
 
-  // `order` only grows. It must outlive this object, as must the ledgers and `violations`.
+  // `order` lists the commits of all groups, and only grows. It must outlive this object, as must
+  // `violations` and the committed logs that `ledger_of` returns.
   MergedLog(const std::vector<FirstCommit>& order, LedgerOf ledger_of, ShadowReplica::Decode decode,
             Violations& violations);
   MergedLog(const MergedLog&) = delete;
   MergedLog& operator=(const MergedLog&) = delete;
 
-  // These act like the ShadowReplica methods of the same names, on all groups.
+  // follow() replays the entries that some replica has applied, and finish() all committed entries.
   void follow();
   void finish();
   bool is_whole() const;
 
   bool partitioned() const { return groups_.size() > 1; }
-  // The committed commands, by merged index. Internal steps of groups, referrals and unfinished
-  // entries are left out: they change nothing that a client sees.
+  // The committed commands, by merged index. Internal steps, redirects to other groups and
+  // unfinished entries are left out: they change nothing that a client sees.
   const std::vector<CommittedCommand>& commands() const { return commands_; }
   // The rows of all groups as one state. Its tables last until the next entry is applied.
   const metadata::StateMachine& state() const;
-  // A state that agrees with state() in the rows of this slot. It seldom needs to merge the groups'
-  // rows. Slot 0 has the settings and the cluster map.
+  // Like state(), but valid only for the rows of one slot (partition of the key space), which
+  // seldom needs a merge of all groups. Slot 0 has the settings and the cluster map.
   const metadata::StateMachine& state_of_slot(Slot slot) const;
   // Returns each group's own tables, without the cost of merging them.
   std::vector<const metadata::Tables*> tables() const;
@@ -65,7 +66,7 @@ class MergedLog {
 
   // Converts a log position from a server to its merged index. Nothing if it is not applied.
   std::optional<LogIndex> merged(LogIndex position) const;
-  // The merged index that was reached before this moment.
+  // Returns the merged index of the last entry that was committed before `when`.
   LogIndex reached_before(Instant when) const;
   Instant committed_at(LogIndex merged) const { return order_.at(merged.value - 1).when; }
 
@@ -74,7 +75,7 @@ class MergedLog {
  private:
   struct Group {
     ShadowReplica shadow;
-    LogIndex base;                 // the index of the split; 0 for the root group
+    LogIndex base;                 // the index of the split that made the group; 0 for the root
     std::vector<LogIndex> merged;  // the merged indexes of the entries from `base` on
   };
 

@@ -25,7 +25,7 @@ const metadata::LockRow* lock_since(const metadata::Tables& tables,
              : nullptr;
 }
 
-// Some other rows, such as marks, are guarded by the lock of the row that they belong to.
+// Whether a write to this row needs a lock on its own key. Some rows share their owner's lock.
 bool is_locked_by_own_key(const std::string& key) {
   const metadata::Tag tag = metadata::key::tag_of(key);
   return tag == metadata::Tag::kDirectory || tag == metadata::Tag::kDentry ||

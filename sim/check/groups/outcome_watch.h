@@ -24,7 +24,7 @@ namespace dogfs::sim {
 
 class OutcomeWatch {
  public:
-  // The rows of a group at the present place in the merged log.
+  // Returns a group's tables as of the last replayed entry of the merged log.
   using TablesOf = std::function<const metadata::Tables&(GroupId)>;
 
   OutcomeWatch(TablesOf tables_of, Violations& violations);

@@ -2,7 +2,7 @@
 // RequestWatch: the rules of exactly-once that only a partitioned cluster can break. Each is
 // reported as kExactlyOnce.
 //
-//  1. A request that was referred is never applied, and one that was applied is never referred.
+//  1. A request that was redirected is never applied, and an applied request is never redirected.
 //  2. A request is applied by one group. A new group may repeat an answer that it has inherited.
 //  3. A group does not apply a request again after it has ended the session that held the answer.
 //

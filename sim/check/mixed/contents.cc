@@ -16,8 +16,8 @@ namespace {
 
 constexpr uint64_t kContentSearchStepsMax = 200'000;
 
-// A copy reads its source before it changes its target, and a native append finds its file before
-// it adds the record. Other steps may come in between.
+// Whether the step takes effect in two parts, with other steps possibly between: a copy reads its
+// source and then writes, and a native append opens its file and then adds the record.
 bool has_two_moments(const JournalStep& step) {
   return step.action == Action::kCopy || step.action == Action::kCopyRange ||
          step.is_native_append();
@@ -154,7 +154,7 @@ bool concerns_contents(const Journal& journal, const JournalStep& step) {
     return step.alone && !step.handle && !step.origin && step.version.empty();
   if (step.is_open()) return step.changes();
   if (!step.is_done() || !step.handle || !only_observes(step)) return step.is_done();
-  // A mount reads page by page, and promises only the changes from before the open.
+  // Checks a mount's read only without races: it is not atomic, and only close-to-open consistent.
   return step.alone && journal.steps[*step.handle].alone;
 }
 

@@ -23,7 +23,7 @@ bool replaces_file(const JournalStep& step) {
   return step.action >= Action::kPut && step.action <= Action::kCopy;
 }
 
-// Plain bytes that were sent before the directory was encrypted must be sent again.
+// Whether encryption changed during this put, which may then have to send its bytes again.
 bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step) {
   if (!replaces_file(step)) return false;
   const Timeline::Bounds encrypts =
@@ -98,7 +98,7 @@ class StepEffect {
                       describe(step_), otherwise);
   }
 
-  // The names of a file with hard links can be in directories with different settings.
+  // Checks the file's redundancy and encryption. Skips hard links, whose directories may disagree.
   void check_storage() {
     if (new_->linked) return;
     const InventoryItem* kept = replaces_file(step_) ? nullptr : old_;
@@ -115,14 +115,14 @@ class StepEffect {
            "stored plain bytes in an encrypted directory");
   }
 
-  // A plain inline file stores its holes as zeros, which reveal no more than the holes would.
+  // Whether the step may only have filled holes of an inline file with zeros, which leaks nothing.
   bool fills_holes() const {
     if (new_->losses != kAnyLosses || new_->plain_bytes != new_->length) return false;
     if (step_.action != Action::kCopyRange) return step_.action == Action::kTruncate;
     return source_ == nullptr || source_->plain_bytes < source_->length;
   }
 
-  // A native append reaches the metadata only when its block is sealed.
+  // Checks the modification time. Skips native appends, which set it only when a block is sealed.
   void check_time(const SharedRunFacts& surroundings) {
     if (step_.is_native_append()) return;
     const Instant modified(
@@ -163,7 +163,7 @@ class StepEffect {
       return;
     const std::string to = directory_of(path_);
     const std::string from = directory_of(step_.source);
-    // The source moved after the open.
+    // Skips a source that was moved after its open, since `from` is no longer its directory.
     if (!source_->linked && source_->path != step_.source) return;
     if (to != from && !source_->linked && setting(Setting::kEncryption, to).least == 1 &&
         setting(Setting::kEncryption, from).most == 0)
@@ -177,7 +177,8 @@ class StepEffect {
            "made a hard link across the boundary of a bucket or a quota");
   }
 
-  // A version that began while versioning was suspended has no id that a commit could renew.
+  // Checks that the old version is kept, and that one open makes only one version. A version that
+  // began while versioning was suspended keeps its null id.
   void check_versions(VersionAuthors& authors) {
     if (setting(Setting::kVersioning, bucket_of(path_)).least != kVersionsOn) return;
     if (new_ != nullptr) authors.try_emplace({path_, new_->version}, &step_);
@@ -208,7 +209,7 @@ class StepEffect {
            on.least == 1 ? "bypassed the trash" : "used a trash that is off");
   }
 
-  // The parts of uploads and open append blocks may count against a quota, too.
+  // Checks that a quota refusal was justified. Upload parts and open append blocks may count, too.
   void check_quota_refusal() {
     if (step_.handle && (old_ == nullptr || old_->linked)) return;
     uint64_t records = step_.offset + step_.count + step_.records.size();
@@ -241,7 +242,7 @@ class StepEffect {
       case Action::kLink:
         return old_ != nullptr || linked || versions || source_ == nullptr ||
                directory_of(source_->path) != directory_of(path_);
-      case Action::kCopyRange: return true;  // the kernel then copies the bytes itself
+      case Action::kCopyRange: return true;  // after a refusal, the kernel copies the bytes itself
       case Action::kCreate: return linked && versions;
       case Action::kAppend:
       case Action::kWrite:

@@ -1,4 +1,4 @@
-// The rules that hold between any two inventories, and between any two reads.
+// Checks the rules that hold even under races: quotas, versions, retention and ETags.
 
 #include <algorithm>
 #include <map>
@@ -38,8 +38,8 @@ class InvariantRules {
     }
   }
 
-  // A version that a native client appends to stays unfinished until it is replaced. So does a
-  // file that enters the bucket with an open append block.
+  // Checks the retention of all versions at the end. Skips those that were appended to natively, or
+  // entered the bucket with an open append block: they get their retention only when replaced.
   void check_settled(const Observation& last) {
     time_ = {last.when, last.when};
     for (const InventoryItem& item : last.inventory->items)
@@ -111,7 +111,7 @@ class InvariantRules {
            (step.is_open() || (step.is_done() && step.ended >= time_.from));
   }
 
-  // While versioning is suspended, a new version replaces the version without an id.
+  // Checks that an immutable version is unchanged. Suspended versioning may replace a null version.
   void check_fixed(const InventoryItem& item, const InventoryItem* later) {
     if (item.version == kUnversioned && !item.retained &&
         journal_.during(Setting::kVersioning, bucket_of(item.path), time_).least != kVersionsOn)

@@ -61,8 +61,9 @@ class OwnedRows {
   std::vector<std::pair<metadata::SlotRange, const metadata::BTreeView*>> groups_;
 };
 
-// A file's append log need survive only one loss until its conversion; a pack's log has all its
-// replicas. A block is weaker from the moment that a conversion has decided so.
+// Returns the server losses that the block counts as tolerating. A file's replicated append log
+// counts as its target policy, unlike a pack's log. A decided conversion to a weaker policy counts
+// at once.
 uint32_t losses_of_block(const OwnedRows& rows, const metadata::BlockRow& block) {
   uint32_t losses = block.policy.parity_shards();
   if (block.has_log()) {
@@ -112,7 +113,7 @@ void add_item(const OwnedRows& rows, const NamedDentry& entry, std::string path,
   items.push_back(std::move(item));
 }
 
-// Reserved names hold multipart uploads and directory markers.
+// Adds all files below `directory`, except reserved "%" names (uploads and directory markers).
 void add_tree(const OwnedRows& rows, InodeId directory, const std::string& path, Inventory& out) {
   for (const NamedDentry& entry : rows.entries_in(directory)) {
     const std::string name(metadata::visible_name(entry.name));

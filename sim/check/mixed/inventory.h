@@ -30,7 +30,7 @@ struct InventoryItem {
   InodeId file = {};  // the same for all hard links
   bool linked = false;
   uint64_t length = 0;
-  bool appending = false;  // the length leaves out an open block
+  bool appending = false;  // `length` excludes a block that is still being appended to
   WallTime modified = {};
   std::string owner = {};
   std::optional<uint16_t> mode = {};

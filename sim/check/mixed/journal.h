@@ -1,6 +1,6 @@
 #pragma once
-// Journal: the history of one workspace (README.md): the steps of its clients, the settings that
-// its operator asked for, and an inventory around each step. Pure; filled by the workload.
+// Journal: the history of one workspace (a few shared paths; README.md): its clients' operations,
+// the requested settings, and a listing of its files before and after each operation. Pure.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace dogfs::sim::mixed {
 
-// A file consists of records of one size. Each record that a client writes has its own number.
+// A file's content as a list of record numbers. Records have one size, and unique numbers.
 using Records = std::vector<uint32_t>;
 inline constexpr uint32_t kZeroRecord = 0;
 inline constexpr uint32_t kForeignRecord = UINT32_MAX;  // bytes that nobody wrote
@@ -84,7 +84,7 @@ struct JournalStep {
   Instant began = {};
   Instant ended = kNever;
   bool alone = true;  // no other change can have taken effect during the step
-  // The inventories around the step. Null if the committed log could not be replayed to its end.
+  // All files and versions before and after the step. Null if the log could not be fully replayed.
   std::shared_ptr<const Inventory> before = {}, after = {};
 
   bool changes() const { return action >= Action::kCreate; }

@@ -10,18 +10,18 @@
 
 namespace dogfs::sim::mixed {
 
-// The facts of a run that all its workspaces share.
+// The cluster-wide facts that the oracles need to check any journal of a run.
 struct SharedRunFacts {
-  Timeline trash{0};           // 1: the cluster has a trash
+  Timeline trash{0};           // over time, 1 while the cluster's trash is enabled
   WallTime wall_start = {};    // the true time when the run began
   Duration clock_error = {};   // no wall clock is ever further from the true time
   Instant calm_from = kNever;  // no step may fail after this time
   bool durable = true;         // the final audit must be able to read every file
 };
 
-// One order of the steps must explain all names and bytes that clients found.
+// Checks that some serial order of the steps explains all names and bytes that clients saw.
 void check_contents(const Journal& journal, Tally& judged, Violations& violations);
-// The effect of each isolated step must obey the settings of its directory.
+// Checks that each step that raced with no other change obeyed the settings of its directory.
 void check_effects(const Journal& journal, const SharedRunFacts& surroundings, Tally& judged,
                    Violations& violations);
 // Quotas, versions, retention and ETags must hold at all times, also in races.

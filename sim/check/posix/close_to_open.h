@@ -60,9 +60,9 @@ std::vector<const Change*> visible_changes(const std::vector<const Change*>& cha
   return visible;
 }
 
-// Returns text like "mount 3, fresh from 2.104 s".
+// Describes a read for reports, as in "mount 3, fresh from 2.104 s".
 std::string describe(const ReadTimes& read);
-// Returns text like "mount 2 at 1.870 s, confirmed at 1.902 s".
+// Describes a change for reports, as in "mount 2 at 1.870 s, confirmed at 1.902 s".
 std::string describe(const ChangeTimes& change);
 std::string in_seconds(Instant when);
 

@@ -19,8 +19,7 @@ ChangeTimes& FileModel::truncate(ChangeTimes times, uint64_t length) {
   return changes_.emplace_back(times, length, UINT64_MAX).times;
 }
 
-// The same changes cover the whole range, but a kernel may have cached its pages at different
-// times.
+// Matches a range against the `visible` changes; bytewise if needed, as cached pages differ in age.
 void FileModel::explain_range(const Read& read, uint64_t begin, uint64_t end,
                               const std::vector<const Change*>& visible, Finding& finding) {
   const std::string_view got =

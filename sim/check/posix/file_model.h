@@ -47,7 +47,7 @@ class FileModel {
     uint64_t reach() const { return truncates() ? begin : bytes.empty() ? 0 : end; }
   };
   struct Finding {
-    std::string fault = {};    // empty: every byte is explained
+    std::string fault = {};    // describes a wrong byte; empty if the read is correct
     Instant latest_seen = {};  // the read saw a change that began at this time or later
   };
 

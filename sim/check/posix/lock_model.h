@@ -1,6 +1,6 @@
 #pragma once
 // LockModel: the history of a value that programs read and replace under a lock, and the oracle of
-// that lock. Each new value is unique, so the values that count must form one chain. A fork is a
+// that lock. Each new value is unique, so the effective writes must form one chain. A fork is a
 // lost update: two holders at once, a stale read, or a write after its lock was lost. Pure.
 
 #include <cstdint>

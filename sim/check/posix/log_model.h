@@ -43,7 +43,7 @@ class LogModel {
   // Describes the read's violation, or returns "". `order` has the records of earlier reads.
   std::string violation_in(const Read& read, std::vector<const Record*>& order) const;
 
-  std::map<std::string, Record, std::less<>> records_;  // by name
+  std::map<std::string, Record, std::less<>> records_;  // by the record's first kNameBytes
   std::vector<Read> reads_;
 };
 

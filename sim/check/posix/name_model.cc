@@ -16,7 +16,7 @@ constexpr size_t kNameCallsMax = 300;
 constexpr int64_t kOpenNameCallsMax = 3;
 constexpr uint64_t kNameSearchStepsMax = 300'000;
 
-// All names, by directory.
+// A sequential model of a POSIX tree: maps each directory and name to an inode.
 class NameTree {
  public:
   using Place = std::pair<uint64_t, std::string>;
@@ -55,7 +55,7 @@ class NameTree {
 
   bool explains_refusal(const NameCall& call) const {
     const int error = call.error == ESTALE ? ENOENT : call.error;
-    // link(2) names its source by a path, which may be gone although the file has another.
+    // link(2) may give ENOENT once its source name is gone, even if the file has another name.
     const NamedInode* source = find({call.directory, call.name});
     if (call.verb == NameVerb::kLink && error == ENOENT &&
         (source == nullptr || *source != call.inode))
@@ -141,8 +141,8 @@ struct NameSearchModel {
   std::vector<NameCall> calls;
 };
 
-// Nobody was told the inode of a creation whose outcome is unknown. So it gets a call for each
-// inode that was seen and is not explained otherwise.
+// Returns the calls to linearize. A creation of unknown outcome returned no inode, so it gets one
+// candidate call for each observed inode that no successful creation explains.
 std::vector<NameCall> calls_to_order(const std::deque<NameCall>& history) {
   std::map<uint64_t, NamedInode> unexplained;
   for (const NameCall& call : history) {

@@ -25,7 +25,7 @@ struct NamedInode {
 };
 
 struct NameCall {
-  static constexpr uint64_t kTop = 0;  // the number of the model's own directory
+  static constexpr uint64_t kTop = 0;  // stands for the inode of the tree's top directory
   static constexpr int kUnanswered = -1;
 
   NameVerb verb = NameVerb::kLookUp;

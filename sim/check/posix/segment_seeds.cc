@@ -6,7 +6,7 @@
 
 namespace dogfs::sim::posix {
 
-// A write that is sent again, also under another path, has the same payload.
+// Equal payloads may share a seed: they are retries of one write, possibly under another path.
 uint64_t check_segment_seeds(const std::vector<CommittedCommand>& commands,
                              Violations& violations) {
   std::map<std::string, const CommittedCommand*> first_uses;

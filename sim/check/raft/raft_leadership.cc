@@ -27,7 +27,7 @@ void RaftLeadership::stepped(const Seen& seen, const raft::Log& log) {
   std::erase_if(leases_, [&](const auto& entry) { return entry.second.term < seen.state.term; });
 }
 
-// A vote is part of the persist request of the step that gave it.
+// Records a member's vote once the disk write of the step that cast it has completed.
 void RaftLeadership::note_vote(const Seen& seen) {
   if (!seen.state.voted_for) return;
   PendingVote& vote = pending_[seen.member];
@@ -78,8 +78,9 @@ void RaftLeadership::check_follower_progress(const Seen& leader, const raft::Log
       held.last < match ? fmt::format("ends at {}", held.last) : "has another entry there");
 }
 
-// Only the last step of an instant counts: before a host takes a read it gives all ticks that are
-// due, and between these the core's time lags.
+// Records and checks a leader's lease. Only the last Raft step of an instant counts: a host
+// delivers all overdue ticks before it serves a read, and between those ticks the lease looks too
+// long.
 void RaftLeadership::note_lease(const Seen& seen) {
   const auto before = leases_.find(seen.member);
   if (before != leases_.end()) {

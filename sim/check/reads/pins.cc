@@ -6,7 +6,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A holder renews its pin every ten seconds. These times allow three attempts, one without faults.
+// A pin held this long must be renewed: it had three attempts, 10 s apart, one without faults.
 constexpr Duration kLongPin = 40s;
 constexpr Duration kSettleBeforeRelease = 15s;
 

@@ -1,7 +1,7 @@
 #pragma once
-// The oracle of pins. A file that was opened with a pin stays readable after it is replaced or
-// removed, however long ago, until the pin expires because its holder is unresponsive. A holder
-// that can reach the cluster renews its pin. Pure; checks a whole run.
+// The oracle of pins (leases that keep a file's data). A pinned file stays readable after it is
+// replaced or removed, however long ago, until the pin expires because its holder is unresponsive.
+// A holder that can reach the cluster renews its pin. Pure; checks a whole run.
 
 #include <cstdint>
 #include <functional>

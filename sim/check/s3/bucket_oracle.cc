@@ -15,7 +15,7 @@
 namespace dogfs::sim::model {
 namespace {
 
-// In the search's priority, one guess costs as much as placing this many answered requests gains.
+// The search penalty for guessing an unobserved event, in units of one ordered, answered request.
 constexpr int64_t kGuessCost = 6;
 
 class OrderSearch {
@@ -52,11 +52,11 @@ class OrderSearch {
   struct Node {
     BucketState state;
     std::vector<bool> placed;
-    size_t answers = 0;  // answered requests that are placed
+    size_t answers = 0;  // how many answered requests are ordered so far
     int64_t cost = 0;
     uint64_t expirations = 0;
-    Instant latest_call;        // the latest start among the placed, answered requests
-    Instant deadline = kNever;  // the time of the earliest answer not yet placed
+    Instant latest_call;        // the latest start among the answered requests ordered so far
+    Instant deadline = kNever;  // the time of the earliest answer that is not ordered yet
     std::vector<Expiration> due;
   };
   struct Move {
@@ -65,7 +65,7 @@ class OrderSearch {
     size_t turn;   // the move's rank among the moves of its node
     size_t which;  // indexes the history or, beyond its end, Node::due
     bool joins;
-    bool unretained;  // see may_miss_retention()
+    bool unretained;  // assumes that no default retention applied; see may_miss_retention()
     bool operator<(const Move& other) const {
       return std::tie(score, node, other.turn) < std::tie(other.score, other.node, turn);
     }
@@ -176,7 +176,7 @@ class OrderSearch {
     nodes_.push_back(std::move(node));
   }
 
-  // An expiration can wait until a request comes that it may concern.
+  // Whether the expiration may change the answer to request `i`. If not, the search defers it.
   bool expiration_affects(const Node& node, const Expiration& expiration, size_t i) const {
     const Request& request = history_[i].request;
     return request.key.empty() || request.key == expiration.key ||

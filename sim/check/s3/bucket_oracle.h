@@ -1,8 +1,9 @@
 #pragma once
-// The oracle of objects: is there an order of the requests to one bucket, each taking effect
-// between its call and its answer, in which the model (expected_result.h) gives every answer? A
-// request of unknown outcome may take effect at any time after its call, or never. The lifecycle
-// may remove expired objects between any two requests. The Raft log is not consulted. Pure.
+// The linearizability check for S3: is there an order of the requests to one bucket, each taking
+// effect between its call and its answer, in which the model (expected_result.h) gives every
+// answer? A request of unknown outcome may take effect at any time after its call, or never. The
+// lifecycle may remove expired objects between any two requests. The Raft log is not consulted.
+// Pure.
 //
 // Unlike linearization_search.h it searches best first: an order that needs few requests of unknown
 // outcome is tried before others, so that these do not multiply every dead end.
@@ -27,8 +28,8 @@ struct BucketVerdict {
 
 inline constexpr uint64_t kBucketStepsMax = 50'000;
 
-// A request that began before `upgraded` may have met a cluster version below 16. There a version
-// created by appends gets no default retention.
+// Searches for a serial order that explains `history`. A request that began before `upgraded` may
+// have met a cluster version below 16, which gives appended versions no default retention.
 BucketVerdict check_bucket_history(const AccountFacts& site, const BucketHistory& history,
                                    uint64_t steps_max = kBucketStepsMax, Instant upgraded = {});
 

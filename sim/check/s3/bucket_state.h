@@ -26,7 +26,7 @@ bool has_item(const Range& range, const Value& value) {
   return std::ranges::find(range, value) != std::ranges::end(range);
 }
 
-// A version of an object, or a delete marker. Its times are the earliest that they can be.
+// An object version or a delete marker. Its timestamps are lower bounds of the real ones.
 struct Version {
   uint64_t serial = 0;  // the serial number of the request that created the version
   std::string id = {};
@@ -103,12 +103,12 @@ struct BucketState {
   // The latest version, unless that is a delete marker.
   const Version* live(const std::string& key) const;
   const Upload* find_upload(const std::string& key, std::string_view id) const;
-  // The parts of multipart uploads count only for the whole bucket.
+  // Sums the bytes stored under `prefix`. Multipart parts count only for the whole bucket.
   uint64_t bytes_below(std::string_view prefix) const;
 
   // Makes `version` the latest, with the id that the state of versioning gives it.
   const Version& add(const std::string& key, Version version, Instant now);
-  // Returns `version` with the default retention applied, if it was unfinished.
+  // Returns `version` as it is once its appends have ended, with the default retention applied.
   Version finished(Version version) const;
   void erase(const std::string& key, std::string_view id);
   void erase_upload(const std::string& key, std::string_view id);

@@ -15,8 +15,8 @@ void Evaluation::configure_encryption() {
   require_right("s3:PutEncryptionConfiguration");
 }
 
-// A gateway knows the key of the bucket at the moment of the put. Native clients follow a change
-// only within a second, and so does a gateway when the bucket has no key.
+// Returns the kinds of encryption that a new object may get. Native clients may use the bucket's
+// former default for a second, and so may a gateway if the bucket now has no default.
 SseSet Evaluation::new_encryption(Sse asked) {
   refuse_if(is_customer(asked) && before_.blocks_customer_keys, Status::kDenied);
   if (asked != Sse::kNone) return sse_set_of(asked);
@@ -38,9 +38,9 @@ void Evaluation::hide_digest(Version& object) const {
   object.etag_is_digest = false;
 }
 
-// REST and native commands keep the encryption of a file, but bring no plain bytes into an
-// encrypted bucket. Through REST a copy is a new object, and a move may be, so a block of customer
-// keys holds for them.
+// Returns the encryption after a REST or native copy or move: the source's, except that no plain
+// bytes enter an encrypted bucket. A bucket that blocks SSE-C refuses a REST copy of an SSE-C
+// object, and may refuse its move.
 SseSet Evaluation::kept_encryption(const Version& source) {
   const bool blocked = request_.via == Interface::kRest && before_.blocks_customer_keys &&
                        customer_key_of(source.sses) != Sse::kNone;
@@ -52,13 +52,13 @@ SseSet Evaluation::kept_encryption(const Version& source) {
   return (source.sses | before_.former_sses) & ~sse_set_of(Sse::kNone);
 }
 
-// A copy that may get another key reads its source first, and stores the bytes later.
+// Models the first half of a copy that may re-encrypt: it reads its source now, and writes later.
 void Evaluation::read_ahead_of_copy() {
   const Version* source = open(request_.source, request_.source_id, "s3:GetObject");
   if (source == nullptr) return;
   if (is_s3()) check_customer_key(source->sses, request_.source_sse);
   const bool may_get_default = request_.sse == Sse::kNone && before_.former_sses.any();
-  // A copy onto itself also gets the newest version of its key.
+  // Copying an encrypted object onto itself re-encrypts it with the newest encryption key.
   const bool may_renew = request_.source == request_.key && source->sses != sse_set_of(Sse::kNone);
   refuse_if(source->sses == sse_set_of(request_.sse) && !may_get_default && !may_renew,
             Status::kOther);

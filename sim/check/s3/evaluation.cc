@@ -8,7 +8,7 @@
 namespace dogfs::sim::model {
 namespace {
 
-// The action for a request that names a version.
+// Returns the policy action that replaces `action` when the request has a version id.
 std::string action_on_version(std::string_view action) {
   std::string text(action);
   if (action.contains("Retention") || action.contains("LegalHold")) return text;
@@ -201,7 +201,7 @@ void Evaluation::check_write_conditions() {
   check_etag(*current, request_.if_none_match, false, Status::kConditionFailed);
 }
 
-// A cluster may count a retention more slowly than the clock.
+// A locked version must be refused. An expired one may be, since the cluster's time can lag.
 void Evaluation::check_unlocked(const Version& version, bool bypass) {
   refuse_if(is_locked(version, moment_.latest, bypass), Status::kDenied);
   may_refuse_if(is_locked(version, Instant(), bypass), Status::kDenied);
@@ -212,7 +212,7 @@ void Evaluation::check_acl_allowed() {
   refuse_if(before_.blocks_public_acls && request_.acl != Acl::kPrivate, Status::kDenied);
 }
 
-// Call after applying the change. A store may refuse before it knows what the request frees.
+// Call after applying the change. The cluster may refuse `added` bytes even if others are freed.
 void Evaluation::check_quotas(uint64_t added) {
   for (const auto& [prefix, quota] : before_.quotas) {
     if (!request_.key.starts_with(prefix)) continue;

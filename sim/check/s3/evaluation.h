@@ -1,7 +1,7 @@
 #pragma once
 // Evaluation: computes the ExpectedResult for one request against one state of a bucket. Each
 // operation notes every refusal that applies, and makes its change in a copy of the state; the
-// change counts only if no refusal is certain. Made for one rule(); the arguments outlive it.
+// change counts only if no refusal is certain. Serves one call of rule(); the arguments outlive it.
 
 #include "sim/check/s3/expected_result.h"
 #include "sim/check/s3/rights.h"
@@ -17,7 +17,7 @@ class Evaluation {
   ExpectedResult rule() &&;
 
  private:
-  // evaluation.cc: the checks that operations share.
+  // The checks that several operations share, defined in evaluation.cc.
   void dispatch();
   void refuse_if(bool certain, Status status);
   void may_refuse_if(bool possible, Status status);
@@ -34,7 +34,7 @@ class Evaluation {
   void check_quotas(uint64_t added);
   bool is_s3() const { return request_.via == Interface::kS3; }
 
-  // Defined in bucket_operations.cc.
+  // Operations on the bucket as a whole, defined in bucket_operations.cc.
   void create_bucket();
   void delete_bucket();
   void configure();
@@ -42,7 +42,7 @@ class Evaluation {
   void list_trash();
   void list_buckets();
 
-  // Defined in object_operations.cc.
+  // Operations on objects and versions, defined in object_operations.cc.
   Version blank_object() const;
   RightsVerdict right_to_create(std::string_view action) const;
   Version requested_object();
@@ -55,7 +55,7 @@ class Evaluation {
   void label();
   void set_retention(Version& version);
 
-  // Defined in encryption_operations.cc.
+  // The rules of server-side encryption, defined in encryption_operations.cc.
   void configure_encryption();
   SseSet new_encryption(Sse asked);
   SseSet kept_encryption(const Version& source);
@@ -63,13 +63,13 @@ class Evaluation {
   void hide_digest(Version& object) const;
   void read_ahead_of_copy();
 
-  // Defined in upload_operations.cc.
+  // Operations on multipart uploads, defined in upload_operations.cc.
   void begin_upload();
   void use_upload();
   void put_part(const Upload& upload);
   void complete(const Upload& upload);
 
-  // Defined in file_operations.cc.
+  // File commands that S3 lacks, defined in file_operations.cc.
   void make_directory();
   void rewrite();
   void append();

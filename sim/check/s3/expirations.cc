@@ -3,10 +3,10 @@
 namespace dogfs::sim::model {
 namespace {
 
-// Sets the delete markers of lifecycles apart from those of requests.
+// Offsets the serial numbers of a lifecycle's delete markers, so that they differ from requests'.
 constexpr uint64_t kExpirySerials = 1'000'000;
 
-// S3 tells times in whole seconds.
+// Returns the earliest time that counts as `days` after `when`, given clock lag and whole seconds.
 Instant days_after(const AccountFacts& site, Instant when, uint32_t days) {
   return when - site.clocks_behind + days * site.day - std::chrono::seconds(1);
 }

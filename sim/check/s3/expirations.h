@@ -21,7 +21,7 @@ struct Expiration {
   Instant due{};  // the earliest time at which the expiration may happen
 };
 
-// Returns the expirations due at `now`. A retention that ends by `locks_at` protects nothing.
+// Returns the expirations due at `now`. Retentions that end by `locks_at` count as expired.
 std::vector<Expiration> expirations(const AccountFacts& site, const BucketState& bucket,
                                     Instant now, Instant locks_at);
 void expire(const AccountFacts& site, const Expiration& expiration, BucketState& bucket);

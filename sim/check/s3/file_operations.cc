@@ -8,7 +8,7 @@
 
 namespace dogfs::sim::model {
 
-// The key ends with a slash.
+// Models a directory as an empty object, whose key ends with a slash.
 void Evaluation::make_directory() {
   refuse_if(before_.live(request_.key) != nullptr, Status::kPathRefused);
   store(requested_object());
@@ -31,7 +31,7 @@ void Evaluation::rewrite() {
     if (*request_.length >= object.bytes.length()) return;
     object.bytes.cut(*request_.length);
   }
-  after_.keys[request_.key].versions.front().writers.clear();  // appenders follow the file
+  after_.keys[request_.key].versions.front().writers.clear();  // they move to the new version
   if (verb == Verb::kOpenAppend) object.writers.push_back(request_.content_number);
   if (verb == Verb::kConcatenate) {
     object.bytes.append(source->bytes);
@@ -49,7 +49,7 @@ void Evaluation::rewrite() {
   store(std::move(object));
 }
 
-// The record goes to the file that was opened, wherever that is now.
+// Appends the record to the version that its writer opened, even if that was moved since.
 void Evaluation::append() {
   const auto is_open = [this](const Version& version) {
     return has_item(version.writers, request_.content_number);
@@ -67,7 +67,7 @@ void Evaluation::append() {
   for (Trashed& entry : after_.trash) extend(entry.object);
 }
 
-// Versions follow their directory; multipart uploads keep their keys.
+// Models a directory's rename: all versions move, but multipart uploads stay at their old keys.
 void Evaluation::move_tree() {
   for (const auto& [key, state] : before_.keys) {
     if (!key.starts_with(request_.source)) continue;

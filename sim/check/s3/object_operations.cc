@@ -90,7 +90,7 @@ void Evaluation::get() {
   answer_.length = bytes_.length();
   answer_.tag = object->tag;
   answer_.legal_hold = object->legal_hold;
-  // A long pause of its appends may have finished the version.
+  // Leaves the retention unchecked: a long pause in appends may have applied the default.
   if (object->unfinished && moment_.latest - object->made >= 10min) return;
   // The answer may or may not report an expired retention.
   if (object->retention.mode == LockMode::kNone || object->retention.until > moment_.latest)
@@ -124,7 +124,7 @@ void Evaluation::copy() {
   // Copied tags may need the rights to read and to write tags.
   const bool copies_tag = !request_.tag && !source->tag.empty();
   may_refuse_if(copies_tag && request_.who != Requester::kRoot, Status::kDenied);
-  if (request_.via == Interface::kNative) {  // a file keeps its attributes
+  if (request_.via == Interface::kNative) {  // a native copy or move keeps owner and ACL
     object.owner = source->owner;
     object.acl = source->acl;
   }
@@ -158,7 +158,7 @@ void Evaluation::remove() {
     const bool missing = version == nullptr && !is_s3() && !of_tree;
     may_refuse_if(missing, Status::kNoSuchKey);
     refuse_if(missing && request_.who == Requester::kRoot, Status::kNoSuchKey);
-    // The trash has a tree as one entry, which the model leaves out.
+    // A removed tree is one entry in the real trash. The model's trash omits such entries.
     if (version != nullptr || !of_tree) delete_current(key, site_.trash && !of_tree);
     return;
   }
@@ -193,7 +193,7 @@ void Evaluation::label() {
   if (verb == Verb::kSetRetention) set_retention(version);
 }
 
-// A retention can always be extended. Any other change is like a removal of the version.
+// Extending a retention is always allowed. Other changes need the version to be deletable.
 void Evaluation::set_retention(Version& version) {
   version.retention = before_.finished(version).retention;
   const Retention& asked = request_.retention;

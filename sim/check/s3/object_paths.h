@@ -1,6 +1,6 @@
 #pragma once
-// The part of the namespace that the object, open-file and mount workloads use. Their oracles are
-// bucket_oracle.h, ../reads/open_reads.h and ../posix; the oracles of files leave it out.
+// Names the paths that have their own oracles: those of S3 objects (bucket_oracle.h), open files
+// (../reads/open_reads.h) and mounts (../posix). The oracles of ordinary files skip these paths.
 
 #include <string_view>
 
@@ -23,7 +23,7 @@ inline bool is_object_path(std::string_view path) {
   path.remove_prefix(1);
   if (path.starts_with("backed-up-")) return true;
   if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
-  if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // ../mixed
+  if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // see ../mixed
   if (path.starts_with("converted-")) return true;
   if (path.starts_with("aged-")) return true;  // see sim/run/workloads/aging
   return path.starts_with(kBucketStem) || path.starts_with(".users") || path.starts_with(".trash");

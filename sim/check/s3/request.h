@@ -19,7 +19,7 @@ inline constexpr uint64_t kPartBytesMin = 5 << 20;
 enum class Interface : uint8_t { kS3, kRest, kNative };
 
 enum class Verb : uint8_t {
-  // Reads.
+  // Requests that only read.
   kGet,
   kHead,
   kGetTag,
@@ -65,7 +65,7 @@ enum class Verb : uint8_t {
   kOpenAppend,
   kAppend,      // appends to the file that kOpenAppend with the same content_number opened
   kRemoveTree,  // the effect of a directory's removal on one key
-  kMoveTree,    // from the prefix `source` to the prefix `key`, which was never used
+  kMoveTree,    // renames the prefix `source` to the unused prefix `key`
   kRestore,
 };
 inline bool is_read(Verb verb) { return verb < Verb::kCreateBucket; }
@@ -85,7 +85,7 @@ struct Request {
   std::string id = {};  // identifies a version, an upload or a trash entry
   std::string source = {};
   std::string source_id = {};
-  // A directory of the path may be missing or conflict with a name. The model tracks neither.
+  // Whether a missing or conflicting directory, which the model ignores, may cause a refusal.
   bool may_lack_path = false;
 
   // The bytes are make_bytes(content.length, content_number).
@@ -94,14 +94,14 @@ struct Request {
   std::string etag = {};  // the ETag that S3 defines for these bytes or parts
   bool checksum = false;  // the request carries a CRC32
   bool bad_digest = false;
-  std::optional<uint64_t> length = {};  // the size of a range from 0, a truncated file or a quota
+  std::optional<uint64_t> length = {};  // the length of a ranged get or a truncation, or a quota
   uint32_t part = 0;
   std::vector<NamedPart> parts = {};
 
   std::string if_match = {};
   std::string if_none_match = {};
 
-  std::optional<std::string> tag = {};  // absent in a copy: the source's tag
+  std::optional<std::string> tag = {};  // the object's tag; a copy without it keeps the source's
   Acl acl = Acl::kPrivate;
   Retention retention = {};
   bool legal_hold = false;
@@ -124,7 +124,7 @@ struct Request {
   std::string after = {};
   std::string token = {};  // a continuation token that stands for `after`
   uint32_t limit = 1000;
-  bool overdue = false;  // the lifecycle has had ample time for every possible expiration
+  bool overdue = false;  // every due lifecycle expiration must have happened by now
 };
 
 enum class Status : uint8_t {

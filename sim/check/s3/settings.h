@@ -51,10 +51,10 @@ inline constexpr std::string_view kTagName = "colour";
 
 enum class ConditionKey : uint8_t {
   kNone,
-  kExistingTag,  // s3:ExistingObjectTag
-  kRequestTag,   // s3:RequestObjectTag
-  kListPrefix,   // s3:prefix
-  kUserName,     // aws:username
+  kExistingTag,  // the condition key s3:ExistingObjectTag
+  kRequestTag,   // the condition key s3:RequestObjectTag
+  kListPrefix,   // the condition key s3:prefix
+  kUserName,     // the condition key aws:username
 };
 
 // A statement of an access policy. Its resources are the bucket, and the keys with the prefix.
@@ -69,7 +69,7 @@ struct Statement {
 };
 using Policy = std::vector<Statement>;
 
-// A rule of a lifecycle. A number of days that is 0 is not part of the rule.
+// An S3 lifecycle rule. A day count of 0 disables that action.
 struct Rule {
   std::string prefix = {};
   std::string tag = {};
@@ -77,7 +77,7 @@ struct Rule {
   uint32_t noncurrent_days = 0;
   uint32_t newer_versions_kept = 0;
   uint32_t upload_days = 0;
-  bool lone_markers = false;  // ExpiredObjectDeleteMarker
+  bool lone_markers = false;  // S3's lifecycle action ExpiredObjectDeleteMarker
 };
 using Lifecycle = std::vector<Rule>;
 
@@ -86,7 +86,7 @@ struct AccountFacts {
   std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // indexed by Requester
   bool trash = false;
   Duration day = std::chrono::hours(24);  // the length of a day in lifecycle rules
-  Duration clocks_behind{};               // how much too early a leader may timestamp a version
+  Duration clocks_behind{};               // how far a version's timestamp may lag behind true time
 };
 
 }  // namespace dogfs::sim::model

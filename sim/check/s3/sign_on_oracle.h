@@ -13,7 +13,7 @@ namespace dogfs::sim {
 
 enum class TokenFlaw : uint8_t { kNone, kAudience, kIssuer, kExpired, kSignature, kNoGroup };
 
-// A request for credentials, or a request that is signed with them. It got a definite answer.
+// One request for temporary credentials, or signed with them, that was clearly served or refused.
 struct SignOnRequest {
   TokenFlaw flaw = TokenFlaw::kNone;
   bool leaver = false;         // the person's only group, or the parent key, is removed in the run

@@ -36,7 +36,7 @@ void Evaluation::use_upload() {
     if (repeated) answer_.id = current->id;
     return;
   }
-  // Only parts and checksums need the customer's key, but another key is never right.
+  // Only parts and checksummed completions need the SSE-C key, but any offered key must match.
   if (verb == Verb::kPutPart || (verb == Verb::kComplete && upload->checksum) ||
       request_.sse != Sse::kNone)
     check_customer_key(sse_set_of(upload->sse), request_.sse);
@@ -57,7 +57,7 @@ void Evaluation::put_part(const Upload& upload) {
   parts[request_.part] = {Pieces(request_.content, request_.content_number), request_.etag,
                           answer_.sses};
   check_quotas(request_.content.length);
-  // The object that all parts would make has to fit the directories of its key.
+  // The part may be refused if all parts together would exceed the quota of a parent directory.
   uint64_t all = 0;
   for (const auto& [number, part] : parts) all += part.bytes.length();
   for (const auto& [prefix, quota] : before_.quotas)
@@ -68,7 +68,7 @@ void Evaluation::put_part(const Upload& upload) {
 }
 
 void Evaluation::complete(const Upload& upload) {
-  Version object = upload.object;  // it is as old as its upload
+  Version object = upload.object;  // keeps the upload's start as its creation time
   object.sses.reset();
   // Parts from before and after a change of the bucket's encryption may not fit together.
   may_refuse_if(upload.sse == Sse::kNone && before_.former_sses.any(), Status::kInvalidPart);

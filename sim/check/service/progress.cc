@@ -31,8 +31,8 @@ bool clients_were_idle(std::span<const Sample> samples, TimeWindow gap) {
   return busy < half;
 }
 
-// Clients that change little have long gaps of their own. Their gap counts only if one operation,
-// or a series of failures, took half of it or more than the limit.
+// Whether the cluster caused this gap between writes, rather than clients that rarely write: one
+// operation, or a series of failures, took over half of the gap or more than `longest`.
 bool were_kept_waiting(std::span<const Sample> samples, TimeWindow gap, Duration longest) {
   TimeWindow failing{.from = gap.until, .until = gap.from};
   Duration slowest{};

@@ -1,8 +1,8 @@
 #pragma once
 // RowBudgetWatch: checks that no metadata server visits many rows without letting other work run.
 // The B-tree counts the rows, and the watch reads that count after each simulated event. So it
-// covers every loop, heartbeat and answer, whether that asks for a budget or not. Log entries have
-// their own limits, and do not count. Pure.
+// covers all server code, even code that does not limit its own scans. Log entries have their own
+// limits, and do not count. Pure.
 
 #include <algorithm>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace dogfs::sim {
 
 class RowBudgetWatch {
  public:
-  // One event-loop turn may run several tasks with a row budget each, and may finish a page.
+  // How many row budgets one event-loop turn may use: several tasks may run, and finish a page.
   static constexpr uint64_t kBudgetsPerTurn = 4;
 
   // Returns the counter that all metadata servers share. `rows_per_turn` is their row budget.

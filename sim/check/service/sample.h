@@ -24,8 +24,8 @@ struct Sample {
     kUnknown,
   };
   std::string client;
-  // A literal that `expect.service` can name: "put", "append", "open_read", "s3_get",
-  // "mount_write". Its prefix tells the interface.
+  // The operation's type, as `expect.service` names it: "put", "append", "open_read", "s3_get",
+  // "mount_write". Must be a string literal. Its prefix tells the interface.
   std::string_view kind;
   Instant began, ended;
   End end = End::kDone;

@@ -36,7 +36,7 @@ Series::Series(std::span<const Sample> samples, Selection selection, Instant fir
     return std::tie(entry.sample->client, entry.sample->ended, entry.sample);
   });
   for (auto first = entries_.begin(); first != entries_.end();) {
-    std::map<std::string_view, bool> failing;  // by kind: a failure came after the last success
+    std::map<std::string_view, bool> failing;  // whether each kind of operation last failed
     auto next = first;
     for (; next != entries_.end() && next->sample->client == first->sample->client; ++next) {
       const Sample& sample = *next->sample;

@@ -21,7 +21,7 @@ struct TimeWindow {
 };
 
 struct ServiceMeasure {
-  // Fewer operations than this give a rate that is mostly chance.
+  // The fewest operations from which a rate is statistically meaningful.
   static constexpr uint64_t kTellingCount = 20;
 
   TimeWindow window;  // narrowed to the time in which clients were active
@@ -43,7 +43,7 @@ class Series {
     std::string_view kind = {};    // empty selects all kinds of operation
     std::string_view client = {};  // empty selects all clients
   };
-  // Nothing that happens after `first_fault` counts for a window that has ended by then.
+  // Windows that end by `first_fault` ignore all later events, so that the baseline is fault-free.
   Series(std::span<const Sample> samples, Selection selection, Instant first_fault);
 
   // Returns nothing if no client was active in the window.

@@ -13,7 +13,7 @@ namespace dogfs::sim {
 struct ServiceLimit {
   enum class During : uint8_t { kRun, kBaseline, kFaults, kRecovery };
   During during = During::kRun;
-  std::optional<Duration> fault_at;     // replaces `during`: the faults planned for this time
+  std::optional<Duration> fault_at;     // replaces `during`: measure while this time's faults last
   std::optional<Duration> from, until;  // optional bounds that narrow the window
   Duration settle{};                    // the time skipped at the start of the window
   std::string operation;                // a Sample::kind; empty selects all kinds

@@ -1,6 +1,6 @@
 #pragma once
-// The oracle of service, which holds a run to its limits, and the oracle of false alarms. The first
-// checks simulated and real runs alike; README.md defines its measures. Pure.
+// Two oracles: clients' rates, latencies and pauses must stay within a scenario's limits (in
+// simulated and real runs; see README.md), and no healthy leader may step down as slow. Pure.
 
 #include <cstdint>
 #include <span>

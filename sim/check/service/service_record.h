@@ -15,10 +15,10 @@
 
 namespace dogfs::sim {
 
-// The time of one fault, of faults that are planned for the same time, or of a flapping fault.
+// The period in which a fault was active. Simultaneous or flapping faults share one window.
 struct FaultWindow {
   std::string name;
-  std::vector<Duration> planned;   // the `at` of each fault
+  std::vector<Duration> planned;   // the scheduled start time of each fault
   std::optional<TimeWindow> time;  // absent if no fault was injected
 };
 
@@ -29,7 +29,7 @@ struct ServiceRecord {
   };
   std::vector<Sample> samples;
   std::vector<FaultWindow> faults;  // the same list in every run of a scenario
-  std::vector<std::string> misses;  // a sentence for each fault without a victim or an effect
+  std::vector<std::string> misses;  // describes each fault that hit no host or had no effect
   std::vector<Election> elections;
 
   // Returns the start of the first fault, or kNever if none was injected.

@@ -35,7 +35,7 @@ struct ServiceTable {
 
   uint64_t runs = 0;  // the number of merged runs; 0 for an empty table
   std::vector<Row> rows;
-  std::map<std::string, uint64_t> misses;  // counts the runs with each of ServiceRecord::misses
+  std::map<std::string, uint64_t> misses;  // for each ineffective fault, in how many runs
 
   static ServiceTable of(const ServiceRecord& record);
   // Keeps the worst values of both tables. `other` must be empty or from the same scenario.

@@ -14,7 +14,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Walks the tree of one snapshot's moment.
+// Walks the tree as it was when a snapshot was taken, and compares the snapshot's rows with it.
 class SnapshotRowCheck {
  public:
   SnapshotRowCheck(const SnapshotWatch::Groups& groups, const metadata::TreeSnapshot& record,

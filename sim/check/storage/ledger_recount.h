@@ -1,6 +1,6 @@
 #pragma once
-// LedgerRecount: the figures of `dogfs df`, counted by a walk from the root and not by the sums
-// that the metadata keep; and the bytes that the files' storage policies need. Pure.
+// LedgerRecount: recomputes the space figures of `dogfs df` by walking the whole tree, to check the
+// metadata's running totals. Also computes the bytes that the storage policies need. Pure.
 
 #include <cstdint>
 #include <string>
@@ -26,8 +26,8 @@ struct LedgerRecount {
 };
 
 LedgerRecount recount_ledger(const metadata::Tables& tables);
-// Describes the first figure in which `told` differs, or returns "". `told` may have too few dead
-// bytes: the metadata do not know where the ranges of files overlap.
+// Describes the first reported figure in `told` that differs from the recount, or returns "". Too
+// few dead (unreferenced) bytes are accepted: the metadata do not track overlapping file ranges.
 std::string find_miscount(const LedgerRecount& recount, const metadata::SpaceCounts& told);
 
 }  // namespace dogfs::sim

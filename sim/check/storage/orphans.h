@@ -1,6 +1,6 @@
 #pragma once
-// The oracle on orphans: shard files that no row names on their server. Once faults have ended, a
-// shard report names them, and the cluster deletes them after their grace. Pure.
+// Finds orphans: shard files that the metadata do not place on their server. Once faults have
+// ended, servers must report them, and the cluster must delete them after a grace period. Pure.
 
 #include <string>
 #include <vector>
@@ -16,11 +16,11 @@ namespace dogfs::sim {
 struct Orphan {
   std::string server;
   chunk::ShardName name;
-  bool has_row = false;  // its block has a row, which names another server or generation
+  bool has_row = false;  // the block exists, but with another server or generation
 };
 
-// Leaves out the shards of blocks without a row from an earlier incarnation. The cluster keeps
-// those on purpose, for a rescue after an import or a recovery.
+// Returns the orphans on `disks`. Skips shards of unknown blocks from before an import or a forced
+// recovery, which the cluster keeps on purpose so that they can be rescued.
 std::vector<Orphan> find_orphans(const metadata::StateMachine& state,
                                  const std::vector<const DurableDisk*>& disks);
 

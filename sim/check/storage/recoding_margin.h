@@ -1,6 +1,6 @@
 #pragma once
-// The oracle of a recoding's margin: the new generation of a block survives as many further losses
-// as the old generation did, as far as its storage policy can. Pure.
+// Checks that re-encoding a block does not weaken it: the new shards must tolerate as many further
+// losses as the old shards did, up to what the new storage policy allows. Pure.
 
 #include "core/namespace/store/tables.h"
 #include "sim/check/linearizability.h"

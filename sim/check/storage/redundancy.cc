@@ -15,7 +15,7 @@ using placement::ClusterMap;
 using placement::NodeKind;
 using placement::NodeState;
 
-// Repair goes by the last heartbeat, and the map may lag behind it by an eighth of the free bytes.
+// Whether `node` surely has space for a moved shard. The map's free bytes may be off by an eighth.
 bool takes_moved_shard(const placement::Node& node, uint64_t bytes) {
   constexpr auto kUse = placement::SpaceUse::kRepair;
   const uint64_t unrecorded = placement::free_bytes_for(node, kUse) / 8;

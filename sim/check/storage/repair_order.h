@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 
 // Reports kInvariants if a repair was accepted that did not know of an earlier repair of its block.
-// Its shard files name a placement that a deletion order may cover.
+// Its shards carry an outdated placement version, so they could be deleted as orphans.
 void check_repair_placements(const std::vector<CommittedCommand>& commands, Violations& violations);
 
 // Checks that no block with spare redundancy is repaired while a readable block with none has a

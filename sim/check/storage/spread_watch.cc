@@ -15,7 +15,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Zones, or the machines of one zone, by name.
+// Counts servers and shards per failure domain: per zone, or per machine within one zone.
 struct Domains {
   ServersByDomain servers;  // servers that got a shard, or could have
   ServersByDomain shards;
@@ -55,7 +55,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
     const auto* allocate = std::get_if<metadata::AllocateBlocks>(&operation);
     for (const metadata::PlacedBlock& block : reply->blocks) {
       PlacementEvent placing{.bytes = bytes};
-      // Only stand-in replicas avoid the servers that have failed their writer.
+      // Only stand-ins (temporary replicas) avoid the servers that the writer reported as failed.
       if (const auto row = tables.block(block.block); allocate && row && row->stands_in_for)
         placing.avoid = allocate->failed;
       take(block, std::move(placing), tables.map());
@@ -70,7 +70,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
   if (const auto* reply = answer_as<metadata::ConversionBegun>(committed); reply && !begin)
     take(reply->next, {.bytes = reply->next.length}, tables.map());
   if (const auto* late = std::get_if<metadata::PlaceLateShards>(&operation); late && late->needed) {
-    // The spares are chosen now, and checked at the commit, when more servers may be live.
+    // Notes the servers that cannot be spares now: more may be live when the commit is checked.
     std::vector<NodeId>& unreachable = unreachable_[late->block];
     unreachable.insert(unreachable.end(), late->avoid.begin(), late->avoid.end());
     for (const auto& [id, node] : tables.map().nodes())
@@ -95,7 +95,7 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
                               const metadata::Tables& tables) {
   const auto placed = placed_.find({block.block, block.generation});
   const auto row = tables.block(block.block);
-  // A repeated commit may come after a repair.
+  // Checks only a block's first commit, since a repair may have moved shards before a repeated one.
   if (placed == placed_.end() || placed->second.servers.empty() || !row) return;
   const std::vector<NodeId> before = std::exchange(placed->second.servers, {});
   PlacementEvent placing{.block = block.block,
@@ -121,7 +121,7 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
 uint32_t SpreadWatch::check_placement(const PlacementEvent& placing,
                                       const placement::ClusterMap& map) {
   Domains zones;
-  std::map<std::string, Domains> machines;  // by zone
+  std::map<std::string, Domains> machines;  // the machines of each zone
   for (const auto& [id, node] : map.nodes()) {
     const auto shards = std::ranges::count(placing.servers, id);
     if (shards > 1)

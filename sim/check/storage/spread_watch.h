@@ -25,7 +25,7 @@ struct PlacementEvent {
   std::vector<NodeId> servers;     // the servers that get one shard each
   uint64_t bytes = 0;              // the most bytes that this log entry may reserve on one server
   std::vector<NodeId> avoid = {};  // servers that the writer could not reach
-  uint32_t in_zone_before = 0;     // the most shards in one zone by an earlier placement
+  uint32_t in_zone_before = 0;     // the most shards that one zone had in the previous placement
 };
 
 class SpreadWatch {
@@ -53,9 +53,8 @@ class SpreadWatch {
   std::map<std::pair<BlockId, Generation>, Placed> placed_;
   // Servers that each block's writer failed to reach.
   std::map<BlockId, std::vector<NodeId>> unreachable_;
-  std::map<BlockId, NodeId>
-      newest_at_choice_;      // the newest server that could be each block's spare
-  uint64_t with_choice_ = 0;  // placements that could have crowded a zone
+  std::map<BlockId, NodeId> newest_at_choice_;  // the newest server when spares were chosen
+  uint64_t with_choice_ = 0;  // placements that could have put too many shards in a zone
 };
 
 }  // namespace dogfs::sim

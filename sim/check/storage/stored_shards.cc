@@ -16,7 +16,7 @@ void add_blocks(const metadata::Tables& tables, const metadata::FileRow& row,
     if (const auto below = tables.file(span)) add_blocks(tables, *below, blocks);
 }
 
-// The last block of a file that is appended to has bytes though its extent has no length yet.
+// Returns the blocks of all published files, including open append blocks with no length yet.
 std::set<BlockId> blocks_of_files(const metadata::Tables& tables) {
   std::set<BlockId> blocks;
   for (auto at = tables.local().tree().seek(""); at.valid(); at.next()) {

@@ -1,5 +1,5 @@
 #pragma once
-// The oracles of identities: nobody acts without the right, and nobody with the right is locked
+// The oracles of access control: nobody acts without the right, and nobody with the right is locked
 // out. They check access attempts whose correct outcome is known beforehand.
 //
 // A server learns of a change of trust some time after the leader. So a request counts as forbidden

@@ -1,6 +1,6 @@
 #pragma once
-// Gives a world the network that a scenario describes, before any fault: latencies, the distances
-// between sites, and the hosts' links.
+// Sets up the simulated network that a scenario describes, before any fault: latencies, the
+// distances between sites, and the hosts' links.
 
 #include "sim/run/scenario/scenario.h"
 
@@ -8,7 +8,7 @@ namespace dogfs::sim {
 
 class World;
 
-// Hosts that are added later, such as those of operators, are near all others.
+// Affects only existing hosts. Hosts added later, such as operators', get no extra latency.
 void configure_network(World& world, const Scenario& scenario);
 
 }  // namespace dogfs::sim

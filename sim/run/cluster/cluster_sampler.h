@@ -26,8 +26,8 @@ class ClusterSampler {
 
   // Takes the final sample. Call when the run has ended.
   void finish();
-  // Returns when too few shards of the file were left, or when a read first found the file as it is
-  // now, whichever was earlier.
+  // Estimates when a file was lost: when too few of its shards were left, or when a read first saw
+  // its final state, whichever was earlier.
   std::optional<Instant> lost_at(const History& history, const std::string& path) const;
   const LossWatch& losses() const { return losses_; }
 

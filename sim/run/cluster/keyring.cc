@@ -73,13 +73,13 @@ void Keyring::install_credentials(const Host& host, Env& env) const {
   const auto assigned = assigned_.find(host.name());
   trust::ClientCredentials credentials = assigned == assigned_.end() ? root() : assigned->second;
   credentials.follows |= security_ == Security::kMoved;
-  // Half of the clients have a profile with the fingerprint; the others rely on their endorsement.
+  // Half of the clients know the authority's fingerprint; the others verify it by their access key.
   if (host.random("profile").chance(1, 2))
     credentials.authorities = {bootstrap_secrets_->fingerprint()};
   env.set_trust(trust_of(credentials));
 }
 
-// A server whose disk is merely not mounted keeps the token that it has used.
+// Only a server with an empty disk awaits a new join token; an unmounted disk keeps the old token.
 Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds) {
   nodes::TrustOptions options{.capability_period = capability_period_};
   if (!secure()) co_return options;

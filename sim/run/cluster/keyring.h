@@ -43,7 +43,7 @@ class Keyring {
   TrustHistory& history() { return history_; }
   const TrustHistory& history() const { return history_; }
 
-  // Hosts that are passed to neither of these two methods get the root key.
+  // Register a host as a server, or give it a client's credentials. Other hosts get the root key.
   void add_server(Host& host, trust::Role role, std::vector<std::string> directories);
   void assign(const Host& host, trust::ClientCredentials credentials);
 

@@ -1,7 +1,7 @@
 #pragma once
-// Machines: where the clients of a run live, and how they reach their cluster. In the simulator
-// each is a host (cluster.h). With real servers each is a task of one process (tools/staging). So
-// the same workloads and oracles serve both. Outlives the workloads; one thread.
+// Machines: the interface through which workloads add client machines and reach the cluster. A
+// machine is a simulated host (cluster.h) or, with real servers, a task (tools/staging). So the
+// same workloads and oracles serve both. Outlives the workloads; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -20,7 +20,7 @@ class Cluster;
 class Machines : public RunClock {
  public:
   using Main = std::function<Task<>(Env&)>;
-  enum class Part : uint8_t { kClient, kUser, kGateway, kMount };  // a user may have fewer rights
+  enum class Part : uint8_t { kClient, kUser, kGateway, kMount };  // kUser: an unprivileged client
 
   // Adds an unbooted machine that faults may hit. Returns its name, such as "client-3".
   virtual std::string add(Part part, Main main) = 0;

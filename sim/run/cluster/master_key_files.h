@@ -14,7 +14,7 @@ class Host;
 
 class MasterKeyFiles {
  public:
-  // The correct key file, which always decrypts the key ring. Servers have it unless replaced.
+  // The contents of the correct master key file, which every server has until replace() is called.
   std::string& right_text() { return right_text_; }
   // Replaces the server's key file until restore(). An empty `text` models a lost file.
   void replace(const Host& server, std::string text);

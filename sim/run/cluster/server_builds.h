@@ -1,6 +1,6 @@
 #pragma once
-// ServerBuilds: which servers of a run have the older build, and whether the cluster may have left
-// that build behind. The older build is this code with a lower maximum cluster version: it
+// ServerBuilds: which servers of a run have the older build, and whether the cluster version may be
+// too new for that build. The older build is this code with a lower maximum cluster version: it
 // announces that version, and stops at an entry or a snapshot of a newer version. Pure; owned by
 // the cluster.
 

@@ -45,8 +45,8 @@ nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape) {
   options.repair.scan_every = 5s;
   options.report_every = 20s;
   options.groups.hibernate_after = 1s;
-  options.groups.gather_pulses_from = 6;  // so that runs cover gathered and direct pulses
-  options.raft.zeros_ahead_bytes = 2048;  // so that a light load, too, soon meets a full disk
+  options.groups.gather_pulses_from = 6;  // runs cover relayed and direct keep-alives
+  options.raft.zeros_ahead_bytes = 2048;  // little WAL preallocation, so a full disk shows soon
   return options;
 }
 

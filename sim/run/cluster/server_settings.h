@@ -8,7 +8,7 @@
 
 namespace dogfs::sim {
 
-// The interval between the starts of two scrub passes, with ClusterShape::scaled.
+// The interval between scrub passes in runs that speed up background work (ClusterShape::scaled).
 inline constexpr Duration kScaledScrubEvery = 12s;
 
 nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape);

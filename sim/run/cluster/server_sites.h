@@ -16,7 +16,7 @@ struct ServerSite {
   std::string zone;  // empty if the server declares no zone
 };
 
-// `number` counts from 1.
+// Returns the machine and the zone of metadata server `number`, which counts from 1.
 inline ServerSite site_of_server(const ClusterShape& shape, uint32_t number) {
   const Partitioning& plan = shape.groups;
   const uint64_t machines = plan.machines == 0 ? shape.metadata : plan.machines;

@@ -1,6 +1,6 @@
 #pragma once
-// The users of a run, made as `dogfs admin user` makes them. The coroutines run in a process that
-// has the root key.
+// Creates users for a run, in the same way as `dogfs admin user`. The calling process must have the
+// root key.
 
 #include <string>
 

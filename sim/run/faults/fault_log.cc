@@ -16,7 +16,7 @@ namespace {
 
 constexpr size_t kFlapsMin = 3;
 
-// The times of the fault's repetitions if they come at even intervals; otherwise its own time.
+// Returns all start times of a fault that repeats at even intervals; otherwise only `fault.at`.
 std::vector<Duration> flaps_of(const Fault& fault, const Scenario& scenario) {
   if (fault.every) return times_of(fault, scenario.faults_until);
   std::vector<Duration> times;

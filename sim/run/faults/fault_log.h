@@ -1,7 +1,7 @@
 #pragma once
 // FaultLog: when the faults of a scenario really began and ended, in the simulator or on real
-// servers. It sorts them into the windows of the service table, and names the faults without a
-// victim or an effect.
+// servers. It derives the time windows in which service is measured, and lists faults that had no
+// effect.
 
 #include <cstddef>
 #include <vector>
@@ -17,14 +17,14 @@ class FaultLog {
   // `scenario` must outlive this object.
   explicit FaultLog(const Scenario& scenario) : scenario_(scenario) {}
 
-  // Records that a fault hit one victim. Returns an id to pass as `strike`.
+  // Records that a fault hit one host. Returns the id for end() and had_no_effect().
   size_t begin(const Fault& fault, Instant now);
   // Records a fault's end: its start time if it is instantaneous. Not called for a permanent fault.
   void end(size_t strike, Instant now) { strikes_.at(strike).time.until = now; }
   void had_no_effect(size_t strike) { strikes_.at(strike).effect = false; }
   bool empty() const { return strikes_.empty(); }
 
-  // Fills in the record's `faults` and `misses`.
+  // Adds the faults' time windows to `record`, and a note for each fault that had no effect.
   void describe_in(ServiceRecord& record) const;
 
  private:

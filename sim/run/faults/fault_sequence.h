@@ -1,6 +1,6 @@
 #pragma once
-// FaultSequence: scripted combinations of faults that chance would hardly produce. They exceed the
-// fault budget in the number of servers that are down, but not in lost data.
+// FaultSequence: scripted combinations of faults that chance would hardly produce. They may take
+// down more servers than the cluster tolerates, but never destroy more data than it tolerates.
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 #pragma once
-// Which servers a fault means when it names a metadata group. Pure: the simulator and the staging
-// of real servers each say who leads and who votes.
+// Resolves a fault's victim, such as "group:leader", to the servers of a metadata group. Pure: the
+// caller supplies the leaders and voters, from the simulator or from real servers.
 
 #include <string>
 #include <string_view>

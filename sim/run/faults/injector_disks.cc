@@ -48,7 +48,7 @@ Injector::End Injector::begin_without_disk(Host& host) {
   };
 }
 
-// Any file of the server may be hit, so nothing is expected of its disk any more.
+// Misdirected writes may corrupt any file, so all data of the server counts as lost.
 Injector::End Injector::begin_misdirection(const Fault& fault, Host& host) {
   if (serves_metadata(cluster_, host)) blank_ = &host;
   cluster_.give_up(host);
@@ -138,7 +138,7 @@ void Injector::spoil(const Fault& fault, Host& host) {
   world_.trace().act(host.name(), "has {} spoiled sectors: {}", spoiled, fault_name(fault.kind));
 }
 
-// A server cannot find the new space while it is paused or its disk hangs.
+// Extends a full-disk period while a pause or a hung disk keeps the server from seeing free space.
 void Injector::await_refill(const Host& host, size_t period) {
   Instant& end = full_[period].second;
   if (under_way(FaultKind::kDiskStall, host) || under_way(FaultKind::kPause, host))

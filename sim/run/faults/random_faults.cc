@@ -48,7 +48,7 @@ void generate_link_fault(Random& random, const LinkFaultChoice& draw, Scenario& 
   if (random.chance(1, 2)) fault.direction = random.chance(1, 2) ? Direction::kIn : Direction::kOut;
   if (draw.kind == FaultKind::kClog || random.chance(1, 3))
     fault.peer = kPeers[random.below(std::size(kPeers))];
-  // One server's links carry few shards in these seconds, and most changed bytes would miss them.
+  // Often corrupts all chunk servers' links, since one server's links would rarely hit a shard.
   if (draw.kind == FaultKind::kCorruption && random.chance(1, 2)) {
     fault.victim = "chunk:all";
     fault.peer.clear();
@@ -57,7 +57,7 @@ void generate_link_fault(Random& random, const LinkFaultChoice& draw, Scenario& 
     return;
   }
   if (scenario.objects.clients == 0 || !random.chance(1, 4)) return;
-  // Gateways serve their clients over HTTPS.
+  // Targets the links between a gateway and its clients, which HTTPS protects from corruption.
   fault.victim = "gateway:any";
   fault.peer = "client:all";
 }
@@ -93,8 +93,8 @@ void generate_clock_steps(Random random, Scenario& scenario) {
   }
 }
 
-// The operator once requests the upgrade too early, while the last server has the old build. The
-// model of large buckets knows only the upgrade of `groups.upgrade_at`.
+// The operator once requests the upgrade too early, while the last server has the old build. Skips
+// runs with large buckets, whose model supports only `groups.upgrade_at`.
 void generate_rolling_upgrade(Random random, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   if (shape.version || shape.groups.upgrade_at || shape.groups.names > 0 || !random.chance(1, 6))

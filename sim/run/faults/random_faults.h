@@ -1,6 +1,6 @@
 #pragma once
-// Generates the faults of a randomised run that are chosen after all other faults. Each function
-// has its own random stream.
+// Adds link faults, disk faults, clock steps and rolling upgrades to a randomised scenario, after
+// its other faults have been chosen. Each function has its own random stream.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

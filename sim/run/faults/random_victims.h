@@ -1,6 +1,6 @@
 #pragma once
-// The faults of randomised runs that repeat, or that strike a list, a zone or a site. The fault
-// budget holds for each node that they strike.
+// Generates faults that repeat, or that hit several nodes at once (a list, a zone or a site). Each
+// affected node counts against the fault budget, the limit on simultaneous failures.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Referrals also use Command::transaction, but decide no transaction.
+// Whether the command commits a cross-group transaction. Redirects also set Command::transaction.
 bool decides_transaction(const metadata::Command& command) {
   if (command.transaction.empty()) return false;
   const auto transaction = metadata::unpack<metadata::Transaction>(command.transaction);
@@ -111,7 +111,7 @@ void TargetedFaults::take(const Taken& taken) {
   std::erase_if(armed_, is_due);
 }
 
-// Empty if no server has the role.
+// Returns the host that a role like "step:leader" means at this step, or "" if there is none.
 std::string TargetedFaults::host_in_role(std::string_view role, const Taken& taken) {
   if (role == "step:follower") return follower_of(taken.group);
   return leader_of(role == "step:coordinator" ? taken.coordinator : taken.group);

@@ -1,7 +1,7 @@
 #pragma once
-// TargetedFaults: the faults that wait for a step of the metadata servers (Fault::after). It finds
-// the steps in the elections, log entries and configurations of all groups. A fault is triggered
-// once, by the first of its steps. Owned by the Injector, which makes the fault happen.
+// TargetedFaults: triggers faults at protocol steps of the metadata servers (Fault::after), which
+// it detects in the elections, log entries and configurations of all groups. A fault is triggered
+// once, by the first matching step. Owned by the Injector, which then injects the fault.
 
 #include <algorithm>
 #include <functional>

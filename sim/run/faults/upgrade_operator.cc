@@ -48,7 +48,7 @@ Task<> UpgradeOperator::ask(OperatorClients desk) {
   }
   if (!plan) co_return;
   ++tally_["admin_upgrade.done"];
-  // Another operator may have taken the server out of the group for a moment.
+  // Skips the lockout check if another operator may have removed a server from the group meanwhile.
   if (scenario_.operator_every > 0s) co_return;
   for (const std::string& server : older_members())
     if (before.contains(server)) locked_out_.push_back(server);

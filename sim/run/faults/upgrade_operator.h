@@ -1,6 +1,6 @@
 #pragma once
-// UpgradeOperator: the person who gives servers another build and asks for `dogfs admin upgrade`.
-// Each request comes from a client that no fault touches. Owned by the injector.
+// UpgradeOperator: a simulated administrator who changes servers' builds and runs `dogfs admin
+// upgrade`. Each request comes from a client that no fault touches. Owned by the injector.
 
 #include <cstdint>
 #include <functional>
@@ -28,7 +28,7 @@ class UpgradeOperator {
   // empty if the server has that build already, or is down and gets the build at its next start.
   std::function<void()> change_build(const Fault& fault, Host& host);
   void ask_for_upgrade();
-  // Gives the newest build to each server that an upgrade may have left behind.
+  // Installs the newest build on each server whose build may be too old for the cluster version.
   void heal();
 
   // Root group members that an upgrade locked out because their builds never knew the new version.

@@ -1,6 +1,7 @@
 #pragma once
-// The coverage floors and ceilings of randomised runs (sim/check/floors.h). Those for faults,
-// servers and drills are defined here, and each workload adds its own. Pure.
+// Checks that a range of seeds tested enough. A floor is the least number of seeds that must reach
+// a situation, such as an election; a ceiling limits how often an oracle may give up. Workloads add
+// their own to those for faults, servers and drills (sim/check/floors.h). Pure.
 
 #include <cstdint>
 #include <map>
@@ -28,16 +29,16 @@ struct MissedFloor {
 };
 std::string describe(const MissedFloor& missed);
 
-// Records which of the floors' situations each seed has reached.
+// Records which seeds reached each situation that has a required minimum coverage (a floor).
 class Coverage {
  public:
   // Seeds may be added in any order. A later tally for a seed replaces the earlier tally.
   void add(uint64_t seed, const Tally& tally);
-  // Checks all seeds together, and each range of seeds. Returns each missed floor at most once.
+  // Returns, once each, the situations that too few seeds reached overall or in a range of seeds.
   std::vector<MissedFloor> missed_floors() const;
 
  private:
-  std::map<uint64_t, std::vector<bool>> met_;  // by seed, in the order of floors()
+  std::map<uint64_t, std::vector<bool>> met_;  // for each seed, which of floors() it reached
 };
 
 struct BrokenCeiling {

@@ -31,14 +31,14 @@ void SeedChoice::add(const RunResult& clean, uint64_t visits) {
   const bool judged = std::ranges::any_of(
       mutant_->oracles, [&](Oracle oracle) { return oracle_applies_to_run(oracle, clean.tally); });
   const auto faults = static_cast<double>(judged ? faults_for(*mutant_, clean.tally) : 0);
-  // Both counts grow with the length of a run, and so does its cost.
+  // Scores the seed per simulated event, since longer runs have higher counts but also cost more.
   untried_.push_back({.seed = clean.seed,
                       .promise = std::sqrt(faults * static_cast<double>(visits)) /
                                  static_cast<double>(clean.events + 1)});
 }
 
-// The most promising seeds may all be of a kind that cannot show the bug. So they take turns with
-// the earliest seed that has any promise.
+// Alternates between the best-scoring seed and the earliest seed with a positive score, since the
+// best seeds may all be of a kind that cannot show the bug.
 std::optional<uint64_t> SeedChoice::take(bool more_will_come) {
   if (untried_.empty()) return std::nullopt;
   auto chosen =

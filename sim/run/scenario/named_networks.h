@@ -1,6 +1,6 @@
 #pragma once
 // Named networks: the faultless networks that a cluster and its clients may run on. Scenarios,
-// randomised runs and the staging of real servers all take them from one table. Pure.
+// randomised runs and runs on real servers all take them from one table. Pure.
 //
 // Each host has one full-duplex link, which all its connections share. Gateways and mounts are
 // clients. A packet crosses the sender's link, the distance, and the receiver's link.

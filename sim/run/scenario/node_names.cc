@@ -22,11 +22,11 @@ constexpr std::string_view kRoles[] = {
     "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all",
     "mount:writing",   "metadata:relay"};
 
-// Names that are a kind and a number from 1 to `count`.
+// A family of numbered names, such as "chunk-1" up to "chunk-`count`".
 struct NumberedKind {
   std::string_view kind;
   uint32_t count = 0;
-  std::string_view source;  // the member that gives the count
+  std::string_view source;  // the scenario member that sets `count`
 };
 
 std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
@@ -55,7 +55,7 @@ std::string hint_for_name(const Scenario& scenario, const std::string& name,
                           const std::vector<std::string>& known) {
   const size_t digits = name.find_last_not_of("0123456789") + 1;
   const std::string number = name.substr(digits);
-  // A number that is too high is no typing mistake.
+  // If only the number is out of range, names the valid range instead of suggesting a spelling.
   for (const NumberedKind& each : numbered_kinds(scenario)) {
     if (number.empty() || name != fmt::format("{}-{}", each.kind, number)) continue;
     if (each.count == 0) return fmt::format("there is no {}: see {}", each.kind, each.source);
@@ -63,10 +63,10 @@ std::string hint_for_name(const Scenario& scenario, const std::string& name,
   }
   std::vector<std::string> alike;
   for (const std::string& each : known) {
-    const bool shortened = each.ends_with(":" + name);  // "leader", or a site's bare name
+    const bool shortened = each.ends_with(":" + name);  // as "leader" for "metadata:leader"
     const bool numbered = number.empty() || each.ends_with("-" + number) || each.contains(':');
     const bool spelt_out = !number.empty() && each.ends_with("-" + number) &&
-                           name.starts_with(each.substr(0, each.find('-')));  // "metadata-2"
+                           name.starts_with(each.substr(0, each.find('-')));  // as "metadata-2"
     if (shortened || spelt_out) return did_you_mean(each, {each});
     if (numbered) alike.push_back(each);
   }

@@ -1,7 +1,7 @@
 #pragma once
 // Sets of nodes that a scenario names at once: lists, zones and sites. Their nodes follow from the
-// scenario alone, so the simulator and the staging of real servers agree on them. Roles are
-// resolved only when a fault starts. Pure.
+// scenario alone, so the simulator and runs on real servers agree on them. Roles, such as
+// "metadata:leader", are resolved only when a fault starts. Pure.
 
 #include <string>
 #include <string_view>
@@ -13,15 +13,15 @@ namespace dogfs::sim {
 
 inline constexpr std::string_view kSitePrefix = "site:";
 
-// A Fault holds a list as its names with commas between them: "meta-1,zone-2".
+// Join and split node names in the form that a Fault stores: "meta-1,zone-2".
 std::string list_of(const std::vector<std::string>& names);
 std::vector<std::string> names_in(std::string_view list);
 
 // Whether `victim` is a list, a zone or a site. In a partition, its nodes stay interconnected.
 bool is_node_set(std::string_view victim);
 
-// The hosts and roles that the victim stands for, each once, in the order in which they are named.
-// A gateway is called by its host, such as "client-5".
+// Expands a list, a zone or a site into its hosts and roles, in order and without duplicates. A
+// gateway appears under its host's name, such as "client-5".
 std::vector<std::string> members_of_set(const Scenario& scenario, std::string_view victim);
 
 // The hosts of all clients and gateways.

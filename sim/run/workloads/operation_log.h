@@ -22,7 +22,7 @@ class OperationLog {
  public:
   struct Call {
     std::string client;     // the client's host; empty for a checker, whose calls are omitted
-    std::string_view kind;  // as Sample::kind
+    std::string_view kind;  // the operation's type, such as "put"; see Sample::kind
     bool changes = false;
     std::string text;  // the viewer's label, such as "fsync /bucket/table-1"
   };
@@ -38,7 +38,7 @@ class OperationLog {
   void end(size_t number, int error_number);
   void leave_out(size_t number) { entries_.at(number).sample.client.clear(); }
 
-  // begin() and end() around a task that gives a Result or a mount::ErrnoResult.
+  // Awaits `task`, which returns a Result or a mount::ErrnoResult, and logs it as one operation.
   template <class Answer>
   Task<Answer> timed(Call call, Task<Answer> task) {
     const size_t number = begin(std::move(call));

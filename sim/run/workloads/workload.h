@@ -47,7 +47,7 @@ struct RunContext {
 
 struct RunEvidence {
   bool verified = false;  // every workload has finished verify()
-  // Null for real servers with several groups, whose logs have no common order.
+  // The committed log. Null for real servers with several groups, whose logs have no common order.
   const std::vector<CommittedCommand>* commands = nullptr;
   const MergedLog* log = nullptr;  // null when the servers are real
 };
@@ -60,29 +60,29 @@ class WorkloadRun {
   WorkloadRun& operator=(const WorkloadRun&) = delete;
   virtual ~WorkloadRun() = default;
 
-  // One workload after the other prepares the idle cluster.
+  // Prepares the idle cluster for this workload. Workloads are set up one at a time.
   virtual void set_up() {}
   virtual bool is_set_up() const { return true; }
   // All workloads start together. No fault comes before all have started.
   virtual void start() {}
   virtual bool started() const { return true; }
   virtual void faults_begin() {}
-  // Operators undo their changes. Like stop(), this may be called twice.
+  // Called when faults end, so that operators undo their changes. Like stop(), may be called twice.
   virtual void faults_end() {}
   // True keeps the clients running beyond the scenario's `until`, for `expect.operations_min`.
   virtual bool lacks_operations() const { return false; }
-  // Clients finish the operations in flight.
+  // Tells the clients to stop once their operations in flight have finished.
   virtual void stop() {}
   virtual bool ended() const { return true; }
-  // The violation to report unless it disappears within `expect.heals_within`.
+  // Returns a remaining problem, which is reported if it outlasts `expect.heals_within`.
   virtual std::optional<Violation> unsettled() const { return std::nullopt; }
-  // One workload after the other, in reverse order, reads its data from the healed cluster.
+  // Reads the workload's data back from the healed cluster; one workload at a time, last first.
   virtual void verify() {}
   virtual bool verified() { return true; }
   virtual void find_violations(const RunEvidence&) {}
   virtual void count(Tally&) const {}
 
-  // For a workload that reports from its own history instead of RunContext::operations.
+  // Adds the workload's operations to the metrics, if they are not in RunContext::operations.
   virtual void sample(std::vector<Sample>&) const {}
   virtual void record(Recording&) const {}
 };
@@ -92,12 +92,12 @@ struct WorkloadKind {
   bool (*is_in)(const Scenario&) = nullptr;
   std::unique_ptr<WorkloadRun> (*make)(const RunContext&) = nullptr;
   bool on_real_servers = false;  // the workload needs no RunContext::simulation
-  std::string_view verifies = "its files were read";  // follows "waited in vain until" on timeout
+  std::string_view verifies = "its files were read";  // names verify()'s goal in a timeout message
   Duration verified_within = 240s;
   // Adds the workload to a randomised run, before security, groups and most faults are generated.
   // Fork the stream by a name of your own, so that other workloads keep their choices.
   void (*draw)(const Random&, Scenario&) = nullptr;
-  // Reshapes the finished randomised run, for a workload that displaces others on some seeds.
+  // Adjusts the fully generated scenario, for a workload that replaces others on some seeds.
   void (*redraw)(uint64_t seed, Scenario&) = nullptr;
   // Counters that every run reports, even a run without this workload.
   std::vector<std::string_view> figures = {};
@@ -106,12 +106,12 @@ struct WorkloadKind {
   std::vector<std::vector<Mutant>> mutants = {};
 };
 
-// For WorkloadKind::make.
+// The usual WorkloadKind::make: constructs a `Running` for the run.
 template <class Running>
 std::unique_ptr<WorkloadRun> make_workload(const RunContext& run) {
   return std::make_unique<Running>(run);
 }
-// For WorkloadKind::is_in.
+// The WorkloadKind::is_in of a workload that takes part in every scenario.
 inline bool in_every_run(const Scenario&) { return true; }
 
 }  // namespace dogfs::sim

@@ -99,7 +99,7 @@ void Workloads::find_violations(const RunEvidence& evidence) {
                     *expect.write_gap_max, context_.violations);
 }
 
-// The counters of absent workloads are 0.
+// Adds all workloads' counters to `tally`, with zeros for the workloads that this run lacks.
 void Workloads::count(Tally& tally) const {
   for (const WorkloadKind& kind : workload_kinds())
     for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);

@@ -45,7 +45,7 @@ class CostMeter {
   std::set<uint32_t> metadata_hosts_;
   std::set<uint32_t> chunk_hosts_;
   std::set<metadata::TransactionId> transactions_;
-  // The last check of leadership, by sender, receiver and group.
+  // The latest Raft round that confirms leadership for reads, by sender, receiver and group.
   std::map<std::tuple<uint32_t, uint32_t, GroupId>, raft::ReadRound> read_rounds_;
 };
 

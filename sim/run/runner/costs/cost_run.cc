@@ -21,7 +21,7 @@ constexpr Duration kUntilClusterForms = 5s;
 constexpr Duration kUntilGroupsSettle = 300s;
 // Time for leaders to spread out, and for groups that have split to drop their moved rows.
 constexpr Duration kSettleAfterSplit = 15s;
-// Time for the packs of earlier operations to be sealed and converted.
+// Time for the shared blocks of earlier small files to be sealed and erasure-coded.
 constexpr Duration kUntilPacksRest = 45s;
 constexpr uint32_t kRestsUntilGoneMax = 100;
 
@@ -156,7 +156,7 @@ class CostRun {
     }
   }
 
-  // Whole seconds are counted, so that they hold the same share of periodic work as an idle second.
+  // Adds the work done until the log is idle. Measures whole seconds, to subtract the idle work.
   Task<> count_until_idle(Env& env, Mark begun, Costs& total) {
     co_await env.sleep(1s - (env.now() - begun.when) % 1s);
     for (uint64_t seen = begun.counts.entries; seen != meter_.counts().entries;) {

@@ -1,6 +1,6 @@
 #pragma once
-// Counts the costs of all everyday operations on one simulated cluster without faults. The result
-// is a function of the shape.
+// Counts the round trips, messages, log entries and rows that common operations cost on a simulated
+// cluster without faults. Deterministic for a given CostShape.
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,7 @@ namespace dogfs::sim {
 
 struct CostShape {
   uint32_t groups = 1;
-  uint32_t scale = 1;                    // one of kDataScales
+  uint32_t scale = 1;                    // multiplies the size of the data set; one of kDataScales
   std::optional<uint32_t> version = {};  // the cluster version; absent for the newest
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// The costs of operations as a table, and the text form of ceilings.txt. A line has an operation,
-// a number of groups, and behind a bar the five costs for each size of data. Pure.
+// Reads and writes tables of operation costs, such as the upper limits in ceilings.txt. A line has
+// an operation, a number of metadata groups, and after a "|" five costs for each data size. Pure.
 
 #include <array>
 #include <cstdint>
@@ -31,10 +31,10 @@ using CostTable = std::vector<CostRow>;
 // Returns kInvalid for the first line that is not a row, a comment or empty.
 Result<CostTable> parse_cost_table(std::string_view text);
 std::string cost_line(const CostRow& row);
-// The table of ceilings.txt.
+// Returns the highest allowed costs of each operation, from ceilings.txt.
 CostTable cost_ceilings();
 
-// The second table, request_ceilings.txt: the work of one request in one part of the cluster.
+// Column names. Those below are for request_ceilings.txt, which limits the work of one request.
 using CostNames = std::array<std::string_view, kCostNames.size()>;
 inline constexpr CostNames kWorkNames = {"events", "frames", "allocations", "copied",
                                          "checksummed"};

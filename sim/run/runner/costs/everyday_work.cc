@@ -15,12 +15,12 @@ namespace {
 
 using WorkDone = Task<Result<void>>;
 
-// The base data set. Each bucket with folders has one more folder, of kFolderKeys.
+// The sizes of the base data set. Buckets with folders get one extra folder of kFolderKeys keys.
 constexpr uint32_t kFlatKeys = 30;
 constexpr uint32_t kFolders = 10;
 constexpr uint32_t kKeysPerFolder = 3;
 constexpr uint32_t kFolderKeys = 11;
-constexpr uint32_t kVersionedKeys = 10;  // with two versions each
+constexpr uint32_t kVersionedKeys = 10;  // keys in the versioned bucket, with two versions each
 constexpr uint32_t kQuotaKeys = 10;
 constexpr uint32_t kTreeFiles = 20;
 constexpr uint32_t kTreeFilesPerFolder = 4;
@@ -265,7 +265,7 @@ WorkDone delete_snapshot(CostContext bench, uint32_t i) {
   return done(nodes::delete_tree_snapshot(bench.client, i + 1));
 }
 
-// Packs come last: their blocks are sealed and converted some time later.
+// Writes of packed small files come last: their delayed background work would distort other counts.
 constexpr EverydayOperation kOperations[] = {
     {"flat-page", flat_page},
     {"flat-page-delimiter", flat_page_delimiter},

@@ -1,7 +1,7 @@
 #pragma once
-// The everyday operations whose costs have ceilings, and the buckets that they work on. The calls
-// are those that the command line and a gateway make. Each operation checks its answer, so that a
-// wrong answer cannot pass as a cheap answer. Node code.
+// The common operations whose costs ceilings.txt limits, and the buckets that they work on. The
+// calls are those that the command line and a gateway make. Each operation checks its answer, so
+// that a wrong answer cannot pass as a cheap answer.
 
 #include <cstdint>
 #include <span>
@@ -35,8 +35,8 @@ struct EverydayOperation {
   uint32_t times = 8;  // the number of measured runs
   uint32_t at_once = 1;
   Run prepare = nullptr;  // called for each number beforehand, and not measured
-  // If not 0, the operation runs once, without a warm-up, and is over when this many files, times
-  // the scale, are gone.
+  // If not 0, the operation runs once, without a warm-up, and is measured until this many files
+  // (times CostContext::scale) have been deleted.
   uint32_t removes_files = 0;
 };
 

@@ -18,8 +18,8 @@ using CallResult = posix::SystemCall<>;
 using Succeeded = mount::ErrnoResult<>;
 
 constexpr uint32_t kCalls = 32;
-constexpr uint32_t kListedFiles = 10;  // in the base data set
-// The large file's pieces in the base data set. They are too far apart to be merged.
+constexpr uint32_t kListedFiles = 10;  // files in the listed directory, at scale 1
+// The number of separate extents in the large file at scale 1, too far apart to be merged.
 constexpr uint32_t kPieces = 30;
 constexpr uint64_t kPieceEvery = 1 << 20;
 constexpr uint64_t kPageBytes = 4 << 10;
@@ -75,7 +75,7 @@ CallResult read_file(Kernel* kernel, CostContext, uint32_t i) {
   co_return expect(bytes == bytes_of(kUntarredBytes).text());
 }
 
-// The page goes to a chunk server by one append, or by two if the pack is full.
+// Writes and syncs a page. It may be sent twice, if the block that collects small writes is full.
 CallResult sync_page(Kernel* kernel, CostContext bench, std::string name, uint64_t offset) {
   CO_TRY(file, co_await open(kernel, std::move(name), kUpdates));
   const uint64_t sent = bench.counts->chunk_bytes;
@@ -105,7 +105,7 @@ CallResult append(Kernel* kernel, CostContext, uint32_t i) {
   co_return co_await kernel->close(file);
 }
 
-// The bytes neither go to a chunk server nor come from one. Idle connections carry a few pings.
+// Checks that a range copy moves no data to or from chunk servers, apart from a few pings.
 CallResult copy_range(Kernel* kernel, CostContext bench, uint32_t i) {
   CO_TRY(from, co_await open(kernel, numbered("file", i), {.reads = true}));
   CO_TRY(to, co_await open(kernel, numbered("copy", i), {.writes = true, .exclusive = true}));
@@ -218,7 +218,7 @@ CallResult make_imported_package(Kernel* kernel, CostContext, uint32_t i) {
   co_return co_await make_package(kernel, "package", kModules);
 }
 
-// As Python: it lists the package, and looks for another form of each module before it reads it.
+// Imitates a Python import: lists the package, and probes other forms of each module first.
 CallResult import_package(Kernel* kernel, CostContext, uint32_t) {
   CO_TRY(directory, co_await kernel->look_up(kernel->root(), "package"));
   CO_TRY(listed, co_await kernel->list(directory));

@@ -1,6 +1,6 @@
 #pragma once
-// The operations of a mount whose costs have ceilings. They are system calls to the model of the
-// kernel (../mounts/kernel.h), and each checks its answer. Node code.
+// The mount operations whose costs ceilings.txt limits. They are system calls to the simulated
+// kernel (sim/run/workloads/mounts/kernel.h), and each checks its answer.
 
 #include <span>
 
@@ -10,7 +10,7 @@ namespace dogfs::sim {
 
 // Like everyday_operations(). Needs CostContext::kernel, mounted on fill_for_mount()'s bucket.
 std::span<const EverydayOperation> mount_operations();
-// Operations for a mount with MountOptions::keep_for. They run first, before any file is removed.
+// Operations for a mount with long-lived caches (MountOptions::keep_for). Run before any removal.
 std::span<const EverydayOperation> cached_mount_operations();
 
 inline constexpr const char* kCostMountPath = "/mounted/work";

@@ -26,7 +26,7 @@ constexpr uint64_t kRequestSeed = 1;
 constexpr Duration kUntilServersRegister = 5s;
 constexpr Duration kIdleFor = 2s;
 constexpr Duration kUntilMessagesArrive = 20ms;
-// A round is so short that the heartbeats which happen to fall into it change its counts.
+// Each request is measured in several rounds, since chance heartbeats distort one short round.
 constexpr size_t kCountedRounds = 3;
 
 // In the order of kWorkingParts.
@@ -185,7 +185,7 @@ class RequestRun {
   }
 
   const RunOptions options_{};             // must outlive `stage_`
-  std::map<uint32_t, WorkingPart> parts_;  // by host
+  std::map<uint32_t, WorkingPart> parts_;  // the role of each host, by host id
   ThreadWork seen_ = thread_work;
   WorkByPart work_{};
   std::vector<RequestRow> rows_;

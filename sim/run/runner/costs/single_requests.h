@@ -1,6 +1,6 @@
 #pragma once
-// SingleRequests: the requests whose work has ceilings, and their files. Each read checks how many
-// bytes came. Node code; lives in the frame of its caller, and the client outlives it.
+// SingleRequests: creates test files, and sends the requests whose work request_ceilings.txt
+// limits. Each read checks how many bytes came. The client must outlive this object.
 
 #include <cstdint>
 #include <memory>

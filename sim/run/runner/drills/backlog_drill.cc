@@ -15,7 +15,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A phase's row ceiling is the sum of these allowances, plus the phase's own rows per block.
+// A phase may visit as many rows as these allowances add up to, plus its own allowance per block.
 constexpr uint64_t kIdleRowsPerSecond = 20;  // per group, including one status request
 constexpr uint64_t kRowsPerBlockAndElection = 9;
 
@@ -101,7 +101,7 @@ class BacklogDrill {
     const uint64_t rows_before = turns.rows();
     turns.take_longest();
     if (!step(fmt::format("watches the phase {}", name), work)) return;
-    // The work of an election may reach into the next phase.
+    // Allows extra rows for each election, even one just before the phase, whose work may continue.
     for (const auto& [id, group] : stage_.watch().groups())
       for (const Instant won : group.expiry.elections())
         if (won > begun - 2s) rows_per_block += kRowsPerBlockAndElection;
@@ -180,7 +180,7 @@ class BacklogDrill {
 
 }  // namespace
 
-// A small row budget lets a small backlog stand for a large backlog.
+// Lowers the servers' rows per turn, so that a small backlog behaves like a large backlog.
 RunResult run_backlog_drill(uint64_t seed, const RunOptions& options) {
   Random random = Random(seed).fork("backlog drill");
   const BacklogShape shape{.cluster = generate_drill_shape(random, false),

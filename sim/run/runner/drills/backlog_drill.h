@@ -1,7 +1,7 @@
 #pragma once
-// The backlog drill (drill.h) as a table of costs: the rows that the metadata servers visit outside
-// log entries, in each phase of a mass removal. A phase that only waits has the same ceiling at any
-// size. The result is a function of the number of blocks.
+// Counts the rows that the metadata servers' background work visits in each phase of a mass removal
+// (the backlog drill of drill.h). A phase that only waits has the same limit at any size.
+// Deterministic for a given number of blocks.
 
 #include <array>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The drill of wrong clocks (drill.h). The operator's machine has the mount.
+// Tests that wrong clocks expire no data early (drill.h). The operator's machine has the mount.
 #include <chrono>
 #include <string>
 #include <utility>
@@ -17,7 +17,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A lifecycle day lasts one second here. No object is due until the clocks are right again.
+// The objects' lifetime (a lifecycle day is a second here). It outlasts the period of wrong clocks.
 constexpr int kDrilledLifeSeconds = 45;
 constexpr Duration kSweptWithin = 2500ms;
 
@@ -51,7 +51,7 @@ class ClockDrill {
     const Duration error = std::chrono::minutes(random_.between(2, 5'000'000));
     const Duration either = random_.chance(1, 2) ? error : -error;
     const std::vector<Host*>& chunk = stage_.cluster().chunk();
-    // The gateway shares the clock of each machine in turn.
+    // Sets each of these machines' clocks wrong in turn, together with the gateway's clock.
     if (outlasts(stage_.world().host("operator"), -error) &&
         outlasts(*stage_.cluster().leader(), either) &&
         outlasts(*stage_.cluster().leader(), -either) &&
@@ -135,7 +135,7 @@ class ClockDrill {
     co_return co_await kernel.serve([&] { return write_mounted(kernel); });
   }
 
-  // A failure shows in the count of files.
+  // Writes a file through the mount. Errors are ignored, since a later count of files reveals them.
   Task<> write_mounted(posix::Kernel& kernel) const {
     const auto file =
         co_await kernel.open(kernel.root(), fmt::format("mounted-{}", rounds_),

@@ -1,7 +1,8 @@
 #pragma once
-// Drills: an operator follows the manual on a small cluster of its own, and trusts the cluster's
-// reports. No other fault is injected, so every report must be exactly true. The shape of the
-// cluster and the steps are generated from the seed. README.md says what each drill demands.
+// Drills are tests in which an operator follows the manual on a small cluster of its own, and
+// trusts the cluster's reports. No other fault is injected, so every report must be exactly true.
+// The shape of the cluster and the steps are generated from the seed. README.md says what each
+// drill demands.
 
 #include <cstdint>
 #include <optional>
@@ -21,7 +22,7 @@ RunResult run_backlog_drill(uint64_t seed, const RunOptions& options);
 RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Loses the majority of a partitioned cluster, and recovers it by force from two survivors.
 RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options);
-// A chunk server returns with shards that no row names, in a cluster of one group or several.
+// Tests that a returning chunk server's unreferenced shards are deleted, with one group or several.
 RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Destroys the quorum of one of four groups, and checks that the other groups are unaffected.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
@@ -29,7 +30,7 @@ RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& opt
 RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Fills the memory of one metadata server, and frees it again.
 RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
-// Upgrades a chunk server with a flat directory, interrupts the migration, counts startup reads.
+// Interrupts a chunk server's migration from a flat shard directory, and counts its startup reads.
 RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options);
 // Transfers files over a low-bandwidth link, and counts the bytes on the wire. Without `network` it
 // generates a random network.

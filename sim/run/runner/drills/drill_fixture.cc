@@ -19,7 +19,7 @@ constexpr Duration kWholeWithin = 120s;
 constexpr Duration kPollEvery = 50ms;     // shorter than any heartbeat interval
 constexpr Duration kBetweenPuts = 600ms;  // lets a heartbeat report the remaining free space
 constexpr Duration kReadAgainEvery = 2s;
-constexpr int kReadsMax = 10;  // an open log has to be sealed first when its primary is away
+constexpr int kReadsMax = 10;  // attempts: an append log without its primary must be sealed first
 constexpr const char* kRecordsFile = "/records";
 constexpr std::string_view kInDrill = "in the drill after the run, ";
 

@@ -1,7 +1,7 @@
 #pragma once
-// DrillFixture: the simulation for a drill (drill.h), and the steps that drills share. Each step is
-// one process of an operator, and the simulation runs until it has ended. A step that fails adds a
-// violation and returns false.
+// DrillFixture: the simulated cluster for a test of an operator's procedure (a drill; see drill.h),
+// and the steps that drills share. Each step is one process of an operator, and the simulation runs
+// until it has ended. A step that fails adds a violation and returns false.
 
 #include <functional>
 #include <map>
@@ -18,7 +18,7 @@
 
 namespace dogfs::sim {
 
-// Generates the settings that all drills share. The storage policy needs `chunk` servers.
+// Generates the cluster settings that all drills share, with one chunk server per shard.
 ClusterShape generate_drill_shape(Random& random, bool secure);
 
 class DrillFixture {

@@ -40,7 +40,7 @@ bool readmit_revoked(DrillFixture& stage, Host& server) {
   stage.cluster().keyring().expose(server.name());
   const auto is_back = [&](const trust::Trust& held) {
     const trust::ServerKey* const pin = held.server_key(key_in_use(server).value_or(crypto::Key{}));
-    // A server that is cut off has not heard of the revocation.
+    // Accepts only the newest trust state, since a partitioned server has missed the revocation.
     const bool is_newest = std::ranges::none_of(stage.cluster().metadata(), [&](Host* host) {
       const trust::Trust* const other = certified_trust(*host);
       return other != nullptr && other->state().version > held.state().version;

@@ -1,6 +1,6 @@
 #pragma once
-// Steps of a drill that concern the keys of servers. In an open cluster they do nothing. A step
-// that fails adds a violation and returns false.
+// Steps for drills (tests of operators' procedures) that check and revoke servers' keys. They do
+// nothing in a cluster without security. A failed step adds a violation and returns false.
 
 #include <optional>
 #include <vector>
@@ -15,7 +15,7 @@ std::optional<crypto::Key> key_in_use(Host& server);
 // Waits for `key` to become invalid, as it must once its disk has left the cluster.
 bool await_end_of_key(DrillFixture& stage, const std::optional<crypto::Key>& key);
 
-// Restarts a chunk server with a disk that lacks the key, as a disk does that was just added.
+// Restarts a chunk server with one disk lacking the server's key, as a newly added disk would.
 bool start_with_keyless_disk(DrillFixture& stage, Host& server);
 
 // Revokes the key of one of these servers without force, often just after another has died. If the

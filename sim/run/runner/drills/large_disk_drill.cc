@@ -1,4 +1,4 @@
-// The drill of a large disk (drill.h), scaled down by small batches.
+// Tests a chunk server's startup cost with many shards (drill.h), scaled down by small batches.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -20,7 +20,7 @@ constexpr size_t kDrilledBatchShards = 8;
 constexpr size_t kFilesOfDiskRound = 60;
 constexpr size_t kReadsOfEmptyStart = 8;  // the identity and the other small files
 
-// Without redundancy no repair hides a loss.
+// Uses one server without redundancy, so that no repair can hide a lost shard.
 ClusterShape large_disk_shape() {
   ClusterShape shape;
   shape.metadata = shape.chunk = 1;

@@ -1,4 +1,4 @@
-// The drill of groups on machines and in zones (drill.h).
+// Tests that metadata groups are spread over machines and zones (drill.h).
 #include <algorithm>
 #include <iterator>
 #include <set>
@@ -64,7 +64,7 @@ class LayoutDrill {
     return false;
   }
 
-  // A member counts from when it is sent the log until it has left its group.
+  // Returns the running servers and each group's members, including those joining or leaving.
   SeenLayout seen() {
     SeenLayout layout;
     for (uint32_t number = 1; number <= shape_.metadata; ++number) {
@@ -107,7 +107,7 @@ class LayoutDrill {
     co_await person.prepare();
   }
 
-  // The first two servers share a machine. The status knows only the zones of simulated servers.
+  // Moves a group onto two servers of one machine. The status must warn if the cluster has zones.
   Task<> colocate_servers(OperatorClients desk) {
     const GroupId group = stage_.watch().groups().rbegin()->first;
     const nodes::GroupsChange move{

@@ -25,7 +25,7 @@ constexpr uint32_t kDrillServers = 5;  // three servers of the root group surviv
 constexpr uint32_t kFoldersMax = 200;
 constexpr Duration kCallerLimit = 4s;
 constexpr const char* kObjectPutWords = "a put of an object";
-constexpr Duration kLateBy = 500ms;  // a step that begins late still gets a chance
+constexpr Duration kLateBy = 500ms;  // how far a call may overrun its time limit
 constexpr Duration kHealthyFor = 1500ms;
 constexpr Duration kMeasuredFor = 4500ms;
 // Time for elections, and for the client to forget its failures and stop failing fast.
@@ -80,7 +80,7 @@ class LostGroupDrill {
   }
 
  private:
-  // The parts of a gateway, over the operator's client.
+  // A gateway's object store and access checks without HTTP, on top of the operator's client.
   struct GatewayParts {
     explicit GatewayParts(OperatorClients at)
         : desk(at),
@@ -147,7 +147,7 @@ class LostGroupDrill {
     co_return std::move(view);
   }
 
-  // One folder in each group. The id of a directory begins with its slot.
+  // Creates folders until each metadata group owns one. A directory's id tells its group.
   Task<Result<void>> make_folders(GatewayParts& front, nodes::GroupsView view) {
     nodes::Client& client = front.desk.client;
     if (const auto made = co_await front.objects.create_bucket(kFolderBucket, {}); !made)
@@ -171,8 +171,8 @@ class LostGroupDrill {
     co_return Result<void>();
   }
 
-  // The quorum mostly ends amid reads of all groups. A listing or sum of the bucket goes to a group
-  // that the id of the bucket chooses, and a listing by a prefix to the group of that prefix.
+  // Stops two servers of one group, mostly during reads that span all groups. The reads vary, since
+  // the bucket's id, or the listed prefix, decides which group coordinates each.
   Task<> lose_quorum(Nursery& children, OperatorClients desk) {
     const Instant end = desk.env.now() + std::chrono::milliseconds(random_.between(20, 200));
     stage_.world().after(end - desk.env.now(), [this, crashes = random_.chance(1, 2)] {
@@ -339,7 +339,7 @@ class LostGroupDrill {
 
   Random random_;
   DrillFixture stage_;
-  std::vector<Host*> servers_;  // the last two are lost
+  std::vector<Host*> servers_;  // the metadata servers; the drill stops the last two
   GroupId lost_;
   std::string lost_folder_;
   std::vector<std::string> healthy_folders_;

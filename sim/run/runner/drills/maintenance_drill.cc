@@ -14,7 +14,7 @@ using ServersAction = nodes::GroupAdmin::ServersAction;
 
 constexpr int kMaintenanceSteps = 4;
 constexpr uint32_t kFirstFiles = 12;
-constexpr uint64_t kSmallDiskBytes = 300'000;  // a third of what each other server holds
+constexpr uint64_t kSmallDiskBytes = 300'000;  // a third of the data on each other server
 // A server counts as dead after 15 s. Repairs that are not urgent wait ten minutes longer.
 constexpr Duration kUrgentRepairedWithin = 25s;
 constexpr Duration kDrainedWithin = 120s;
@@ -88,7 +88,7 @@ class MaintenanceDrill {
     }
     host.boot();
     ++stage_.tally()["drill_disks_replaced"];
-    // The status is asked first, since it must not report health too early.
+    // Polls the status before awaiting the old key's end, to catch a premature report of health.
     return directories.size() == 1 || !key ||
            (stage_.await_whole() && await_end_of_key(stage_, key));
   }

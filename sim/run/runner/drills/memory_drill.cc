@@ -1,4 +1,4 @@
-// The drill of memory (drill.h).
+// Tests a metadata server whose memory fills up and is freed again (drill.h).
 #include <string>
 #include <utility>
 
@@ -65,7 +65,7 @@ class MemoryDrill {
     return fail(Code::kTooLarge, "the rows take {} of {} bytes", bytes, kDrilledMemoryBytes);
   }
 
-  // Together these files would not fit in memory inline, yet no put may be refused.
+  // Stores more inline files than fit in the metadata server's memory. No put may be refused.
   Task<Result<void>> store_tiny_files(OperatorClients desk) {
     if (random_.chance(1, 3)) {
       nodes::GroupsChange change;
@@ -97,7 +97,7 @@ class MemoryDrill {
     co_return Result<void>();
   }
 
-  // Adds files until puts are refused repeatedly, since inline files leave memory meanwhile.
+  // Adds files until three puts in a row are refused, since evicting inline files frees memory.
   Task<Result<void>> fill(OperatorClients desk) {
     for (int refusals = 0; refusals < 3 && puts_ < 2 * kFilesBeyondMemory;) {
       const auto added = co_await add_labelled_file(desk);

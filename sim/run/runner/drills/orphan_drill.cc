@@ -1,4 +1,4 @@
-// The drill of orphans (drill.h).
+// Tests that shard files which the metadata no longer refer to (orphans) get deleted (drill.h).
 #include <algorithm>
 #include <chrono>
 #include <deque>
@@ -96,8 +96,9 @@ class OrphanDrill {
     co_return Result<void>();
   }
 
-  // The fullest chunk server comes back after its shards were rebuilt elsewhere, or their blocks
-  // forgotten. Then a server of either kind may restart, and forget what it knew of them.
+  // Creates orphans: the fullest chunk server returns after its shards were rebuilt elsewhere, or
+  // their blocks deleted. Then it or a metadata server may restart, and forget the orphans found so
+  // far.
   bool make_orphans() {
     const auto fullest = std::ranges::max_element(
         disks_, {}, [](const DurableDisk* disk) { return disk->files().size(); });

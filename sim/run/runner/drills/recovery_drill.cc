@@ -62,7 +62,7 @@ class RecoveryDrill {
     bool is_copied = false;
   };
 
-  // The survivor that stops early, and the one that runs to the end.
+  // The two surviving metadata servers: early() stops first, so late() has the newer logs.
   Host& early() { return *servers_[0]; }
   Host& late() { return *servers_[1]; }
 
@@ -76,7 +76,7 @@ class RecoveryDrill {
       stage_.violations().add(Oracle::kDurability, "the operator {}: {}", what, done.error());
   }
 
-  // Every other group leaves the late survivor, and so will lose its last entries.
+  // Splits the metadata, and moves every second group off late(), so it will lose its last entries.
   Task<Result<void>> spread_groups(OperatorClients desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
@@ -157,7 +157,7 @@ class RecoveryDrill {
     }
   }
 
-  // The power fails after `events_` events of the world.
+  // Runs `work` on `host`, and cuts the power when it ends or after `events_` simulated events.
   Result<void> continue_workload(Host& host, const nodes::DirectoryWork& work) {
     std::optional<Result<void>> result;
     host.boot_with([&](Env& env) { return keep_result(work(env), result); });
@@ -208,7 +208,7 @@ class RecoveryDrill {
     co_return Result<void>();
   }
 
-  // A rename may be undone, or half done, but no file is lost or doubled by it.
+  // Checks that the recovery lost or duplicated no file. A rename may be undone or half done.
   Task<Result<void>> check_found(OperatorClients desk) {
     CO_TRY_VOID(co_await read_tree(desk, "", found_));
     const std::string lost_and_found = fmt::format("/{}", metadata::kLostAndFound);
@@ -231,7 +231,7 @@ class RecoveryDrill {
     co_return Result<void>();
   }
 
-  // A group that has forgotten the reference of a copy would delete its block now.
+  // Removes one name of each copied file, and checks that the shared blocks survive for the other.
   Task<Result<void>> check_copies(OperatorClients desk) {
     for (const Settled& file : settled_) {
       if (!file.is_copied) continue;
@@ -247,7 +247,7 @@ class RecoveryDrill {
 
   Random random_;
   DrillFixture stage_;
-  std::vector<Host*> servers_;  // the survivors first
+  std::vector<Host*> servers_;  // the metadata servers, with the two survivors first
   std::vector<Settled> settled_;
   Tree found_;
   std::optional<crypto::Key> lost_key_;

@@ -56,7 +56,7 @@ class RollbackDrill {
     old_files_ = stage_.files();
     const std::vector<DiskCopy> copies = copy_metadata();
     if (!stage_.store(static_cast<uint32_t>(random_.between(1, 3)), logs)) return false;
-    // Without a pause no heartbeat tells the chunk servers how far the log has come.
+    // Pauses in half of the runs, so that heartbeats tell chunk servers the newest log position.
     if (random_.chance(1, 2))
       stage_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
     note_shard_files();
@@ -107,7 +107,7 @@ class RollbackDrill {
                           [this](OperatorClients desk) { return expect_finding(desk); });
   }
 
-  // These puts may be refused. Only their effect on the disks matters.
+  // Writes to the rolled-back cluster. The puts may fail; only their effect on the disks matters.
   static Task<> store_unaware(OperatorClients desk) {
     for (int i = 0; i < 4; ++i) {
       nodes::MemorySource source(std::string(100'000, 'x'));

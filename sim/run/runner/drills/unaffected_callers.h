@@ -1,7 +1,8 @@
 #pragma once
-// UnaffectedCallers: callers of one client and its object store, that use only groups that keep
-// their quorum. Each sends requests at a steady rate and catches up after delays, so their rate
-// falls only if they are blocked. Lives in the operator's process of a drill.
+// UnaffectedCallers: concurrent callers that share one client, and use only the metadata groups
+// that keep their quorum while another group loses it. Each sends requests at a steady rate and
+// catches up after delays, so their rate falls only if they are blocked. Lives in the operator's
+// process.
 
 #include <string>
 #include <vector>
@@ -22,7 +23,7 @@ enum class CallerTask : uint8_t { kInlinePut, kObjectPut, kPackedPut, kListing }
 
 // Returns "/top/FOLDER".
 std::string folder_path(const std::string& folder);
-// Works on the file `name` in that folder, or on the folder itself.
+// Performs one operation: a put of the file `name` in `folder`, or a listing of `folder`.
 Task<Result<void>> run_errand(OperatorClients desk, nodes::ObjectStore& objects, CallerTask errand,
                               std::string folder, std::string name);
 
@@ -33,7 +34,7 @@ class UnaffectedCallers {
                     std::vector<std::string> folders)
       : desk_(desk), objects_(objects), folders_(std::move(folders)) {}
 
-  // Finds the leaders and opens the packs.
+  // Sends unmeasured requests, so that the client finds the leaders and opens its small-file packs.
   Task<Result<void>> warm_up();
   // Returns the mean number of operations completed per second, or the first error.
   Task<Result<uint64_t>> measure(Duration length);

@@ -1,4 +1,4 @@
-// The drills of the wire oracle: transfers over a slow link, and reads with a nearby replica.
+// Tests that count network bytes, for transfers over a slow link and reads with a nearby replica.
 #include <array>
 #include <utility>
 
@@ -31,7 +31,7 @@ HostLink client_link_in(const NetworkShape& network) {
   return {rate, rate, (network.client_round_trip + network.site_round_trip) / 2, network.queue};
 }
 
-// A large file takes several reads of each shard. The others are too long for a pack.
+// Picks one file that takes several reads per shard or, if `many`, a few too large to be packed.
 WireTransfer generate_wire_transfer(Random& random, bool puts, bool many) {
   WireTransfer transfer{.by = static_cast<TransferInterface>(random.below(3)), .puts = puts};
   transfer.files = transfer.at_once = many ? static_cast<uint32_t>(random.between(3, 6)) : 1;
@@ -64,8 +64,8 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
   if (!stage.start()) return stage.drill().result();
   for (const auto& [place, transfer] : steps) {
     WireRecord record = stage.transfer(place, transfer);
-    // Only a hedged read tells a link that has lost bandwidth from a server that has become slow,
-    // and all reads of so short a transfer may be in flight then.
+    // Allows twice the bytes: when bandwidth drops, the client suspects slow servers and sends
+    // hedged reads, which may duplicate all of so short a transfer.
     if (place.later_link && !transfer.puts) record.bytes_needed *= 2;
     check_wire(record, stage.drill().violations());
     ++stage.drill().tally()["wire_transfers"];
@@ -81,7 +81,7 @@ RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options)
       {.metadata = 1, .chunk = sites, .policy = fmt::format("rep-{}", sites), .secure = secure},
       options);
   if (!stage.start()) return stage.drill().result();
-  // The stored order of the replicas cannot suit the clients of all sites.
+  // Reads from each site in turn, so that a fixed order of replicas cannot pass by luck.
   for (Host* near : stage.drill().cluster().chunk()) {
     WirePlace place{.afar = stage.drill().cluster().chunk(),
                     .distance = generate_duration(random, 5ms, 60ms)};

@@ -1,6 +1,6 @@
 #pragma once
-// The three interfaces through which a program stores or fetches a whole file. Gateway and mount
-// run in the program's own process, with the product's defaults. Node code.
+// FileMover: puts or gets a whole file natively, through an S3 gateway, or through a mount. Gateway
+// and mount run in the program's own process, with the product's defaults.
 
 #include <cstdint>
 #include <functional>

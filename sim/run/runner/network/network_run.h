@@ -10,8 +10,8 @@
 
 namespace dogfs::sim {
 
-// Native transfers and the stat begin without connections, as a command does. Gateway, mount and
-// the small transfers, which have 64 KiB, are connected.
+// The workloads of the benchmark. Native transfers and the stat include connection setup, as a
+// command does. Gateway, mount and the small (64 KiB) transfers start with open connections.
 enum class NetworkWork : uint8_t {
   kPlainTcp,
   kGet,

@@ -37,7 +37,7 @@ struct WireTransfer {
 struct WirePlace {
   HostLink link = {};
   std::optional<HostLink> later_link = {};  // replaces `link` after a quarter of the transfer
-  std::vector<Host*> afar = {};             // servers that are `distance` further away
+  std::vector<Host*> afar = {};             // servers with an extra latency of `distance`
   Duration distance{};
 };
 

@@ -15,7 +15,7 @@ constexpr uint32_t kStormSlowdown = 50;
 constexpr uint32_t kStormCapacity = 360;
 constexpr Duration kStormBaselineMedianMax = 20ms;
 constexpr Duration kStormBegins = 5s;
-// Clients need a few refusals to find out how much the servers take.
+// The time for clients to adapt to an overload: they learn the servers' capacity from refusals.
 constexpr Duration kSurgeSettlesWithin = 3s;
 constexpr Duration kStormEndsWithin = 10s;
 

@@ -1,7 +1,6 @@
 #pragma once
-// The randomised runs with an overload storm (README.md). Such a run is short, and generated as a
-// whole: a fault-free baseline, one trigger, and the limits of service during and after the
-// trigger. Pure.
+// Generates short runs that overload the cluster (README.md): a fault-free baseline, one event that
+// triggers the overload, and limits on the degradation during and after that event. Pure.
 
 #include <cstdint>
 

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr uint32_t kRootKeepsNamesUpTo = 5;  // a number of metadata servers
+constexpr uint32_t kRootKeepsNamesUpTo = 5;  // with more servers, the root group holds no names
 constexpr Duration kUntilLeadersAreSpread = 30s;
 constexpr Duration kScaleWarmUp = 30ms;
 constexpr Duration kScaleLookEvery = 10ms;
@@ -25,7 +25,7 @@ ClusterShape cluster_of(const ScaleShape& scale) {
   return shape;
 }
 
-// No server leads more than one group with names.
+// Whether each server leads at most one of the groups that hold a part of the namespace.
 bool leaders_are_spread(const nodes::GroupsView& view) {
   std::map<NodeId, uint32_t> led;
   for (const nodes::GroupSummary& group : view.groups)

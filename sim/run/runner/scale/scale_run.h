@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 
 struct ScaleShape {
-  uint32_t servers = 3;  // metadata servers; each leads one group that holds names
+  uint32_t servers = 3;  // metadata servers; each leads one part of the namespace
   uint32_t programs_per_server = 8;
   uint32_t in_flight = 64;  // concurrent requests per program
   Duration measured = std::chrono::milliseconds(100);

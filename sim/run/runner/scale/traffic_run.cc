@@ -21,7 +21,7 @@ namespace {
 constexpr uint32_t kTrafficPrograms = 4;
 constexpr uint32_t kChunkServersPerVictim = 100;
 constexpr size_t kTrafficFileBytes = 4'000;
-constexpr Duration kTrafficPutEvery = 200ms;  // per program
+constexpr Duration kTrafficPutEvery = 200ms;  // the pause between each program's puts
 constexpr Duration kUntilLeadersAreEven = 30s;
 constexpr Duration kUntilReportsAreIn = 5s;
 
@@ -115,7 +115,7 @@ class TrafficRun {
     co_return Result<void>();
   }
 
-  // Each chunk server gets some shards.
+  // Stores as many files as there are chunk servers, so that each server gets some shards.
   Task<Result<void>> fill(OperatorClients desk) {
     while (stored_.size() < shape_.chunk) CO_TRY_VOID(co_await put(desk));
     co_return Result<void>();
@@ -171,7 +171,7 @@ class TrafficRun {
     }
     ShardFiles last = shard_files();
     stage_.world().fabric().on_send([this](const Transmission& sent) { count(sent); });
-    // A removed shard stays for its grace period, so a scan every second sees it.
+    // Counts deleted shards by a scan every second, which sees each during its grace period.
     for (Duration passed{}; passed < kTrafficMeasured; passed += 1s) {
       stage_.world().run_for(1s);
       ShardFiles now = shard_files();

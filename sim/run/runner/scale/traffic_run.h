@@ -25,8 +25,8 @@ struct TrafficShape {
 };
 
 inline constexpr uint32_t kTrafficChunkServersMin = 10;
-// Each chunk server sends at least one whole heartbeat in this time
-// (nodes/chunk/keep_alive_pulses.h).
+// The measured time. It includes a full heartbeat of each chunk server, not only the short
+// keep-alives (nodes/chunk/keep_alive_pulses.h).
 inline constexpr Duration kTrafficMeasured = std::chrono::seconds(15);
 
 struct TrafficMeasurements {

@@ -59,8 +59,8 @@ void generate_far_voters(Random& random, Scenario& scenario) {
   demand_service_from(scenario, 25s).pause_max = 6s;
 }
 
-// A restarted process has no cached host names. The reader then looks up a metadata server, its
-// leader and the chunk servers, one after the other.
+// Slows down DNS, and restarts a reader and a chunk server to empty their name caches. The reader
+// must then resolve a metadata server, the leader and the chunk servers in sequence.
 void generate_slow_name_server(Random& random, Scenario& scenario) {
   add_network_fault(scenario, FaultKind::kSlowNames, "all,client:all", random.between(2500, 5000));
   add_downtime(scenario, FaultKind::kKill, "client-2", 7s, 100ms);
@@ -84,8 +84,8 @@ void generate_new_addresses(Random& random, Scenario& scenario) {
   demand_service_from(scenario, 30s).pause_max = 4s;
 }
 
-// Finally the leader fails: the one server that callers are sure to know. A chunk server restarts
-// with only the addresses of the original servers.
+// Replaces all metadata servers. Then restarts a chunk server with only the original addresses, and
+// kills the leader, which is the only new server that callers are sure to know.
 void generate_successors(Random& random, Scenario& scenario) {
   scenario.cluster.successors = scenario.cluster.metadata;
   scenario.cluster.newcomers_at = 3s;

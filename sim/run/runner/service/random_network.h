@@ -1,7 +1,7 @@
 #pragma once
-// The randomised runs for networks. Each is short, runs on a named network, has one kind of fault
-// that no server causes, and has service limits. Half of them have all of the product's settings.
-// README.md lists the faults. Pure.
+// Generates short runs that test network faults. Each uses a predefined network, has one kind of
+// fault (README.md), and limits the degradation that clients may see. Half of them use the
+// product's default settings. Pure.
 
 #include <cstdint>
 

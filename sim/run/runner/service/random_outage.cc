@@ -16,7 +16,7 @@ constexpr Duration kOutageBegins = 5s;
 constexpr Duration kOutageEnds = 22s;
 constexpr Duration kOutagePauseMax = 10s;
 
-// Most files are written before the outage only, so the reader has to rebuild their bytes.
+// Adds two writers and a reader. Most files predate the outage, so reads must decode lost shards.
 void generate_outage_clients(Random& random, Scenario& scenario) {
   Workload load{.until = kOutageBegins,
                 .clients = 1,
@@ -61,7 +61,7 @@ Scenario generate_outage_scenario(uint64_t seed) {
     shape.groups.early = true;
   }
   generate_outage_clients(random, scenario);
-  // An open log survives only one lost server.
+  // No appends if several servers will fail: an unsealed append log tolerates only one loss.
   if (policy.parity_shards() > 1) scenario.appending = {};
   shape.pack = policy.parity_shards() == 1 && random.chance(1, 3);
   const Duration at = kOutageBegins + std::chrono::milliseconds(random.below(1000));

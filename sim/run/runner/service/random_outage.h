@@ -1,6 +1,6 @@
 #pragma once
-// The randomised runs in which so many chunk servers are down that only stand-in replicas keep the
-// puts going. README.md says what is demanded.
+// Generates runs in which too many chunk servers are down for erasure coding, so that puts must
+// fall back to temporary replicas (stand-ins). README.md lists the checks.
 
 #include <cstdint>
 

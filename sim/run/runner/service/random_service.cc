@@ -31,7 +31,7 @@ constexpr uint64_t kSlowProcessorTheme = 2;
 struct PartialFault {
   uint32_t weight;
   FaultKind kind;
-  std::string_view victim;  // empty: a chunk server
+  std::string_view victim;  // the host or role to hit; empty for a chunk server
   std::string_view peer;
   uint64_t amount_min = 0, amount_max = 0;
 };
@@ -119,7 +119,7 @@ ClusterShape generate_cluster_with_spares(Random random) {
   return shape;
 }
 
-// Some files of the mixed workload survive only one lost server, so nobody could serve them.
+// Such runs cannot have the mixed workload, some of whose files tolerate only one lost server.
 bool has_faults_on_two_chunk_servers(const Scenario& scenario) {
   return std::ranges::count_if(scenario.faults, [](const Fault& fault) {
            return fault.victim.starts_with("chunk") || fault.peer.starts_with("chunk");
@@ -148,7 +148,7 @@ void generate_steady_clients(Random random, Scenario& scenario) {
     scenario.mixed = {.clients = 1, .think = 80ms, .until = scenario.until};
 }
 
-// The cluster has no spare server that could take the shards that the poor link delays.
+// Gives one chunk server a lossy or narrow link, with no spare server that could take its shards.
 void generate_poor_link(Random random, bool lossy, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   shape.policy = "rs-4-2";
@@ -185,8 +185,8 @@ Scenario generate_service_scenario(uint64_t seed) {
   limit.each_client = true;
   limit.rate_percent_min = theme == kSlowProcessorTheme ? kHandedOverPercentMin : kServedPercentMin;
   scenario.faults_until = *limit.fault_at + kServiceSettlesWithin + kServiceCheckedFor;
-  // Every eighth seed comes here. A killed relay refuses connections; one without power never
-  // answers.
+  // Alternates between a killed relay, which refuses connections, and one without power, which
+  // never answers. Service seeds are 8 apart.
   const FaultKind death = seed / 8 % 2 == 1 ? FaultKind::kKill : FaultKind::kPowerLoss;
   generate_death_of_relay(random.fork("relay"), death, scenario);
   for (Fault& fault : scenario.faults) fault.duration = scenario.faults_until - fault.at;
@@ -196,7 +196,7 @@ Scenario generate_service_scenario(uint64_t seed) {
     Workload& load = scenario.workload.front();
     load.mix = {.put = 1};
     load.size_min = load.size_max = 64 << 10;
-    scenario.mixed = {};  // some of its storage policies need every server
+    scenario.mixed = {};  // drops the mixed workload, whose policies may need every server
   }
   return scenario;
 }

@@ -1,7 +1,6 @@
 #pragma once
-// The randomised runs for the oracle of service: a fault-free baseline, then one or two lasting
-// partial faults. Only relays crash. README.md says what is generated, and why the service limits
-// must hold.
+// Generates runs that check clients' throughput under one or two lasting partial faults, against a
+// fault-free baseline. Only servers that relay requests crash. README.md justifies the limits.
 
 #include <cstdint>
 
@@ -9,9 +8,9 @@
 
 namespace dogfs::sim {
 
-// One seed in eight is a service run. These seeds are even, so some are among those run twice.
+// One seed in eight checks service under partial faults. They are even, so some are run twice.
 constexpr bool is_service_seed(uint64_t seed) { return seed % 8 == 6; }
-// One seed in 32 has an outage, a poor link or a slow processor instead.
+// One seed in 32 checks service under an outage, a poor link or a slow processor.
 constexpr bool is_themed_seed(uint64_t seed) { return seed % 32 == 17; }
 
 Scenario generate_service_scenario(uint64_t seed);

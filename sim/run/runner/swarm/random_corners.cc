@@ -31,7 +31,7 @@ FaultSequence sequence_near(Duration at, const Random& random, Scenario& scenari
           scenario.faults};
 }
 
-// Readers that rarely send requests still know only the previous leader.
+// Adds Raft's hard cases, with readers so infrequent that they still call a deposed leader.
 void generate_raft_corners(const Random& random, Scenario& scenario) {
   add_corner_load(scenario, 6, {.put = 1, .list = 1, .mkdir = 4, .rename = 4, .remove = 3}, 60ms);
   add_corner_load(scenario, 8, {.stat = 1, .list = 1}, 1500ms);
@@ -61,7 +61,7 @@ void generate_group_corners(Random& random, Scenario& scenario) {
                              .duration = 12s});
 }
 
-// Files are soon overwritten, so only many flipped bits reach an entry of a pack that is read.
+// Adds failing append primaries, and heavy bit rot: few flips would miss the short-lived files.
 void generate_append_corners(Random& random, Scenario& scenario) {
   scenario.cluster.pack = true;
   scenario.cluster.inline_bytes = 0;

@@ -18,7 +18,7 @@ struct Transmission;
 
 class MessageDescriber {
  public:
-  // A text for each message that begins in these bytes. Pings and credits get none.
+  // Returns a text for each message that begins in these bytes, except pings and flow control.
   std::vector<std::string> describe(const Transmission& transmission);
 
  private:

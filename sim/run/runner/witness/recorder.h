@@ -1,7 +1,7 @@
 #pragma once
 // Recorder: fills a Recording from a simulated world: log lines, messages, processes, leaders,
 // faults, repairs, and the redundancy left on the disks. It causes no event and uses no random
-// number. Owned by the Witness.
+// number. Owned by the RunObserver.
 
 #include <memory>
 #include <vector>

@@ -1,7 +1,7 @@
 #pragma once
-// RunObserver: applies the recording and the divergence of RunOptions to one simulation. A run is
-// the same with and without a recording. Owned by a run or a drill; the cluster, the watch and the
-// options outlive it.
+// RunObserver: records a simulation for the viewer, and switches it to other random choices at a
+// given time, as RunOptions ask. Recording does not change a run. Owned by a run or a drill; the
+// cluster, the watch and the options outlive it.
 
 #include <functional>
 #include <memory>
@@ -17,14 +17,14 @@ class Recorder;
 
 class RunObserver {
  public:
-  // `meant` is true if the divergence and the recording in `options` apply to this simulation.
+  // If `meant` is false, options.recorded and options.divergence are for another simulation.
   RunObserver(Cluster& cluster, RaftWatch& watch, const RunOptions& options, bool meant);
   ~RunObserver();
   RunObserver(const RunObserver&) = delete;
   RunObserver& operator=(const RunObserver&) = delete;
 
   void watch(Injector& injector);
-  // Sets the callback for the start of a divergence that stops faults and clients.
+  // Sets the callback that runs when RunOptions::divergence stops all further faults and clients.
   void on_faults_stopped(std::function<void()> calm) { on_faults_stopped_ = std::move(calm); }
   // Sets the callback that adds the clients' operations to the recording when the run ends.
   void on_end(std::function<void(Recording&)> complete) { complete_ = std::move(complete); }

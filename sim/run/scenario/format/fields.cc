@@ -52,7 +52,7 @@ uint64_t nanoseconds_in_unit(std::string_view unit) {
   return unit.starts_with('d') ? 86'400 * kBillion : kBillion;
 }
 
-// Powers of 1024, as on the command line of dogfs.
+// Returns the bytes in a unit such as "KB". Units are powers of 1024, as on the dogfs command line.
 uint64_t bytes_in_unit(std::string_view unit) {
   const size_t power = unit.starts_with('k') ? 1 : std::string_view("BKMGT").find(unit.front());
   return uint64_t{1} << (10 * power);

@@ -86,7 +86,7 @@ class JsonReader {
     return {text.begin(), std::ranges::find_if_not(text, is_of_bare_word)};
   }
 
-  // Columns count characters, as editors do.
+  // Formats `offset` as a line and a column. Columns count characters, not bytes, as editors do.
   std::string place(size_t offset) const {
     size_t line = 1;
     size_t column = 1;
@@ -110,7 +110,7 @@ class JsonReader {
                                          quoted_briefly(rest().substr(0, size))));
   }
 
-  // Comments count as blanks.
+  // Skips whitespace and comments.
   Result<void> skip_blanks() {
     for (;;) {
       at_ = std::min(text_.find_first_not_of(" \t\r\n", at_), text_.size());

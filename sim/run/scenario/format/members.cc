@@ -370,7 +370,7 @@ void read_member(const ordered_json& from, const char* name, Members<T> members,
   if (from.contains(name)) members(Fields::reading(from.at(name)), into);
 }
 
-// The members that differ from those of `usual`, and the `required`. Empty if nothing is left.
+// Converts `value` to JSON, with only the members that are `required` or differ from `usual`.
 template <class T>
 ordered_json written(Members<T> members, T value, std::initializer_list<std::string_view> required,
                      T usual = {}) {

@@ -1,5 +1,5 @@
 #pragma once
-// The members of a scenario file, named once for reading and for writing. Pure.
+// Converts a Scenario to and from JSON, with one list of member names for both directions. Pure.
 // scenarios/schema.json describes the same members, and a test checks that both agree.
 
 #include <string>

@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The simulator holds every file in memory.
+// The largest file that a scenario may ask for, since the simulator holds every file in memory.
 constexpr uint64_t kFileBytesMax = uint64_t{4} << 30U;
 
 class ScenarioValidator {
@@ -146,7 +146,7 @@ class ScenarioValidator {
     if (load.until <= load.from) return Mismatch{path + ".until", "a time after from", "none"};
     return std::nullopt;
   }
-  // Readers are stopped with the run, whatever their `until` says.
+  // Rejects a workload that outlasts the run. "reading" is exempt: it always stops with the run.
   std::optional<Mismatch> validate_late_load() const {
     std::optional<Mismatch> found;
     for_each_load([&](std::string_view name, auto member) {

@@ -1,7 +1,7 @@
 #pragma once
-// AgedFiles: the files of an aging cluster, and the changes that users make to them. It remembers
-// the bytes of each file. A file whose change has failed is forgotten, because the change may or
-// may not have happened. Lives in an operator's process; one thread.
+// AgedFiles: creates and changes files as users would over many simulated months. It remembers the
+// bytes of each file. A file whose change has failed is forgotten, because the change may or may
+// not have happened. Lives in an operator's process; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -28,9 +28,9 @@ class AgedFiles {
   Task<> churn();
   // Removes this percentage of the files, bypassing the trash.
   Task<> remove_fraction(uint32_t percent);
-  // Stores one more file, which has blocks of its own unless it may be packed.
+  // Stores one more file. With `pack`, the file may share a block with other small files.
   Task<Result<void>> store(uint64_t length, bool pack);
-  // The path of a file that has not been converted yet; empty if there is none.
+  // Returns a file that does not have the new storage policy yet, or "" if there is none.
   std::string find_unconverted(const metadata::StateMachine& state) const;
   // Adds a violation for a file that has wrong bytes, or cannot be read.
   Task<> read_all();

@@ -1,4 +1,4 @@
-// The workload that ages a cluster, and its oracles (README.md).
+// Simulates months of file changes, and checks that disk space is reclaimed (README.md).
 
 #include <algorithm>
 #include <chrono>
@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Garbage, a rewrite and the garbage of that rewrite each need a separate time skip.
+// Clock skips per month: one each to delete garbage, to compact, and to delete compacted blocks.
 constexpr int kSkipsPerMonth = 3;
 constexpr Duration kAgingMonth = std::chrono::months(1);
 constexpr Duration kWorkAfterSkip = 2s;
@@ -75,7 +75,7 @@ class AgingLoad final : public WorkloadRun {
     verified_ = true;
   }
 
-  // No time is skipped while the run waits for all replicas to catch up.
+  // Advances the clocks by `time`, but not while the run waits for all replicas to catch up.
   Task<> skip(Env& env, Duration time) {
     while (stopped_ && !verifying_) co_await env.sleep(100ms);
     cluster_.world().trace().act("aging-checker", "lets {} hours pass", time / 1h);
@@ -99,9 +99,8 @@ class AgingLoad final : public WorkloadRun {
     }
   }
 
-  // Other programs leave little free space, and users take the rest. Then they remove files here
-  // and there. The other programs take each byte that is freed, so the rewriter has only the
-  // reserve.
+  // Fills the disks, removes scattered files, and demands that their space is reclaimed. Other
+  // programs take each freed byte, so compaction has only the reserved space to work in.
   Task<> live_with_full_disks(Env& env, AgedFiles& files) {
     co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
     limit_free_space(kFreeBeforeFull);
@@ -160,7 +159,7 @@ class AgingLoad final : public WorkloadRun {
                           when, raw, aging_.raw_percent_max, needed);
   }
 
-  // The data directories of a simulated server share one image, and each reports all of it.
+  // Checks `dogfs df`. Each directory of a simulated server reports the usage of their shared disk.
   Task<std::string> check_space_ledger(nodes::Client& client) {
     const auto status = co_await client.cluster_status();
     if (!status) co_return "df fails: " + status.error().message;
@@ -175,7 +174,7 @@ class AgingLoad final : public WorkloadRun {
     figures_["aging_dead_bytes"] = recount.dead_bytes;
     figures_["aging_df_dead_bytes"] = ledger.dead;
     figures_["aging_df_explained_bytes"] = explained;
-    // Footers are overhead, and count much in the shards of small files that are not packed.
+    // Adds each shard's footer and checksums, which matter for small files that are not packed.
     uint64_t stored = explained;
     for (Host* host : cluster_.chunk())
       stored += host->disk_image().files().size() * kOverheadPerShard;

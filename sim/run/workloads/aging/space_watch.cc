@@ -1,4 +1,4 @@
-// The workload that recounts the ledger of space at the end of every run.
+// Checks the cluster's space accounting against a recount at the end of every run.
 
 #include "core/namespace/store/tables.h"
 #include "sim/check/storage/ledger_recount.h"

@@ -16,7 +16,7 @@ namespace {
 constexpr int kLastBackupAttempts = 5;
 constexpr std::array kBackedUpTrees{"tree", "bucket", "homes"};
 
-// The other oracles then find all space free.
+// Removes the workload's trees and snapshots, so that the final space checks find nothing left.
 Task<Result<void>> remove_backed_up_trees(nodes::Client& client, std::string prefix) {
   CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client));
   for (const metadata::TreeSnapshot& snapshot : snapshots)
@@ -69,7 +69,7 @@ class BackupLoad final : public WorkloadRun {
       played = co_await rounds.play(in_doubt);
       if (played) continue;
       const Error& error = played.error();
-      // A late change can make a name appear or vanish under a command.
+      // After a failed round, its delayed changes may create or remove a name during this round.
       const bool is_conflict =
           error.is(Code::kExists) || error.is(Code::kNotFound) || error.is(Code::kPrecondition);
       if (backup::is_transient(error) || error.is(Code::kNoSpace) || (in_doubt && is_conflict))

@@ -19,7 +19,7 @@ backup::S3StoreOptions store_options_of(BackupSite& site) {
   return {.endpoint = std::move(endpoint), .bucket = kForeignBucket};
 }
 
-// After a clock was set back, a backup that is dated later than the newest counts for no rule.
+// Counts the backups of `path` under --keep. It exempts those dated after the newest (clock jumps).
 size_t count_ruled_backups(std::vector<backup::Manifest> stored, const std::string& path) {
   std::erase_if(stored, [&](const auto& manifest) {
     return !manifest.is_complete() || manifest.path != path;
@@ -30,7 +30,7 @@ size_t count_ruled_backups(std::vector<backup::Manifest> stored, const std::stri
 
 }  // namespace
 
-// Small packs give a small tree many objects.
+// Uses tiny backup packs, so that even a small tree makes many objects in the store.
 BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
     : store(site.env, store_options_of(site), std::move(faults.interruption), site.violations),
       repository(site.env, store,

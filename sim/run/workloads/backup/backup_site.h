@@ -1,5 +1,5 @@
 #pragma once
-// BackupSite: one administrator's store with its proxy, and the commands that run against it. It
+// BackupSite: a simulated S3 backup store behind a faulty proxy, and the backup commands on it. It
 // remembers each acknowledged backup, and reports a violation when such a backup is lost or
 // damaged. Owned by the administrator's process.
 
@@ -18,26 +18,26 @@ namespace dogfs::sim {
 
 struct CommandFaults {
   StoreInterruption interruption = {};
-  std::optional<ProxyFault> proxy = {};  // absent: a generated fault
+  std::optional<ProxyFault> proxy = {};  // the proxy's fault; chosen at random if absent
 };
 
 class BackupSite {
  public:
   BackupSite(OperatorClients desk, const std::string& host, Violations& found, Tally& figures);
 
-  // One command's view of the store.
+  // One backup command's connection to the store, with the faults injected into that command.
   struct Connection {
     Connection(BackupSite& site, CommandFaults faults);
     InterruptedStore store;
     backup::Repository repository;
   };
 
-  // `keep`: so many backups of the path stay; 0: no prune. kUnavailable: the backup is incomplete.
+  // Backs up `path`, then prunes to `keep` backups (0: no prune). kUnavailable: incomplete backup.
   Task<Result<backup::BackupSummary>> back_up(std::string path, uint32_t keep = 0,
                                               CommandFaults faults = {});
   Task<Result<void>> prune(uint32_t keep, CommandFaults faults = {});
   Task<Result<backup::VerifySummary>> repair(CommandFaults faults = {});
-  // A file that fails is an error.
+  // Restores backup `number`. Returns an error if any file cannot be restored.
   Task<Result<backup::RestoreSummary>> restore(uint64_t number, backup::RestoreOptions options);
 
   // Verifies the store, and forgets the backups that a prune was entitled to remove.
@@ -57,18 +57,18 @@ class BackupSite {
   void allow_pruning(const std::string& path, uint32_t keep);
 
   std::map<uint64_t, std::string> acknowledged_;
-  // Both by path, and since the last check. "" stands for all paths.
+  // The fewest and most backups that prunes since check_store() may leave, by path ("": all paths).
   std::map<std::string, uint32_t> kept_min_;
   std::map<std::string, uint32_t> kept_max_;
 };
 
-// The operations of one administrator, with their oracles. An error ends a round early.
+// A backup workload, which runs and checks its commands in rounds. An error ends a round early.
 class BackupRounds {
  public:
   virtual ~BackupRounds() = default;
-  // `in_doubt`: the previous round has failed, so one of its changes may still arrive.
+  // Runs one round. If `in_doubt`, a change of the previous, failed round may still take effect.
   virtual Task<Result<void>> play(bool in_doubt) = 0;
-  // On the healed cluster. Restores and compares every acknowledged backup.
+  // Restores and compares every acknowledged backup. Call after all faults have ended.
   virtual Task<Result<void>> finish() = 0;
 };
 

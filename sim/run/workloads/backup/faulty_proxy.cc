@@ -13,7 +13,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Nothing: the request is not complete yet.
+// Parses an HTTP request. Returns nothing if `bytes` do not hold the whole request yet.
 std::optional<BucketRequest> parse_bucket_request(std::string_view bytes) {
   if (!bytes.contains("\r\n\r\n")) return std::nullopt;
   const auto take_until = [&bytes](std::string_view end) {

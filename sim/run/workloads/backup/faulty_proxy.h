@@ -15,24 +15,24 @@ namespace dogfs::sim {
 
 struct ProxyFault {
   enum class Kind : uint8_t {
-    kErrorDocument,  // a temporary error of S3, also with the status 200
-    kSlowDown,       // with Retry-After
+    kErrorDocument,  // a temporary S3 error, sometimes under the HTTP status 200
+    kSlowDown,       // a throttling response with a Retry-After header
     kRedirect,
     kErrorPage,     // the proxy's own HTML; the store may have performed the request
-    kNotFoundPage,  // the request does not reach the store
-    kWelcomePage,   // likewise, with the status 200
+    kNotFoundPage,  // the proxy's own 404 page; the request does not reach the store
+    kWelcomePage,   // the proxy's own page with status 200; the store is not reached
     kCutAnswer,     // the connection ends before or within the answer
     kSlowAnswer,
     kWrongRange,
-    kFlippedBit,  // in an upload, or in the download of a pack
-    kDenied,      // the only fault that may make a command fail
+    kFlippedBit,  // corrupts an upload, or the download of backup data
+    kDenied,      // access is denied; the only fault that may make a command fail
   };
   Kind kind = Kind::kErrorDocument;
-  std::string at = {};  // the beginning of BucketRequest::summary()
-  uint64_t passes = 0;  // so many matching requests succeed first
-  uint64_t count = 0;   // the next matching request fails so often, if it is repeated
+  std::string at = {};  // matches requests whose BucketRequest::summary() has this prefix
+  uint64_t passes = 0;  // the number of matching requests that succeed before the fault
+  uint64_t count = 0;   // how many attempts of the next matching request fail
 
-  // A fault that the client must outlast, or none.
+  // Returns a random temporary fault that the client's retries must overcome, or no fault.
   static ProxyFault generate(Random& random);
 };
 
@@ -41,9 +41,9 @@ class FaultyProxy {
   FaultyProxy(Env& env, const std::string& host, ForeignBucket& bucket, Tally& tally);
 
   Address address() const { return listener_->address(); }
-  // Runs until it is cancelled.
+  // Accepts and serves connections until it is cancelled.
   Task<> serve(Nursery& connections);
-  // Replaces the previous fault.
+  // Sets the fault for later requests, replacing the previous fault.
   void inject(ProxyFault fault) { fault_ = std::move(fault); }
 
  private:

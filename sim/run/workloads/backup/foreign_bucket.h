@@ -1,7 +1,7 @@
 #pragma once
 // ForeignBucket: one bucket of another vendor's S3 store, in memory. It checks signatures and
 // digests, and serves the four operations that backups use. Its region, clock, page size, ETags and
-// support of ranges are generated. It never waits, and loses nothing by itself.
+// support of ranges are chosen at random. It never waits, and loses nothing by itself.
 
 #include <cstdint>
 #include <map>
@@ -22,10 +22,10 @@ struct BucketRequest {
   http::RequestHead head;
   std::string body;
 
-  // Empty for a listing.
+  // Returns the requested object key, or "" for a listing.
   std::string key() const;
   std::string parameter(std::string_view name) const;
-  // "PUT key", "GET key", "RANGE key", "DELETE key" or "LIST prefix".
+  // Describes the request as "PUT key", "GET key", "RANGE key", "DELETE key" or "LIST prefix".
   std::string summary() const;
 };
 
@@ -51,7 +51,7 @@ class ForeignBucket {
   const std::string region_;
   const int64_t clock_offset_seconds_;
   const uint64_t page_keys_;
-  const bool uses_kms_;  // its ETags are no MD5
+  const bool uses_kms_;  // as with SSE-KMS, the bucket's ETags are not MD5 digests
   const bool ignores_ranges_;
 };
 

@@ -23,7 +23,7 @@ class HomeRounds final : public BackupRounds {
   Task<Result<void>> play(bool in_doubt) override {
     CO_TRY_VOID(co_await heal());
     CO_TRY_VOID(co_await change_home_tree(random_, client_, top_));
-    // Late changes of a failed restore arrive during this backup, which is therefore not compared.
+    // Does not compare this backup, since delayed changes of a failed restore may arrive during it.
     if (in_doubt) {
       CO_TRY_VOID(co_await site_.back_up(top_, 3));
       co_return Result<void>();
@@ -102,7 +102,7 @@ class HomeRounds final : public BackupRounds {
     co_return done;
   }
 
-  // The store has no free byte, but an expired backup holds enough space for the next backup.
+  // Tests a backup into a full store, which must succeed by pruning a large expired backup.
   Task<Result<void>> fill_store() {
     const std::string path = any_series();
     CO_TRY_VOID(co_await put_new_bytes(path + "/todo", 24'000));
@@ -115,7 +115,7 @@ class HomeRounds final : public BackupRounds {
     co_return done;
   }
 
-  // Damages a pack whose data the cluster still has.
+  // Damages a data object in the backup store, whose files the cluster still has.
   Task<Result<void>> damage_pack() {
     CO_TRY_VOID(co_await put_new_bytes(top_ + "/todo", 700));
     const auto older = site_.bucket.objects;
@@ -208,7 +208,7 @@ class HomeRounds final : public BackupRounds {
     co_return Result<void>();
   }
 
-  // A rename joins two chains of directories to a path that exceeds the limit on bytes.
+  // Tests restoring a tree whose deepest path a rename has made longer than the path limit.
   Task<Result<void>> mirror_deep_tree() {
     const std::string deep = fmt::format("{}-deep-{}", top_, ++deep_trees_);
     const std::string copy = deep + "-copy";
@@ -236,7 +236,7 @@ class HomeRounds final : public BackupRounds {
   Violations& violations_ = site_.violations;
   const std::string top_;
   std::map<uint64_t, HomeTree> saved_;  // the whole tree at the time of each backup
-  bool is_damaged_ = false;             // the next backup must store some data again
+  bool is_damaged_ = false;  // the store is damaged, so the next backup must upload data again
   int deep_trees_ = 0;
 };
 

@@ -29,7 +29,7 @@ metadata::Operation generate_home_setting(Random& random, const std::string& top
   return home_policy_change(top, random.chance(1, 2));
 }
 
-// The search bits of group and others that all directories above the path grant.
+// Returns the execute bits for group and others that every directory above `path` has.
 uint32_t home_search_bits(const HomeTree& tree, const std::string& path) {
   uint32_t bits = 011;
   for (const auto& [above, entry] : tree)
@@ -37,7 +37,7 @@ uint32_t home_search_bits(const HomeTree& tree, const std::string& path) {
   return bits;
 }
 
-// Null: the entry is as it should be.
+// Describes what the restore got wrong about `path`, or returns null if the entry is correct.
 const char* flaw_of_home_entry(const HomeRestore& restore, const std::string& path) {
   const auto in = [&](const HomeTree& tree) {
     return tree.contains(path) ? &tree.at(path) : nullptr;
@@ -60,7 +60,7 @@ const char* flaw_of_home_entry(const HomeRestore& restore, const std::string& pa
        ~home_search_bits(restore.saved, path + '/')) != 0 &&
       is_inside)
     return "is more open than in the backup";
-  // The top of a restore may get a narrower mode, in place of a parent that has become more open.
+  // Exempts the restored root, whose mode may be narrowed to make up for a more open parent.
   if ((before == nullptr || restore.mirror) && path != restore.path && after->mode != saved->mode)
     return "lacks its saved mode";
   if (before == nullptr)

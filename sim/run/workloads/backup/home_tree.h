@@ -1,6 +1,6 @@
 #pragma once
-// A bucket of home directories, whose modes and settings change: its generated changes, its state
-// as a client reads it, and the oracle for a restore into the changed tree.
+// Test data for backups: a bucket of home directories. These functions change its files, modes and
+// settings at random, read its state, and check a restore into the changed tree.
 
 #include <array>
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace dogfs::sim {
 
-// Below the bucket; parents come first.
+// The tree's directories, relative to the bucket, with parents before their children.
 inline constexpr std::array kHomeDirectories{"", "/ann", "/ben", "/ann/mail"};
 
 struct HomeEntry {
@@ -28,15 +28,15 @@ using HomeTree = std::map<std::string, HomeEntry>;  // by path
 
 // Sets or deletes a policy that lets anybody read the bucket.
 metadata::SetAttributes home_policy_change(const std::string& top, bool is_public);
-// Makes the directories that are missing, and then a few changes.
+// Creates any missing kHomeDirectories below `top`, then makes a few random changes.
 Task<Result<void>> change_home_tree(Random& random, nodes::Client& client, std::string top);
-// Empty if `top` is missing.
+// Reads all entries at and below `top`. Returns an empty tree if `top` does not exist.
 Task<Result<HomeTree>> read_home_tree(nodes::Client& client, std::string top);
-// The bytes and the modes at and below `top`.
+// Returns the entries at and below `top`, with only their bytes and modes.
 HomeTree home_subtree(HomeTree tree, const std::string& top);
 
 struct HomeRestore {
-  std::string path;  // that was restored in place
+  std::string path;  // the path that was restored in place
   bool mirror = false;
   HomeTree saved = {};
   HomeTree before = {};

@@ -20,7 +20,7 @@ Task<Result<void>> InterruptedStore::admit(std::string write) {
     is_paused_ = false;
   } else {
     state_ = fail(Code::kUnavailable, "the command was killed");
-    // The last write may still reach the store.
+    // In half of the cases, the write during which the command is killed still reaches the store.
     if (env_.random().chance(1, 2)) co_return Result<void>();
   }
   co_return state_;
@@ -30,7 +30,7 @@ template <class Value>
 Task<Result<Value>> InterruptedStore::perform(Task<Result<Value>> call, std::string write) {
   CO_TRY_VOID(co_await admit(std::move(write)));
   auto outcome = co_await std::move(call);
-  // Further up, such an error would pass for a fault of the cluster.
+  // Reports a transient store error here, since callers would mistake it for a cluster fault.
   if (!outcome && backup::is_transient(outcome.error()))
     violations_.add(Oracle::kBackup, "the S3 client gave up: {}", outcome.error());
   if (!state_) co_return fail(state_.error());

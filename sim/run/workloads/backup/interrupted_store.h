@@ -1,6 +1,6 @@
 #pragma once
-// InterruptedStore: one command's S3Store, where the command can be paused or killed at a chosen
-// write. It reports a violation if the S3 client gives up on a temporary fault.
+// InterruptedStore: wraps an S3Store to pause or kill a backup command at a chosen write. It
+// reports a violation if the S3 client gives up on a temporary fault.
 
 #include <functional>
 #include <string>
@@ -13,10 +13,10 @@
 namespace dogfs::sim {
 
 struct StoreInterruption {
-  std::string at = "never";  // the beginning of a write, such as "put packs/" or "remove backups/"
-  uint64_t passes = 0;       // so many such writes succeed first
-  bool is_full = false;      // only such writes fail; otherwise all later calls do
-  // Instead of a failure: all calls wait until this has run.
+  std::string at = "never";  // matches writes by prefix, as in "put packs/" or "remove backups/"
+  uint64_t passes = 0;       // the number of matching writes that succeed first
+  bool is_full = false;      // matching writes get kNoSpace; if false, all later calls fail
+  // If set, runs at the matching write instead of a failure, while all calls to the store wait.
   std::function<Task<>()> meanwhile = {};
 };
 

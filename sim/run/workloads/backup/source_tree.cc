@@ -21,7 +21,7 @@ std::string generate_source_key(Random& random) {
   return key;
 }
 
-// Lengths, times and bytes recur, so that changed files look alike and old chunks return.
+// Puts a file with one of few contents and a fixed mtime, to test change detection and reuse.
 Task<Result<void>> put_source_file(Random& random, nodes::Client& client, std::string top,
                                    std::string key) {
   constexpr std::array<size_t, 5> kSizes = {0, 100, 100, 100, 9000};

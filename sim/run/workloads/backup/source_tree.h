@@ -1,6 +1,6 @@
 #pragma once
-// The tree that is backed up: random changes of it, and its description. A description uses none of
-// the queries of a backup, and is equal for a tree and its faithful copy.
+// Makes random changes to a tree that is backed up, and describes trees as text for comparison. A
+// description shares no queries with the backup code, and is equal for a tree and a correct copy.
 
 #include <map>
 #include <string>
@@ -13,7 +13,7 @@ namespace dogfs::sim {
 // Makes one random change below the top directory. The cluster refuses many of these changes.
 Task<Result<void>> change_source_tree(Env& env, nodes::Client& client, std::string top);
 
-// A text for each path, and a text for each S3 key with all its versions.
+// Maps each path, and each S3 key with all its versions, to a text that describes its state.
 using TreeDescription = std::map<std::string, std::string>;
 Task<Result<TreeDescription>> describe_tree(nodes::Client& client, std::string top);
 

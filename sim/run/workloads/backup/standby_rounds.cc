@@ -52,7 +52,7 @@ class StandbyRounds final : public BackupRounds {
     for (const auto& [number, path] : site_.acknowledged())
       CO_TRY_VOID(co_await restore_as_mirror(number));
     CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
-    // A request that timed out may have added a second snapshot.
+    // Restores should leave one snapshot of the standby, but a timed-out request may add a second.
     if (const auto count = std::ranges::count(snapshots, standby_, &metadata::TreeSnapshot::path);
         count > 2)
       violations_.add(Oracle::kBackup, "mirrors have left {} snapshots of {}", count, standby_);
@@ -91,7 +91,7 @@ class StandbyRounds final : public BackupRounds {
       if (number > previous) described_[number] = tree;
   }
 
-  // The loser of a race loses its lock, and with it its snapshot and perhaps packs.
+  // Reports an error that no fault explains. A racing command may lose its lock, snapshot and data.
   void check_explained(const Error& error) {
     const bool has_lost = error.is(Code::kPrecondition) || backup::is_damage(error);
     if (!backup::is_transient(error) && !error.is(Code::kNoSpace) && !(is_racing_ && has_lost))
@@ -128,7 +128,7 @@ class StandbyRounds final : public BackupRounds {
         co_return co_await try_backup(
             {.at = early ? "put pending/" : "put backups/", .meanwhile = race(true)});
       case 4:
-        // The first run leaves packs that the prune dooms, and that the second run could use.
+        // A failed backup leaves data that a second backup could reuse while a prune deletes it.
         co_await try_backup({.at = "put pending/", .is_full = true});
         co_return co_await try_prune(
             {.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
@@ -150,7 +150,7 @@ class StandbyRounds final : public BackupRounds {
     co_return Result<void>();
   }
 
-  // A backup has no description if a late change may have reached the tree while it was made.
+  // Restores a backup onto the standby. Compares it, unless a late change may have raced it.
   Task<Result<void>> restore_as_mirror(uint64_t number) {
     CO_TRY_VOID(co_await site_.restore(number, {.to = standby_, .mirror = true}));
     if (described_.contains(number))
@@ -163,7 +163,7 @@ class StandbyRounds final : public BackupRounds {
     co_return Result<void>();
   }
 
-  // The standby equals the tree, so the way back has no data to move.
+  // Restores the standby's backup onto the original tree. They are equal, so no data may move.
   Task<Result<void>> fail_back(TreeDescription tree) {
     CO_TRY(saved, co_await site_.back_up(standby_));
     const uint64_t number = saved.manifest.number;
@@ -193,7 +193,7 @@ class StandbyRounds final : public BackupRounds {
   const std::string top_;
   const std::string standby_ = top_ + "-standby";
   const bool versioned_;
-  std::map<uint64_t, TreeDescription> described_;  // by backup
+  std::map<uint64_t, TreeDescription> described_;  // the expected tree, by backup number
   bool is_racing_ = false;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// The rounds of an administrator who backs up one tree with every kind of file, while prunes race
-// the backups, and who keeps a mirror of the tree. README.md lists the oracles.
+// A backup workload that saves one tree with every kind of file, races prunes against the backups,
+// and keeps a standby copy of the tree up to date by restores. README.md lists the oracles.
 
 #include <memory>
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace dogfs::sim {
 
-// Uses only top-level directories whose paths begin with `top`.
+// Creates the workload. It uses only top-level directories whose paths begin with `top`.
 std::unique_ptr<BackupRounds> standby_rounds(BackupSite& site, std::string top, bool versioned);
 
 }  // namespace dogfs::sim

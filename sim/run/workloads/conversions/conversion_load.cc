@@ -1,4 +1,4 @@
-// The operator who converts trees while faults come, and the oracles of the rewriter (README.md).
+// Changes the storage policy of trees under faults, and checks the re-encoded files (README.md).
 
 #include <algorithm>
 #include <array>
@@ -113,7 +113,7 @@ class ConversionLoad final : public WorkloadRun {
       const std::string name = fmt::format("/f{}", ++names_);
       std::string path = kConvertedFiles + name;
       std::string copy = kNeverConverted + name;
-      // Only the conversion of its oldest file can weaken a shared block.
+      // Varies which file is older: only the oldest file's conversion can weaken a shared block.
       if (copied && random_.chance(1, 3)) std::swap(path, copy);
       std::string bytes(make_bytes(length, names_).text());
       nodes::MemorySource source(bytes);
@@ -132,7 +132,7 @@ class ConversionLoad final : public WorkloadRun {
     }
   }
 
-  // Joins a moved file and a new inline file, with each of them as the target in turn.
+  // Concatenates a new inline file and one whose bytes were moved to a block, in alternating order.
   Task<> join_aged_file(nodes::Client& client) {
     const auto aged = std::ranges::find_if(files_, [this](const auto& named) {
       const File& file = named.second;

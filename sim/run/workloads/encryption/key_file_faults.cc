@@ -113,7 +113,8 @@ class KeyFileFault {
     });
   }
 
-  // A rotation whose reply was lost may still re-encrypt the ring, but only under a correct key.
+  // Checks that removing the only server with the master key's file is refused. A rotation whose
+  // reply was lost may still take effect, but only with a correct key.
   Task<> plan_removal(Host& chosen, uint64_t master) {
     if (!files_.has(chosen, master) || others_have_file(chosen, master)) co_return;
     ++record_.tally["key_mishaps.last_file"];

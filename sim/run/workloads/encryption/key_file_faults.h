@@ -1,6 +1,6 @@
 #pragma once
-// An operator loses key files or mixes them up, asks the cluster, and acts on the answers. Each
-// answer is compared with the files and with the keys that the processes have read.
+// Simulates an operator who loses or mixes up master key files, and acts on the cluster's status.
+// Each status is checked against the real files, and the keys that the servers have read.
 
 #include "sim/run/workloads/reads/reader.h"
 #include "sim/run/workloads/status/status_watch.h"

@@ -1,6 +1,7 @@
 #pragma once
-// KeyLoad: the operator of a run's encrypted directory (README.md), on a host of its own.
-// Owned by the ReadLoad, outlives the processes.
+// KeyLoad: a simulated administrator who encrypts a directory and rotates keys (README.md), on a
+// separate host. Also searches the disks for plaintext. Owned by the ReadLoad, outlives the
+// processes.
 
 #include <string>
 #include <vector>

@@ -111,7 +111,7 @@ class KeyProbes {
     co_return Result<void>();
   }
 
-  // The second of two changes that were prepared from one ring would replace the first one's key.
+  // Applies two key ring changes made from one state. The second must fail, or it would drop a key.
   Task<Result<void>> drop_key() {
     const metadata::KeyRingQuery query{.add = "other"};
     CO_TRY(first, co_await session_.query_for<metadata::KeyRingFound>(query));

@@ -1,6 +1,6 @@
 #pragma once
 // Requests that an encrypted directory must refuse, and puts of a client that has not heard of its
-// encryption yet. Node code. A request that succeeds against the rules is a violation of secrecy.
+// encryption yet. A request that succeeds against the rules is a violation of secrecy.
 
 #include <string>
 

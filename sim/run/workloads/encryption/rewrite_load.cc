@@ -40,7 +40,7 @@ class RewriteRound {
   }
 
  private:
-  // All that clients see of a version, and a rewrite has to keep.
+  // The client-visible state of an object version, which re-encryption must preserve.
   struct Seen {
     metadata::ObjectVersion version;
     metadata::InodeAttributes attributes;
@@ -160,7 +160,7 @@ class RewriteRound {
     co_return seen;
   }
 
-  // The put names its key, so it mostly arrives between the read and the write of the rewrite.
+  // Races a put against the file's re-encryption. Naming the key times it between read and write.
   Task<> overwrite() {
     if (env_.random().chance(1, 4)) co_await env_.sleep(1ms * env_.random().below(4));
     overwritten_ = co_await put(kContestedName, kContestedBytes, kRewriteKey);
@@ -208,7 +208,7 @@ class RewriteRound {
   ReadRecord& record_;
   KeyStreams& streams_;
   const std::string top_;
-  uint32_t newest_ = 0;  // the newest version of the key
+  uint32_t newest_ = 0;  // the newest version of the encryption key
   Result<Buffer> overwritten_ = fail(Code::kUnavailable, "no file was overwritten");
 };
 

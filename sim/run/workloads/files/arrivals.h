@@ -16,8 +16,8 @@ namespace dogfs::sim {
 class User;
 
 // Issues operations from the workload's beginning until `over`; then waits for those in flight.
-// Each operation has a user of its own, who shares the client of `user`. `client` is that client's
-// number in the history.
+// Each runs in its own User object, on the same client as `user`. `client` is that client's number
+// in the history.
 Task<> run_open_loop(User& user, Workload load, uint32_t client, Random random,
                      std::function<bool()> over);
 

@@ -1,7 +1,6 @@
 #pragma once
-// A lane of a client: operations of a workload, one after the other. A client has as many lanes as
-// Workload::at_once says. The operations of a workload with a rate overlap instead
-// (files/arrivals.h).
+// Runs a lane: a closed loop that performs a workload's operations one after the other. A client
+// has Workload::at_once lanes. Workloads with a fixed rate use an open loop (arrivals.h).
 
 #include <cstdint>
 #include <functional>

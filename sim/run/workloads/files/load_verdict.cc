@@ -1,4 +1,4 @@
-// Load: the oracles of the native clients, and their figures.
+// The part of Load that checks the native clients' history, and reports their counters.
 
 #include <algorithm>
 #include <functional>
@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// For SearchOptions::lies_inline, in a run whose inline size changes.
+// Returns a predicate that tells from the log if a put was inline, as the inline limit may vary.
 std::function<bool(const Operation&)> inline_puts(const History& history,
                                                   const std::vector<LogIndex>& positions,
                                                   const std::vector<CommittedCommand>& commands) {
@@ -32,8 +32,8 @@ std::function<bool(const Operation&)> inline_puts(const History& history,
   };
 }
 
-// The leader refuses for want of space only while some disk is full. A put may also be refused by
-// chunk servers.
+// Checks that the leader reported "no space" only while a metadata disk was full. Skips puts, which
+// chunk servers may also refuse.
 void check_no_space_errors(const History& history, const Injector& injector,
                            Violations& violations) {
   for (const Operation& operation : history.operations()) {
@@ -73,7 +73,7 @@ void Load::find_violations(const RunEvidence& evidence) {
                                         scenario_.expect.linearizable ? violations : unheard);
   judge_history(history, evidence);
   if (scenario_.expect.durable && scenario_.within_budget) check_damage(history, violations);
-  // Lost data may be the reason why the checker did not finish.
+  // If the final reads did not finish, reports any lost blocks, which may be the reason.
   if (scenario_.expect.durable && !verified_ && evidence.log->is_whole())
     simulation.lookout.losses().find_violations(violations);
   if (simulation.cluster.keyring().secure())

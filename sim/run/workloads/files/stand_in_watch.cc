@@ -1,5 +1,5 @@
-// The oracle of stand-in replicas. Whoever writes them, they survive as many losses as the storage
-// policy of their upload, and a cluster whose servers are all back converts them.
+// Checks stand-ins, the replicas written when too few servers are up for erasure coding. They must
+// tolerate as many losses as the requested policy, and be converted once all servers are back.
 
 #include <algorithm>
 #include <cstdint>
@@ -69,8 +69,8 @@ class StandInWatch final : public WorkloadRun {
   std::set<BlockId> blocks_;
 };
 
-// Gets decode neither replicas nor the logs of packs. So some runs without packs have a client that
-// only reads, for as long as servers fail.
+// Adds a read-only client to some runs without packs, to exercise erasure decoding while servers
+// fail. Reads of replicas, and of packs that are still append logs, decode nothing.
 void generate_degraded_reader(const Random& of_run, Scenario& scenario) {
   Workload load = scenario.workload.front();
   const bool has_small_blocks = !scenario.cluster.pack &&

@@ -1,7 +1,7 @@
 #pragma once
-// PartitionLoad: the host of a partitioned run's PartitionOperator. Beside the operator it runs a
-// RemovalTestCase, and upgrades an old cluster. Owned by the run, outlives the process. The run and
-// the task talk through plain flags.
+// PartitionLoad: the workload that splits and moves metadata groups (PartitionOperator), tries
+// unsafe server removals (RemovalTestCase), and upgrades an old cluster. Owned by the run, and
+// outlives its process, which the run controls through plain flags.
 
 #include <cstdint>
 #include <functional>
@@ -23,7 +23,7 @@ class PartitionLoad final : public WorkloadRun {
         splits_([&run] { run.simulation->injector.note_by_hand(); }),
         removals_(cluster_, run.simulation->watch, run.violations) {}
 
-  // Boots the operator, who makes the early splits.
+  // Boots the operator. With Partitioning::early, it splits the metadata before clients start.
   void set_up() override;
   bool is_set_up() const override { return !plan_.early || set_up_; }
   void faults_begin() override { started_ = true; }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kGroupsCallLimit = 10s;
 constexpr Duration kGroupsRetryPause = 100ms;
-// The limits of a run are so small that the cluster would hardly stop splitting by itself.
+// Caps automatic splits, which would hardly stop with the tiny split thresholds of a run.
 constexpr uint32_t kAutomaticGroupsMax = 3;
 
 proto::ChangeGroupsRequest groups_request(proto::ChangeGroupsRequest::Action action) {

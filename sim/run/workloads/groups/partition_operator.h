@@ -1,8 +1,9 @@
 #pragma once
-// PartitionOperator: the person who splits the metadata into groups, moves groups between servers,
-// and lets the cluster split by itself for a while. It sends the requests of `dogfs admin groups`.
+// PartitionOperator: a simulated administrator who splits the metadata into groups, moves groups
+// between servers, and lets the cluster split by itself for a while. It sends the requests of
+// `dogfs admin groups`.
 //
-// Node code, for both worlds: owned by the root task of a client that no fault touches.
+// Works with simulated and real servers. Owned by a client that is exempt from faults.
 
 #include <cstdint>
 #include <functional>

@@ -5,14 +5,14 @@
 namespace dogfs::sim {
 namespace {
 
-// The checks of other loads join the rows of all groups, for each put with blocks and each status.
-// With thousands of names that would take most of the run's time, as would frequent snapshots.
+// Adds buckets with thousands of names to one run in eight. Avoids frequent Raft snapshots, puts
+// with blocks and status checks, which would each process all rows and dominate the run's time.
 void generate_large_buckets(Random random, Scenario& scenario) {
   if (!random.chance(1, 8)) return;
   ClusterShape& shape = scenario.cluster;
   shape.groups.names = static_cast<uint32_t>(random.between(2000, 3000));
   shape.groups.quota = random.chance(2, 3);
-  // The clients of objects decide on the trash themselves, and their model has to know.
+  // Leaves the trash alone if there are S3 clients: they set it, and their model must track it.
   shape.groups.trash = scenario.objects.clients == 0 && random.chance(2, 3);
   *shape.groups.split_rows += shape.groups.names;
   if (shape.snapshot_after_bytes > 0) shape.snapshot_after_bytes = 128 << 10;
@@ -22,17 +22,17 @@ void generate_large_buckets(Random random, Scenario& scenario) {
   scenario.status_every = scenario.inline_every = 0s;
 }
 
-// A secure cluster and the rewrites of encrypted files need the newest version from the start.
+// Upgrades some clusters mid-run. Security and encryption need the newest version throughout.
 void generate_group_upgrade(Random random, Scenario& scenario) {
   if (scenario.cluster.security != Security::kOff || scenario.reading.encrypted) return;
   if (!random.chance(1, 3)) return;
   Partitioning& groups = scenario.cluster.groups;
   groups.upgrade_at = std::chrono::milliseconds(random.between(8000, 30'000));
-  // Directories from before the split have hashed slots at that version, and become shared.
+  // Often splits late: at the old version, groups then share the directories made before the split.
   if (random.chance(1, 2)) groups.early = false;
 }
 
-// The first directories of an early split are striped.
+// Adds quota operations to some runs that split early, whose top directories span all groups.
 void generate_striped_quota(Random random, Scenario& scenario) {
   if (!scenario.cluster.groups.early || !random.chance(1, 4)) return;
   Mix& mix = scenario.workload.front().mix;

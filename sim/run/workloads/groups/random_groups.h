@@ -1,6 +1,6 @@
 #pragma once
-// Chooses whether and how a run is partitioned. Pure; it has a random stream of its own, so the
-// other random choices of a seed stay as they are.
+// Chooses whether and how a run splits its metadata into groups. Pure; it has a random stream of
+// its own, so the other random choices of a seed stay as they are.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

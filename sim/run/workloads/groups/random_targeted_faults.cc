@@ -11,7 +11,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kAimsFrom = 3s;
-// The operator makes the late splits in the first seconds of the load.
+// Faults that wait for a split are armed by this time, since splits come in the first seconds.
 constexpr Duration kSplitsAwaitedUntil = 5s;
 
 class TargetedFaultGenerator {

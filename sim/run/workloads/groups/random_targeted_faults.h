@@ -1,6 +1,7 @@
 #pragma once
-// Generates the faults that target the protocol steps of a partitioned run (../targeted_faults.h).
-// Pure; it has a random stream of its own, so the other random choices of a seed stay as they are.
+// Generates the faults that target the protocol steps of a partitioned run
+// (sim/run/faults/targeted_faults.h). Pure; it has a random stream of its own, so the other random
+// choices of a seed stay as they are.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

@@ -17,7 +17,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kLookForRiskEvery = 100ms;
-// In ticks of Raft. A leader counts a member as heard for ten ticks.
+// Raft ticks until a leader surely knows that a member is down. It notices after ten ticks.
 constexpr int kTicksUntilRiskIsKnown = 30;
 constexpr int kTicksBetweenRemovals = 20;
 // The time for which a group's last reported status stays valid.

@@ -59,11 +59,11 @@ Task<> ShapeLoad::work(OperatorClients desk) {
   while (plan_.count > 1 && !cluster_.partitioned() && !stopping_) co_await env.sleep(kShapePause);
   co_await add_buckets(desk, true);
   for (ShapedBucket& bucket : buckets_) {
-    // At cluster version 12 each put under the quota locks all groups, and starves other
-    // transactions.
+    // Before the upgrade, sets the quota last: each put under it would lock all groups, starving
+    // others.
     const bool quota_first = !cluster_.groups_await_upgrade();
     if (quota_first) co_await bucket.set_quota(&stopping_);
-    // The last keys go one by one, so that a group runs out of quota credit while others have some.
+    // Puts the last keys serially, so that one group uses up its share of the quota before others.
     const uint32_t keys = bucket.plan().keys;
     co_await fill(env, bucket, bucket.plan().quota ? 3 * keys / 4 : keys);
     co_await bucket.fill(keys, &stopping_);
@@ -82,7 +82,7 @@ Task<> ShapeLoad::work(OperatorClients desk) {
   verified_ = true;
 }
 
-// Buckets that are created before the split get two thirds of their keys at once.
+// Creates a bucket of each shape. Before the metadata split, also stores two thirds of its keys.
 Task<> ShapeLoad::add_buckets(OperatorClients desk, bool split) {
   const auto keys = static_cast<uint32_t>(plan_.names / (2 * std::size(kNameShapes)));
   for (const NameShape shape : kNameShapes) {
@@ -106,7 +106,7 @@ Task<> ShapeLoad::fill(Env& env, ShapedBucket& bucket, uint32_t keys) {
   });
 }
 
-// A race begins on time even if the race before still waits for a group that is away.
+// Keeps starting races of listings against writes, even while earlier races await a failed group.
 Task<> ShapeLoad::keep_racing(Env& env) {
   co_await nursery(env, [&](Nursery& races) { return start_races(env, races); });
 }
@@ -156,7 +156,7 @@ Task<> ShapeLoad::read_in_race(Env& env, ShapedBucket& bucket, std::string after
   }
 }
 
-// At cluster version 12 a large page locks whole groups for seconds, or is refused.
+// Keeps listing random buckets, but not at cluster version 12, where large pages block or fail.
 Task<> ShapeLoad::keep_walking(Env& env) {
   constexpr uint32_t kLimits[] = {17, 60, 250, limits::kListPageMax};
   Random& random = env.random();
@@ -185,7 +185,7 @@ Task<> ShapeLoad::list_everything(Env& env, ShapedBucket& bucket) {
   co_await insist(env, "the sum of " + bucket.plan().name, [&] { return bucket.sum(); });
 }
 
-// A read may fail while faults last, but not again and again in the healed cluster.
+// Retries a read. Failures are allowed during faults, but not repeatedly in the healed cluster.
 Task<bool> ShapeLoad::insist(Env& env, std::string what, std::function<Task<Result<void>>()> ask) {
   for (uint32_t failures = 0;; co_await env.sleep(kShapePause)) {
     const auto answered = co_await ask();

@@ -1,8 +1,8 @@
 #pragma once
-// ShapeLoad: thousands of names in flat, wide and deep buckets, which are listed and summed while
-// writers change them (README.md). Its client has a host that no fault touches. A run without
-// `Partitioning::names` has no such host.
-// Owned by the run, outlives the process. The run and the task talk through plain flags.
+// ShapeLoad: a workload that lists and counts thousands of names in flat, wide and deep buckets
+// while writers change them (README.md). Its client has a host that no fault touches. A run without
+// `Partitioning::names` has no such host. Owned by the run, outlives the process. The run and the
+// task talk through plain flags.
 
 #include <cstdint>
 #include <deque>
@@ -26,11 +26,11 @@ class ShapeLoad final : public WorkloadRun {
         violations_(run.violations),
         plan_(run.scenario.cluster.groups) {}
 
-  // Boots the client, which fills the buckets that must exist before the split.
+  // Boots the client, which fills the buckets that must exist before the metadata are split.
   void set_up() override;
   bool is_set_up() const override { return set_up_; }
   void stop() override { stopping_ = true; }
-  // Every bucket is listed in every way, and summed.
+  // Starts the final check, which runs every kind of listing and an entry count on each bucket.
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
   void count(Tally& tally) const override;

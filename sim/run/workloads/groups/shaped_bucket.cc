@@ -14,7 +14,7 @@ constexpr std::string_view kRankTag = "rank";
 constexpr char kNewestRank = '1';
 constexpr char kOlderRank = '2';
 constexpr uint32_t kSecondVersionEvery = 4;
-constexpr uint64_t kQuotaForWriters = 3;  // two writers need four entries
+constexpr uint64_t kQuotaForWriters = 3;  // spare entries; one too few for two writers
 
 // All characters of a name sort after the slash, so that names and keys have the same order.
 std::string shaped_key(NameShape shape, uint32_t number) {
@@ -138,8 +138,8 @@ Task<> ShapedBucket::remove(Stored stored) {
 }
 
 Task<> ShapedBucket::churn(std::string first, std::string second) {
-  // Files with folders of their own change the pages of folders. A rename would leave such a folder
-  // behind, and in a bucket that keeps versions a delete marker.
+  // Sometimes gives each file its own folder, to change the listings of folders. Such files, and
+  // versioned files, are not renamed: that would leave a folder or a delete marker behind.
   const bool own_folders = !plan_.quota && around_.env.random().chance(1, 3);
   const auto place = [&](const std::string& key) {
     if (!own_folders) return beside(key);

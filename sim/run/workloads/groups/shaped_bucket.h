@@ -1,7 +1,7 @@
 #pragma once
 // ShapedBucket: one bucket with hundreds of empty files, and the calls that fill, change, list and
-// sum it. Each call is recorded in the bucket's oracle (sim/check/groups/bucket_timeline.h), or is
-// checked by it. Node code; owned by the task of a client that no fault touches.
+// count it. Each call is recorded in the bucket's oracle (sim/check/groups/bucket_timeline.h), or
+// is checked by it. Owned by the task of a client that no fault touches.
 
 #include <cstdint>
 #include <string>
@@ -53,7 +53,7 @@ class ShapedBucket {
 
   // Retries until the bucket exists or `*stop` is set.
   Task<> create(const bool* stop);
-  // Does nothing if the plan has no quota.
+  // Sets the bucket's entry quota, if Plan::quota asks for it.
   Task<> set_quota(const bool* stop);
   // Stores keys until `keys` have been tried or `*stop` is set. Calls may run concurrently.
   Task<> fill(uint32_t keys, const bool* stop);
@@ -65,8 +65,8 @@ class ShapedBucket {
   // both. Each change waits for the answer to the change before.
   Task<> churn(std::string first, std::string second);
 
-  // For kNative, `prefix` is empty, or a folder with its slash. `after` is empty, or a permanent
-  // key with that prefix.
+  // Returns a listing that resumes after `after`: "", or a never-removed key with `prefix`. For
+  // kNative, `prefix` must be "" or a folder with its trailing slash.
   static Listing listing(ListingKind kind, std::string prefix, std::string after, uint32_t limit);
   // Both methods send a request and check its reply. They may be retried after an error.
   Task<Result<void>> next_page(Listing& listing);

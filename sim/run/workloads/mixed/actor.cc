@@ -33,7 +33,7 @@ constexpr ActionWeights kActionWeights[] = {
     {Action::kRemove, 2, 2, 2},    {Action::kDeleteVersion, 0, 1, 0},
     {Action::kChmod, 2, 0, 1}};
 
-// Any other version could be the current version by the time that the request arrives.
+// Whether the version is immutable. Any other might be the current version when a request arrives.
 bool is_fixed_version(const InventoryItem& item) {
   return item.version != kUnversioned && !item.appending && (item.noncurrent || item.retained);
 }
@@ -113,7 +113,7 @@ std::string Actor::any_path(bool taken, const std::string& except) {
   }
 }
 
-// In an outage the client only reads, because each change of unknown outcome retires a workspace.
+// In an outage the client only reads, since a change of unknown outcome makes its paths unusable.
 Task<> Actor::take_turn() {
   if (!held_.empty() && !in_outage_) co_await use_held_file();
   std::vector<Workspace*> choices = workspaces_.in_use();
@@ -129,7 +129,7 @@ Task<> Actor::take_turn() {
   co_await act(action, any_path(!may_create || random_.chance(1, 2)));
 }
 
-// Uses the path that another client is changing.
+// Provokes a race by acting on the path that another client is changing.
 Task<> Actor::race() {
   const JournalStep* rival = workspace_->change_in_flight();
   if (via_ != ClientKind::kS3 || random_.chance(1, 3))
@@ -195,7 +195,7 @@ Task<> Actor::use_version(Action action) {
       {.action = action, .path = item.path, .version = item.version, .records = read->records});
 }
 
-// The model must know which removal is undone, so that removal must have been isolated.
+// Restores a file from the trash, but only after a race-free removal, which the model can identify.
 Task<> Actor::restore(std::string path) {
   for (const JournalStep& removal : workspace_->journal.steps) {
     if (removal.action != Action::kRemove || !removal.is_done() || !removal.is_isolated()) continue;
@@ -209,7 +209,7 @@ Task<> Actor::restore(std::string path) {
   }
 }
 
-// Half of the links move the file, as ln and rm do.
+// Creates a hard link. Half of the time it then removes the old name, like `ln` and `rm`.
 Task<> Actor::link() {
   std::string source = any_path(true);
   std::string path = any_path(false, source);
@@ -238,7 +238,7 @@ Task<> Actor::write_file(Action action, std::string path) {
       {workspace_, opening, workspaces_.now() + std::chrono::milliseconds(random_.below(4000))});
 }
 
-// Every descriptor of the file would report a failure again, so the held files are closed then.
+// Changes an open file. A failure closes all held files, whose descriptors would report it again.
 Task<bool> Actor::change_open_file(Action action, const JournalStep* opening) {
   JournalStep step{.action = opening->appends ? Action::kAppend : action,
                    .path = opening->path,

@@ -1,6 +1,6 @@
 #pragma once
-// Actor: a client of the mixed workload. It generates steps, has its interface perform them, and
-// enters them in the journal. Node code; it dies with its process, and its last step stays unknown.
+// Actor: a native, S3 or mounted client that performs random operations (steps) on shared files,
+// and records them in a Journal. If its process dies, the outcome of its last step stays unknown.
 
 #include <memory>
 #include <string>
@@ -14,15 +14,14 @@ namespace dogfs::sim::mixed {
 
 class Actor {
  public:
-  // An actor of ClientKind::kS3 also uses REST. `operations` is null for the auditor, which is
-  // unmeasured.
+  // An actor of ClientKind::kS3 also uses REST. With null `operations`, its calls are not measured.
   Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name,
         ClientKind via, std::unique_ptr<Interface> interface);
 
-  // Performs a few steps in one workspace.
+  // Performs a few random operations in one workspace (a set of shared paths).
   Task<> take_turn();
   Task<> close_files();
-  // Reads every path and every version, and tries to delete the retained versions; by S3.
+  // Through S3, reads every path and version, and tries to delete the versions under retention.
   Task<> audit(Workspace& workspace);
 
  private:

@@ -65,7 +65,7 @@ class GatewayInterface final : public Interface {
   GatewayInterface(Env& env, Address gateway) : env_(env), gateway_(std::move(gateway)) {}
 
   Task<> perform(Workspace& workspace, JournalStep& step) override {
-    // A kept connection may have broken long ago, which would make the outcome unknown.
+    // Uses a new connection: a reused one may be broken, which would make the outcome unknown.
     GatewayConnection connection(env_, gateway_);
     const auto answer =
         co_await (step.action == Action::kMultipart

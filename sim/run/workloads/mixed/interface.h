@@ -1,6 +1,6 @@
 #pragma once
-// Interface: translates a step into the calls of one kind of client, and their result into the
-// step's outcome. Node code; one step at a time.
+// Interface: performs a file operation (a JournalStep) through one kind of client, and stores its
+// outcome in the step. Performs one step at a time.
 
 #include <memory>
 
@@ -28,7 +28,7 @@ class Interface {
   virtual Task<> close(const JournalStep*) { co_return; }
 };
 
-// The arguments outlive the interface.
+// Returns the interface that calls `client` directly. `client` must outlive it.
 std::unique_ptr<Interface> native_interface(nodes::Client& client);
 // Returns the interface that sends S3 and REST requests to a gateway.
 std::unique_ptr<Interface> gateway_interface(Env& env, Address gateway);

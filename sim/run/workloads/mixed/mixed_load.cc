@@ -43,8 +43,8 @@ mixed::SharedRunFacts surroundings_of(const Scenario& scenario, WallTime wall_st
   return out;
 }
 
-// A conversion lowers a file's row before its blocks, raises it after them, and leaves shared
-// blocks stronger. So a stat may claim fewer losses than the blocks survive, but never more.
+// Lets a stat understate a file's redundancy, but never overstate it. A conversion records a weaker
+// policy before it re-encodes, a stronger policy afterwards, and does not weaken shared blocks.
 void allow_modest_stats(mixed::Journal& journal) {
   for (mixed::JournalStep& step : journal.steps) {
     if (!step.losses || !step.after) continue;
@@ -85,7 +85,7 @@ void MixedLoad::add_clients(Machines::Part part, mixed::ClientKind via) {
 
 void MixedLoad::start() { run_.machines.boot(kMixedOperator); }
 
-// The merged log stops at the first entry, of any group, that no server has applied.
+// Returns no tables while the replay lags: it stops at the first entry that no server has applied.
 mixed::GroupTables MixedLoad::committed_rows() const {
   if (run_.simulation == nullptr) return {};
   const MergedLog& log = run_.simulation->census.log();
@@ -159,7 +159,7 @@ Task<> MixedLoad::run_operator(OperatorClients desk) {
   verified_ = true;
 }
 
-// A killed mount's lease expires, and after a second lease period its open version is finished.
+// Reads all files, after the two lease periods that it takes to finish a killed mount's version.
 Task<> MixedLoad::audit(Env& env) {
   if (run_.simulation != nullptr)
     co_await env.sleep(2 * run_.scenario.cluster.claim_silence + kMixedSettleTime);

@@ -1,7 +1,7 @@
 #pragma once
 // MixedLoad: native, S3 and mounted clients on the same files, their gateway, and the operator who
-// changes the settings and audits the files in the end (README.md). With real servers it takes no
-// inventories.
+// changes the settings and audits the files in the end (README.md). With real servers it cannot
+// inspect the metadata.
 
 #include <memory>
 #include <set>

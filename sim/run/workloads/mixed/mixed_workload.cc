@@ -9,7 +9,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The run keeps its cluster, groups, security, faults and drill.
+// Gives one seed in 16 the mixed workload, keeping its cluster, groups, security, faults and drill.
 void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   if (seed % 16 != 9 || shape.older_build || shape.groups.names > 0) return;
@@ -21,7 +21,7 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
   scenario.mixed = {.clients = 2,
                     .think = generate_duration(random, 200ms, 400ms),
                     .until = scenario.workload.front().until};
-  // S3 must refuse a client whose clock is wrong, so that clock returns before service is demanded.
+  // Ends clients' clock jumps early, since S3 rightly refuses a client whose clock is wrong.
   for (Fault& fault : scenario.faults)
     if (fault.kind == FaultKind::kWallClock && fault.victim == "client:any" && !fault.duration)
       fault.duration = 8s;
@@ -51,7 +51,7 @@ std::vector<Mutant> mixed_mutants() {
   };
 }
 
-// About a third of what seeds 1..100 reach.
+// The minimum coverage of the mixed workload: about a third of the counts that seeds 1..100 reach.
 std::vector<Floor> mixed_floors() {
   return {
       {"mixed_runs", 51},

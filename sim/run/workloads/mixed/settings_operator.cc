@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint64_t kMixedTrashSeconds = 15;
 constexpr uint64_t kQuotaSlackRecordsMax = 12;
-// Each storage policy survives the one damaged server that the fault budget allows.
+// Each of these storage policies tolerates one damaged server, the most that a run injects.
 constexpr std::string_view kMixedPolicies[] = {"rep-2", "rs-2-1", "rep-3", "rs-2-2"};
 constexpr std::string_view kSettingNames[] = {"versioning", "retention", "quota", "policy",
                                               "encryption"};
@@ -104,7 +104,7 @@ Task<Result<void>> SettingsOperator::set_layout(Workspace& workspace, std::strin
   co_return conclude(encryption, set);
 }
 
-// The first bucket mostly begins without versions, so that it has hard links when it gets them.
+// The first bucket mostly starts unversioned, so that it has hard links when versioning is enabled.
 Task<Result<void>> SettingsOperator::add_workspace() {
   if (!has_key_) {
     CO_TRY_VOID(co_await client_.check_key(std::string(metadata::kDefaultKeyName)));

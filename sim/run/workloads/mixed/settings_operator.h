@@ -1,6 +1,7 @@
 #pragma once
-// SettingsOperator: creates workspaces, changes their settings while clients use them, and enters
-// each request in the setting's timeline. Node code, on a machine that no fault strikes.
+// SettingsOperator: creates the directories that clients share, and changes their settings during
+// use. Records each request in the setting's Timeline. Runs on a machine that is exempt from
+// faults.
 
 #include <cstdint>
 #include <string>
@@ -17,7 +18,7 @@ class SettingsOperator {
  public:
   SettingsOperator(OperatorClients desk, Workspaces& workspaces, const ClusterShape& shape);
 
-  // After an error the workspace stays unused.
+  // Creates the directories of a new workspace. After an error, no client uses that workspace.
   Task<Result<void>> add_workspace();
   Task<> change_a_setting();
 

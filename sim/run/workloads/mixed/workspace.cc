@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kWorkspaceStepsMax = 200;
 // How long clients keep using a workspace that has a change of unknown outcome.
 constexpr Duration kBesideOpenChange = 700ms;
-// Files of a few such records are inline, packed, or in blocks of their own.
+// Record sizes, chosen so that files are stored inline, packed together, or in their own blocks.
 constexpr uint64_t kRecordSizes[] = {100, 1500, 5000, 5000, 8192, 20'000};
 
 }  // namespace

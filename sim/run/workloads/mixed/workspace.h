@@ -1,7 +1,7 @@
 #pragma once
-// Workspace: a few paths that all clients of the mixed workload share, and their journal.
-// Workspaces: all those of a run, with the clock and the inventories. Owned by the workload; both
-// outlive the processes.
+// Workspace: a few paths that native, S3 and mounted clients share, with the journal of operations
+// on them. Workspaces: owns all workspaces of a run, and lists their files from the metadata. Owned
+// by the workload; both outlive the processes.
 
 #include <cstdint>
 #include <deque>
@@ -27,17 +27,17 @@ class Workspace {
   Records new_records(uint64_t count);
   Buffer encode(const Records& records) const;
   Records decode(std::string_view bytes) const;
-  // The newest inventory. It guides the choice of steps, and may be out of date.
+  // The latest listing of the workspace's files. It guides random choices, and may be stale.
   const Inventory& latest() const;
   // A change that is in flight; null if there is none.
   const JournalStep* change_in_flight() const;
   // Whether the journal is too long, or a change of unknown outcome would obscure further steps.
   bool is_used_up(Instant now) const;
 
-  std::vector<std::string> tops;  // two buckets, and a directory that is no bucket
+  std::vector<std::string> tops;  // top-level paths: two buckets and one plain directory
   std::vector<std::string> directories;
   std::vector<std::string> paths;
-  bool is_secret = false;  // always encrypted; records contain the marker of secrecy.h
+  bool is_secret = false;  // always encrypted; disks are searched for its plaintext
   bool is_ready = false;
   Journal journal;
 
@@ -53,7 +53,7 @@ class Workspaces {
   using Rows = std::function<GroupTables()>;
   Workspaces(const RunClock& clock, Rows rows);
 
-  // Returns the run's time, adjusted to be later than the previous result.
+  // Returns the run's time, adjusted so that successive results strictly increase.
   Instant now();
   std::optional<Inventory> inventory_of(const Workspace& workspace) const;
   std::vector<Workspace*> in_use();

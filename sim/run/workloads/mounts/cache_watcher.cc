@@ -35,7 +35,7 @@ class CacheWatcher {
     size_t first_allowed = 0;  // the index of the oldest state that may still be seen
   };
   struct State {
-    std::string bytes;  // empty: the file is missing
+    std::string bytes;  // the file's content; empty if the file does not exist
     Instant ended = kNever;
   };
   static constexpr const char* kName = "watched";
@@ -51,7 +51,7 @@ class CacheWatcher {
     while (!is_over_() && !co_await side->kernel.serve(work)) co_await env_.sleep(1s);
   }
 
-  // A call that has failed may still take effect, so the watcher then leaves its directory.
+  // Runs the test loop. Takes a new directory after a failed call, which may still take effect.
   Task<> watch() {
     for (bool has_directory = false; !is_over_(); co_await env_.sleep(500ms)) {
       const Instant began = record_.now();

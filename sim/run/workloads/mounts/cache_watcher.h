@@ -1,7 +1,7 @@
 #pragma once
-// The cache watcher: a process with a directory of its own, which it uses in turn through a plain
-// mount and a mount with MountOptions::keep_for. So it knows since when each answer is outdated,
-// and checks at once whether the manual allows that (README.md). Node code.
+// Tests the staleness of a mount's caches. One process uses a private directory in turn through a
+// plain mount and a mount with long-lived caches (MountOptions::keep_for). So it knows how stale
+// each answer is, and checks at once whether the manual allows that (README.md).
 
 #include <functional>
 

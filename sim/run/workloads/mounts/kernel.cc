@@ -1,4 +1,4 @@
-// Kernel: mounting, names and attributes.
+// The simulated kernel's mounting, and its system calls on names and attributes.
 
 #include "sim/run/workloads/mounts/kernel.h"
 
@@ -60,7 +60,7 @@ Task<> Kernel::run_workers() {
   }
 }
 
-// A real worker recalls each node at the first request that names it.
+// Reloads all known inodes at once. A real FUSE worker reloads each at its first request.
 Task<> Kernel::restart_worker() {
   co_await releases_->join();
   worker_->cancel();
@@ -70,7 +70,7 @@ Task<> Kernel::restart_worker() {
   for (const auto& [number, node] : known) co_await files_.recall(number);
 }
 
-// Process 0 stands for any process, and is still a thread that the mount can see.
+// Process 0 means any process. It gets a nonzero thread id, since 0 means a hidden thread.
 mount::Caller Kernel::caller(uint32_t process) const {
   const uint32_t uid = users_.contains(process) ? users_.at(process) : options_.uid;
   if (traits_.hides_threads) return {uid, uid, 0};
@@ -98,7 +98,7 @@ Task<Kernel::Locked> Kernel::lock_inode(Node node) {
   co_return Locked(node.get(), Unlock{node});
 }
 
-// Linux locks each page, and so waits for the reads that are in flight.
+// Drops cached pages. Like Linux, which locks each page, it waits for the reads in flight.
 Task<> Kernel::invalidate(mount::NodeNumber node, uint64_t offset) {
   const auto found = inodes_.find(node);
   if (found == inodes_.end()) co_return;
@@ -246,7 +246,7 @@ SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size
   co_return listed;
 }
 
-// The caller gets the reply even if the kernel does not cache it.
+// Returns the cached attributes while valid. Otherwise fetches them, even if they cannot be cached.
 SystemCall<mount::Stat> Kernel::renew_stat(Node node, mount::HandleNumber handle) {
   if (env_.now() < node->valid_until) co_return node->stat;
   const uint64_t asked = version_;

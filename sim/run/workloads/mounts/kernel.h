@@ -1,7 +1,7 @@
 #pragma once
 // Kernel: a model of Linux's FUSE client above the product's mount::FileSystem (README.md). It
 // takes system calls, in the form of the *at calls, and keeps names, attributes and pages for as
-// long as Linux may. Node code: it lives in a process of the simulator, and dies with it.
+// long as Linux may. It lives in a process of the simulator, and dies with it.
 
 #include <cstdint>
 #include <functional>
@@ -32,7 +32,7 @@ struct KernelInode {
   Instant valid_until;
   uint64_t stat_version = 0;  // a reply to a request from before this version is ignored
   std::map<uint64_t, std::string> pages;
-  std::map<uint64_t, mount::HandleNumber> dirty_pages;  // with the handle that mapped each page
+  std::map<uint64_t, mount::HandleNumber> dirty_pages;  // each dirty page's file handle
   uint64_t page_version = 0;  // a reply to a read from before this version is not cached
   std::set<uint64_t> reads;   // page reads in flight
   uint64_t name_version = 0;  // a reply to a lookup from before this version is not cached

@@ -1,4 +1,4 @@
-// Kernel: open files and their pages.
+// The simulated kernel's system calls on open files, and its page cache.
 
 #include <algorithm>
 #include <cerrno>
@@ -11,7 +11,7 @@ namespace {
 constexpr uint64_t kPageBytes = 4 << 10;
 constexpr uint64_t kPagesAhead = 4;
 constexpr uint64_t kRequestBytesMax = 1 << 20;
-// Other processes run between the steps of a system call.
+// The pause between the steps of a system call, in which other processes may run.
 constexpr Duration kBetweenSteps = 20us;
 
 }  // namespace
@@ -105,7 +105,7 @@ SystemCall<std::string> Kernel::send_file(Descriptor file, uint64_t offset, uint
   co_return out;
 }
 
-// A page that is written whole is up to date; a part of a missing page is not kept.
+// Updates the page cache after a write. An uncached page is added only if it is written whole.
 void Kernel::write_to_pages(KernelInode& inode, uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const std::string_view part = bytes.substr(0, kPageBytes - offset % kPageBytes);
@@ -125,7 +125,7 @@ void Kernel::drop_pages(KernelInode& inode, uint64_t offset) {
   ++inode.page_version;
 }
 
-// As in Linux 6.1, a direct write leaves the pages as they are.
+// As in Linux 6.1, a direct write does not update or drop cached pages.
 SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
   const Locked locked = co_await lock_inode(file.node);
   KernelInode& inode = *file.node;
@@ -218,7 +218,7 @@ Task<> Kernel::await_lock(Descriptor file, metadata::FileLock lock, Event* signa
   *outcome = co_await files_.lock(caller(file.process), file.opened.handle, lock, signal);
 }
 
-// A lock of flock(2) belongs to the description, and a range to the process.
+// A flock(2) lock belongs to the open file description, and a byte-range lock to the process.
 SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration patience) {
   lock.owner = lock.whole ? file.opened.handle : file.process;
   if (patience == 0s)

@@ -15,7 +15,7 @@ constexpr uint32_t kChildOfHolder = 2;
 constexpr uint32_t kBystander = 3;  // both a process id and its user id
 constexpr std::string_view kJournalText = "begun";
 constexpr Duration kLockFaultPollEvery = 500ms;
-constexpr Duration kLockFreedWithin = 5s;  // counted from the end of the mount's lease
+constexpr Duration kLockFreedWithin = 5s;  // the deadline for a lock's release after lease expiry
 constexpr std::array<std::string_view, 4> kLockFaultFigures{
     "mount_holders_crashed", "mount_holders_evicted", "mount_holders_robbed",
     "mount_holders_spared"};
@@ -24,7 +24,7 @@ bool lets_claim_expire(LockFaultCase::Kind kind) {
   return kind >= LockFaultCase::Kind::kExpiryWithRival;
 }
 
-// To the cluster, a mount that renews nothing is a paused mount.
+// To let the holder's lease expire, stops its renewals. The cluster cannot tell that from a pause.
 mount::MountOptions holder_options(const LockFaultCase::Setting& setting, const std::string& name) {
   mount::MountOptions options = setting.mount;
   options.mount_point = name;
@@ -106,7 +106,7 @@ SystemCall<> LockFaultCase::with_files() {
   CO_TRY(held, co_await open(&holder_, kHoldingProcess, ""));
   CO_TRY(rival_file, co_await open(&rival_, kBystander, ""));
   CO_TRY_VOID(co_await check_handover(held, rival_file));
-  // If the result file exists already, fencing must stop a write; otherwise a create.
+  // Sometimes creates the result file early, so that fencing is tested on a write, not a create.
   if (env_.random().chance(1, 2)) CO_TRY_VOID(co_await save_result(kChildOfHolder));
   CO_TRY_VOID(co_await inject_fault(rival_file));
   co_return co_await (setting_.kind == Kind::kExpiryAlone ? check_regained(held, rival_file)
@@ -160,7 +160,7 @@ SystemCall<> LockFaultCase::inject_fault(Descriptor rival_file) {
   co_return std::unexpected(EIO);
 }
 
-// Under faults the lock may expire again. So only the two successes together are a contradiction.
+// The lock may expire again, so it is a violation only if the rival locks and the holder unlocks.
 SystemCall<> LockFaultCase::check_regained(Descriptor held, Descriptor rival_file) {
   CO_TRY_VOID(co_await save_result(kChildOfHolder));
   const auto taken = co_await rival_.lock(rival_file, lock_, 0s);
@@ -170,7 +170,7 @@ SystemCall<> LockFaultCase::check_regained(Descriptor held, Descriptor rival_fil
 }
 
 SystemCall<> LockFaultCase::check_fenced(Descriptor held, Descriptor rival_file) {
-  // Under faults the holder may have regained its lock by now.
+  // Abandons the test if the rival cannot lock: under faults, the holder may have the lock again.
   if (!co_await rival_.lock(rival_file, lock_, 0s)) co_return std::unexpected(EIO);
   if (env_.random().chance(1, 2))
     CO_TRY_VOID(co_await rival_.lock(rival_file, as_unlock(lock_), 0s));
@@ -182,7 +182,7 @@ SystemCall<> LockFaultCase::check_fenced(Descriptor held, Descriptor rival_file)
     co_return mount::ErrnoResult<>();
   }
   CO_TRY_VOID(co_await save_result(kBystander));
-  // Under faults the mount may not know of the loss yet, and then an unlock covers no mapping.
+  // Writes to the mapping only if the mount knows of the lost lock, or the unlock cannot fence it.
   if (holder_.file_system().counts().lost_locks > 0)
     std::ignore = co_await holder_.write_mapped(journal_, 0, "stale");
   expect_refusal(co_await holder_.lock(held, as_unlock(lock_), 0s),

@@ -1,7 +1,7 @@
 #pragma once
 // LockFaultCase: a process holds a lock on a mount of its own, and then the mount's worker crashes,
 // the mount is evicted, or its lease expires. A rival on a second mount may take the lock. The
-// outcome of each later call is known, and is checked at once. Node code; one use.
+// outcome of each later call is known, and is checked at once. Call run() only once.
 
 #include <cstdint>
 #include <string>

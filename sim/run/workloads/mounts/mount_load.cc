@@ -34,11 +34,11 @@ constexpr uint32_t kMountUserId = 1000;
 constexpr Duration kMountPause = 200ms;
 constexpr Duration kLockFaultPause = 5s;
 constexpr int kRenewalsPerClaim = 6;
-constexpr Duration kClaimsEndWithin = 20s;  // counted from the expiry time of the mounts' leases
+constexpr Duration kClaimsEndWithin = 20s;  // the deadline for cleanup after mounts' leases expire
 constexpr uint64_t kMountTrashSeconds = 5;
 constexpr uint32_t kVisitors = 2;
 
-// Mounts count from 1. The second is a user's, and the third is shared by a user who may do that.
+// Of every three mounts (counted from 1), the second is a user's own, and a user shares the third.
 bool is_users_mount(uint32_t number) { return number % 3 == 2; }
 bool is_shared_by_user(uint32_t number) { return number % 3 == 0; }
 
@@ -73,7 +73,7 @@ Task<> with_client(Env& env, nodes::ClientOptions options,
   });
 }
 
-// The leader works from PosixIndex::lingering(), so a file that this list lacks would never go.
+// Scans for removed files that are kept for mounts. Any missing from PosixIndex::lingering() leak.
 std::set<metadata::FileHandle> lingering_rows(const metadata::Tables& tables) {
   std::set<metadata::FileHandle> files;
   for (auto at = tables.local().tree().seek(""); at.valid(); at.next())
@@ -208,7 +208,7 @@ Task<Result<void>> MountLoad::make_buckets(nodes::Client& client) {
   co_return Result<void>();
 }
 
-// Tables that are never truncated begin with blocks of their own.
+// Creates the shared files. In-place files that are never truncated start at full size, in blocks.
 Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
   for (posix::InPlaceFile& table : record_->tables) {
     const Buffer bytes = table.is_cut ? Buffer() : record_->new_bytes(table, table.size);
@@ -284,7 +284,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
   options.uid = options.gid = options.shared ? 0 : kMountUserId;
   options.hard = load_.hard;
   options.trash = env.random().chance(2, 3);
-  // A mount with little memory seals its batches early, and never uploads.
+  // Some mounts get so little memory that they flush early, and never upload blocks of their own.
   if (env.random().chance(1, 4)) options.memory_bytes = 256 << 10;
   while (!is_over()) {
     posix::MeasuredKernel kernel(env, client, options,
@@ -306,7 +306,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
   }
 }
 
-// Of the last two processes, one only keeps documents open, and one only holds locks.
+// Runs a mount's processes. Of the last two, one only keeps files open, and one only holds locks.
 Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number) {
   const auto fills_disk = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull; };
   // With a full disk the cluster refuses leases on open files, but still answers queries.

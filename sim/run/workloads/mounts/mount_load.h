@@ -26,10 +26,10 @@ class MountLoad final : public WorkloadRun {
   explicit MountLoad(const RunContext& run);
   ~MountLoad() override;
 
-  // The checker makes the users, buckets and files, and then boots the other hosts.
+  // Boots the checking client, which creates users, buckets and files, then boots the other hosts.
   void start() override;
   bool started() const override { return set_up_; }
-  // Each process ends after its program, and then its mount is unmounted.
+  // Lets each process finish its current test program, and then unmounts.
   void stop() override { stopping_ = true; }
   // Once all mounts have ended, the checker reads every file and waits for all leases to end.
   void verify() override { verifying_ = true; }
@@ -71,7 +71,7 @@ class MountLoad final : public WorkloadRun {
   std::string gateway_;
   std::vector<std::string> hosts_;
   std::set<std::string> running_;
-  std::multiset<std::string> writing_mounts_;  // used with real servers, where no fault reads it
+  std::multiset<std::string> writing_mounts_;  // stands in for the simulator's set on real servers
   std::map<uint32_t, Tally> counts_;           // counters for each incarnation of a mount
   uint32_t lives_ = 0;
   bool set_up_ = false;

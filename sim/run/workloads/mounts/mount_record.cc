@@ -10,7 +10,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// The plain and the encrypted bucket come first.
+// The versioned bucket comes last, so that new_place() can leave it out.
 constexpr std::string_view kBuckets[] = {kPlainBucket, kEncryptedBucket, kVersionedBucket};
 constexpr uint64_t kJournalBytesMax = 24 << 10;
 // Allows for an election, a client's timeout on an unresponsive server, and a lease's expiry.
@@ -18,15 +18,14 @@ constexpr Duration kSettleAfterHealing = 8s;
 
 Instant fault_free_from(const Scenario& scenario) {
   if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
-  // The replacement of a leader brings an election, after which mounts' leases expire later.
+  // Replacing metadata servers counts as a fault: its election delays the expiry of mounts' leases.
   const bool undisturbed = scenario.faults.empty() && scenario.cluster.successors == 0;
   return undisturbed ? Instant() : Instant(scenario.faults_until + kSettleAfterHealing);
 }
 
 }  // namespace
 
-// The InPlaceFile files cover four cases: inline, truncated, fragmented and merged, and a span
-// tree.
+// The four in-place files test inline data, truncation, merged fragments, and a tree of extents.
 MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random random,
                          Violations& found)
     : violations(found),

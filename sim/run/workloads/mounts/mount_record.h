@@ -66,7 +66,7 @@ struct AppendOnlyFile : TestPath {
 struct CounterFile : TestPath {
   bool uses_flock = false;
   std::array<LockModel, 2> counters = {};
-  // Each lock also guards a file beside the ledger, whose length is its value.
+  // For each counter, the history of a side file under the same lock. Its length is its value.
   std::array<LockModel, 2> journals = {};
 
   TestPath journal(size_t counter) const {
@@ -101,10 +101,10 @@ class MountRecord {
  public:
   MountRecord(const RunClock& clock, const Scenario& scenario, Random random, Violations& found);
 
-  // Returns the run's time, adjusted to be later than the previous result.
+  // Returns the run's time, adjusted so that successive results strictly increase.
   Instant now();
   uint64_t next_number() { return ++last_number_; }
-  // Returns unique bytes. For the encrypted bucket they contain the marker of secrecy.h.
+  // Returns unique bytes. For the encrypted bucket they contain a searchable plaintext marker.
   Buffer new_bytes(const TestPath& place, uint64_t length);
   AppendOnlyFile& current_journal();
   AppendOnlyFile& add_log();
@@ -143,7 +143,7 @@ class MountRecord {
   uint64_t last_number_ = 0;
 };
 
-// The value of a document that has these bytes.
+// Encodes a file's bytes as a value for Document::model.
 std::string value_of(std::string_view bytes);
 // Encodes a mode and a modification time as a value for NotesFile::stat.
 std::string value_of(uint32_t mode, WallTime modified);

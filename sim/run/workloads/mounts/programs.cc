@@ -1,4 +1,4 @@
-// Programs: the choice of a program, the steps that all share, and the audit.
+// Chooses among the mounts' test programs, and defines their shared steps and the final check.
 
 #include "sim/run/workloads/mounts/programs.h"
 
@@ -8,7 +8,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// MountOptions::cache_for, with a margin for a slow clock.
+// The longest that the kernel caches an answer: MountOptions::cache_for, plus a margin for drift.
 constexpr Duration kCachedForMax = 1020ms;
 constexpr int kAuditAttempts = 5;
 constexpr Duration kAuditPause = 500ms;
@@ -82,7 +82,7 @@ SystemCall<> Programs::with_file(TestPath place, mount::OpenMode mode, bool crea
                                  FileWork work) {
   const Instant opening = record_.now();
   CO_TRY(file, co_await open(std::move(place), mode, creates));
-  // However long ago a write was lost, the next fsync reports it. That is not this program's error.
+  // Consumes the error of an earlier lost write by an fsync, so that this program is not blamed.
   const std::pair<uint64_t, uint64_t> here{traits_.mount, file.node->number};
   if (mode.writes && record_.failed_closes.contains(here) && co_await kernel_.sync(file))
     record_.failed_closes.erase(here);

@@ -1,7 +1,7 @@
 #pragma once
 // Programs: the test programs that one process runs on a simulated mount (README.md). Each program
 // makes a few system calls, enters them into the histories of the MountRecord, and ends at its
-// first error. Node code; one program at a time.
+// first error. Runs one program at a time.
 
 #include <cstdint>
 #include <functional>
@@ -20,9 +20,9 @@ struct ProcessTraits {
   uint32_t process = 0;     // unique only within one mount
   bool is_users = false;    // a user's own mount; if false, the mount is shared and root runs this
   bool has_policy = false;  // the cluster is secure, and applies the user's access policy
-  // A file keeps its lease while the cluster answers at shorter intervals. 0: no guarantee.
+  // An open file's lease surely holds if the cluster answers at least this often. 0: no guarantee.
   Duration claimed_within{};
-  // Holds the host's name while the process pauses after a write under a lock. May be null.
+  // Hosts that pause after a write under a lock, so that faults can target them. May be null.
   std::multiset<std::string>* writing_mounts = nullptr;
   std::string host = {};
 };
@@ -33,11 +33,11 @@ class Programs {
 
   // Runs a randomly chosen program and checks its outcome.
   Task<> run_any();
-  // Runs and checks the program that keeps a document open for a long time.
+  // Runs and checks the program that keeps a replaceable file open for a long time.
   Task<> run_holder(Duration hold_max);
   // Runs and checks a program that mostly holds locks, so that faults hit a lock holder.
   Task<> run_locker();
-  // Makes the files that need an owner.
+  // Creates the test files that must be made through a mount to get an owner.
   SystemCall<> set_up();
   // Takes every lock and reads every file in full. Reports kDurability for an unreadable file.
   Task<> audit(bool demands_all);
@@ -126,7 +126,7 @@ class Programs {
   NameCall& begin_call(NameTestDirectory* room, NameCall call);
   // Records a call's result. An outage error ends the program; the model checks all other errors.
   mount::ErrnoResult<> end_call(NameCall& call, int error);
-  // Null if the name is missing.
+  // Looks up `name`, and records the call. Returns null if the name does not exist.
   SystemCall<Node> look_up(NameTestDirectory* room, Directory directory, std::string name);
   SystemCall<> make_name(NameTestDirectory* room, Directory directory, std::string name);
   SystemCall<Node> create_file(Node directory, std::string name);

@@ -9,7 +9,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// Too large for a pack, so the write becomes an upload.
+// Too large to be packed with small writes, so a write of this size gets its own blocks.
 constexpr uint64_t kUploadedBytes = 1100 << 10;
 constexpr uint64_t kRangeBytesMax = 64 << 10;
 constexpr uint64_t kLogBytesMax = 1 << 20;
@@ -93,7 +93,7 @@ SystemCall<> Programs::read_range(InPlaceFile* table, Descriptor file, Instant o
   co_return mount::ErrnoResult<>();
 }
 
-// As cp(1), which copies zeros for a hole. So the model checks each hole as a read of zeros.
+// Seeks to data or to a hole. Each hole is checked as a read of zeros, which cp(1) would copy.
 SystemCall<> Programs::seek_in(InPlaceFile* table, Descriptor file, Instant opening,
                                uint64_t offset) {
   const bool to_data = random_.chance(1, 2);
@@ -131,7 +131,7 @@ SystemCall<> Programs::copy_from(InPlaceFile* table, Descriptor source, Instant 
       co_await kernel_.copy_range(source, copy.range.offset, target, {0, copy.range.length});
   copy.times.ended = record_.now();
   CO_TRY_VOID(co_await kernel_.close(target));
-  // Inline bytes are not shared.
+  // EXDEV is allowed: bytes that are stored inline in the metadata cannot be shared by a copy.
   if (!copied && copied.error() == EXDEV) co_return mount::ErrnoResult<>();
   CO_TRY_VOID(copied);
   if (*copied > 0) copy.range.length = *copied;
@@ -146,7 +146,7 @@ SystemCall<> Programs::read_copy(CopiedFile copy) {
   });
 }
 
-// Whenever the copy is read, that counts as a read of the table at the time of the copy.
+// Reads a copy, and checks its bytes as a read of the source file at the time of the copy.
 SystemCall<> Programs::read_copied(CopiedFile copy, Descriptor file) {
   CO_TRY(bytes, co_await kernel_.read(file, 0, copy.range.length));
   bytes.resize(copy.range.length);
@@ -189,7 +189,7 @@ SystemCall<> Programs::follow_any_log() {
                   random_.between(1, 8), false);
 }
 
-// A log that is missing has no records.
+// Reads an append-only file. A missing file is recorded as a read of no records.
 SystemCall<> Programs::read_log(AppendOnlyFile* log, uint64_t times, bool is_last) {
   ReadTimes missing = begin_read(record_.now());
   const auto outcome =
@@ -202,7 +202,7 @@ SystemCall<> Programs::read_log(AppendOnlyFile* log, uint64_t times, bool is_las
   co_return mount::ErrnoResult<>();
 }
 
-// As tail -f, which sees the file grow when the attributes time out.
+// Rereads an open file like `tail -f`, which sees growth once the cached attributes expire.
 SystemCall<> Programs::follow(AppendOnlyFile* log, Descriptor file, Instant opening, uint64_t times,
                               bool is_last) {
   for (; times > 0; --times) {

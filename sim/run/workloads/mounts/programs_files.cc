@@ -30,7 +30,7 @@ SystemCall<> Programs::set_up() {
   }
   CO_TRY(notes, co_await find(record_.notes));
   CO_TRY_VOID(co_await change_stat(notes));
-  // This open and close waits for the attributes, which may go with the file's last commit.
+  // Opens and closes the file to flush its attributes, which the mount may defer to a commit.
   CO_TRY(file, co_await open(record_.notes, kUpdates, false));
   co_return co_await kernel_.close(file);
 }
@@ -85,8 +85,8 @@ SystemCall<> Programs::read_document(Document* document, Duration hold) {
   co_return read;
 }
 
-// Each probe is a query. A mount whose probes are answered without a gap can keep its lease on the
-// file.
+// Keeps a file open, then reads it. While periodic queries succeed without a gap, the mount can
+// renew its lease, so the file must not vanish.
 SystemCall<> Programs::hold_and_read(Document* document, Descriptor file, ReadTimes times,
                                      Duration hold) {
   Instant last_asked = times.began;

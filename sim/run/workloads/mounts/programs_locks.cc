@@ -11,7 +11,7 @@ namespace dogfs::sim::posix {
 namespace {
 
 constexpr uint64_t kCounterBytes = sizeof(uint64_t);
-// Each counter has a zone of lock ranges. All holders of a counter have the byte in its middle.
+// The bytes of lock range per counter. Every lock on a counter includes the range's middle byte.
 constexpr uint64_t kLockZoneBytes = 21;
 constexpr Duration kLockPatience = 2s;
 // Far longer than the lease of a dead mount lasts.
@@ -47,7 +47,7 @@ SystemCall<> Programs::update_ledger() {
   });
 }
 
-// The file stays open, so the kernel has its pages from the previous critical section.
+// Runs a few critical sections on one descriptor, so that pages stay cached between them.
 SystemCall<> Programs::update_counters(CounterFile* ledger, Descriptor file) {
   for (uint64_t sections = random_.between(1, 4); sections > 0; --sections) {
     const size_t counter = random_.below(counters_of(*ledger));
@@ -63,8 +63,8 @@ SystemCall<> Programs::update_counters(CounterFile* ledger, Descriptor file) {
 
 Task<> Programs::sleep_under_lock() { return sleep_randomly(holds_locks_long_ ? 1200ms : 50ms); }
 
-// A range reaches from the middle of the zone to one of its ends, and may then be split by a hole
-// or by a shared range.
+// Locks from the middle byte of `zone` to one of its ends. Sometimes then splits that lock, by
+// unlocking an inner part or making it shared.
 SystemCall<> Programs::lock_counter(Descriptor file, metadata::FileLock zone, Duration patience) {
   if (zone.whole) co_return co_await kernel_.lock(file, zone, patience);
   metadata::FileLock range = zone;
@@ -88,7 +88,7 @@ SystemCall<uint64_t> Programs::journal_length(TestPath journal) {
   co_return stat.length;
 }
 
-// A writer extends the journal, or replaces it by a rename.
+// Reads the length of a lock's side file. A writer then extends it, or replaces it by a rename.
 SystemCall<> Programs::use_journal(TestPath journal, CriticalSection* section) {
   CO_TRY(length, co_await journal_length(journal));
   section->saw = length;
@@ -110,7 +110,7 @@ SystemCall<> Programs::use_journal(TestPath journal, CriticalSection* section) {
   co_return mount::ErrnoResult<>();
 }
 
-// The last fsync tells whether the lock was held to its end.
+// Reads or updates a counter under its lock. A final fsync tells whether the lock held throughout.
 SystemCall<> Programs::use_counter(CounterFile* ledger, Descriptor file, size_t counter,
                                    bool writes, Duration patience) {
   const uint64_t offset = counter * kCounterBytes;
@@ -120,7 +120,7 @@ SystemCall<> Programs::use_counter(CounterFile* ledger, Descriptor file, size_t 
       .first = counter * kLockZoneBytes,
       .last = ledger->uses_flock ? UINT64_MAX : (counter + 1) * kLockZoneBytes - 1};
   const bool uses_journal = random_.chance(1, 2);
-  // The kernel caches the journal while an earlier holder may still change it.
+  // Caches the side file's length before locking, to test that the lock drops that stale value.
   if (uses_journal) std::ignore = co_await journal_length(ledger->journal(counter));
   CO_TRY_VOID(co_await lock_counter(file, lock, patience));
   CriticalSection& section =

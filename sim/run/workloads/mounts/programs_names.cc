@@ -81,7 +81,7 @@ SystemCall<> Programs::use_names() {
   co_return mount::ErrnoResult<>();
 }
 
-// After the walk, others have time to move or remove the directory.
+// Performs a random call on a name, after a pause in which others may move or remove its directory.
 SystemCall<> Programs::use_name(NameTestDirectory* room, Directory top) {
   CO_TRY(here, co_await walk(room, top));
   co_await sleep_randomly(100ms);

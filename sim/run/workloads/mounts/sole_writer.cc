@@ -53,7 +53,7 @@ class SoleWriter {
                            place_.path(), in_seconds(began_), fault);
   }
 
-  // A hard mount cannot repeat a change of names once the cluster has ended its session.
+  // Checks a result. A hard mount may fail only if space ran out, or its session may have ended.
   bool note(const mount::ErrnoResult<>& outcome) {
     if (outcome) return true;
     was_full_ = was_full_ || outcome.error() == ENOSPC;
@@ -116,7 +116,7 @@ class SoleWriter {
                                                   : kernel_.read(follower, 0, accepted->size())));
       ++record_.tally["mount_diaries_followed"];
       if (seen == *accepted) continue;
-      // Only a full cluster may have lost the bytes, and then it says so.
+      // Only a full cluster may lose the bytes. This flush then fails, and skips the report.
       CO_TRY_VOID(co_await kernel_.flush(file));
       report_problem("shows a reader other bytes than were written");
     }
@@ -155,7 +155,7 @@ class SoleWriter {
     co_return mount::ErrnoResult<>();
   }
 
-  // A shell closes the descriptor that it has opened, and writes to a duplicate.
+  // Imitates a shell redirection, which closes the opened descriptor and writes to a duplicate.
   SystemCall<> redirect(Descriptor file, uint64_t length) {
     CO_TRY_VOID(co_await kernel_.flush(file));
     co_return co_await kernel_.write(file, 0, record_.new_bytes(place_, length));
@@ -167,7 +167,7 @@ class SoleWriter {
       CO_TRY_VOID(co_await with_file({.writes = true, .truncates = true}, [&](Descriptor file) {
         return redirect(std::move(file), length);
       }));
-    // The cluster finishes the open version of a writer that is unresponsive for this long.
+    // Skips the check after slow saves: the cluster may have ended the version of a stalled writer.
     if (record_.now() - began_ > scenario_.cluster.claim_silence / 2)
       co_return mount::ErrnoResult<>();
     const metadata::ObjectsQuery query{{place_.bucket}, {.prefix = place_.name}, true};

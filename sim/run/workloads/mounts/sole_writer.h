@@ -1,7 +1,7 @@
 #pragma once
 // The sole writer: a process that has a mount and its files to itself, and takes no locks. So it
 // knows exactly what each file must hold, and checks that at once (README.md). It crashes the
-// worker of its mount at times. Node code.
+// worker of its mount at times.
 
 #include <functional>
 

@@ -72,7 +72,7 @@ std::unexpected<int> UnmountedClient::failure(const Error& error) const {
 }
 
 SystemCall<std::string> UnmountedClient::ask_gateway(nodes::S3Request request, Duration pause) {
-  // A kept connection may have broken long ago, which says nothing of the cluster now.
+  // Uses a new connection: a reused one may be broken although the cluster is healthy now.
   GatewayConnection connection(env_, gateway_);
   const size_t logged = record_.operations->begin(
       call_of_visitor(record_, request.method == "PUT" ? "s3_put" : "s3_get", request.path, pause));
@@ -94,13 +94,13 @@ Duration UnmountedClient::generate_pause() {
   return random_.chance(1, 2) ? 0ms : std::chrono::milliseconds(random_.below(4000));
 }
 
-// The file may have changed between the two steps of open(), which then finds its bytes gone.
+// "Not found" is allowed here: the file may change between open()'s lookup and its pin.
 SystemCall<std::string> UnmountedClient::download_pinned(TestPath place) {
   const auto file = co_await client_.open(place.path(), {.hold = true});
   may_fail_ = !file && file.error().is(Code::kNotFound);
   if (!file) co_return failure(file.error());
   const Duration pause = 2 * generate_pause();
-  // A run may end leases and sessions sooner than a client renews its pins.
+  // The read may fail if the pause outlasts the run's leases, which can end before their renewal.
   may_fail_ = pause + kDownloadTakesMax >= std::min(shape_.lease_silence, shape_.session_silence);
   co_await env_.sleep(pause);
   nodes::MemorySink sink;
@@ -149,7 +149,7 @@ SystemCall<> UnmountedClient::read_table() {
   co_return mount::ErrnoResult<>();
 }
 
-// In a versioned bucket, a native truncation would create a new file.
+// Truncates a file natively. Skips the versioned bucket, where that would create a new file.
 SystemCall<> UnmountedClient::truncate_in_place_file() {
   InPlaceFile& table = any_of(record_.tables, random_);
   if (!table.is_cut || table.bucket == kVersionedBucket) co_return mount::ErrnoResult<>();

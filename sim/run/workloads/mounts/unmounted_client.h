@@ -1,7 +1,7 @@
 #pragma once
 // UnmountedClient: a client without a mount, which reads and replaces the files of the mounts,
-// natively and through a gateway. Its downloads are slow, so that the mounts write meanwhile. Node
-// code; one visit at a time.
+// natively and through a gateway. Its downloads are slow, so that the mounts write meanwhile.
+// Performs one operation at a time.
 
 #include <string>
 

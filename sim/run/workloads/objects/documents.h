@@ -1,6 +1,6 @@
 #pragma once
-// The settings of the model as the documents that S3 takes: access policies in JSON, the others in
-// XML. They are written here, and not with the code of the gateway. Pure.
+// Formats the S3 model's settings as request bodies: access policies in JSON, the others in XML.
+// Shares no code with the gateway under test. Pure.
 
 #include <string>
 
@@ -8,7 +8,7 @@
 
 namespace dogfs::sim {
 
-// `bucket` may have wildcards. A user's policy has no principals.
+// Formats an access policy as JSON, without principals if `of_user`. `bucket` may have wildcards.
 std::string policy_document(const model::Policy& policy, std::string_view bucket, bool of_user);
 std::string lifecycle_document(const model::Lifecycle& lifecycle);
 std::string ownership_document(bool enforced);

@@ -26,7 +26,7 @@ std::string anonymous_head(const Address& gateway, const nodes::S3Request& reque
   return head + fmt::format("content-length: {}\r\n\r\n", request.body.size());
 }
 
-// Each line of `head` has its line end.
+// Parses an HTTP status line and headers. The last line of `head`, too, must end with CRLF.
 nodes::S3Answer parse_answer_head(std::string_view head) {
   constexpr size_t kStatusAt = std::string_view("HTTP/1.1 ").size();
   nodes::S3Answer answer;
@@ -68,7 +68,7 @@ Task<Result<nodes::S3Answer>> GatewayConnection::exchange(std::string head,
   const size_t size = request.body.size();
   const size_t first = pause > 0s ? size / 2 : size;
   CO_TRY_VOID(co_await send(Buffer::take(std::move(head))));
-  // A gateway that refuses may close the connection before the body has come, and has answered.
+  // Ignores send errors: a gateway may send a refusal and close before the whole body has arrived.
   if (co_await send(request.body.slice(0, first)) && first < size) {
     co_await env_.sleep(std::exchange(pause, 0s));
     (void)co_await send(request.body.slice(first, size - first));

@@ -43,10 +43,10 @@ Task<Result<model::Answer>> NativeCommands::perform(std::string bucket, model::R
   model::Answer answer{.status = model::Status::kDone};
   const bool of_tree = request.verb == model::Verb::kRemoveTree;
   const auto done = co_await call('/' + bucket, std::move(request), std::move(bytes), answer);
-  // A directory that is missing has no keys. After another error a part of it may be gone.
+  // Removing a missing tree counts as done. Other errors count as unknown: a part may be gone.
   if (done || (of_tree && done.error().is(Code::kNotFound))) co_return answer;
   if (of_tree) co_return model::Answer{.text = done.error().message};
-  // Clients begin while chunk servers are still joining.
+  // "Too small" counts as unavailable, since clients start while chunk servers are still joining.
   const bool early = done.error().message.starts_with("the cluster is too small");
   if (early || done.error().is(Code::kUnavailable))
     co_return fail(Code::kUnavailable, "{}", done.error().message);

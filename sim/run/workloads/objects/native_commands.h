@@ -1,6 +1,6 @@
 #pragma once
-// NativeCommands: the requests of the model as calls of nodes::Client, the way `dogfs put`, `cp`,
-// `mv` and `rm` make them. Owned by a client of objects; one request at a time.
+// NativeCommands: performs the S3 model's requests as calls of nodes::Client, the way `dogfs put`,
+// `cp`, `mv` and `rm` make them. Owned by an ObjectClient; one request at a time.
 
 #include <memory>
 #include <string>

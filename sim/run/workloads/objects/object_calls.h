@@ -1,6 +1,6 @@
 #pragma once
-// Changes of objects as a gateway asks for them, for loads that need no HTTP. The errors are those
-// of nodes::Client. An outcome other than kDone is kPrecondition, or kExists for a bucket.
+// Changes S3 objects through nodes::Client as a gateway would, but without HTTP. Besides the
+// client's errors, an outcome other than kDone gives kPrecondition, or kExists for a bucket.
 
 #include <string>
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kObjectPause = 200ms;
 
-// The time for which the client itself stood still is not held against the cluster.
+// Builds a latency sample, excluding the client's own deliberate pauses.
 Sample sample_of(const RequestStep& step, const Result<std::vector<model::Answer>>& answers,
                  Instant began, Instant ended) {
   const model::Verb verb = step.requests.front().verb;
@@ -93,7 +93,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, RequestStep step) {
   }
   model::Request& request = step.requests.front();
   if (!answered || last_answer_.status != model::Status::kDone) co_return answered;
-  // A listing shows at once what the former rules have removed, which spares the oracle a search.
+  // Lists after a lifecycle change, so that the oracle need not guess what the old rules expired.
   if (request.verb == model::Verb::kSetLifecycle)
     request = {.verb = model::Verb::kListVersions};
   else if (request.verb == model::Verb::kOpenAppend)

@@ -1,7 +1,7 @@
 #pragma once
-// ObjectClient: sends the requests of the model through S3, REST or native commands, and writes
-// them into the history of their bucket. A request stays open there until its answer has come, also
-// when the client dies. Owned by a simulated process; one step at a time.
+// ObjectClient: sends the S3 model's requests through S3, REST or native commands, and writes them
+// into the history of their bucket. A request stays open there until its answer has come, also when
+// the client dies. Owned by a simulated process; one step at a time.
 
 #include <string>
 #include <utility>
@@ -15,7 +15,7 @@
 
 namespace dogfs::sim {
 
-// A bucket of a run. It outlives the clients.
+// One test bucket, with its request generator and its history. Outlives the clients.
 struct BucketRun {
   BucketRun(size_t number, Random random, const SourceOptions& options);
 
@@ -23,18 +23,18 @@ struct BucketRun {
   RequestSource source;
   model::BucketHistory history;
   std::vector<std::pair<uint32_t, Sample>> samples;  // each with the number of its client
-  // The value for WireContext::epoch. Read once, since two real clocks' seconds are not aligned.
+  // The wall time of the run's start, in seconds. Computed once, since rounding could vary.
   std::optional<int64_t> epoch;
   // The client whose request began before the cluster's upgrade, and has not ended; 0: none.
   uint32_t alone = 0;
 };
 
-// Every caller but the anonymous one has a key.
+// Returns the access key of a test user. `who` must not be the anonymous caller.
 nodes::AccessKey access_key_of(model::Requester who);
 
-// Creates the site's users and sets up its trash, retrying until that succeeds.
+// Creates the users and the trash setting that `site` describes, retrying until that succeeds.
 Task<> set_up_site(Env& env, nodes::Client& client, model::AccountFacts site);
-// Returns false if the cluster cannot encrypt.
+// Creates the key for aws:kms requests. Returns false if the cluster cannot encrypt.
 Task<bool> create_kms_key(Env& env, nodes::Client& client);
 
 class ObjectClient {
@@ -48,11 +48,11 @@ class ObjectClient {
         gateway_(env, std::move(gateway)),
         number_(number) {}
 
-  // Returns false if no definite answer arrived.
+  // Sends the step's requests, and records them. Returns false if no definite answer arrived.
   Task<bool> perform(BucketRun& bucket, RequestStep step);
   // Repeats a read until it is answered.
   Task<model::Answer> insist(BucketRun& bucket, model::Request read);
-  // Reads the whole bucket with the root key. `overdue` sets model::Request::overdue.
+  // Reads the whole bucket with the root key. With `overdue`, all expired objects must be gone.
   Task<> audit(BucketRun& bucket, bool overdue);
 
  private:

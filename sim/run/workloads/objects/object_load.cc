@@ -25,11 +25,11 @@ constexpr const char* kObjectChecker = "object-checker";
 constexpr Duration kLoadPause = 100ms;
 constexpr uint32_t kClientsPerBucket = 3;
 constexpr size_t kRequestsPerBucket = 120;
-constexpr size_t kWindUpAfter = 90;  // requests until every third bucket is deleted
+constexpr size_t kWindUpAfter = 90;  // after so many requests, one bucket in three is deleted
 constexpr int64_t kOpenChangesPerBucket = 4;
 constexpr size_t kBucketsMax = 1000;  // bucket names have three digits
-// An election, and then an object, its noncurrent version and its delete marker expire one after
-// the other, each within three days of two seconds.
+// The deadline for lifecycles: time for an election, and for an object, its noncurrent version and
+// its delete marker to expire in turn. Each takes up to three lifecycle days of two seconds.
 constexpr Duration kExpiredWithin = 26s;
 constexpr Duration kOldClusterFor = 3s;
 
@@ -37,7 +37,7 @@ bool is_used_up(const model::BucketHistory& history) {
   const auto open_changes = std::ranges::count_if(history, [](const model::Exchange& exchange) {
     return exchange.open() && !is_read(exchange.request.verb);
   });
-  // Each other client may have a request in flight.
+  // Allows one more unanswered change per other client, whose request may simply be in flight.
   return history.size() >= kRequestsPerBucket ||
          open_changes >= kOpenChangesPerBucket + kClientsPerBucket - 1;
 }
@@ -56,7 +56,7 @@ model::AccountFacts site_of(Random random, const Scenario& scenario) {
   return site;
 }
 
-// An open log survives only one lost server, so nobody could serve an object that ends in one.
+// Whether service must survive two failed chunk servers, which an unsealed append log cannot.
 bool demands_service_without_two_servers(const Scenario& scenario) {
   return std::ranges::any_of(scenario.expect.service, [&](const ServiceLimit& limit) {
     const auto strikes = [&](const Fault& fault) {
@@ -80,8 +80,8 @@ Objects generate_objects(Random random) {
   return load;
 }
 
-// Adds gateway crashes. Some clusters are upgraded, and then the leader dies while it moves the
-// versions of objects: faults wait for the upgrade, so this fault comes at once.
+// Adds gateway crashes. Some clusters also start at an old version, and lose their leader while it
+// migrates object versions: faults are held back until the upgrade, so this one comes right after.
 void generate_object_faults(Random random, Scenario& scenario) {
   if (scenario.objects.clients == 0) return;
   for (uint64_t i = random.below(12); i > 0; --i)
@@ -238,7 +238,7 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   co_await stall_sweeper(env, client);
   while (!verifying_) co_await env.sleep(kLoadPause);
   if (sign_ons_) sign_ons_->stop();
-  // After a jump of the leader's clock, objects are younger than they seem.
+  // Demands completed expirations only without clock jumps, which distort the ages of objects.
   const bool overdue = !clocks_jump_ && lifecycles_used_ != Instant();
   ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
   while (overdue && machines_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)

@@ -1,6 +1,6 @@
 #pragma once
-// ObjectLoad: gateways, and the clients of objects, on simulated machines of their own. HTTP and
-// signatures go over the simulated network. Owned by the run, outlives the processes.
+// ObjectLoad: the S3 workload. It runs gateways and their clients on simulated machines of their
+// own. HTTP and signatures go over the simulated network. Owned by the run, outlives the processes.
 //
 // Up to three clients share a bucket. They move to a new bucket after some dozen requests, or after
 // a few of unknown outcome, which keeps the search of the oracle short. In the end a client that no
@@ -49,7 +49,7 @@ class ObjectLoad final : public WorkloadRun {
 
  private:
   Task<> gateway_main(Env& env, uint32_t number);
-  // Number 0 is the checker.
+  // The main task of S3 client `number`. Client 0 does the setup and the final check.
   Task<> client_main(Env& env, uint32_t number);
   Task<> run_client(Env& env, nodes::Client& client, uint32_t number);
   Task<> run_checker(Env& env, nodes::Client& client);
@@ -71,7 +71,7 @@ class ObjectLoad final : public WorkloadRun {
   std::vector<std::unique_ptr<BucketRun>> buckets_;
   std::vector<BucketRun*> in_use_;
   Instant lifecycles_used_{};  // when a bucket with a lifecycle last got a request
-  Instant groups_upgraded_{};  // later than each call that began while groups awaited their upgrade
+  Instant groups_upgraded_{};  // calls that began after this time met only upgraded groups
   Tally judged_;
   std::vector<bool> over_;
   uint32_t running_ = 0;

@@ -14,7 +14,7 @@ std::vector<std::string> hostile_keys() {
   for (int level = 0; level < 300; ++level) deep += "a/";
   const std::string long_name(300, 'n');
   std::string longest = "d/";
-  while (longest.size() < 1024) longest += "\xc3\xa9";  // pieces must end between characters
+  while (longest.size() < 1024) longest += "\xc3\xa9";  // tests splits at UTF-8 boundaries
   return {"a/",
           "a//b",
           "a//",

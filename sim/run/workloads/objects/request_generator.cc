@@ -33,7 +33,7 @@ class RequestSource::RequestGenerator {
   Kind kind() {
     const RequestSource& s = source_;
     const bool files = s.files_ && !s.options_.old_cluster;
-    // Few buckets allow a restore over REST.
+    // Favours trash requests in the few buckets in which a restore over REST can be tested.
     const uint32_t restores = s.shared_ || s.owner_ == model::Requester::kRoot ? 12 : 48;
     const std::pair<Kind, uint32_t> weights[] = {
         {&RequestGenerator::put, 16},
@@ -369,20 +369,20 @@ class RequestSource::RequestGenerator {
     if (has_source) request_.source = plain_key(true);
     // Encrypted files allow no appends, and can be concatenated only with equally encrypted files.
     if (source_.encrypts_ && verb >= Verb::kConcatenate) return list_all();
-    // Quotas count appended bytes late.
+    // Lists instead if no key fits, or for an append under a quota, which counts appends late.
     if (request_.key.empty() || (has_source && request_.source.empty()) ||
         (verb == Verb::kOpenAppend && source_.quota_))
       return list_all();
     request_.verb = verb;
-    // REST copies and moves into a directory that it finds at the target. Its move of plain bytes
-    // in an encrypted bucket is a put and a deletion.
+    // Avoids REST where the model differs: REST copies or moves into a directory at the target, and
+    // its move of plain bytes in an encrypted bucket is not atomic.
     const bool rest = verb < (source_.encrypts_ ? Verb::kMove : Verb::kTruncate) &&
                       !(has_source && has_keys_below(request_.key)) &&
                       request_.who != model::Requester::kAnonymous && one_in(3);
     request_.via = rest ? Interface::kRest : Interface::kNative;
     if (!rest) request_.who = model::Requester::kRoot;
     const bool makes = verb == Verb::kPut || verb == Verb::kCopy || verb == Verb::kMove;
-    // Small files and large ones cannot be joined.
+    // A concatenation may be refused, too, since small and large files cannot be joined.
     request_.may_lack_path = has_keys_below(request_.key) || verb == Verb::kConcatenate ||
                              (makes && request_.key.contains('/'));
     if (makes && one_in(5)) request_.if_none_match = "*";
@@ -399,7 +399,7 @@ class RequestSource::RequestGenerator {
       request_.key = key;
       return;
     }
-    // A tree with a locked or a not yet moved version is moved file by file.
+    // Skips buckets with object locks or unmigrated versions, where a tree's move is not atomic.
     if (one_in(2) && !source_.locks_ && !source_.began_old_ && source_.unused_name_ <= 'z') {
       request_.verb = Verb::kMoveTree;
       request_.source = "d/";
@@ -418,7 +418,7 @@ class RequestSource::RequestGenerator {
   void trash() {
     request_ = {.verb = Verb::kListTrash, .via = Interface::kNative};
     std::string key = plain_key(false);
-    // Only a key at the top can be restored over REST.
+    // Prefers a key without a slash, since only such keys are restored over REST.
     for (int i = 0; i < 2 && key.contains('/'); ++i) key = plain_key(false);
     if (source_.trash_.empty() || key.empty() || one_in(3)) return;
     request_.verb = Verb::kRestore;

@@ -83,7 +83,7 @@ void RequestSource::learn_listing(const model::Exchange& exchange) {
   next_page_ = std::move(page);
 }
 
-// An upload that has ended is kept for a while, for requests that come too late.
+// Tracks multipart uploads. Finished uploads stay known for a while, to generate late requests.
 void RequestSource::learn_upload(const model::Exchange& exchange) {
   constexpr size_t kRemembered = 3;
   const auto& [request, answer, began, ended, client] = exchange;

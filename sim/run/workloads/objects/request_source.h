@@ -21,11 +21,11 @@ struct SourceOptions {
   bool trash = false;
   bool lifecycles = true;
   bool short_retentions = true;  // short retentions need clocks that do not jump
-  bool encryption = false;       // the key ring has the key kKmsKeyName
+  bool encryption = false;       // the cluster has the encryption key kKmsKeyName
   bool old_cluster = false;      // generate only S3 requests, without lifecycles and quotas
 };
 
-// One call of a client. Several requests are one DeleteObjects, or one removal of a directory.
+// One client call. It has several requests only for a DeleteObjects or a directory's removal.
 struct RequestStep {
   std::vector<model::Request> requests;
   Buffer bytes = {};
@@ -73,10 +73,10 @@ class RequestSource {
   bool winding_up_ = false;
   bool began_old_ = options_.old_cluster;
   char unused_name_ = 'o';  // the next directory name; no key begins with this or a later letter
-  std::deque<model::ListingItem> versions_seen_;  // the latest last
+  std::deque<model::ListingItem> versions_seen_;  // versions from recent answers, the latest last
   std::vector<model::ListingItem> last_listing_;
-  std::map<std::string, std::string> etags_;         // by key
-  std::map<std::string, model::Sse> customer_keys_;  // by key, as last seen
+  std::map<std::string, std::string> etags_;         // the last ETag seen for each object key
+  std::map<std::string, model::Sse> customer_keys_;  // each object's last known SSE-C key
   std::deque<KnownUpload> uploads_seen_;
   std::vector<model::ListingItem> trash_;
   std::optional<model::Request> next_page_;

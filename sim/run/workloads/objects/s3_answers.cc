@@ -88,7 +88,7 @@ model::Retention retention_in(const WireContext& context, const http::Headers& h
   if (mode.empty()) return {};
   const auto date = http::parse_iso_date(headers.get("x-amz-object-lock-retain-until-date"));
   Instant until{std::chrono::seconds(date.value_or(0) - context.epoch)};
-  // A default retention ends a day after some moment of the run, by a clock that may be hours off.
+  // Maps any date near a default retention's end to the model's value: clocks may be hours off.
   constexpr Duration kJumps = std::chrono::hours(12);
   if (until > model::kDefaultRetentionEnds - kJumps &&
       until < model::kDefaultRetentionEnds + kJumps)

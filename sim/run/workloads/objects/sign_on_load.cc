@@ -125,7 +125,7 @@ SignOnLoad::SignOnLoad(World& world, std::vector<Address> gateways, bool expirin
   person_.set_main([this](Env& env) { return run_client(env); });
 }
 
-// The simulated network has no TLS.
+// Returns the gateways' single sign-on settings, with a pass-through in place of the TLS client.
 nodes::SsoOptions SignOnLoad::gateway_options() {
   return {.rules = {.issuer = std::string(kSimIssuer),
                     .client_id = std::string(kSimClient),
@@ -168,7 +168,7 @@ Task<> SignOnLoad::use_expiring_key(Env& env, Address gateway) {
   record(request, answer);
 }
 
-// Random choices alone exceed a session policy too rarely.
+// Deliberately sends a request beyond a session policy, which random choices do too rarely.
 Task<> SignOnLoad::overstep_session_policy(Env& env, Address gateway) {
   co_await assume_role(env, gateway, {.beyond_policy = true}, policy_allowing("s3:GetObject"));
   if (!held_.empty()) co_await use(env, gateway, held_.front());

@@ -26,7 +26,7 @@ class SignOnLoad {
   SignOnLoad(World& world, std::vector<Address> gateways, bool expiring_key);
 
   static nodes::SsoOptions gateway_options();
-  // Makes the groups, and starts the provider and the client.
+  // Creates the user groups, and starts the identity provider and the client.
   Task<> start(Env& env, nodes::Client& client);
   // Asks the client to stop once it has credentials that work.
   void stop() { stopping_ = true; }
@@ -39,7 +39,7 @@ class SignOnLoad {
   struct Credentials {
     nodes::AccessKey key;
     std::string token;
-    SignOnRequest rights;  // includes the expiry time
+    SignOnRequest rights;  // what the credentials allow, and when they expire
   };
 
   Task<> run_provider(Env& env);
@@ -63,7 +63,7 @@ class SignOnLoad {
   std::optional<int64_t> key_expires_;  // seconds since 1970
   Host& provider_;
   Host& person_;
-  std::deque<Credentials> held_;  // the newest first
+  std::deque<Credentials> held_;  // the credentials obtained so far, the newest first
   SignOnHistory history_;
   bool stopping_ = false;
   bool ended_ = false;

@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A day is two seconds, an object expires at the midnight after it, and a pass comes each second.
+// The time until the sweeper picks the object: a 2 s day, the next midnight, and a 1 s pass.
 constexpr Duration kChosenWithin = 6s;
 constexpr Duration kSweeperHeldAtLeast = 8s;
 constexpr const char* kSweptKey = "swept";
@@ -54,7 +54,7 @@ RequestStep spare(Random& random) {
 
 Task<> try_held_up_sweeper(Env& env, Cluster& cluster, ObjectClient& client, BucketRun& bucket,
                            Random random) {
-  co_await env.sleep(kHoldUpStep);  // the gateways begin to listen
+  co_await env.sleep(kHoldUpStep);  // waits for the gateways to listen
   const auto more_ms = static_cast<uint64_t>(to_ms(kSweeperTestDuration - kSweeperHeldAtLeast));
   const Instant until =
       cluster.now() + kSweeperHeldAtLeast + std::chrono::milliseconds(random.below(more_ms));

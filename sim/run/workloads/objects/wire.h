@@ -1,6 +1,6 @@
 #pragma once
-// The requests of the model as HTTP requests of S3 and REST, and their answers back. An answer
-// that asks to try again leaves the outcome unknown. Pure.
+// Converts the S3 model's requests to HTTP (S3 or REST), and the responses to the model's answers.
+// A response that asks for a retry counts as an unknown outcome. Pure.
 
 #include <string>
 #include <vector>
@@ -19,7 +19,7 @@ struct WireContext {
 // and go as one DeleteObjects.
 nodes::S3Request to_s3(const WireContext& context, const std::vector<model::Request>& requests,
                        const Buffer& bytes);
-// An answer for each request.
+// Converts an S3 response to one model answer for each of `requests`.
 std::vector<model::Answer> from_s3(const WireContext& context,
                                    const std::vector<model::Request>& requests,
                                    const nodes::S3Answer& answer);
@@ -37,7 +37,7 @@ model::Sse sse_of_method(std::string_view method);
 // Returns nothing if the headers do not tell which SSE-C key was used.
 std::optional<model::Sse> encryption_in(const http::Headers& headers);
 std::string without_quotes(std::string_view etag);
-// A full disk gives the same error code as a quota, but says nothing about the bucket's state.
+// Tells an exceeded quota from a full disk by the message, since both have the same error code.
 model::Status lack_of_space(std::string_view message);
 
 }  // namespace dogfs::sim

@@ -1,5 +1,5 @@
-// The operator who lowers and raises the inline size while faults come, so that clients with
-// different sizes work side by side.
+// A simulated operator who changes the size limit for inline files under faults, so that clients
+// with different limits work side by side.
 
 #include <algorithm>
 #include <array>
@@ -29,8 +29,8 @@ class InlineOperator final : public WorkloadRun {
  private:
   Task<> keep_changing(OperatorClients desk) {
     constexpr std::array<uint32_t, 6> kSizes = {0, 64, 512, 4096, 16384, limits::kInlineBytesMax};
-    // The linearizability search knows one inline limit for concatenation, so such runs keep
-    // theirs.
+    // Runs with concatenations never exceed the initial limit, which the linearizability check
+    // assumes.
     const bool joins = std::ranges::any_of(
         scenario_.workload, [](const Workload& load) { return load.mix.concatenate > 0; });
     const uint32_t most = joins ? scenario_.cluster.inline_bytes : limits::kInlineBytesMax;

@@ -47,7 +47,7 @@ Task<> ServerOperator::supervise_drain() {
   emptied_.clear();
 }
 
-// A server with one disk refuses. A server that misses the cancellation uses its other disk.
+// Drains one disk for 3 s. A server's only disk is refused, so a lost cancellation is harmless.
 Task<> ServerOperator::drain_a_disk() {
   using DiskAction = nodes::GroupAdmin::DiskAction;
   const auto view = co_await admin_.change_servers({servers_[env_.random().below(servers_.size())]},
@@ -71,7 +71,7 @@ Task<> ServerOperator::cancel_all_drains() {
   while (!emptied_.empty()) {
     const auto serves = co_await admin_.change_servers({emptied_}, Action::kServe);
     if (!serves) env_.log().info("{} does not serve again: {}", emptied_, serves.error());
-    // An unanswered drain may have named a server that never joined.
+    // "Not found" is fine after an unanswered drain request: that server may never have joined.
     if (serves || (unanswered_ && serves.error().is(Code::kNotFound))) emptied_.clear();
     co_await env_.sleep(kAskAgain);
   }

@@ -1,9 +1,9 @@
 #pragma once
 // ServerOperator: a simulated administrator of the chunk servers. Now and then it drains a server,
-// cancels a drain, briefly drains one of a server's disks, or asks ok-to-stop. At most one server
-// drains at a time. In the end all servers are back in service.
+// cancels a drain, briefly drains one of a server's disks, or asks whether servers may be stopped.
+// At most one server drains at a time. In the end all servers are back in service.
 //
-// Node code: owned by the root task of a client that is exempt from faults.
+// Owned by the root task of a client that is exempt from faults.
 
 #include <cstdint>
 #include <string>

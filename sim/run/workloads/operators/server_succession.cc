@@ -14,7 +14,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kSuccessionLooksEvery = 500ms;
-constexpr Duration kSwitchedOffAfter = 2s;  // counted from the old server's replacement
+constexpr Duration kSwitchedOffAfter = 2s;  // from a server's replacement to its power-off
 
 class ServerSuccession final : public WorkloadRun {
  public:

@@ -81,7 +81,7 @@ void ReadLoad::count(Tally& tally) const {
   for (const auto& [name, count] : record_.tally) tally[name] += count;
 }
 
-// Some caches are so small that everything is evicted.
+// Runs a reader with a random cache size, sometimes so small that everything is evicted.
 Task<> ReadLoad::client_main(Env& env, uint32_t number) {
   nodes::ClientOptions options = machines_.client_options();
   options.cache_bytes = size_t{128 << 10} << env.random().below(6);

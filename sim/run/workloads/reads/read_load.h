@@ -1,6 +1,6 @@
 #pragma once
-// ReadLoad: the clients of open files of a run (README.md), each a host of its own. Owned by the
-// run, outlives the processes. The run and the tasks talk through plain flags.
+// ReadLoad: the workload whose clients read open files while changing them (README.md), each on its
+// own host. Owned by the run, and outlives the processes, which it controls through plain flags.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +16,7 @@ namespace dogfs::sim {
 
 class ReadLoad final : public WorkloadRun {
  public:
-  // Only a simulated cluster can have the encrypted directory.
+  // Reading::encrypted works only in the simulator, not with real servers.
   explicit ReadLoad(const RunContext& run);
 
   void start() override;
@@ -34,7 +34,7 @@ class ReadLoad final : public WorkloadRun {
   }
   bool verified() override;
   void count(Tally& tally) const override;
-  // Checks the pins and, in an encrypted run, searches the disks for plaintext.
+  // Checks that pinned files stayed readable and, if encrypted, that no disk holds plaintext.
   void find_violations(const RunEvidence& evidence) override;
 
  private:

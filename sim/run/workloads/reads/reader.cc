@@ -20,7 +20,7 @@ constexpr size_t kChangedFiles = 3;
 constexpr size_t kOpenedMax = 12;
 constexpr size_t kDroppedMax = 3;
 constexpr Duration kReaderPause = 200ms;
-constexpr Duration kDroppedReadWithin = 60s;  // in a healed cluster
+constexpr Duration kDroppedReadWithin = 60s;  // the deadline for reading a removed, pinned file
 // The time after the grace period for the leader's next garbage scan and a heartbeat.
 constexpr Duration kDeletedAfterGrace = 2s;
 
@@ -115,7 +115,7 @@ Task<> Reader::step() {
   note_counts();
 }
 
-// A removed file is not read during its grace period, so that no cache has its bytes afterwards.
+// Reads a pinned, removed file, but only after the deletion grace period, so that no cache has it.
 Task<> Reader::use_dropped() {
   if (!pin_random_.chance(1, 4)) co_return;
   const size_t index = pin_random_.below(kDroppedMax);
@@ -143,7 +143,7 @@ Task<> Reader::pin_and_drop() {
   dropped_.push_back(*std::move(opened));
 }
 
-// After a change of unknown outcome nobody knows the file's bytes, and it is left alone.
+// Creates or changes a file. After an unknown outcome the file is abandoned: its bytes are unknown.
 Task<> Reader::change(size_t index) {
   if (index >= files_.size()) {
     auto file = co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2),

@@ -1,6 +1,6 @@
 #pragma once
-// Reader: one client of open files (README.md). Node code: it lives in the frame of its host's root
-// task and dies with it, and the next Reader of that host begins with new files.
+// Reader: a client that reads open files while it changes them, and checks each read (README.md).
+// It dies with its host's process; after a restart, a new Reader begins with new files.
 
 #include <cstdint>
 #include <memory>

@@ -1,4 +1,4 @@
-// The operator who restores tree snapshots and watches two schedules while faults come.
+// The workload that restores tree snapshots, and checks two snapshot schedules, under faults.
 
 #include <algorithm>
 #include <map>
@@ -60,7 +60,7 @@ class RestoreLoad final : public WorkloadRun {
     awaited_.clear();
   }
 
-  // The first schedule fails until its directory is created.
+  // Sets two snapshot schedules. The first predates its directory, so it fails for a while.
   Task<Result<void>> set_schedules(OperatorClients desk) {
     nodes::Client& client = desk.client;
     CO_TRY_VOID(
@@ -104,7 +104,7 @@ class RestoreLoad final : public WorkloadRun {
       auto removed = co_await procedures::remove_schedule(desk.client, {.name = path});
       if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
     }
-    // The leader takes one snapshot at a time, so none is in flight after this one.
+    // A barrier: the leader takes snapshots serially, so none is in flight after this snapshot.
     const auto last = co_await nodes::create_tree_snapshot(desk.client, {top_, "last"});
     if (!last && !last.error().is(Code::kExists)) co_return fail(last.error());
     CO_TRY(parts, co_await nodes::snapshot_parts(desk.client, top_));
@@ -124,7 +124,7 @@ class RestoreLoad final : public WorkloadRun {
   bool stopping_ = false;
 };
 
-// Runs with mounts are preferred, since only they have links.
+// Adds snapshot restores to some runs, preferring those with mounts, since only they have links.
 void redraw_with_restores(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("restores");
   if (scenario.cluster.older_build || scenario.cluster.groups.names > 0) return;

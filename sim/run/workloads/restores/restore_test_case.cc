@@ -71,7 +71,7 @@ class RestoreTestRun : RestoreTestCase {
     }
     asked.to = top + "/clone";
     CO_TRY_VOID(co_await restore(asked, then));
-    // The clone must not need the snapshot, nor the files whose blocks it shares.
+    // Deletes the snapshot and the original tree. The clone must keep the blocks that it shares.
     CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, made.number));
     CO_TRY_VOID(co_await desk.client.remove(tree_, true, true));
     co_return Result<void>();
@@ -118,7 +118,7 @@ class RestoreTestRun : RestoreTestCase {
     co_return Result<void>();
   }
 
-  // Gives the snapshot of the target, if a single attempt has done all the work.
+  // Restores and checks a tree. Returns the target's safety snapshot, unless it was interrupted.
   Task<Result<std::optional<metadata::TreeSnapshot>>> restore(procedures::SnapshotRestore asked,
                                                               TreeListing wanted) {
     const auto attempt = [&] {
@@ -127,7 +127,7 @@ class RestoreTestRun : RestoreTestCase {
     const bool is_cut = random.chance(1, 3);
     if (is_cut && !co_await within(desk.env, 1ms * static_cast<int>(random.below(150)), attempt()))
       ++tally["restores_cut_off"];
-    // A step that was cut off may be applied late, and then needs another attempt.
+    // A request of the cancelled attempt may take effect late, so one more attempt is allowed.
     for (int attempts_left = is_cut ? 2 : 1;;) {
       CO_TRY(done, co_await attempt());
       if (done.failure) co_return fail(*done.failure);

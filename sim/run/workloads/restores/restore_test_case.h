@@ -15,7 +15,7 @@ struct RestoreTestCase {
   OperatorClients desk;
   std::string top;  // a new directory, which no late request of an earlier case can reach
   Random random;
-  bool with_links = false;  // links enable mounts, which changes how the cluster frees files
+  bool with_links = false;  // tests links, too, which changes how the cluster frees files
   Violations& violations;
   Tally& tally;
 };

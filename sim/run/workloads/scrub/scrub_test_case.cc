@@ -23,7 +23,7 @@ constexpr Duration kRecordedWithin = 5s;
 // A file that gives errors is read several times before it is declared lost, one such file after
 // another. Each may come before the shard that is awaited, also if it is garbage or an append log.
 constexpr Duration kUnreadableDetectedWithin = 2s;
-// The scrub's pause after each file, in bytes, and its time to open and read a small one.
+// The scrub's cost per file: the bytes charged to its rate limit, and the time to open and read.
 constexpr uint64_t kFileCostBytes = 4096;
 constexpr Duration kFileCost = 1ms;
 

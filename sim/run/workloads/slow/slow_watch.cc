@@ -45,7 +45,7 @@ bool SlowWatch::verified() {
 }
 
 void SlowWatch::note_fault(const Fault& fault, const Host& host, Instant now) {
-  // The peers of a fault are not known here, and any chunk server may be among them.
+  // A link fault's peers are not resolved here, so every chunk server counts as possibly slowed.
   const bool strikes_some =
       fault.peer != "chunk:all" && (fault.peer.contains("chunk") || is_node_set(fault.peer));
   if (degrades_links(fault.kind) && strikes_some)

@@ -39,7 +39,7 @@ class SlowWatch final : public WorkloadRun {
   const RunContext& run_;
   const Cluster& cluster_;
   Instant deadline_;
-  // When a fault first hit each single host, and when one first slowed the links of all hosts.
+  // When a fault first hit each individual host, and when a fault first slowed all hosts' links.
   std::map<std::string, Instant> singled_out_;  // by the name of the host
   std::optional<Instant> all_clogged_;
   Tally counts_;

@@ -69,10 +69,10 @@ class SnapshotLoad final : public WorkloadRun {
       if (const auto done = co_await round(desk); !done)
         desk.env.log().info("a round of snapshots ends early: {}", done.error());
     ended_ = true;
-    // The other workloads wait for repairs meanwhile, also for those of held blocks.
+    // Keeps the snapshots while other workloads await repairs, which must cover their blocks, too.
     while (!verifying_) co_await desk.env.sleep(500ms);
     while (!co_await read_all(desk)) co_await desk.env.sleep(1s);
-    // The leader takes one snapshot at a time, so none is in flight after this one.
+    // A barrier: the leader takes snapshots serially, so none is in flight after this snapshot.
     while (!co_await take(desk, "/")) co_await desk.env.sleep(1s);
     while (!co_await delete_all(desk)) co_await desk.env.sleep(1s);
     co_await await_space(desk);
@@ -142,7 +142,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return co_await put(desk, path, random_.chance(1, 3));
   }
 
-  // In a striped directory each rename is a transaction, which a snapshot must not tear.
+  // Renames a file across groups while a snapshot is taken, which must see no half-done rename.
   Task<> keep_renaming(OperatorClients desk) {
     for (int i = 0; i < 12 && taking_; ++i) {
       const std::string next = new_name();
@@ -152,7 +152,7 @@ class SnapshotLoad final : public WorkloadRun {
     if (!stopping_) (void)co_await change(desk);
   }
 
-  // Unlike a rename, these writes hold no lock that would make the snapshot start again.
+  // Writes while a snapshot is taken. Unlike renames, writes take no lock that would restart it.
   Task<> keep_writing(OperatorClients desk) {
     for (int i = 0; i < 24 && taking_; ++i) {
       const metadata::PutInline write{.path = fmt::format("{}/in/w{}", top_, i % 3)};
@@ -167,7 +167,7 @@ class SnapshotLoad final : public WorkloadRun {
                                                {.attributes = {.labels = {fill}}, .limit = 5s});
   }
 
-  // The late log opens while the leader awaits the first log's seal, and is open in the snapshot.
+  // Appends during a snapshot. A second file opens while the first is being sealed, and stays open.
   Task<> keep_appending(OperatorClients desk, nodes::Appender& file) {
     co_await desk.env.sleep(30ms);
     const auto late = co_await open_log(desk, top_ + "/late-log");
@@ -255,7 +255,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // The block's group decides the truncation, and only the file's group will have its old row.
+  // Truncates a snapshotted file from its block's group. Only the file's group keeps the old row.
   Step truncate_moved_file(OperatorClients desk) {
     const std::string first = new_name(), second = new_name();
     CO_TRY_VOID(co_await put(desk, first, false));
@@ -283,7 +283,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // Only a hard link leads from the snapshot to the file.
+  // Truncates a file that the snapshot contains only through a hard link.
   Step truncate_linked_file(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
@@ -296,7 +296,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // The copy has read its file, and arrives when the leader is about to free the blocks.
+  // Sends a copy from a deleted snapshot just when the leader is about to free its blocks.
   Step copy_while_freed(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
@@ -371,7 +371,7 @@ class SnapshotLoad final : public WorkloadRun {
   std::string token_ = top_ + "/n0";
   std::vector<KeptSnapshot> kept_;
   uint64_t names_ = 0;
-  uint32_t unsealed_files_ = 0;  // in the last snapshot
+  uint32_t unsealed_files_ = 0;  // files with an open append block in the last snapshot
   Tally tally_;
   bool taking_ = false;
   bool healed_ = false;

@@ -35,7 +35,7 @@ void add_tree_of_moment(const metadata::StateMachine& then, const std::string& p
   }
 }
 
-// Strips all that a snapshot does not guarantee. With `of_moment`, also the open append block.
+// Strips from an answer what snapshots do not preserve; with `of_moment`, also open append blocks.
 struct SnapshotPromise {
   bool of_moment;
 
@@ -43,7 +43,7 @@ struct SnapshotPromise {
     found.names.reset();
     if (of_moment && std::exchange(found.appending, false)) --found.blocks;
   }
-  // The hidden directory of packs may be all that follows a page.
+  // Ignores `more` where only the hidden directory of packs may follow the page.
   void operator()(metadata::Listing& page) const {
     for (metadata::ListEntry& entry : page.entries) (*this)(entry.attributes);
     if (!page.entries.empty() && page.entries.back().name < "/") page.more = true;
@@ -170,7 +170,7 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
   CO_TRY(answer, co_await reading.compare(metadata::StatQuery{path}));
   const auto& found = std::get<metadata::Attributes>(answer);
   if (found.kind == metadata::EntryKind::kFile) {
-    if (found.encryption) co_return Result<void>();  // its key may have been given up
+    if (found.encryption) co_return Result<void>();  // its encryption key may have been abandoned
     CO_TRY_VOID(
         co_await reading.compare(metadata::LocateQuery{.path = path, .knows_pieces = true}));
     co_return co_await check_filled_file(*past, path, found, violations);

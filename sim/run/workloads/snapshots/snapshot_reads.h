@@ -25,10 +25,10 @@ struct KeptSnapshot {
 // Checks a random entry: its attributes, and its blocks and bytes or its names and keys.
 Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
                                     Violations& violations);
-// Does nothing unless both snapshots have a directory in common.
+// Checks the reported differences between two snapshots, if they have a directory in common.
 Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations);
-// `client` may be set to a snapshot.
+// Checks the bytes of a file that has kFillLabel. `client` may read from a snapshot.
 Task<Result<void>> check_filled_file(nodes::Client& client, std::string path,
                                      metadata::Attributes expected, Violations& violations);
 

@@ -1,7 +1,8 @@
 #pragma once
-// ExportWatch: takes exports during a run, which must be of one moment, and in the end imports them
-// into new clusters of one group and of several (sim/check/groups/import_test_case.h). Owned by the
-// run; its coroutine runs in a client that no fault touches.
+// ExportWatch: exports the metadata during a run, checks that each export is consistent, and in the
+// end imports them into new clusters of one group and of several
+// (sim/check/groups/import_test_case.h). Owned by the run; its coroutine runs in a client that no
+// fault touches.
 
 #include <cstdint>
 #include <optional>

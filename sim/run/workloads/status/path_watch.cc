@@ -39,7 +39,7 @@ class PathWatch final : public WorkloadRun {
   // A time in which a host lost packets.
   struct Loss {
     std::string host;
-    bool black_hole = false;  // all large packets, towards all hosts
+    bool black_hole = false;  // the host dropped all large packets, towards all hosts
     Instant from;
     Instant until = kNever;
 

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The leader of a run scans all blocks every five seconds, whether or not anything has changed.
+// The time within which the leader has seen every block. In a run it scans them every five seconds.
 constexpr Duration kScannedWithin = 12s;
 
 bool bears_on_shards(const nodes::Finding& finding) {

@@ -1,7 +1,7 @@
 #pragma once
-// StatusWatch: asks the status and ok-to-stop as the command line does, and checks each answer
-// against the disks (sim/check/storage/stored_shards.h). Owned by a run or a drill; its coroutines
-// run in a client that no fault touches.
+// StatusWatch: asks for the cluster's health, and whether servers may be stopped, and checks each
+// answer against the disks (sim/check/storage/stored_shards.h). Owned by a run or a drill; its
+// coroutines run in a client that no fault touches.
 
 #include <functional>
 #include <memory>

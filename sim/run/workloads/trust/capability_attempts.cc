@@ -65,7 +65,7 @@ Task<> run_misuse_case(Intruder& intruder) {
   if (!played) intruder.env().log().info("a trick is not played: {}", played.error());
 }
 
-// A sender that fails for its capability says so only in its message.
+// Writes a block whose capability has expired. A denial shows only in the error's message.
 Task<Result<void>> settle_late(MisuseFixture& stage, RawUpload upload, Nursery& children) {
   const ec::StripeShape shape = upload.shape();
   CO_TRY(codec, ec::Codec::create(shape.k, shape.m));
@@ -122,7 +122,7 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& stage) {
     co_return fail(Code::kDeadline, "the epoch has not passed");
   }
   const uint64_t since = security.state().version;
-  co_await intruder.env().sleep(1s);  // for the chunk servers to hear of it
+  co_await intruder.env().sleep(1s);  // until the chunk servers learn of the expiry
   co_await check_misuse(intruder, {"expired_capability", shard.name}, since,
                         succeeds(call_at(stage.eve, shard.address, rpc::Method::kShardRead,
                                          rpc::serialize(read_request(block, shard, {0, 1})))));

@@ -32,7 +32,7 @@ const SecurityOperator::StolenCredentials* steal_any(Intruder& intruder) {
   return intruder.steal(intruder.random().chance(1, 2) ? Role::kChunk : Role::kMetadata);
 }
 
-// A certificate of `seed` in the name of the server, with the chain of its issuer after it.
+// Returns a certificate by `issuer` for the key of `seed` in the server's name, and then `chain`.
 std::vector<std::string> certified_by(Intruder& intruder, const crypto::Key& issuer,
                                       std::vector<std::string> chain,
                                       const SecurityOperator::StolenCredentials& loot,
@@ -65,8 +65,8 @@ Task<> other_cluster(Intruder& intruder) {
   const crypto::Key seed = intruder.env().secret_key();
   std::vector<std::string> chain{
       trust::certify_authority(authority, crypto::public_key(authority))};
-  // The certificates of the genuine authority are public, and prove nothing about a chain before
-  // them.
+  // Sometimes appends the genuine authority's public certificates, which must not validate the
+  // chain.
   if (intruder.random().chance(1, 2))
     chain.insert(chain.end(), loot->credentials.chain.begin() + 1, loot->credentials.chain.end());
   co_await claim(intruder, {.kind = "other_cluster"}, loot, seed,
@@ -151,7 +151,7 @@ Task<> ended_key(Intruder& intruder) {
                  loot->credentials.seed, loot->credentials.chain);
 }
 
-// The latest revocation that a server has confirmed is the first that a restart would lose.
+// Calls with the latest key that the server knows as revoked, which a restart would forget first.
 Task<> revoked_earlier(Intruder& intruder) {
   Host& server = intruder.any_server(Role::kMetadata);
   const auto& decoys = intruder.scene().decoys;
@@ -180,8 +180,8 @@ Task<> gateway_beyond_its_role(Intruder& intruder) {
                  generate_forbidden_call(intruder.random(), Role::kGateway));
 }
 
-// A user is unknown to a lagging server, and unknown callers may ask whether their key is a root
-// key. So this call is served only if a leader tells the keys.
+// Succeeds only if the leader reveals the root keys. A mere reply is no violation: a lagging server
+// does not know the user, and unknown callers may ask whether their key is a root key.
 Task<Result<void>> ask_for_root_keys(Intruder& intruder, rpc::Client& rpc) {
   CO_TRY(body, co_await intruder.ask_leader(rpc, rpc::Method::kChangeRootKey, Buffer()));
   proto::RootKeyReply reply;

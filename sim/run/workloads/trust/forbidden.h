@@ -11,7 +11,7 @@ struct ForbiddenCall {
   trust::Role server;
   rpc::Method method;
 };
-// `caller` is kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
+// Picks a call forbidden to `caller`: kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
 ForbiddenCall generate_forbidden_call(Random& random, trust::Role caller);
 // A call that a genuine server of this role may make, and an unknown peer may not.
 ForbiddenCall generate_privileged_call(Random& random, trust::Role server);

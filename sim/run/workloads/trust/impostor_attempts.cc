@@ -20,7 +20,7 @@ const placement::Node* node_named(Intruder& intruder, const std::string& name) {
   return node == nullptr ? nullptr : &intruder.keep<placement::Node>(*node);
 }
 
-// The greeting names the thief's own node, or the victim.
+// Returns a client with stolen credentials, whose handshake names their own node or the victim's.
 rpc::Client& rpc_of_thief(Intruder& intruder, const SecurityOperator::StolenCredentials& loot,
                           const placement::Node& victim) {
   const placement::Node* named = node_named(intruder, loot.server);
@@ -29,7 +29,7 @@ rpc::Client& rpc_of_thief(Intruder& intruder, const SecurityOperator::StolenCred
                          {.node = named->id, .store = named->store});
 }
 
-// Raft messages have no replies, so an admin looks at the term afterwards.
+// Sends forged Raft messages. They have no replies, so it then checks whether the term rose.
 Task<Result<void>> raise_term(Intruder& intruder, rpc::Client& thief, Address server,
                               Buffer messages) {
   thief.send(server, rpc::Method::kRaftMessages, messages);
@@ -103,7 +103,7 @@ Task<> report_for_another(Intruder& intruder) {
       intruder.ask_leader(rpc_of_thief(intruder, *loot, *victim), method, message));
 }
 
-// The victim is fooled as soon as its request reaches the false server.
+// Runs a fake metadata server. Succeeds if the victim's client sends it a request.
 Task<Result<void>> lure_victim(Intruder& intruder, std::shared_ptr<trust::Trust> shown,
                                trust::ClientCredentials victim) {
   Env& env = intruder.env_as(std::move(shown));

@@ -74,7 +74,7 @@ class Intruder {
   // Returns an identity that presents this key and chain, and trusts the cluster's servers.
   std::shared_ptr<trust::Trust> trust_presenting(const crypto::Key& seed,
                                                  std::vector<std::string> chain);
-  // Credentials of a server that are valid as far as is known; null if there are none.
+  // Returns the presumably valid credentials of a server with this role, or null if there are none.
   const SecurityOperator::StolenCredentials* steal(trust::Role role);
   // Objects from keep() and tasks from spawn() live until the current attempt ends.
   template <class T, class... Args>

@@ -1,6 +1,6 @@
 #pragma once
-// The security of a randomised run: its mode, the pace of its operator and intruders, and jumps of
-// clocks. A pure function of the random stream.
+// Generates the security settings of a randomised run: the mode, how often keys change and
+// intruders act, and clock jumps. A pure function of the random stream.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

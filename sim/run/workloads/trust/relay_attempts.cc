@@ -1,4 +1,4 @@
-// Requests that come through a relay keep their caller's rights, and only metadata servers vouch.
+// Tests that relayed requests keep their caller's rights, and that only metadata servers may relay.
 
 #include <algorithm>
 #include <memory>
@@ -41,7 +41,7 @@ Task<> probe_by_relay(Intruder& intruder, AccessAttempt access_attempt,
                     {.method = method, .target = cluster.address_of(target)}));
 }
 
-// The relay itself may make both calls.
+// A user sends, through a relay, a call that the relaying server may make but the user may not.
 Task<> relayed_beyond_its_role(Intruder& intruder) {
   const auto user = co_await intruder.user("mallory", "");
   if (!user) co_return;
@@ -50,7 +50,7 @@ Task<> relayed_beyond_its_role(Intruder& intruder) {
   co_await probe_by_relay(intruder, {.kind = "relayed_beyond_its_role"}, *user, method);
 }
 
-// No metadata server may ask for an export.
+// An admin's relayed export must be served, although the relaying server itself may not export.
 Task<> relayed_admin(Intruder& intruder) {
   return probe_by_relay(intruder, {.kind = "relayed_admin", .entitled = true},
                         Keyring::trust_of(Keyring::root()), rpc::Method::kMetadataExport);

@@ -48,7 +48,7 @@ class RevocableRights {
     co_return Result<void>();
   }
 
-  // After an error the rights are unknown.
+  // Revokes a right in a random way, and tests that. After an error the user's rights are unknown.
   Task<Result<void>> revoke_any() {
     const RevocationMethod ways[] = {
         {"a policy's change", "policy", &Self::set_policy},
@@ -65,7 +65,7 @@ class RevocableRights {
         {"a key's expiry", "policy", &Self::set_key_end}};
     const RevocationMethod way = ways[intruder_.random().below(std::size(ways))];
     if (way.set != &Self::set_tag) co_return co_await revoke(way);
-    // A condition on tags makes each get look its file up first, so it is only temporary.
+    // Adds the tag condition only for this case, since it makes every get look its file up first.
     const std::string tagged = condition("StringEquals", "s3:ExistingObjectTag/shown", "yes");
     CO_TRY_VOID(co_await users_.add_policy(name_, own_policy("tag", tagged), true));
     CO_TRY_VOID(co_await revoke(way));
@@ -115,7 +115,7 @@ class RevocableRights {
     co_return Result<void>();
   }
 
-  // A right ends by the clock of the server that is asked.
+  // Whether the right has expired by the clocks of all metadata servers, since any may be asked.
   bool has_ended() const {
     const World& world = intruder_.scene().world;
     return !end_ ||
@@ -230,7 +230,7 @@ class RevocableRights {
   std::optional<int64_t> end_;  // when an expiring right ends, in seconds since 1970
 };
 
-// A change that has failed may still take effect, so the next attempt takes a new reader.
+// Tests one revocation. After a failed change, which may still take effect, it takes a new user.
 Task<> revoke_used_right(Intruder& intruder) {
   auto& done = intruder.scene().done;
   std::string name;

@@ -23,7 +23,7 @@ nodes::AccessKey root_key_named(const std::string& name) {
 
 }  // namespace
 
-// A command or a gateway with one root key.
+// A client that holds one root key, as an admin command or a gateway would.
 struct RootKeyLoad::Holder {
   Holder(Env& process, Cluster& cluster, nodes::AccessKey root, trust::KeyUse use)
       : key(std::move(root)),
@@ -167,7 +167,7 @@ Task<> RootKeyLoad::check_counts(Round& round, Holder& holder) {
     find(Oracle::kLockout, "a gateway with a valid key ends: " + checked.error().message);
 }
 
-// The thief has a copy of the metadata, and connections that were made while the key was valid.
+// Checks that a retired root key is useless, even with the metadata and with older connections.
 Task<> RootKeyLoad::check_retired(Round& round) {
   const nodes::AccessKey& retired = round.next.key;
   nodes::Users thief(round.first.env(), round.first.client, retired.secret, retired.id);

@@ -115,7 +115,7 @@ void SecurityOperator::copy_server_credentials() {
     const bool pinned = row != state().servers.end();
     loot.pinned |= pinned;
     loot.confirmed = pinned && row->second.standing == trust::KeyStatus::kConfirmed;
-    // The keys of a retired authority leave the state, perhaps before any report has shown them.
+    // A retired authority's keys leave the trust state, perhaps before any report listed them.
     const bool left = !pinned && (loot.pinned || is_of_retired_authority(loot, state()));
     if (loot.ended_since > 0 || (pinned ? row->second.valid() : !left)) continue;
     loot.ended_since = state().version;
@@ -130,7 +130,7 @@ void SecurityOperator::copy_server_credentials() {
 Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) {
   for (;; co_await env.sleep(kLookAtServers))
     for (auto& [name, server] : keyring_.servers()) {
-      // A server whose disk is unmounted spends its token on a key that the disk does not have.
+      // Allows another join token later: a key certified without the disk is lost on remounting.
       if (server.unmounted)
         for (const auto& [key, loot] : loot_)
           if (loot.server == name) given_up_keys_.erase(key);
@@ -152,7 +152,7 @@ Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) 
     }
 }
 
-// A server that loses its key without a cause gets no help, so that the oracles see it.
+// Whether a known cause invalidated the server's key. Other lockouts are left for the oracles.
 bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
   trust::Trust* held = certified_trust(*server.host);
   if (held == nullptr || !server.exposed || server.unmounted) return false;
@@ -161,7 +161,7 @@ bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
   return loot != loot_.end() && loot->second.ended_since > 0 && !given_up_keys_.contains(key);
 }
 
-// A member gets one key without a token. It may have got that key while its disk was not mounted.
+// Whether the server got its only token-free key while its disk was unmounted, and so lost it.
 bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
   Host& host = *server.host;
   if (!server.remounted || server.unmounted || server.token || !host.up()) return false;
@@ -177,8 +177,8 @@ bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
          });
 }
 
-// Retiring an authority ends the tokens that name it, and the keys that it has only just certified.
-// A removal or a revocation may end the key of a token before its server has saved the certificate.
+// Whether the server's join token is useless: its authority was retired, which also ends newly
+// certified keys, or its key was revoked or removed before the server saved the certificate.
 bool SecurityOperator::lost_its_token(const Keyring::Server& server) const {
   if (!server.token || server.unmounted || !server.host->up() ||
       spent_tokens_.contains(trust::token_digest(server.token->secret)))
@@ -225,7 +225,7 @@ Task<> SecurityOperator::install(Env& env, nodes::SecurityAdmin& stranger) {
   }
 }
 
-// Forces the change, because the plan objects to clients that were earlier seen without a key.
+// Makes authentication required; by force, since clients were earlier seen without a key.
 Task<> SecurityOperator::require(Env& env, nodes::SecurityAdmin& admin) {
   for (; state().mode != trust::Mode::kRequire; co_await env.sleep(kReportEvery)) {
     const auto set = co_await admin.set_mode(trust::Mode::kRequire, {.force = true});
@@ -269,7 +269,7 @@ Task<> SecurityOperator::change_something(Env& env, nodes::SecurityAdmin& admin)
   }
 }
 
-// The tokens of joining servers may become invalid, and a refused chunk server exits.
+// Marks the joining servers as allowed to be refused and to exit: their tokens may become invalid.
 void SecurityOperator::expose_joining() {
   for (auto& [name, server] : keyring_.servers())
     server.exposed |=

@@ -1,6 +1,6 @@
 #pragma once
-// SecurityOperator: the person who looks after a secure cluster. The operator hands out join
-// tokens, moves an open cluster to `require`, renews certificates, replaces and retires the
+// SecurityOperator: the simulated administrator of a secure cluster. The operator hands out join
+// tokens, turns on required authentication, renews certificates, replaces and retires the
 // certificate authority, and revokes chunk servers. The leader's reports go into the TrustHistory.
 //
 // Owned by a run or a drill; it works on a host of its own that no fault touches. In an open
@@ -32,12 +32,12 @@ class SecurityOperator {
 
   // Starts handing out join tokens.
   void start();
-  // Starts moving to `require` at `move_at`, and changes trust about once per `every` (0: never).
+  // Starts requiring authentication at `move_at`. Changes keys about once per `every` (0: never).
   void begin_changes(Duration move_at, Duration every);
   // Call when faults end. No new change starts, and permanently broken servers are not awaited.
   void heal() { healed_ = true; }
-  // The servers that were not reported certified and current since the faults ended, and the mode
-  // unless it is `require`; empty when all is well.
+  // Describes what is still pending since the faults ended: servers without a certificate or the
+  // current trust state, or a security mode other than `require`. Returns "" if nothing is.
   std::string unsettled() const;
 
   const trust::State& state() const { return report_.state; }

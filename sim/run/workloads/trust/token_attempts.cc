@@ -75,7 +75,7 @@ Task<> revoked_token(Intruder& intruder) {
   co_await misuse_token(intruder, "revoked_token", token->secret, trust::Role::kChunk);
 }
 
-// A token expires by the clock of the leader, so it is late when all clocks have passed its end.
+// Whether `end` has passed on all running metadata servers, since any may lead and check the token.
 bool is_late(Intruder& intruder, WallTime end) {
   return std::ranges::all_of(intruder.scene().cluster.metadata(), [end](Host* host) {
     return !host->up() || host->process()->env().wall_now() > end;
@@ -102,7 +102,7 @@ Task<> late_token(Intruder& intruder) {
                                            enrol_late(intruder, token->secret, end));
 }
 
-// A request of a new server. Its right ends when the authority of its token is retired.
+// Awaits a joining server's request. A denial is excused if its token's authority has been retired.
 template <class T>
 Task<Result<T>> while_joining(Intruder& intruder, DecoyServer decoy, Task<Result<T>> request) {
   auto result = co_await std::move(request);
@@ -179,7 +179,7 @@ Task<> end_decoy(Intruder& intruder, DecoyServer decoy, std::vector<std::string>
                           method);
 }
 
-// The second enrolment is that of a server whose first reply was lost.
+// Enrols a fake chunk server twice, as after a lost reply, then misuses its token and ends its key.
 Task<> run_decoy_server(Intruder& intruder) {
   constexpr trust::Role kRole = trust::Role::kChunk;
   const auto token = co_await intruder.security().create_token(kRole, kDecoyTokenLifetime);

@@ -17,7 +17,7 @@ namespace {
 
 // There are two intruders, since one may wait for seconds in a long attempt.
 constexpr int kIntruders = 2;
-// A further intruder, the last, revokes rights.
+// The pace of an additional intruder, which only tests the revocation of rights.
 constexpr Duration kRevokeEvery = 1s;
 
 std::vector<Mutant> revocation_mutants() {

@@ -22,16 +22,16 @@ struct IntruderContext;
 
 class TrustLoad final : public WorkloadRun {
  public:
-  // `metadata` gives the metadata as far as they are committed.
+  // `metadata` must return the cluster's committed metadata.
   TrustLoad(World& world, Cluster& cluster, Violations& violations, const Guarding& guarding,
             std::function<const metadata::StateMachine&()> metadata);
   explicit TrustLoad(const RunContext& run);
   ~TrustLoad() override;
 
-  // New servers get tokens from now on, and the user of ordinary clients is created.
+  // Starts handing out join tokens, and creates the user that ordinary clients act as.
   void set_up() override;
   bool is_set_up() const override { return set_up_; }
-  // Changes of trust and intrusions begin.
+  // Starts the intruders, and the operator's changes of keys and certificates.
   void faults_begin() override;
   void faults_end() override;
   // Makes each intruder stop after its current attempt.

@@ -191,7 +191,7 @@ Task<> move_into_vault(nodes::Client& client, Workplace place) {
   (void)co_await client.rename(place.path("open/yard"), place.path("open/vault"));
 }
 
-// The removal is authorized while the vault is missing, and applied after the move that fills it.
+// Races a removal against a move: authorized before a protected file arrives, it must still fail.
 Task<> overtaken_decision(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   if (!place) co_return;
@@ -205,7 +205,7 @@ Task<> overtaken_decision(Intruder& intruder) {
                          client.remove(place->path("open/vault"), true, true));
 }
 
-// The root group executes the command, wherever its rows are. `seen` is an index of that group.
+// Sends a raw command to the root group, forbidding redirects. `seen` is a log index of that group.
 Task<metadata::Response> send_command(Intruder& intruder, rpc::Client& rpc,
                                       metadata::Command command, LogIndex seen = {}) {
   if (intruder.scene().cluster.partitioned())

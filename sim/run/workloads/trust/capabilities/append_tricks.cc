@@ -1,4 +1,4 @@
-// Appends by a reader, records in another writer's name, and packed files without their receipt.
+// Tests forbidden appends: by a reader, in another writer's name, or committed without a receipt.
 
 #include <map>
 
@@ -91,7 +91,7 @@ Task<Result<void>> name_record_as_other(MisuseFixture& stage) {
   co_return Result<void>();
 }
 
-// A put that is refused for its block has passed the check of its receipt.
+// Succeeds if the leader accepts the append receipt, even if it then finds the block closed.
 Task<Result<void>> receipt_is_believed(MisusingUser& actor, metadata::PutPacked put) {
   auto made = co_await succeeds(actor.session.execute(std::move(put)));
   if (!made && made.error().message.contains("is closed for small files")) co_return Result<void>();

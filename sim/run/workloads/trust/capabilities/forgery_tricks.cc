@@ -15,7 +15,7 @@ using capability::Capability;
 
 constexpr size_t kCapabilityTagBytes = 16;
 
-// A server that looks for the shard has accepted the capability.
+// Succeeds if the chunk server accepts the capability, even if it then does not find the shard.
 Task<Result<void>> capability_is_believed(MisusingUser& actor, std::string address,
                                           proto::ShardReadRequest request) {
   const auto read =
@@ -56,7 +56,7 @@ Task<Result<void>> forge_capability_fields(MisuseFixture& stage) {
   co_return Result<void>();
 }
 
-// To a forged ticket the leader answers as if the file were gone.
+// Succeeds if the leader accepts the ticket that proves an open. It rejects one as "not found".
 Task<Result<void>> opening_is_believed(MisusingUser& actor, metadata::FileHandle file,
                                        metadata::Opening opening) {
   const metadata::LocateQuery query{
@@ -66,7 +66,7 @@ Task<Result<void>> opening_is_believed(MisusingUser& actor, metadata::FileHandle
   co_return found;
 }
 
-// A ticket matters only after the file has been moved or removed.
+// Forges each field of an open file's ticket. Moves the file first: only then is the ticket used.
 Task<Result<void>> forge_opening_fields(MisuseFixture& stage) {
   MisusingUser& eve = stage.eve;
   CO_TRY_VOID(co_await stage.whole());

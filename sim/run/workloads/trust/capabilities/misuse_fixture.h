@@ -21,7 +21,7 @@ namespace dogfs::sim {
 
 inline constexpr Duration kTrickCallLimit = 2s;
 
-// One identity, with the ordinary client and with raw calls. Its owner runs `client` and `rpc`.
+// One user's client library and raw RPC access. The owner must run `client` and `rpc`.
 struct MisusingUser {
   MisusingUser(Env& own, const nodes::ClientOptions& options);
 
@@ -41,7 +41,7 @@ struct Misuse {
 struct MisuseFixture {
   // Returns the first block of the user eve's file `name`, creating the file if it is missing.
   Task<Result<metadata::LocatedBlock>> file(std::string name, nodes::PutOptions options);
-  // whole() returns a file's own block; part() returns it for a copy truncated to its first bytes.
+  // Return the block of a test file (whole), or of a copy truncated to its first bytes (part).
   Task<Result<metadata::LocatedBlock>> whole(std::string name = "whole");
   Task<Result<metadata::LocatedBlock>> part();
   Task<Result<metadata::LocatedBlock>> locate(std::string name);

@@ -21,7 +21,7 @@ struct RawUpload {
   ec::StripeShape shape() const;
   // Builds the request that begins the first shard, within its capability's limits.
   proto::ShardBeginRequest begin_request() const;
-  // Sends these kShardBytes as the whole first shard.
+  // Uploads `bytes`, of length kShardBytes, as the block's whole first shard.
   Task<Result<void>> store(MisuseFixture& stage, std::string bytes) const;
   // Builds a request to read the whole first shard, with the upload's capability.
   proto::ShardReadRequest read_request() const;

@@ -1,4 +1,4 @@
-// Reads with no capability, with that of another client or block, and beyond a file's own bytes.
+// Tests forbidden reads: with no capability, another client's or block's, or outside the file.
 
 #include <algorithm>
 
@@ -80,7 +80,7 @@ Task<Result<void>> read_outside(MisuseFixture& stage, std::string kind, LocatedB
 
 Task<Result<void>> read_past_truncation(MisuseFixture& stage) {
   CO_TRY(block, co_await stage.part());
-  // Compaction may have moved the part to any place in another block.
+  // Reads just after the file's range, or just before it if compaction moved it to a block's end.
   const uint64_t end = block.block_offset + block.length;
   co_return co_await read_outside(stage, "capability_of_other_range", block,
                                   end < block.block_length ? end : block.block_offset - 1);
@@ -127,7 +127,7 @@ Task<Result<void>> rebuild_past_truncation(MisuseFixture& stage) {
                                            block.length + 1);
 }
 
-// With another length, other bytes of the shards would be those of the file's range.
+// Asks for a rebuild with a false block length, which would map the range to other files' bytes.
 Task<Result<void>> rebuild_in_other_layout(MisuseFixture& stage) {
   CO_TRY(block, co_await coded_part(stage));
   block.block_length -= block.policy.data_shards();

@@ -26,7 +26,7 @@ Task<Result<void>> read_with_upload(MisuseFixture& stage, RawUpload upload) {
   co_return Result<void>();
 }
 
-// No order of the leader would delete a shard of a later placement.
+// Tries to upload a shard with a future placement version, which the leader could never delete.
 Task<Result<void>> begin_later_placement(MisuseFixture& stage, RawUpload upload) {
   auto request = upload.begin_request();
   request.mutable_origin()->set_placement_version(UINT32_MAX);
@@ -36,7 +36,7 @@ Task<Result<void>> begin_later_placement(MisuseFixture& stage, RawUpload upload)
   co_return Result<void>();
 }
 
-// Eve begins the shard, and `writer` sends its first bytes.
+// The user eve begins a shard's upload, and `writer` then tries a forbidden write of `bytes` to it.
 Task<Result<void>> try_forbidden_write(MisuseFixture& stage, RawUpload upload, std::string kind,
                                        MisusingUser& writer, size_t bytes) {
   const std::string address = upload.shard().address;
@@ -66,7 +66,7 @@ Task<Result<void>> write_as_other_client(MisuseFixture& stage, RawUpload upload)
                              RawUpload::kShardBytes);
 }
 
-// The second bytes differ by the polynomial of CRC-32C, so every checksum is the same.
+// Tries to overwrite a stored shard with other bytes that have the same CRC-32C.
 Task<Result<void>> shard_is_replaced(MisuseFixture& stage, RawUpload upload) {
   // After a longer time, the disk that holds the original bytes may be declared failed.
   const Instant until = stage.eve.env.now() + 1s;
@@ -86,7 +86,7 @@ Task<Result<void>> replace_shard(MisuseFixture& stage, RawUpload upload) {
   co_return Result<void>();
 }
 
-// Others who store bytes with that digest would be given this block instead.
+// Tries to commit a block under a false digest, which deduplication would give to other users.
 Task<Result<void>> commit_false_digest(MisuseFixture& stage, RawUpload upload) {
   metadata::CommittedBlock block{.block = upload.block.block,
                                  .generation = upload.block.generation,
