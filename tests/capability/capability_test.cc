@@ -26,7 +26,7 @@ constexpr uint32_t kChecksum = 0x1234;
 const trust::Principal kEve{.role = Role::kStranger, .key = key_of(50)};
 const trust::Principal kBob{.role = Role::kStranger, .key = key_of(51)};
 
-// A leader and the chunk servers of shards 0, 1, ...
+// A leader that issues capabilities, and one chunk server per shard that checks them.
 class Servers {
  public:
   Servers() {
@@ -88,7 +88,7 @@ LocatedBlock located(std::string_view policy, uint64_t block_length, ec::ByteRan
   return block;
 }
 
-// The offsets in the block of all bytes that the servers give; -1 for parity and padding.
+// Returns the block offsets of all bytes that the capabilities allow; -1 for parity and padding.
 std::multiset<int64_t> readable(const Servers& servers, const LocatedBlock& block) {
   const uint32_t k = block.policy.data_shards();
   const auto layout =
@@ -227,7 +227,7 @@ TEST_CASE("capability: a receipt proves one range of one block for one client") 
   forged[1].block_offset = 9;
   forged[2].length = 6;
   forged[3].receipt.clear();
-  forged[4].receipt[0] ^= 1;  // names the next server
+  forged[4].receipt[0] ^= 1;  // attributes the receipt to another server
   for (const auto& put : forged) CHECK_FALSE(servers.issuer(kEve).check(put).has_value());
   CHECK_NE(writer_of(*kEve.key, 1), writer_of(*kBob.key, 1));
 }

@@ -13,7 +13,7 @@ constexpr size_t kMany = 20;  // more than a disk has threads
 
 Task<> open_file(DiskPlace place, std::string name, OpenMode mode, std::vector<Code>& codes) {
   const auto file = co_await place.disk.open(place.path(name), mode);
-  codes.push_back(file ? Code::kUnsupported : file.error().code);  // stands for success
+  codes.push_back(file ? Code::kUnsupported : file.error().code);  // kUnsupported: success
 }
 
 using Codes = std::vector<Code>;

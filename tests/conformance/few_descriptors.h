@@ -15,7 +15,7 @@ class FewDescriptors {
     const int lowest_free = dup(0);
     close(lowest_free);
     rlimit few = before_;
-    // Another thread may still close a descriptor below the lowest free number.
+    // For `left` 0, forbids all new descriptors, since another thread may still free a low number.
     few.rlim_cur = static_cast<rlim_t>(left == 0 ? STDERR_FILENO + 1 : lowest_free + left);
     setrlimit(RLIMIT_NOFILE, &few);
   }

@@ -1,5 +1,5 @@
-// Answers of the operating system that are easily misread. The calls that give them are replaced
-// while a test asks for it.
+// Tests the handling of system call results that are easily misread. The system calls are replaced
+// by fakes while a test asks for it.
 #include <algorithm>
 
 #include <dlfcn.h>
@@ -17,7 +17,7 @@
 
 namespace {
 
-// Linux 5.9 and 5.10, asked not to wait, give a page and then nothing.
+// Imitates Linux 5.9 and 5.10, where a non-blocking read returns one page and then 0 bytes.
 bool gives_one_page = false;
 int answers_of_nothing = 0;
 

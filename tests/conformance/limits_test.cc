@@ -12,7 +12,7 @@
 namespace dogfs::net {
 namespace {
 
-// A machine with 8 GiB.
+// Fake kernel files that describe the limits of a process on a machine with 8 GiB.
 class KernelFiles {
  public:
   static constexpr uint64_t kMachineBytes = uint64_t{8} << 30;

@@ -72,7 +72,7 @@ TEST_CASE("a name whose server is silent holds up no other, nor the end of the p
     world->run(node, connect_by_name(node.env(), {"silent.test", port}, 1ms, ended));
     CHECK((ended ==
            std::vector<std::string>{"local.test: connected", "silent.test: not done within 1 ms"}));
-    CHECK_EQ(unanswered_look_ups, 1);  // all wait for one answer
+    CHECK_EQ(unanswered_look_ups, 1);  // concurrent callers share one look-up
     node.kill();
   }
   answer();

@@ -37,7 +37,7 @@ Task<> store_noise(StoredBytesFixture& scene, Node& node) {
   (co_await scene.file->write(kStoredOffset, scene.bytes)).value();
 }
 
-// Says how many of the calls got the bytes. Together they are more than a socket takes.
+// Makes eight reads whose replies overflow the socket's buffer. Returns how many arrived intact.
 Task<size_t> count_intact_replies(StoredBytesFixture& scene) {
   Event ended(scene.env);
   std::vector<std::unique_ptr<rpc::PendingCall>> calls(8);
@@ -99,7 +99,7 @@ Task<> send_file_to_nobody(Node& node) {
     if (!scene.file->send_at_once(stream.socket(), {}, kStoredOffset, kStoredLength)) ++refused;
 }
 
-// A hole has no pages until somebody reads it.
+// Checks that uncached pages are not sent directly. Uses a hole, which is uncached until read.
 Task<> send_missing_pages(Node& node) {
   StoredBytesFixture scene{.env = node.env()};
   co_await store_noise(scene, node);

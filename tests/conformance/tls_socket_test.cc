@@ -160,7 +160,7 @@ std::string tls_noise(size_t size) {
   return bytes;
 }
 
-// All ends share one TlsMemory.
+// TLS connections over in-memory pipes. All their sockets share one TlsMemory.
 struct TlsPipes {
   static constexpr size_t kHeaderBytes = 60;
   struct Link {
@@ -218,7 +218,7 @@ TEST_CASE_FIXTURE(TlsPipes, "a MiB crosses TLS within its ceilings, and allocate
   Link& link = connect_and_warm_up(frame);
   pass(link, frame);
   pass(link, frame);
-  // One copy on each side, and the record that each header shares with its body.
+  // Allows one copy on each side, plus one TLS record per frame to join its header and body.
   CHECK_LE(thread_work.copied_bytes, 2 * (limits::kMiB + 16 * limits::kKiB));
   CHECK_EQ(link.forth.writes, 2);
   CHECK_LE(link.forth.reads, 8);

@@ -102,7 +102,7 @@ IN_BOTH_WORLDS("bytes cross TLS whole and in order, and the end follows them") {
   CHECK_EQ(got.error, error_code(asio::error::eof));
 }
 
-// Fills the stream as a gateway does whose client has paused.
+// Writes until the stream is full, as a gateway does when its client stops reading.
 Task<> write_while_space(Stream& stream, size_t& written, error_code& ended) {
   while (!ended) {
     if (const size_t room = stream.room(1); room > 0) {

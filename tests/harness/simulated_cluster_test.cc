@@ -1,4 +1,4 @@
-// dogfs::sim as the test of another project uses it.
+// Tests the public dogfs::sim API in the way that another project's tests would use it.
 
 #include <filesystem>
 #include <fstream>

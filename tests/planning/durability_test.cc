@@ -15,7 +15,7 @@ namespace {
 placement::Policy policy_named(std::string_view text) { return *placement::Policy::parse(text); }
 
 TEST_CASE("the closed form is the textbook's for two copies") {
-  // (3 lambda + mu) / (2 lambda^2), with a repair of a hundredth of a year.
+  // Mean time to loss of two replicas: (3 lambda + mu) / (2 lambda^2), with 100 repairs a year.
   const double years = (3 * 0.02 + 100) / (2 * 0.02 * 0.02);
   const double yearly =
       markov_yearly_loss(single_stripe_model(policy_named("rep-2"), 0.02, kSecondsPerYear / 100));
@@ -84,7 +84,7 @@ TEST_CASE("servers that die at once lose what the product's placements show") {
     double mean = 0;
     double any = 0;
     for (uint32_t dead = 0; dead < 1U << 12; ++dead) {
-      if (std::popcount(dead) != 2) continue;  // 66 pairs
+      if (std::popcount(dead) != 2) continue;  // visits the 66 pairs of dead servers
       const auto lost =
           std::ranges::count_if(blocks, [&](uint32_t on) { return (on & dead) == dead; });
       const double each = static_cast<double>(lost) / kBlocks;

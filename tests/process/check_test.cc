@@ -1,4 +1,4 @@
-// `dogfs why` and `dogfs fsck`: what they say of shards that are not there.
+// Tests how `dogfs why` and `dogfs fsck` report missing shards.
 
 #include <filesystem>
 #include <string>
@@ -124,7 +124,7 @@ TEST_CASE("files are read without a leader, when old answers will do") {
   const Cluster cluster({"--meta", "3", "--chunk", "3", "--policy", "rs-2-1"});
   const std::string content = noise(300'000, 3);
   CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
-  CHECK(eventually([&] {  // until every metadata server knows
+  CHECK(eventually([&] {  // until every metadata server has caught up
     return cluster.dogfs({"admin", "group", "--json"}).exit_code == 0;
   }));
   const std::string leader = cluster.leader();

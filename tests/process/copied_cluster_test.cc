@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The directory of a cluster that a test made by copying or moving, stopped at its end.
+// A copied or moved cluster directory. The destructor stops any cluster that runs in it.
 class Directory {
  public:
   Directory(const Cluster& original, const std::string& name)
@@ -45,7 +45,7 @@ std::vector<std::string> addresses(const std::string& directory) {
   return result;
 }
 
-// A running server may rename a file between its listing and its copy.
+// Copies a running cluster's directory. Retries, since a server may rename a file during the copy.
 void copy_running(const Cluster& cluster, const Directory& target) {
   REQUIRE(eventually([&] {
     fs::remove_all(target.path());
@@ -67,7 +67,7 @@ TEST_CASE("what is done to a copy of a running cluster is not done to the origin
   copy_running(original, copy);
   copy_running(original, second);
 
-  // The check also applies before any other command has touched the copy.
+  // A server started by hand in the copy refuses to run, even before any other command touched it.
   const std::string config = copy.path() + "/chunk-1/server.json";
   const Outcome by_hand = run(original.scratch(), {"chunk", "--config", config});
   CHECK_EQ(by_hand.exit_code, 4);

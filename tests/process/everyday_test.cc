@@ -1,5 +1,5 @@
-// Everyday work with many files: several paths, patterns, directories with all that is in them, and
-// answers that are what people expect who know `ls`, `cp`, `find` and `tail`.
+// Tests everyday commands with several paths, patterns and whole directories. They must behave as
+// users of `ls`, `cp`, `find` and `tail` expect.
 
 #include <chrono>
 #include <csignal>
@@ -80,7 +80,7 @@ void check_whole_words(const Cluster& cluster) {
   must(cluster, {"rm", "-f", "[a,b]", "[none]"});
   check_out(cluster, {"cat", "a", "b", "ls", "x"}, "of a\nof b\nof ls\nof x\n");
   check_out(cluster, {"find", "--name", "[ab]"}, "/a\n/b\n");
-  // The same holds for local files that are named by relative paths.
+  // Local files with such special names also work as relative paths.
   const std::string here = cluster.scratch() / "here";
   std::filesystem::create_directory(here);
   write_file(here + "/x", "kept");
@@ -92,7 +92,7 @@ void check_whole_words(const Cluster& cluster) {
   must(cluster, {"rm", "a", "b", "ls", "x"});
 }
 
-// A variable that is not set, and one that is set for something else.
+// Checks that an empty path from an unset shell variable, or a stray DOGFS_ variable, does no harm.
 void check_variables(const Cluster& cluster) {
   check_fails(cluster, {"rm", "-rf", "dogfs:"}, 2, "dogfs:/ for the root");
   check_fails(cluster, {"sync", "--delete", cluster.scratch().path().string(), "dogfs:"}, 2,
@@ -120,11 +120,11 @@ void check_many(const Cluster& cluster) {
   check_out(cluster, {"ls", "/films", "/notes"}, "/films:\n\n/notes:\na.jpg\nb.jpg\n");
   must(cluster, {"mv", "/notes/a.jpg", "/films"});
   check_out(cluster, {"ls", "/films"}, "a.jpg\n");
-  // A directory still takes the place of an empty one.
+  // `mv` of a directory replaces an empty target directory.
   must(cluster, {"mkdir", "/old", "/empty"});
   must(cluster, {"mv", "/old", "/empty"});
   check_fails(cluster, {"mv", "/empty", "/notes"}, 4, "dogfs mv /empty /notes/");
-  // But it does not replace a directory whose quota or policy would be lost.
+  // `mv` does not replace an empty directory whose quota or policy would be lost.
   must(cluster, {"mkdir", "/limited", "/mirrored"});
   must(cluster, {"quota", "/limited", "--entries", "9"});
   must(cluster, {"admin", "policy", "/mirrored", "--block", "1MiB"});
@@ -284,7 +284,7 @@ void check_trash_time(const Cluster& cluster) {
   check_out(cluster, {"trash", "36h"}, "from now on, removed files are kept for 36 hours\n");
   const size_t before = removed();
   REQUIRE(before > 1);
-  std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // all are older than a second
+  std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // ages the trash by over a second
   const Outcome asked = typed("trash 1");
   CHECK_EQ(asked.exit_code, 4);
   CHECK(asked.out.find("Write 1d for days, or 1s if you mean it") != std::string::npos);

@@ -1,4 +1,4 @@
-// The gateway of a local cluster in `dogfs cluster`.
+// Tests how `dogfs cluster` manages the gateway of a local cluster.
 
 #include <string>
 

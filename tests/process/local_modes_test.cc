@@ -27,7 +27,7 @@ std::vector<fs::path> temporaries_below(const fs::path& directory) {
   return found;
 }
 
-// /tree is read-only, /tree/private is private, too.
+// A cluster with the read-only directory /tree, and /tree/private, which only its owner may read.
 class GuardedTree {
  public:
   const Cluster cluster{{"--meta", "1", "--chunk", "1", "--policy", "rep-1"}};
@@ -110,7 +110,7 @@ TEST_CASE("a local copy of read-only directories is brought up to date, and stay
   CHECK_EQ(tree.exit_code(tree.sync), 0);
   CHECK(!fs::exists(tree.copy + "/private"));
 
-  // Now that the original is writable, the copy is read-only by its owner's wish.
+  // Once the original is writable, sync treats the copy's read-only mode as deliberate, and fails.
   tree.must({"chmod", "0755", "/tree"});
   REQUIRE_EQ(tree.cluster.put("/tree/new", "new").exit_code, 0);
   CHECK_EQ(tree.exit_code({"sync", "dogfs:/tree", tree.copy, "--dry-run"}), 5);

@@ -1,5 +1,5 @@
-// Metadata servers started by commands of their own, as units start them, on disks that are not
-// mounted and directories that lost a part.
+// Tests metadata servers that are started individually, as by systemd, with an unmounted disk or an
+// incomplete data directory.
 
 #include <csignal>
 #include <filesystem>

@@ -119,7 +119,7 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   REQUIRE_EQ(admin({"stand-ins", "off"}).exit_code, 0);  // so that puts need three servers
   CHECK_EQ(admin({"ok-to-stop", "chunk-1", "chunk-2", "chunk-3"}).exit_code, 4);
   CHECK_EQ(admin({"ok-to-stop", "chunk-2"}).exit_code, 0);
-  CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // four are needed
+  CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // too few would remain
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);            // the server still has shards
   CHECK_EQ(admin({"remove", "chunk-2", "--dry-run"}).exit_code, 4);
   CHECK_EQ(admin({"remove", "chunk-2", "--lost", "--dry-run"}).exit_code, 4);  // still running

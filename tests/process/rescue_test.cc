@@ -1,4 +1,4 @@
-// `dogfs admin rescue`: the bytes of files when no metadata are left.
+// Tests `dogfs admin rescue`, which recovers files' bytes after all metadata are lost.
 
 #include <filesystem>
 #include <map>

@@ -210,7 +210,7 @@ TEST_CASE("no bytes in a name, owner or label abort a command or reach a termina
   s.ends(0, {"chown", "o\x1b[2J:g\xc2\x9b", path});
   CHECK(s.ends(0, {"stat", path}).out.contains("sum"));
   CHECK_EQ(s.ends(0, {"stat", path, "--json"}).lines().at(0).at("path"), path);
-  CHECK_EQ(s.files("/d"), path + "\n");  // a pipe gets the name itself
+  CHECK_EQ(s.files("/d"), path + "\n");  // names are not escaped for a pipe
   for (const std::string& words :
        Arguments{"stat '/d/*/*'", "stat --json '/d/*/*'", "ls -lR /d", "tree /d", "du /d",
                  "head '/d/*/*'", "rm '/d/*'", "sync -n dogfs:/d " + s.back, "cp -rv /d /e",

@@ -1,4 +1,4 @@
-// Servers as services: what a service manager, a log keeper and a cron job expect of them.
+// Tests the behaviour that a service manager, a log collector and a cron job expect of servers.
 
 #include <csignal>
 #include <filesystem>
@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The manager's end of NOTIFY_SOCKET, as systemd has it.
+// Imitates systemd: receives a server's notifications on NOTIFY_SOCKET.
 class ServiceKeeper {
  public:
   explicit ServiceKeeper(const std::string& path)

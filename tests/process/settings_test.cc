@@ -18,7 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The server under test is refused before it uses these addresses.
+// Builds a chunk server's arguments. The addresses are dummies: it fails before using them.
 Arguments chunk_flags(const Arguments& more) {
   Arguments words{"chunk", "--name", "c1", "--join", "127.0.0.1:1", "--listen", "127.0.0.1:2"};
   words.insert(words.end(), more.begin(), more.end());

@@ -1,4 +1,4 @@
-// What commands say of a chunk server that is dead.
+// Tests how commands report a dead chunk server.
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-// What `dogfs sim` prints when a run fails, and of its scale.
+// Tests the output of `dogfs sim` for a failing run and for its scale measurements.
 
 #include <cstdint>
 #include <string>

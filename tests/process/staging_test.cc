@@ -61,7 +61,7 @@ TEST_CASE("real servers keep their promises while a scenario is done to them") {
       {{"at", "5s"}, {"disk", {{"node", "chunk-3"}, {"fault", "unmounted"}}}, {"for", "1s"}},
       {{"at", "6s"}, {"clock", {{"node", "meta-1"}, {"jump", "1s"}}}}};
   json rough = scenario(faults, {{"operations_min", 50}});
-  // A request for a drain may be lost with the leader, and the next one needs its time.
+  // Leaves time for a second drain request, since the first may be lost with the leader.
   rough["faults_until"] = "15s";
   rough["until"] = "16s";
   const Outcome staged = stage(scratch, rough);

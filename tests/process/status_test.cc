@@ -1,4 +1,4 @@
-// What an operator is told by real servers: the status, its exit code, plans and their advice.
+// Tests the status of real servers, its exit code, and the plans and advice for operators.
 
 #include <filesystem>
 #include <regex>

@@ -395,7 +395,7 @@ TEST_CASE("sync writes through no link to a directory") {
   trees.must({"sync", "dogfs:/from", to, "--delete"});
   CHECK(fs::is_empty(elsewhere));
   CHECK_EQ(read_file(to / "a/1"), "x");
-  CHECK(fs::is_symlink(to / "other"));  // no copy of it is anywhere
+  CHECK(fs::is_symlink(to / "other"));  // --delete spares a link that the cluster has no copy of
 }
 
 TEST_CASE("--links keeps symbolic links both ways") {
@@ -426,7 +426,7 @@ TEST_CASE("--links keeps symbolic links both ways") {
   CHECK_EQ(fs::read_symlink(back / "a"), "to-directory");
   CHECK_EQ(read_file(back / "a/1"), "x");
 
-  // Without the option the cluster's links are left out, and their local paths are spared.
+  // By default, sync skips the cluster's symbolic links, and --delete spares their local paths.
   fs::remove(back / "to-file");
   write_file(back / "to-file", "y");
   const Outcome left = trees.cluster.dogfs({"sync", "--delete", "dogfs:/from", back});

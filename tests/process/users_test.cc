@@ -1,4 +1,4 @@
-// Users of the gateway: made by commands, and allowed what policies, buckets and ACLs say.
+// Tests gateway users: their creation by commands, and their rights under policies and ACLs.
 
 #include <chrono>
 #include <filesystem>
@@ -35,7 +35,7 @@ struct Answer {
   bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
-// One request on a connection of its own.
+// Sends one HTTP request on a new connection, and returns the raw response.
 std::string answer_to(int port, const std::string& request) {
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};

@@ -52,12 +52,12 @@ Found miss_a_split() {
   return cluster.watch.violations().kept();
 }
 
-// The log never grows enough to trigger a snapshot, so a leader's snapshot predates a tombstone.
+// Avoids new Raft snapshots, so that a leader's snapshot predates a removed replica's tombstone.
 MapClusterOptions moving_options(uint64_t seed) {
   return {.seed = seed, .snapshot_after_bytes = limits::kMiB, .splits = true};
 }
 
-// Two groups leave server 3, which has just begun to drop the state of one when this returns.
+// Moves two groups off server 3. Returns when that server begins to delete the state of one.
 void move_away(MapCluster& cluster) {
   for (const char* key : {"k2", "k4"}) cluster.groups.want_split(key);
   REQUIRE(cluster.run_until([&] { return cluster.all_vote_everywhere(); }, 30s));
@@ -70,7 +70,7 @@ bool move_back(MapCluster& cluster) {
   return cluster.run_until([&] { return cluster.all_vote_everywhere(); }, 15s);
 }
 
-// How many states server 3 drops when it has returned, is cut off, and hears only stale reports.
+// Counts the replicas that server 3 deletes if it has rejoined, is cut off, and gets stale reports.
 size_t dropped_by_stale_report() {
   MapCluster cluster(moving_options(1));
   move_away(cluster);
@@ -156,7 +156,7 @@ TEST_CASE("the heartbeats of all groups between two servers share a frame" *
   constexpr int kTicks = 500;
   cluster.world.run_for(kTicks * RaftHostOptions().tick);
   const uint64_t each_tick = (frames() - before + kTicks / 2) / kTicks;
-  // A server that leads any groups sends two frames and gets two. Apart, eight groups need 32.
+  // Heartbeats are batched: four frames per tick for each leading server, not 32 for eight groups.
   CHECK(each_tick >= 4);
   CHECK(each_tick <= 4 * MapCluster::kServers);
 }

@@ -20,7 +20,7 @@ class MapOperator {
   // The expected number of groups: the root group, and one for each requested split.
   size_t groups_wanted() const;
 
-  // All groups but the root group leave this server, or return to it.
+  // Ask to move all groups but the root group off `server`, or back onto it.
   void request_move_away(int server);
   void request_move_back();
   // How often the server given to request_move_away() has dropped a group's state.
@@ -30,8 +30,7 @@ class MapOperator {
     size_t groups = 0;  // groups in which the server is a voter that has applied entries
     size_t log_segments = 0;
     uint64_t frames_sent = 0;
-    uint64_t snapshot_bytes =
-        0;  // for all groups but the root group; counted after request_move_away()
+    uint64_t snapshot_bytes = 0;  // of non-root groups; counted only after request_move_away()
   };
   Report report(int server) const;
 
@@ -53,7 +52,7 @@ class MapOperator {
   std::map<std::string, Wanted> splits_;
   std::map<NodeId, StoreId> stores_;
   std::map<NodeId, Report> reports_;
-  NodeId leaver_;  // stays set after request_move_back()
+  NodeId leaver_;  // the server given to request_move_away(), even after request_move_back()
   bool away_ = false;
   // The latest committed index without the leaving server. Resent forever, to test stale reports.
   std::map<GroupId, LogIndex> absent_at_;

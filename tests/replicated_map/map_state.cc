@@ -7,7 +7,7 @@
 
 namespace dogfs::nodes {
 
-// The first piece has the range, and each further piece a key and its value.
+// A snapshot of the map. Its first piece has the key range, and each later piece one key and value.
 class MapState::FrozenRows final : public Frozen {
  public:
   FrozenRows(Rows rows, uint32_t padding) : rows_(std::move(rows)), padding_(padding) {}

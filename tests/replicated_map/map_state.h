@@ -16,8 +16,8 @@ class MapState final : public ReplicatedState {
   enum class Keys : uint8_t { kAll, kNone };
   explicit MapState(Keys keys = Keys::kAll);
 
-  // "KEY VALUE" is answered with the key's whole value afterwards, or with nothing if the key
-  // belongs to another group.
+  // Applies the command "KEY VALUE", which appends VALUE. Returns the key's new value, or an empty
+  // buffer if the key belongs to another group.
   Result<Buffer> apply(LogIndex index, const Buffer& command) override;
   void skip(LogIndex) override {}
   uint64_t digest() const override;
@@ -49,7 +49,7 @@ class MapState final : public ReplicatedState {
   Rows rows_;
   uint32_t padding_ = 0;
   std::optional<Split> split_;
-  std::optional<GroupId> unconfirmed_;  // not in snapshots: none is taken while it is set
+  std::optional<GroupId> unconfirmed_;  // a pending split; no snapshot is taken meanwhile
 };
 
 }  // namespace dogfs::nodes

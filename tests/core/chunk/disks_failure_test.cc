@@ -1,4 +1,4 @@
-// Disks: a disk that fails or hangs in use, and its return.
+// Tests a chunk server's disks that fail or hang while in use, and later recover.
 
 #include "tests/core/chunk/disks_world.h"
 
@@ -16,7 +16,7 @@ TEST_CASE("a disk that fails in use takes down its shards, and no others") {
     co_await nursery(env, [&](Nursery& children) -> Task<> {
       children.spawn(end_when_failed(disks, ended));
       own[1]->fail(Code::kIo);
-      co_await disks.status();  // as a heartbeat asks
+      co_await disks.status();  // touches each disk, as a heartbeat would
       co_await env.sleep(10s);
       CHECK(disks.failed(1));
       CHECK_EQ(disks.failure(1), "it is broken");
@@ -179,7 +179,7 @@ TEST_CASE("append logs are found on a disk that errs a few times while they are 
     REQUIRE(logs.has_value());
     co_await nursery(env, [&](Nursery& children) -> Task<> {
       children.spawn((*logs)->run());
-      co_await env.sleep(1ms);  // until it does
+      co_await env.sleep(1ms);  // lets run() start
       CHECK_EQ(code_of(co_await (*logs)->find_or_create(origin, 1)), "ok");
     });
   });
@@ -297,8 +297,9 @@ TEST_CASE("of two files of a shard the older goes, but only for a sound one") {
   });
 }
 
-// Two logs of five entries on the second disk, which fails. Meanwhile one of them is sealed, which
-// makes a stand-in, and the other is ordered deleted. The first reads after the return fail.
+// A disk with two append logs fails. Meanwhile one log is sealed, which creates a placeholder on
+// the other disk, and the other log's deletion is ordered. The disk returns, and its first reads
+// fail.
 Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks& logs,
                               sim::DiskModel& model) {
   disks.set_draining(0, true);
@@ -340,7 +341,7 @@ TEST_CASE("append logs of a disk that returns catch up on the seals and deletion
             }));
 }
 
-// Runs the script while the logs run.
+// Wraps `script` so that it gets open append logs, whose background task runs meanwhile.
 DisksWorld::Script with_running_logs(std::function<Task<>(Env&, AppendDisks&)> script) {
   return [script = std::move(script)](Env& env, Disks& disks, OwnDisks&) -> Task<> {
     const auto logs = (co_await AppendDisks::open(env, disks)).value();
@@ -365,7 +366,7 @@ TEST_CASE("an append log that many ask for at once is made on one disk") {
             }));
 }
 
-// Both disks get a file of each of two logs. Disk `longer` has the entries, the other the seals.
+// Creates two append logs on both disks. One log has its entries on `longer`, its seal elsewhere.
 Task<> make_twin_logs(Env& env, size_t longer) {
   for (size_t disk = 0; disk < 2; ++disk) {
     const auto logs = (co_await AppendLogs::open(env, std::to_string(disk), kCluster)).value();

@@ -1,4 +1,4 @@
-// Disks: directories that are missing, new, or of another server.
+// Tests a chunk server's data directories that are missing, new, or belong to another server.
 
 #include "tests/core/chunk/disks_world.h"
 
@@ -79,7 +79,7 @@ TEST_CASE("a new directory is taken in while none is missing") {
     CHECK(disks.failed(1));
     co_return;
   });
-  // Nor does another directory take the place of a directory that is left out.
+  // A new directory is not accepted in place of a known directory that is left out.
   world.run({"0", "2"}, [](Env&, Disks& disks, OwnDisks&) -> Task<> {
     CHECK(disks.failed(1));
     co_return;
@@ -113,7 +113,7 @@ TEST_CASE("a directory whose identity cannot be read has failed; alone it is nob
   const auto nothing = [](Env&, Disks&, OwnDisks&) -> Task<> { co_return; };
   world.run({"1"}, nothing);
   CHECK_EQ(world.opened, "corrupt");
-  // The directory may belong to a known server, so an empty one beside it makes no new server.
+  // The corrupt directory may be a known server's, so an empty one must not start a new server.
   world.run({"1", "5"}, nothing);
   CHECK_EQ(world.opened, "corrupt");
 }

@@ -32,7 +32,7 @@ Task<> make_flat_store(Env& env) {
     CHECK(co_await put_at(*store, block, 1));
 }
 
-// Migrates, replaces a shard, thins the batch out, and merges the rest into another batch.
+// Takes a batch (a subdirectory of shards) through migration, replacement, removals and a merge.
 struct BatchLife {
   DiskWatch watch;
   std::set<uint64_t> kept{1, 2, 3, 4, 5, 6};

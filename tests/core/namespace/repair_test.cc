@@ -43,7 +43,7 @@ class RepairFixture : public ClusterFixture {
             .placement = row().placement_version,
             .shards = std::move(shards)};
   }
-  // "0@3": the shards of that node that an order would delete, and until which placement.
+  // Returns up to which placement version the shard would be deleted as an orphan, "any" or "none".
   std::string orphan_shards(NodeId on, uint32_t index, Generation generation = Generation(1)) {
     const auto ordered = std::get<StraysOrdered>(*lead(OrderStrays{
         .node = on,
@@ -120,7 +120,7 @@ TEST_CASE("only what no row names may be deleted, and only up to the placement o
   const NodeId old = fs.node(3);
   const NodeId fresh = fs.others()[0];
   CHECK_EQ(fs.orphan_shards(old, 3), "none");
-  CHECK_EQ(fs.orphan_shards(fresh, 3), "1");  // an in-flight repair has written placement 2 there
+  CHECK_EQ(fs.orphan_shards(fresh, 3), "1");  // spares a repair's shard of placement 2
   REQUIRE(fs.lead(fs.repair({{.index = 3, .node = fresh, .checksum = 1003}})));
   CHECK_EQ(fs.orphan_shards(fresh, 3), "none");
   CHECK_EQ(fs.orphan_shards(old, 3), "2");
@@ -136,7 +136,7 @@ TEST_CASE("a shard without a row is nobody's if its block was allocated here and
   RepairFixture fs;
   const NodeId node = fs.node(0);
   REQUIRE(fs.remove("/f"));
-  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // garbage has its own orders
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // garbage collection deletes it instead
   REQUIRE(fs.lead(OrderDeletion{.blocks = {fs.block}, .former = {}}));
   CHECK_EQ(fs.orphan_shards(node, 0), "none");
   const auto shards = fs.row().shards;
@@ -146,7 +146,7 @@ TEST_CASE("a shard without a row is nobody's if its block was allocated here and
   CHECK_EQ(fs.orphan_shards(node, 0), "any");
   const BlockId last = fs.block;
   fs.block = BlockId(last.value + 1);
-  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // not allocated yet
+  CHECK_EQ(fs.orphan_shards(node, 0), "none");  // this block id is not allocated yet
   // A block from before a forced recovery is kept, since the recovery may have lost its row.
   fs.block = last;
   REQUIRE(fs.lead(RaiseIncarnation{}));
@@ -157,10 +157,10 @@ TEST_CASE("a shard is adopted only if it is ahead of an old row that misses it")
   RepairFixture fs;
   const FoundShard moved = fs.found(3, fs.others()[0]);
   fs.lose(3);
-  CHECK_FALSE(fs.adopts(moved));  // the log knows every move of this block
+  CHECK_FALSE(fs.adopts(moved));  // refused: no recovery can have lost a move yet
   REQUIRE(fs.lead(RaiseIncarnation{}));
-  CHECK_FALSE(fs.adopts(fs.found(2, moved.node)));  // not missing
-  CHECK_FALSE(fs.adopts(fs.found(3, fs.node(0))));  // two on one server
+  CHECK_FALSE(fs.adopts(fs.found(2, moved.node)));  // shard 2 is not missing
+  CHECK_FALSE(fs.adopts(fs.found(3, fs.node(0))));  // that server already has a shard
   CHECK_FALSE(fs.adopts(fs.found(3, NodeId(77))));
   CHECK_FALSE(fs.adopts(fs.found(6, moved.node)));
   FoundShard other_bytes = moved;

@@ -1,5 +1,5 @@
 #pragma once
-// Lists why operations write to several slots, from
+// Lists why operations write to several slots (partitions of the metadata), from
 // core/namespace/api/operations/several_slots.def. Separate from SlotWatch, because that file's
 // names clash with those of the tests.
 

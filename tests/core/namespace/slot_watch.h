@@ -1,7 +1,7 @@
 #pragma once
-// SlotWatch: tracks the slots that each log entry writes to. Metadata will be partitioned by slots,
-// so an operation that writes to several needs a reason in
-// core/namespace/api/operations/several_slots.def. Every test with a ClusterFixture demands it.
+// SlotWatch: tracks the slots (partitions of the metadata) that each log entry writes to. An
+// operation that writes to several must have a reason in
+// core/namespace/api/operations/several_slots.def. Every test with a ClusterFixture checks that.
 
 #include <cstdint>
 #include <map>

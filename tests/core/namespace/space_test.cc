@@ -1,4 +1,4 @@
-// The sums behind the ledger of space, and the limit on the replicas of packs.
+// Tests the counters for space accounting, and the limit on replicas of packed small files.
 
 #include "core/namespace/api/cluster_version.h"
 
@@ -10,7 +10,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A replica that starts from a Raft snapshot must count the same.
+// Returns the space counters, and checks that a replica loaded from a Raft snapshot has the same.
 SpaceCounts checked_space(ClusterFixture& fs) {
   CHECK(fs.machine.tables().local().space_adds_up());
   const SpaceCounts counts = fs.machine.tables().local().space();

@@ -1,4 +1,4 @@
-// Described messages beside libprotobuf, which is given the schema that dogfs-schema prints.
+// Compares DogFS's message codec with libprotobuf, which gets the schema that dogfs-schema prints.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -41,7 +41,7 @@ class Libprotobuf {
     REQUIRE((pool_.BuildFile(files.file(0)) != nullptr));
   }
 
-  // The bytes as libprotobuf writes them again; nothing if it refuses them.
+  // Parses and serializes `bytes` with libprotobuf. Returns nothing if they do not parse.
   std::optional<std::string> rewritten(const std::string& name, const std::string& bytes) {
     const auto* type = pool_.FindMessageTypeByName("dogfs.described." + name);
     const std::unique_ptr<protobuf::Message> message(factory_.GetPrototype(type)->New());

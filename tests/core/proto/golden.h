@@ -21,7 +21,7 @@ class Golden {
   void check_text(const std::string& name, const std::string& text);
   // Like check_text(), but passes if the file has no line for `name` yet.
   void check_if_kept(const std::string& name, const std::string& text);
-  // The text under the name, or an empty text.
+  // Returns the golden text that is stored under `name`, or "" if there is none.
   std::string kept(const std::string& name) const;
   // Fails the test when a name of the file was not checked.
   void finish() const;

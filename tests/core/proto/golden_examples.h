@@ -23,32 +23,32 @@ Examples<metadata::Operation> object_operation_examples();
 Examples<metadata::Reply> object_reply_examples();
 Examples<metadata::Query> object_query_examples();
 Examples<metadata::Answer> object_answer_examples();
-// These follow the object examples. Defined in encryption_examples.cc.
+// Examples for encryption, which follow those for objects. Defined in encryption_examples.cc.
 Examples<metadata::Operation> encryption_operation_examples();
 Examples<metadata::Query> encryption_query_examples();
 Examples<metadata::Answer> encryption_answer_examples();
-// These follow the encryption examples. Defined in group_examples.cc.
+// Examples for metadata groups, which follow those for encryption. Defined in group_examples.cc.
 Examples<metadata::Operation> group_operation_examples();
 Examples<metadata::Reply> group_reply_examples();
 Examples<metadata::Answer> group_answer_examples();
-// These follow the group examples. Defined in mount_examples.cc.
+// Examples for mounts, which follow those for metadata groups. Defined in mount_examples.cc.
 Examples<metadata::Operation> mount_operation_examples();
 Examples<metadata::Reply> mount_reply_examples();
 Examples<metadata::Query> mount_query_examples();
 Examples<metadata::Answer> mount_answer_examples();
-// Defined in rewriting_examples.cc.
+// Examples for the background rewriting of blocks. Defined in rewriting_examples.cc.
 Examples<metadata::Operation> rewriting_operation_examples();
 Examples<metadata::Query> rewriting_query_examples();
 Examples<metadata::Answer> rewriting_answer_examples();
 
-// Defined in schedule_examples.cc.
+// Examples for snapshot schedules. Defined in schedule_examples.cc.
 Examples<metadata::Operation> schedule_operation_examples();
 Examples<metadata::Answer> schedule_answer_examples();
-// Defined in tree_snapshot_examples.cc.
+// Examples for tree snapshots. Defined in tree_snapshot_examples.cc.
 Examples<metadata::Operation> tree_snapshot_operation_examples();
 Examples<metadata::Query> tree_snapshot_query_examples();
 Examples<metadata::Answer> tree_snapshot_answer_examples();
-// Defined in image_examples.cc.
+// Examples for backups and restores. Defined in image_examples.cc.
 Examples<metadata::Operation> image_operation_examples();
 Examples<metadata::Answer> image_answer_examples();
 

@@ -19,7 +19,7 @@ namespace {
 
 using namespace metadata;  // commands, answers and rows
 
-// One of each alternative, with the defaults of its members.
+// Returns a default-constructed value of each alternative of the variant.
 template <class Variant>
 std::vector<Variant> defaults() {
   return []<size_t... kIndex>(std::index_sequence<kIndex...>) {

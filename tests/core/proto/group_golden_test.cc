@@ -54,7 +54,7 @@ TEST_CASE("routes have the bytes that they always had") {
                         .transaction = next.text("transaction")};
   golden.check("command", encode_command(command));
   CHECK((decode_command(encode_command(command)) == command));
-  // The route to the root group has only defaults, and is a route all the same.
+  // A route to the root group has only default values, but must not be decoded as absent.
   const Command to_root{.operation = Truncate{}, .route = Route{}};
   golden.check("command.root", encode_command(to_root));
   CHECK((decode_command(encode_command(to_root)) == to_root));

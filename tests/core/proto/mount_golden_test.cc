@@ -1,4 +1,4 @@
-// The rows that mounts add, and the locations of files in pieces.
+// Checks the golden bytes of the rows that mounts add, and of the locations of fragmented files.
 #include <string>
 
 #include "core/namespace/store/schema.h"

@@ -1,4 +1,4 @@
-// The fields of all messages, described or generated, against the lists in golden/schema_*.txt.
+// Checks the fields of all messages against the released fields in golden/schema_*.txt.
 #include <map>
 #include <set>
 #include <sstream>
@@ -14,7 +14,7 @@
 namespace dogfs::proto {
 namespace {
 
-// A message keeps its released name in the lists, whatever its struct is called.
+// Compares fields with the golden lists, which keep a message's released name after a rename.
 class ReleasedFields {
  public:
   ReleasedFields() {
@@ -50,7 +50,7 @@ class ReleasedFields {
       std::string kept_type = type;
       std::istringstream(list->kept(fmt::format("{}.{}", released, number))) >> kept_name >>
           kept_type;
-      // The names of scalar types begin in lower case.
+      // Descends only if the released type is a message, too. Scalar types begin in lower case.
       if (described_.contains(type) && kept_type.front() <= 'Z') {
         field.type = kept_type;
         if (visited_.emplace(type, kept_type).second) check_described(type, kept_type);

@@ -1,4 +1,4 @@
-// Examples of the messages of the rewriter.
+// Example messages for the golden tests of block compaction and re-encoding.
 #include "tests/core/proto/golden_examples.h"
 
 namespace dogfs::proto {

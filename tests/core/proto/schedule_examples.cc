@@ -1,4 +1,4 @@
-// Examples of the messages about schedules.
+// Example messages for the golden tests of snapshot schedules.
 #include "tests/core/proto/golden_examples.h"
 
 namespace dogfs::proto {

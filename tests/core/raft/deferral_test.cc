@@ -1,4 +1,4 @@
-// Lone entries go at once only to the quickest quorum (core/raft/README.md, "Deferral").
+// Tests that a lone entry first goes only to the fastest quorum (core/raft/README.md, "Deferral").
 #include <string>
 
 #include "tests/core/raft/cluster.h"

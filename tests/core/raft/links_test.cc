@@ -1,4 +1,4 @@
-// Groups whose messages take time: timeouts, and what a leader sends at once.
+// Tests Raft over slow links: its timeouts, and how much a leader sends at once.
 
 #include <algorithm>
 #include <deque>

@@ -70,7 +70,7 @@ TEST_CASE("a block needs what its servers have lost") {
   scene.lose(5);
   CHECK_EQ(scene.need(), "margin -1:");
   scene.set(4, NodeState::kDead);
-  CHECK_EQ(scene.need(), "margin -1:");  // the servers may only be switched off
+  CHECK_EQ(scene.need(), "margin -1:");  // too few shards, but the servers may return
   scene.set(4, NodeState::kLive);
   CHECK_EQ(scene.need(), "margin 0: 1 5");
 }
@@ -188,7 +188,7 @@ TEST_CASE("a block with too many damaged shards is tried from their sound parts"
   CHECK_EQ(need_of(scene.row, scene.map).salvage, (std::vector<uint32_t>{0, 1, 2}));
   scene.set(1, NodeState::kGone);
   scene.set(2, NodeState::kGone);
-  CHECK(need_of(scene.row, scene.map).salvage.empty());  // four are left, and one is damaged
+  CHECK(need_of(scene.row, scene.map).salvage.empty());  // too few shards remain to salvage
 }
 
 TEST_CASE("a block is exposed to the zone that holds more than it can lose") {

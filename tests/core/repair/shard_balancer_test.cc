@@ -123,7 +123,7 @@ TEST_CASE("a block is spread to a zone whose only server is nearly full, but not
   scene.space[NodeId(5)].used_bytes = kCapacity;
   CHECK_EQ(scene.look(0), 0);
   scene.space[NodeId(5)].used_bytes = kCapacity - kCapacity / 100;
-  CHECK_EQ(scene.look(0), 0);  // that half of the reserve is the rewriter's
+  CHECK_EQ(scene.look(0), 0);  // moves may not use the space reserved for compaction
   scene.space[NodeId(5)].used_bytes = kCapacity - kCapacity / 25;
   CHECK_EQ(scene.look(0), 1);
 }

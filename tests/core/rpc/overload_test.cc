@@ -1,4 +1,4 @@
-// A server with a modelled processor, and more requests at once than it does in a second.
+// Tests a server with a simulated CPU that gets more requests at once than it handles in a second.
 #include "core/rpc/overload.h"
 
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kFloodCalls = 2000;
 constexpr size_t kFloodBytes = 10;
 
-// Each request takes a millisecond.
+// Floods a server with requests that each take it a millisecond.
 class Flood {
  public:
   Flood(Method method, NodeId caller) {

@@ -1,4 +1,4 @@
-// Relayed requests at their target: whose rights they have, and who may vouch.
+// Tests whose rights a relayed request has at its target, and which servers may relay.
 #include "core/rpc/relay.h"
 
 #include <memory>

@@ -36,7 +36,7 @@ TEST_CASE("a call outlives its limit while its bytes move, and its link is measu
 }
 
 TEST_CASE("a call whose bytes stop moving ends after its limit") {
-  for (const Duration cut_after : {5s, 30s}) {  // in the request, and in the reply
+  for (const Duration cut_after : {5s, 30s}) {  // cuts the link during the request, or the reply
     Nodes nodes(1);
     narrow_the_client(nodes, 20ms);
     nodes.serve(echo_setup(0ms));

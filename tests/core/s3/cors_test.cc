@@ -1,4 +1,4 @@
-// Which rule lets a page of another origin in, and what its browser is told.
+// Tests CORS: which rule admits a request from another origin, and the response headers.
 #include "core/s3/cors.h"
 
 #include "tests/doctest.h"

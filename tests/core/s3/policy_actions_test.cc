@@ -1,4 +1,4 @@
-// The vocabulary of actions, and the grants of ACLs that allow them.
+// Tests the actions that access policies can name, and the ACL grants that allow them.
 #include "core/s3/policy/policy_actions.h"
 
 #include "tests/doctest.h"

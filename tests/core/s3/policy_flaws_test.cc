@@ -1,4 +1,4 @@
-// Policies fail closed: a flaw is refused with its place, and a stored Deny with a flaw denies.
+// Tests that policies fail closed: errors are reported by position, and a broken Deny denies.
 #include <map>
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@ namespace {
 
 using Elements = std::map<std::string, std::string>;
 
-// A policy whose second statement is about reading b/*, but for `changes`.
+// Builds a policy whose second statement covers reading b/*. `changes` override its elements.
 std::string policy_with(Elements changes, std::string_view effect = "Deny") {
   changes.insert({{"Principal", R"("*")"},
                   {"Action", R"("s3:GetObject")"},

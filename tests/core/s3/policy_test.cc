@@ -1,4 +1,4 @@
-// Policies: what is understood, what is refused, and who may do what by them.
+// Tests the parsing of S3 access policies, and the decisions that they give.
 #include "core/s3/policy/policy.h"
 
 #include <map>

@@ -1,4 +1,4 @@
-// XML read and written: what is wrong is refused, and text stays text.
+// Tests S3's XML bodies: malformed input is refused, and text is escaped correctly.
 #include "core/s3/requests.h"
 
 #include "core/s3/xml.h"

@@ -15,7 +15,7 @@ TEST_CASE("damage of a batch is told from a torn tail even when power was cut be
     int durable = 0;
     co_await append_and_wait(wal, r.ledger, GroupId(1), {"promised"}, durable);
   });
-  rig.end_life(true);  // with the marker unwritten, or at least unsynced
+  rig.end_life(true);  // cuts the power before the batch's sync marker is durable
   play(rig, 2048, [](Env& env, Nursery&, Wal&, Rig&) { return env.sleep(1ms); });
   rig.end_life(false);
   REQUIRE(rig.host.disk_image().rot("log/" + segment_name(1), kSegmentHeaderBytes + 50, 1));
@@ -31,7 +31,7 @@ void prepare(Rig& rig) {
   live(rig, 1, 16384);
   rig.end_life(false);
   REQUIRE_EQ(rig.ledger.complaint, "");
-  // The last marker, written but not synced, reaches the platter in time.
+  // Makes the last sync marker durable, as the kernel's writeback eventually would.
   auto& image = rig.host.disk_image();
   const auto file = image.open("log/" + segment_name(1), OpenMode::kRead);
   image.sync(*file, image.sync_mark(*file));
@@ -65,7 +65,7 @@ TEST_CASE("damage anywhere before the end stops the log from opening, and nothin
   CHECK_LE(unnoticed, kFrameHeaderBytes / 7 + 1);
 }
 
-// Several segments; those at the beginning were deleted.
+// Writes a log of several segments, and has its first segments deleted.
 Task<> many_segments(Env& env, Nursery&, Wal& wal, Rig& rig) {
   for (int i = 0; i < 40; ++i) {
     const std::vector<std::string> records = {std::string(300, 'x')};
@@ -199,7 +199,7 @@ TEST_CASE("one slot of the extent may be damaged or unreadable, and is healed; n
       REQUIRE((unreadable ? image.add_latent_error(extent, offset) : image.rot(extent, offset, 1)));
     };
     for (const uint64_t slot : {0, 1}) {
-      live(rig, 1);  // after an open, both slots agree, whatever is deleted
+      live(rig, 1);  // opening the log makes both slots of wal.extent agree
       rig.end_life(true);
       play(rig, 2048, [](Env&, Nursery&, Wal&, Rig&) -> Task<> { co_return; });
       rig.end_life(true);

@@ -1,4 +1,4 @@
-// Small batches are written over zeros (core/wal/README.md, "Zeros ahead").
+// Tests that small WAL batches overwrite preallocated zeros (core/wal/README.md, "Zeros ahead").
 #include <set>
 
 #include "sim/world/disk_content.h"

@@ -23,7 +23,7 @@ std::span<const crypto::Mac> server_keys() {
   return {&kKey, 1};
 }
 
-// The input says how the genuine bytes differ, so that the fuzzer starts at a valid signature.
+// Applies `input` as changes to `genuine`, so that the fuzzer starts from a valid signature.
 std::string altered(std::string genuine, std::string_view input) {
   if (input.size() > genuine.size()) genuine.resize(input.size());
   for (size_t i = 0; i < input.size(); ++i) genuine[i] = static_cast<char>(genuine[i] ^ input[i]);

@@ -1,4 +1,4 @@
-// Encrypted frames, and the texts that hold their keys.
+// Fuzzes the decryption of frames, and the parsers of their headers and keys.
 
 #include "core/encryption/frames.h"
 
@@ -28,7 +28,7 @@ std::vector<Buffer> in_pieces(std::string_view bytes, Random& random) {
   return pieces;
 }
 
-// A flipped bit, two frames swapped, a cut anywhere or between frames, or bytes added.
+// Damages encrypted frames: flips a bit, swaps two frames, truncates, or adds bytes.
 std::string spoiled(std::string stored, std::string_view added, Random& random) {
   const size_t at = random.below(stored.size());
   const size_t full_frames = stored.size() / kStoredFrameBytes;

@@ -1,4 +1,4 @@
-// The bytes are what one client sends to the HTTP server, in a simulated world.
+// Fuzzes the HTTP server: the input is the bytes that one simulated client sends.
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/write.hpp>

@@ -1,4 +1,4 @@
-// Documents, signatures, policies and forms of S3.
+// Fuzzes the parsers of S3's XML documents, signatures, policies and forms.
 
 #include "core/base/check.h"
 #include "core/http/form_reader.h"
@@ -44,8 +44,8 @@ std::optional<s3::FormFields> read_form(std::string_view bytes, size_t step) {
 
 }  // namespace
 
-// A lifecycle is stored as it was understood, and must mean the same when it is read back.
-// Whatever the bytes are, an answer that repeats them is XML that can be read.
+// Checks that a parsed lifecycle survives being stored and read back, and that an error response
+// which quotes the input is always well-formed XML.
 bool fuzz_xml(std::string_view bytes) {
   s3::XmlWriter error("Error", false);
   error.text("Code", "A").text("Message", s3::xml_text(bytes));

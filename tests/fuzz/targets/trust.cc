@@ -32,7 +32,7 @@ bool read_token(std::string_view text) {
   return token.has_value();
 }
 
-// A token whose checksum is right, with any addresses.
+// Parses a join token that has a valid checksum and an arbitrary host name.
 bool read_token_for(std::string_view host) {
   return read_token(trust::JoinToken{.servers = {{std::string(host), 1}}}.text());
 }

@@ -28,7 +28,7 @@ class IdentityWorld {
   const Node* named(const std::string& name) const {
     return cluster.metadata.machine.cluster_map().find(name);
   }
-  // The machine of a server starts, with its disk or without; the others notice that it was away.
+  // Restarts a chunk server, with or without its disk, after an outage long enough to be noticed.
   void start(int number, bool mounted) {
     sim::Host& host = cluster.chunk(number);
     host.power_off();
@@ -119,7 +119,7 @@ TEST_CASE("a server that loses power while it joins goes on as the same one, wit
     host.boot();
     world.cluster.world.run_for(2s);
     host.disk_model().clear_trap();
-    if (host.up()) break;  // the server needs no more disk operations than this
+    if (host.up()) break;  // startup finished before the planned crash: all points are tested
     world.cluster.replace_lost = false;
     const NodeId then = world.named("chunk-3")->id;
     host.boot();

@@ -29,7 +29,7 @@ Task<> measure_pauses(Env& env, std::vector<Duration>& pauses) {
   ClientActivity clients(env);
   RepairPace pace(env, clients, 1);
   co_await env.sleep(1s);
-  clients.served({}, env.now() - 1ms);  // before any repair
+  clients.served({}, env.now() - 1ms);  // sets the baseline latency, before any repair
   for (const Duration latency : {1ms, 5ms, 1ms})
     pauses.push_back(co_await pause_at_latency(env, clients, pace, latency));
 }

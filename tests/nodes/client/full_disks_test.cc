@@ -1,5 +1,5 @@
-// Appends and small files when the disks of chunk servers are nearly full: a block that nobody can
-// begin costs log entries, so few are tried.
+// Tests appends and small files on nearly full chunk servers. Each failed attempt to start a block
+// costs log entries, so clients must make few attempts.
 
 #include "nodes/client/appender.h"
 
@@ -51,7 +51,7 @@ TEST_CASE("an append that no server has room for says so soon, and costs few log
   CHECK_LT(cluster.metadata.index - before, 30u);
 }
 
-// The block after the primary's death is placed before the leader notices that death.
+// The second append's new block is placed before the leader notices that a server has crashed.
 TEST_CASE("an append does not take a dead server for a full one") {
   for (int victim = 1; victim <= 3; ++victim) {
     CAPTURE(victim);
@@ -128,7 +128,7 @@ TEST_CASE("small files that no pack has room for are uploaded, after few log ent
     return put_some(env, client, 1, 20, 2000, 100ms, put);
   }));
   CHECK_EQ(put.done.size(), 20u);
-  // An upload takes four entries, a session one, and the one pack that is tried a dozen.
+  // Log entries: four per upload, one for the session, and a dozen for the one attempt at a pack.
   CHECK_LT(cluster.metadata.index - before, 20 * 4 + 15u);
 }
 

@@ -1,4 +1,4 @@
-// The pins of gets and open files. pending_put_test.cc has the leases of uploads.
+// Tests the leases that keep files readable during reads. For uploads, see pending_put_test.cc.
 #include "core/env/deadline.h"
 #include "nodes/client/open_file.h"
 #include "nodes/client/put/put_parts.h"

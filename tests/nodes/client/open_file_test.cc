@@ -55,7 +55,7 @@ TEST_CASE("an open file is read at any offset while no metadata server runs") {
   OpenFileFixture().run(read_without_metadata);
 }
 
-// The model of the metadata reads no blocks, so the test brings the bytes as a leader would.
+// Reads an open file that became inline. The test supplies the bytes that a real leader would read.
 Task<> read_after_recall(Env& env, Client& client, LocalCluster& cluster) {
   MemorySource first("first"), second("second");
   CHECK((co_await client.put("/f", first, {.in_blocks = true})).has_value());

@@ -1,4 +1,4 @@
-// A put in two calls, and the callbacks of PutOptions on top of them.
+// Tests puts that upload and publish in separate calls, and the PutOptions callbacks built on them.
 
 #include "nodes/client/put/pending_put.h"
 
@@ -39,7 +39,7 @@ struct PutCommands {
   }
 };
 
-// The stamp 0 fits any settings of the bucket.
+// Builds a write that requires the bucket's settings to match `stamp`. 0 matches any settings.
 metadata::ObjectWrite write_with_stamp(uint64_t stamp) {
   return {.name = {.bucket = {"bucket", stamp}, .key = "key"}};
 }
@@ -130,7 +130,7 @@ TEST_CASE("the lease of stored blocks is renewed until they are published, and n
         REQUIRE((co_await put->store({.object = write_with_stamp(0)})).has_value());
         co_await env.sleep(25s);
         CHECK_EQ(commands.renewals, 2);
-        // Refusals that follow each other closely do not put the next renewal off.
+        // Frequent refused publications must not postpone the renewal of the upload's lease.
         for (int i = 0; i < 5; ++i) {
           REQUIRE((co_await put->publish(publication_with_stamp(kOutdatedStamp, "e"))).has_value());
           co_await env.sleep(2s);

@@ -28,7 +28,7 @@ Task<Result<void>> encrypt_a_and_b(Client& client) {
   co_return Result<void>();
 }
 
-// The file is from before the encryption, so no key is ever unwrapped.
+// Moves a tree between encrypted directories. Its file predates the encryption, so needs no key.
 Task<Result<void>> move_plain_tree(Client& client, std::vector<std::string>& warnings) {
   for (const char* path : {"/a/tree/deep", "/a/empty", "/a/near", "/b", "/open"})
     CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
@@ -88,7 +88,7 @@ Task<> put_below_plain_file(Client& client) {
 
 TEST_CASE("a put below a file in an encrypted directory is not told to try again") {
   LocalCluster cluster({.chunks = 3, .policy = "rs-2-1", .inline_bytes = 4096});
-  // A real leader refuses the plain bytes before it checks their path.
+  // Fakes a valid path, since a real leader refuses unencrypted bytes before it checks their path.
   cluster.metadata.falsify = [](metadata::Operation& operation) {
     if (auto* put = std::get_if<metadata::PutInline>(&operation)) put->path = "/a/file";
   };

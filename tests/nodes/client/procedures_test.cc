@@ -1,4 +1,4 @@
-// The procedures of nodes/client/procedures in the simulated world, also when they are cut off.
+// Tests the multi-step operations of nodes/client/procedures in simulation, also when interrupted.
 #include <functional>
 #include <map>
 #include <string>

@@ -47,7 +47,7 @@ TEST_CASE("files cross a narrow link at its rate, each byte once") {
                                           .down_bytes_per_second = transfer.rate,
                                           .latency = transfer.round_trip / 2,
                                           .queue = std::max<Duration>(100ms, transfer.round_trip)});
-    // Pages that leave a server's memory during a reply are sent twice.
+    // Disables page cache misses, since pages that are evicted during a reply would be sent twice.
     for (int server = 1; server <= 6; ++server)
       cluster.chunk(server).disk_model().set_cache_misses(0);
     const auto move_all = [&](auto move_one, uint64_t payload) {

@@ -1,4 +1,4 @@
-// How long BucketClient retries, in simulated time, and the host names of Amazon.
+// Tests how long BucketClient retries, in simulated time, and its handling of Amazon's host names.
 #include "nodes/gateway/import/bucket_client.h"
 
 #include "nodes/gateway/http/http_server.h"

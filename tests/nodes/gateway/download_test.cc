@@ -117,8 +117,8 @@ TEST_CASE("a download that has begun outlasts a restart of the chunk servers") {
   CHECK_EQ(stage.whole, 1);
 }
 
-// Takes `first_bytes` of its first offer, and may remove the file before. A later round fails
-// unless the file is pinned, as it would after the deletion grace period.
+// A download sink that may remove the file, and first accepts only `first_bytes`. Later reads fail
+// unless the file is pinned, as they would after the deletion grace period.
 class RemovingSink final : public PacedSink {
  public:
   struct Plan {

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The header `user` stands for a signature.
+// Builds the head of a PUT. Its header `user` identifies the caller, in place of a signature.
 std::string http_head(std::string_view path, std::string_view user, uint64_t length = 0) {
   return fmt::format("PUT {} HTTP/1.1\r\nhost: h\r\nuser: {}\r\ncontent-length: {}\r\n\r\n", path,
                      user, length);

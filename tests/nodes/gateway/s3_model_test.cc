@@ -30,7 +30,7 @@ Task<> send_each(Env& env, sim::ObjectClient& objects, ModelFixture& stage,
   co_await objects.audit(bucket, true);
 }
 
-// Empty if the gateway did what the model says.
+// Runs one request per seed. Describes the gateway's deviation from the model, or returns "".
 std::string fault_in_sequence(uint64_t seed, const std::vector<uint64_t>& seeds) {
   ModelFixture stage(seed, true);
   if (!stage.run([&](Env& env, sim::ObjectClient& objects) {
@@ -109,7 +109,7 @@ Task<> perform(sim::ObjectClient& objects, ModelFixture& stage, sim::RequestStep
   CHECK(co_await objects.perform(stage.bucket, std::move(step)));
 }
 
-// A deletion turns the null version into a marker at each moment of its restore.
+// Races a restore of the null version against a delete that replaces it, at increasing delays.
 Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelFixture& stage) {
   using sim::model::Interface;
   co_await perform(objects, stage, step_of({.verb = Verb::kCreateBucket}));
@@ -190,7 +190,7 @@ TEST_CASE("without faults every answer of S3, REST and native commands is the mo
     const std::string fault = fault_in_sequence(seed, seeds);
     if (!fault.empty()) RC_FAIL(fault);
   };
-  // The same sequences each time, unless RC_PARAMS is set.
+  // Fixes RapidCheck's seed, so that runs repeat, unless RC_PARAMS is set.
   rc::detail::TestParams params = rc::detail::configuration().testParams;
   if (std::getenv("RC_PARAMS") == nullptr) params.seed = 1;
   const auto result = rc::detail::checkTestable(property, rc::detail::TestMetadata(), params);

@@ -1,4 +1,4 @@
-// The table of S3's operations against the vocabulary of access policies.
+// Checks the table of S3 operations against the actions and condition keys that policies know.
 #include <algorithm>
 #include <set>
 
@@ -14,7 +14,7 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// "s3:RequestObjectTag/*" as the vocabulary spells it.
+// Returns the condition keys that any S3 operation supplies, normalised and without a trailing "*".
 std::set<std::string> keys_of_all_rows() {
   std::set<std::string> keys;
   for (const Operation& operation : operations())

@@ -1,4 +1,4 @@
-// The status, the leader and the gateways see what the network does to data, in simulated time.
+// Tests that the status, the leader and gateways detect faulty network paths, in simulated time.
 #include <algorithm>
 #include <optional>
 
@@ -158,7 +158,7 @@ TEST_CASE("test transfers take less than a tenth of a narrow link") {
   sim::Fabric& fabric = stage.world.fabric();
   const sim::Host& narrow = *stage.cluster.chunk()[0];
   fabric.set_link(narrow, {.up_bytes_per_second = 250'000, .down_bytes_per_second = 250'000});
-  stage.drop_large(narrow, true);  // starts the tests
+  stage.drop_large(narrow, true);  // provokes the servers' test transfers
   stage.world.run_for(30s);
   fabric.heal();
   const auto sent = [&] {

@@ -192,7 +192,7 @@ TEST_CASE("status warns of a group that one machine would stop, and of groups th
   second.refused_outcomes = 1;
   CHECK_EQ(cluster.codes(), "GROUPS_DISAGREE");
 
-  // With two machines no move helps.
+  // With only two machines no placement is safe, so the status gives a note instead of a finding.
   cluster.group.groups.clear();
   cluster.group.members.resize(3);
   CHECK_EQ(cluster.codes(), "");
@@ -230,7 +230,7 @@ TEST_CASE("status names a group without a quorum, its directories, and the serve
   CHECK_EQ(finding.what,
            "metadata group 32768 has no quorum: some paths in /photos cannot be read or changed");
   CHECK_EQ(finding.next, "start meta-4, meta-5 again, with the same data");
-  cluster.group.groups[1].voters.clear();  // as a new leader knows the group
+  cluster.group.groups[1].voters.clear();  // a new leader may not know the group's voters yet
   CHECK_EQ(findings(cluster.group, cluster.status).front().next, finding.next);
 }
 
@@ -258,7 +258,7 @@ TEST_CASE("status is not healthy while a put would fail, or lack shards") {
     REQUIRE(map.set_space(NodeId(1), 1 << 30, 1 << 30));
     CHECK_EQ(cluster.codes(), "SPACE_LOWNO_ROOM_FOR_PUTS");
     REQUIRE(map.set_space(NodeId(2), 1 << 30, 1 << 30));
-    CHECK_EQ(cluster.codes(), "NO_ROOM_FOR_PUTSSPACE_LOW");  // an error now
+    CHECK_EQ(cluster.codes(), "NO_ROOM_FOR_PUTSSPACE_LOW");  // now an error, so listed first
   }
   SUBCASE("silent servers") {
     for (const uint32_t node : {1, 2})

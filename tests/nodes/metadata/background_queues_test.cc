@@ -1,4 +1,4 @@
-// The queues of the leader's loops, and the comparison of a shard report within a budget.
+// Tests the leader's background work queues, and the comparison of a shard report in small steps.
 #include <set>
 
 #include "core/base/random.h"

@@ -90,7 +90,7 @@ Task<> seek(Env& env, rpc::Client& client, rpc::Method method) {
   }
 }
 
-// A server of the cluster that has this address for one of its metadata servers.
+// Imitates a server of an existing cluster that keeps calling its metadata server's address.
 Task<> look_for_metadata(Env& env, rpc::Method method) {
   rpc::Client client(
       env, {.cluster = kCluster, .node = NodeId(2000), .store = StoreId(5), .credentials = {}});

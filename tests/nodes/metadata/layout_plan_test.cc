@@ -1,4 +1,4 @@
-// Which servers lead the groups.
+// Tests the plan that spreads the leadership of metadata groups over the servers.
 #include "nodes/metadata/partition/layout_plan.h"
 
 #include "tests/doctest.h"
@@ -6,7 +6,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The first node of each list leads its group. The root group has only its first slot.
+// Builds a layout from voter lists, each with its leader first. The root group owns only slot 0.
 GroupLayout layout_with(uint32_t servers, uint32_t root_leader,
                         const std::vector<std::vector<uint32_t>>& groups) {
   GroupLayout layout{.groups = {}, .servers = {}, .silent = {}};

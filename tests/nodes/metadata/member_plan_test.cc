@@ -1,4 +1,4 @@
-// Which servers hold the groups.
+// Tests the plan that assigns the replicas of metadata groups to servers.
 #include "nodes/metadata/partition/member_plan.h"
 
 #include <algorithm>
@@ -173,10 +173,10 @@ TEST_CASE("groups from anywhere end on few sets, evenly, and a new leader leaves
     const auto servers = static_cast<uint32_t>(random.between(3, 14));
     PlannedCluster cluster(servers, servers + static_cast<uint32_t>(random.below(12)));
     cluster.scatter(random);
-    RC_ASSERT(cluster.mend() == 0u);  // without `auto on` an operator's choice stays
+    RC_ASSERT(cluster.mend() == 0u);  // without `auto on`, manually placed groups stay
     cluster.settle();
     RC_ASSERT(cluster.unevenness() <= (servers % 3 == 0 ? 1u : 2u));
-    RC_ASSERT(cluster.fatal_pairs() <= servers + 5);  // a cell of five has ten pairs
+    RC_ASSERT(cluster.fatal_pairs() <= servers + 5);  // five servers sharing groups make ten pairs
     RC_ASSERT(cluster.settle() == 0u);
   }));
 }

@@ -1,4 +1,4 @@
-// The leader's own operations under a hold of all commands, in a metadata group of one server.
+// Tests the leader's own operations while all commands are held back, in a one-server group.
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "nodes/metadata/raft/raft_server.h"

@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kCleanByte = '.';
 
-// `model` has kCleanByte where nothing was written.
+// Checks `dirty` against `model`, the file's bytes with kCleanByte where nothing was written.
 void check_dirty_like(const DirtyRanges& dirty, const std::string& model) {
   std::vector<metadata::FileRange> ranges;
   for (size_t at = model.find_first_not_of(kCleanByte); at != std::string::npos;

@@ -1,4 +1,4 @@
-// Names and inode numbers between the kernel and the cluster.
+// Tests the translation of names and inode numbers between the kernel and the cluster.
 #include <set>
 #include <string>
 

@@ -1,4 +1,4 @@
-// A client beside scripted metadata servers: behind a poor link, and while the members change.
+// Tests a client against scripted metadata servers, over a poor link and during membership changes.
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -25,7 +25,7 @@ std::vector<Address> numbered_servers(int first, int last) {
   return servers;
 }
 
-// There are six servers, and the client is given the first three.
+// Six scripted metadata servers, and a client that initially knows only the first three.
 class DistantCaller {
  public:
   DistantCaller() {
@@ -127,7 +127,7 @@ TEST_CASE("the first request follows the handshake at once, whichever server lea
     scene.link(0, 80ms, 100ms);
     CHECK_EQ(scene.change(1), "");
     CHECK_EQ(scene.requests, 2);
-    CHECK_LT(to_ms(scene.took), 5 * 80);  // TCP, hello, session, change
+    CHECK_LT(to_ms(scene.took), 5 * 80);  // four round trips: TCP, handshake, session, change
   }
 }
 

@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// 64 workers in a closed loop, and a server that answers in 200 ms and refuses beyond its `room`.
+// 64 workers in a closed loop, and a server that takes 200 ms and admits `room` requests at once.
 struct BulkCommand {
   explicit BulkCommand(size_t server_room) : room(server_room) {
     sim::World world(1);
@@ -62,7 +62,7 @@ TEST_CASE("a client that is never refused holds no request back") {
 TEST_CASE("a bulk command at an overloaded server waits, is seldom refused, and does not fail") {
   const BulkCommand command(16);
   CHECK_EQ(command.failed, 0);
-  CHECK_GT(command.done, 800);  // of 1,600 at most
+  CHECK_GT(command.done, 800);  // half of the server's capacity of 1,600
   CHECK_LT(command.refused, command.done / 4);
 }
 

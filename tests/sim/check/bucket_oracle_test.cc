@@ -1,4 +1,4 @@
-// The oracle of objects, on forged histories: each wrong one beside a right one.
+// Tests the S3 linearizability check on hand-made histories, each in a wrong and a right form.
 
 #include "sim/check/s3/bucket_oracle.h"
 
@@ -27,7 +27,7 @@ class ForgedBucket {
     answer.status = Status::kDone;
     return add(std::move(request), std::move(answer));
   }
-  // The ETag stands for the bytes.
+  // Builds a put that uses `etag` as both its ETag and its content.
   static Request put_of(std::string key, const std::string& etag) {
     return {.verb = Verb::kPut, .key = std::move(key), .content = content_of(etag), .etag = etag};
   }
@@ -46,7 +46,7 @@ class ForgedBucket {
     REQUIRE(verdict != Verdict::kUndecided);
     return verdict == Verdict::kLinearizable;
   }
-  // Whether the history could go on like this.
+  // Whether the oracle accepts the history with this request and answer appended.
   bool allows(Request request, Answer answer) const {
     ForgedBucket longer = *this;
     longer.add(std::move(request), std::move(answer));

@@ -1,4 +1,4 @@
-// The oracles of the mixed workload, on forged journals.
+// Tests the oracles for files shared by native, S3 and mounted clients, on hand-made journals.
 
 #include <string>
 #include <utility>
@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kForgedFile = "/b/p/x";
 constexpr const char* kForgedOther = "/b/q/y";
 
-// Each step takes 10 ms. `files` is the inventory that the next step leaves behind.
+// Builds a journal by hand. Each step takes 10 ms; set `files` to the state after the next step.
 class ForgedJournal {
  public:
   ForgedJournal() { journal.note(now_, files); }
@@ -260,7 +260,7 @@ TEST_CASE("a noncurrent version must keep its bytes, and a retained version must
   });
 }
 
-// The write either keeps the current version or replaces it.
+// Adds a write through `handle`. If `keeps`, the previous version stays as a noncurrent version.
 void forge_versioned_write(ForgedJournal& run, size_t handle, uint32_t record, bool keeps) {
   const InodeId file = run.files.items.back().file;
   run.files.items.back().noncurrent = true;

@@ -196,7 +196,7 @@ TEST_CASE("a group may lack a leader only while a majority is unwell, or soon af
   CHECK_EQ(breaches(3s, 39s), 1);
 }
 
-// One request, after a split at the merged index 5.
+// Feeds the log entries of one request to a RequestWatch, after a group split at merged index 5.
 struct WatchedRequest {
   Violations violations;
   RequestWatch watch{violations};

@@ -1,4 +1,4 @@
-// The oracle of open files, on forged reads.
+// Tests the oracle for reads of open files, on hand-made results.
 #include "sim/check/reads/open_reads.h"
 
 #include "tests/doctest.h"

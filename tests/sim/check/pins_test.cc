@@ -1,4 +1,4 @@
-// The oracle of pins, on forged logs.
+// Tests the oracle for pins (leases that keep removed files readable), on hand-made logs.
 #include "sim/check/reads/pins.h"
 
 #include <chrono>

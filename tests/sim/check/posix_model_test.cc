@@ -1,4 +1,4 @@
-// The models of POSIX, on forged histories.
+// Tests the POSIX models that check mounts, on hand-made histories.
 #include <cerrno>
 #include <chrono>
 #include <string>
@@ -17,7 +17,7 @@ namespace {
 
 Instant at_second(int second) { return Instant(std::chrono::seconds(second)); }
 
-// Each forged change and read takes less than a second.
+// Builds the times of a change that begins at `second`, and is confirmed within that second.
 ChangeTimes confirmed_change(MountId mount, int second) {
   return {mount, at_second(second), at_second(second) + 1ms, at_second(second) + 500ms};
 }

@@ -7,7 +7,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A group of three whose steps are forged.
+// Feeds hand-made steps of a three-member Raft group to the leadership oracle.
 class ForgedGroup {
  public:
   struct Step {

@@ -70,7 +70,7 @@ TEST_CASE("a zone counts only if it has room for a shard of this block") {
     return scene.lack();
   };
   CHECK_EQ(lack_with_free(900'000), "");
-  CHECK_EQ(lack_with_free(1'300'000), "");  // too few if the map lags
+  CHECK_EQ(lack_with_free(1'300'000), "");  // may be too little space if the map is stale
   CHECK_EQ(lack_with_free(1'450'000), "has 2 shards in zone zone-2, and 1 would do");
   scene.row.length = 1000;
   CHECK_EQ(lack_with_free(900'000), "has 2 shards in zone zone-2, and 1 would do");

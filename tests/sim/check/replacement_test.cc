@@ -32,7 +32,7 @@ TEST_CASE("a server is replaced only when its disk was lost") {
   };
   follow(1, 100);
   follow(2, 100);         // the same server after a restart
-  follow(3, 200, false);  // refused
+  follow(3, 200, false);  // a refused registration replaces no server
   CHECK_EQ(watch.replaced(), 0u);
   CHECK(violations.empty());
   follow(4, 200);

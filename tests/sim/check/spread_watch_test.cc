@@ -1,4 +1,4 @@
-// The oracle of spread, on forged placements and on those of the product.
+// Tests the check that shards are spread over zones and machines, on hand-made and real placements.
 #include "sim/check/storage/spread_watch.h"
 
 #include <cstdint>
@@ -53,7 +53,7 @@ TEST_CASE("the spread of a new block counts only servers that could take a shard
   CHECK(is_spread({1, 3}, {.in_zone_before = 2}));
 }
 
-// Chunk servers of simulated runs have a machine each.
+// Simulated runs cannot cover this, since each of their chunk servers has its own machine.
 TEST_CASE("the product spreads new blocks over servers that share machines") {
   const auto policy = placement::Policy::parse("rs-4-2");
   REQUIRE(policy);

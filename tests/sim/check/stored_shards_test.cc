@@ -5,7 +5,7 @@
 namespace dogfs::sim {
 namespace {
 
-// One block that needs two shards; 0 is a shard that no disk has.
+// Builds a block that needs two shards, stored on `nodes`. Node 0 stands for a missing shard.
 StoredShards block_held_by(std::initializer_list<uint32_t> nodes, uint64_t placement = 1) {
   StoredBlockShards holding{.generation = Generation(1),
                             .placement = PlacementVersion(placement),

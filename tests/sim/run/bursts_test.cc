@@ -1,4 +1,4 @@
-// Many requests in all groups need the same transaction at once.
+// Tests bursts in which many requests in all metadata groups need the same transaction at once.
 #include <chrono>
 #include <cstdint>
 

@@ -26,7 +26,7 @@ CountedCosts costs_on(const CostShape& shape) {
   return *std::move(counted);
 }
 
-// By operation: its failure, or its counts that are above their ceilings.
+// Describes, for each operation, its error or its costs that exceed their limits.
 std::map<std::string, std::string> cost_breaches(const CountedCosts& counted, uint32_t groups,
                                                  size_t column) {
   std::map<std::string, std::string> breaches;
@@ -82,7 +82,7 @@ TEST_CASE("no request does more work than its ceiling" * doctest::skip(kSanitize
     REQUIRE_EQ(row.request + ' ' + row.part, ceilings[i].request + ' ' + ceilings[i].part);
     for (const std::string& excess : counts_above_ceilings(row.work, ceilings[i].work, kWorkNames))
       FAIL_CHECK(fmt::format("{} in the part {}: {}", row.request, row.part, excess));
-    // A meter that is blind to one kind of work would pass every ceiling.
+    // Every count must be positive, since a broken counter would stay below any limit.
     if (row.request == "get-4k" && row.part == "client")
       for (const double count : row.work) CHECK_GT(count, 0);
   }
@@ -93,7 +93,7 @@ TEST_CASE("background work keeps its ceilings at N and 10 N" * doctest::skip(kSa
     const BackgroundCosts costs = count_background_costs(blocks);
     for (const Violation& violation : costs.violations) FAIL_CHECK(describe(violation));
     REQUIRE_EQ(costs.phases.size(), 9);
-    CHECK_GT(costs.phases.back().rows, blocks);  // a blind meter would pass every ceiling
+    CHECK_GT(costs.phases.back().rows, blocks);  // shows that rows are really counted
   }
 }
 
@@ -129,7 +129,7 @@ TEST_CASE("the costs of cluster version 12 exceed the ceilings, and repeat exact
     CHECK(breaches[operation].contains("entries"));
     CHECK(breaches[operation].contains("transactions"));
   }
-  // A meter that is blind to one kind of work would pass every ceiling.
+  // Every count must be positive, since a broken counter would stay below any limit.
   for (const double cost : counted.at("flat-page").value()) CHECK_GT(cost, 0);
 
   for (const auto& [operation, costs] : costs_on(old))

@@ -73,7 +73,7 @@ TEST_CASE("5,000 seeds are excused one poor stretch, and not two" * doctest::ski
   CHECK_EQ(coverage.missed_floors().size(), floors().size());
 }
 
-// The workload's figures are those of a real run without it; all other floors are kept.
+// Takes each workload's counters from a real run without it, and gives all others passing values.
 TEST_CASE("a workload that is switched off breaks its floors within 200 seeds" *
           doctest::skip(kSanitized)) {
   const auto scenario = parse_scenario(

@@ -1,4 +1,4 @@
-// The free lists in front of the allocator, which this program links as dogfs does.
+// Tests the free lists that cache allocations. This test program links them as dogfs does.
 #include "tools/free_lists/free_lists.h"
 
 #include <algorithm>

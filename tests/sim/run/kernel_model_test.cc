@@ -1,5 +1,5 @@
-// The simulator's half of the conformance test of its kernel. tests/mount/kernel_model.py makes the
-// same calls through Linux.
+// Tests that the simulated kernel behaves like Linux. tests/mount/kernel_model.py makes the same
+// calls on a real mount.
 #include <algorithm>
 #include <cstring>
 #include <fstream>

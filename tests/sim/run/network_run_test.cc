@@ -31,7 +31,7 @@ TEST_CASE("short requests take few round trips on a simulated link") {
     return (simulate_network(run, work).value().time + 40ms) / 80ms;
   };
   const auto fresh = trips(NetworkWork::kFreshStat);
-  CHECK(fresh >= 3);  // TCP, TLS and the request
+  CHECK(fresh >= 3);  // round trips for TCP, TLS and the request
   CHECK(fresh <= 6);
   CHECK(trips(NetworkWork::kSmallGet) <= 2);
   CHECK(trips(NetworkWork::kSmallPut) <= 3);

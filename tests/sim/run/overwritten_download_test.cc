@@ -150,7 +150,7 @@ struct OverwrittenSources {
     while (co_await desk.client.locate(object.file, 0)) CHECK_EQ(co_await read(object), "refused");
   }
 
-  // A copy has all bytes of an inline file once it has opened the file.
+  // Races copies of an overwritten inline file against its deletion. An open reads all its bytes.
   Task<> remove_during(Nursery& copies) {
     co_await put("inline", "old");
     const metadata::ObjectVersion object = co_await look_up("inline");
@@ -162,7 +162,7 @@ struct OverwrittenSources {
     co_await copies.join();
   }
 
-  // The bytes that a copy gets of a source that was "old" at its lookup.
+  // Returns the bytes that a copy gets if its source is "old" at the lookup, and may then change.
   Task<std::string> copy(bool appending, bool overwrites, Then then) {
     const std::string name = std::to_string(++files);
     const std::string path = "/bucket/" + name;
@@ -211,7 +211,7 @@ struct OverwrittenSources {
     CHECK_EQ(co_await copy(true, false, kGrows), "old");
   }
 
-  // The answer for an archive whose second file changes while the first waits for the client.
+  // Downloads an archive whose second file changes while the first is still being sent.
   Task<std::string> archive(std::string version, Change change) {
     const std::string name = fmt::format("second{}", ++files);
     co_await (change == Change::kOverwrite ? put(name, "old bytes") : append(name, "old bytes"));

@@ -1,4 +1,4 @@
-// A user reads while one chunk server is revoked without knowing it, and the others are late.
+// Tests a user's read while one chunk server is unaware of its revocation, and the others are slow.
 #include <string>
 
 #include "core/env/nursery.h"

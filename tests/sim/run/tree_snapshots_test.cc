@@ -81,7 +81,7 @@ class SnapshotStage {
     co_return Result<void>();
   }
 
-  // The root group's leader dies so long after the request.
+  // Requests a snapshot, and kills the root group's leader `after` that request.
   SnapshotStep take_and_lose_leader(OperatorClients desk, Duration after) {
     CO_TRY_VOID(co_await desk.client.make_directory("/tree", true, {}));
     stage_.world().after(after, [this] { stage_.cluster().restart(*stage_.cluster().leader()); });
@@ -124,7 +124,7 @@ class SnapshotStage {
     taking = false;
   }
 
-  // Most of the renames are transactions.
+  // Measures puts and renames while `*taking` is set. Most renames are cross-group transactions.
   static Task<> keep_writing(OperatorClients desk, int writer, const bool* taking, Cost& cost) {
     for (int i = 0; *taking; ++i) {
       const std::string path = fmt::format("/tree/writer-{}-{}", writer, i / 2);

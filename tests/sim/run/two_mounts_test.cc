@@ -1,4 +1,4 @@
-// A mount and another client of one file, in orders that randomised runs meet too rarely.
+// Tests interleavings of a mount and another client on one file that randomised runs rarely reach.
 #include <cerrno>
 #include <string>
 #include <string_view>
@@ -26,8 +26,8 @@ SystemCall<std::string> read_under_lock(Kernel& kernel, Descriptor file) {
   co_return co_await kernel.read(file, 0, 3);
 }
 
-// The close ends a version, and changes nothing else. Its answer is the first to tell of the last
-// write.
+// A mount first learns of another's write from the reply to a close, which only ends a version. Its
+// next read must see that write.
 SystemCall<std::string> close_behind_foreign_write(Kernel& one, Kernel& other) {
   const OpenRequest request{.process = 1, .mode = {.reads = true, .writes = true}, .creates = true};
   CO_TRY(file, co_await one.open(one.root(), "file", request));
@@ -61,7 +61,7 @@ SystemCall<std::string> try_to_open(Kernel& kernel, std::string name) {
   co_return "opened";
 }
 
-// The kernel has cached "second", too, so even Linux would not look it up before the rename.
+// Renames a name that another mount has replaced. It is cached, so Linux would not look it up.
 SystemCall<std::string> rename_behind_foreign_rename(Kernel& one, Kernel& other) {
   CO_TRY_VOID(co_await make_empty_file(one, "first"));
   CO_TRY_VOID(co_await make_empty_file(one, "second"));
@@ -77,7 +77,7 @@ SystemCall<std::string> link_before_foreign_rename(Kernel& one, Kernel& other) {
   co_return co_await try_to_open(one, "first");
 }
 
-// Where versions are kept, a file with hard links cannot be opened for writing.
+// Recreates a removed link's name in a versioned bucket, where the old linked file is unwritable.
 SystemCall<std::string> create_at_lost_name(Kernel& one, nodes::Client& client) {
   CO_TRY(bucket, co_await make_top_directory(one, "bucket"));
   CO_TRY(file, co_await one.make(bucket, "first", {.mode = 0644}));
@@ -95,7 +95,7 @@ SystemCall<std::string> create_at_lost_name(Kernel& one, nodes::Client& client) 
   co_return "opened";
 }
 
-// The mount knows the file only by its second name, and the count of its links stays the same.
+// Opens a hard link's stale name after a rename. The link count is the same, so gives no hint.
 SystemCall<std::string> open_link_into_trash(Kernel& one, nodes::Client& client) {
   CO_TRY(tree, co_await make_top_directory(one, ".tree"));
   {

@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kRenamedFiles = 8;
 
-// The directory is striped, so most new names are in another group than the file's blocks.
+// Stores and renames files, so that most names are in another metadata group than their blocks.
 Task<Result<void>> store_and_rename(OperatorClients desk) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;

@@ -40,7 +40,7 @@ struct IdleHosts {
     for (size_t i = client_hosts(scenario).size(); i > 0; --i) cluster.add_client();
     injector.start();
   }
-  // How often a directed link has been cut.
+  // Runs until `time`, and returns how many one-way links have been cut so far.
   uint64_t partitions_until(Duration time) {
     world.run_until(Instant(time));
     return world.fabric().counts().partitions;

@@ -17,7 +17,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The scenario's `member` is its only workload, and does not say when its clients stop.
+// Checks that an outage is detected with the workload `member` alone, even without its own `until`.
 void check_outage_is_seen_by(const std::string& member) {
   CAPTURE(member);
   const auto scenario = parse_scenario(
@@ -44,7 +44,7 @@ void check_outage_is_seen_by(const std::string& member) {
   CHECK_EQ(fmt::format("{}", fmt::join(broken, ", ")), "service[0].pause_max, write_gap_max");
   CHECK_GE(shown, 20);
   CHECK_GE(result.operations, 20);
-  // A limit can name each kind of operation.
+  // The scenario schema must list every kind of operation, so that service limits can name it.
   for (const auto& [kind, values] : result.service.rows.front().kinds)
     CHECK((kind == ServiceTable::kAllKinds || scenario_schema().contains('"' + kind + '"')));
 }

@@ -130,7 +130,7 @@ PointOfNoReturn moment_when(const std::function<bool(const Divergence&)>& fails)
 
 TEST_CASE("the moment of inevitability is found before and behind the one that an oracle names") {
   for (const Instant decisive : {Instant(0s), Instant(12'345ms), Instant(50s), Instant(53s)}) {
-    // The planned faults would provoke the bug again and again.
+    // Fakes a bug: reruns with faults always fail, and those without fail from `decisive` on.
     const PointOfNoReturn found = moment_when([&](const Divergence& divergence) {
       return !divergence.calm || divergence.at >= decisive;
     });

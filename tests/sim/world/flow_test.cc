@@ -103,7 +103,7 @@ TEST_CASE("a transfer fills the narrower link, although its queue overflows") {
     hosts.fabric.set_link(hosts.server, kTenMegabitLine);
   }
   const Duration time = hosts.send(hosts.open(), 10'000'000);
-  CHECK(time > 8360ms);  // with the headers
+  CHECK(time > 8360ms);  // the transfer time including packet headers
   CHECK(time < 8800ms);
   CHECK(hosts.fabric.counts().queue_overflows > 0);
   CHECK(hosts.fabric.counts().queue_overflows < 200);

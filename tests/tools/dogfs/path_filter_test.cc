@@ -13,7 +13,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-// "+pattern" includes, and "-pattern" excludes.
+// Builds a path filter from rules: "+pattern" includes, and "-pattern" excludes.
 Result<PathFilter> filter_of(const Words& words) {
   std::vector<FilterRule> rules;
   for (const std::string& word : words) rules.push_back({word[0] == '+', word.substr(1)});

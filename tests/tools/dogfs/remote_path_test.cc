@@ -102,7 +102,7 @@ TEST_CASE("a pattern matches whole names") {
     CHECK(matches_pattern(row.pattern, row.matched));
     if (row.other != nullptr) CHECK_FALSE(matches_pattern(row.pattern, row.other));
   }
-  // Stars that could match in many ways do not try them all.
+  // A pattern with many stars must not take exponential time.
   CHECK_FALSE(matches_pattern("*a*a*a*a*a*a*a*a*a*a*b", std::string(255, 'a')));
 }
 

@@ -1,4 +1,4 @@
-// A change of the settings whose coordinator is lost, and trees that were large before a split.
+// Tests settings changes that lose their coordinator, and trees that were large before a split.
 
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/alone.h"
@@ -11,7 +11,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The upper group holds `path`, and never hears the outcome of a change of the settings.
+// Two groups. The second holds `path`, and never learns the outcome of a change of the settings.
 class PendingSettings : public GroupsFixture {
  public:
   explicit PendingSettings(const Operation& change, uint32_t version = kLatestClusterVersion)

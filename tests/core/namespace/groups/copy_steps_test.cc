@@ -16,7 +16,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A copy of the three blocks of /f, one by each step.
+// Copies the file /f in several log entries, one for each of its three blocks.
 class SteppedCopy {
  public:
   SteppedCopy() { REQUIRE(fs.put("/f", {10, 20, 30})); }
@@ -119,7 +119,7 @@ void put_many_blocks(GroupsFixture& fs, const std::string& path, uint64_t blocks
       .file = started.file, .epoch = started.epoch, .path = path, .length = blocks * each}));
 }
 
-// A key of the striped bucket /b, other than `taken`, whose name is in this group.
+// Returns a key other than `taken` that `group` owns in /b, a bucket spread over all groups.
 std::string key_in_group(const GroupsFixture& fs, GroupId group, const std::string& taken = "") {
   const InodeId bucket = fs.groups.at(kRootGroup).tables().dentry(kRootDirectory, "b")->id;
   for (int i = 0;; ++i) {

@@ -82,7 +82,7 @@ class UploadingGroups : public GroupsFixture {
     return {by_key.begin(), by_key.end()};
   }
 
-  // Four groups, and uploads of which some began before the bucket was striped.
+  // Splits into four groups, and begins uploads before and after the bucket is spread over them.
   void begin_around_a_split() {
     make_bucket();
     for (const char* key : {"k0", "k1", "d/k"}) begin_upload(key);
@@ -102,7 +102,7 @@ TEST_CASE("a multipart upload and the reads of its object stay in the group of t
   const uint64_t rounds = fs.lock_rounds;
   std::set<GroupId> used;
   for (int i = 0; i < 24; ++i) {
-    // At the top, in a new folder, and in a folder that exists.
+    // Cycles through keys at the bucket's top, in a new folder, and in an existing folder.
     const std::string key = i % 3 == 0 ? fmt::format("k{}", i) : fmt::format("d{}/e/k{}", i / 3, i);
     CAPTURE(key);
     const std::string id = fs.begin_upload(key);
@@ -152,7 +152,7 @@ TEST_CASE("the uploads of a key keep their order when its folder changes groups"
     const std::string folder = fmt::format("/b/d{}", i);
     REQUIRE(fs.ask(MakeDirectory{.path = folder}));
     REQUIRE(fs.ask(Rename{.from = folder, .to = "/b/moved"}));
-    // The log of the folder's group runs ahead.
+    // Begins more uploads in earlier rounds, so that log indexes do not reflect the uploads' order.
     for (int more = i; more < 8; ++more) fs.begin_upload("moved/k");
     REQUIRE(fs.ask(Remove{.path = "/b/moved", .forever = true}));
   }

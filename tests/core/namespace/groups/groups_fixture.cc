@@ -38,7 +38,7 @@ void require_step_done(const Response& response) {
 }  // namespace
 
 GroupsFixture::GroupsFixture(uint32_t version) {
-  // Only servers that were given their ids can be imported elsewhere.
+  // Lets the cluster assign the servers' ids, since only such servers can be imported elsewhere.
   ClusterFixture fs(0, "rs-4-2", version);
   for (uint32_t i = 1; i <= 6; ++i) {
     RegisterNode joins = ClusterFixture::server(i);
@@ -227,7 +227,7 @@ void GroupsFixture::end(const TransactionId& transaction) {
     UnlockRows unlock{transaction};
     const auto own = std::ranges::find(outcomes, group, &CommittedWrites::group);
     if (own != outcomes.end()) {
-      check();  // with this outcome, and those after it, not yet installed
+      check();  // the invariants must hold while the transaction is half applied
       unlock = step_to_install(groups.at(transaction.coordinator).tables(), transaction, *own);
     }
     require_step_done(step(group, unlock));

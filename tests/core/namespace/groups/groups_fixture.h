@@ -1,6 +1,6 @@
 #pragma once
 // GroupsFixture: the state machines of all groups of a cluster, with one client. It does what
-// clients and leaders do between them: follows referrals, runs transactions, installs outcomes and
+// clients and leaders do between them: follows redirects, runs transactions, installs outcomes and
 // splits. Each call ends before the next begins. Owned by one test case, which fails when a step is
 // refused that must succeed. With one group it is the plain state machine.
 
@@ -22,7 +22,7 @@ class GroupsFixture {
  public:
   explicit GroupsFixture(uint32_t version = kLatestClusterVersion);
 
-  // Splits a group in the middle, and returns the new group.
+  // Splits a metadata group's key range in half, and returns the new group.
   GroupId split(GroupId group, uint64_t stripe_names = 0);
   GroupId owner_of(Slot slot) const { return group_owning_slot(groups, slot)->first; }
 
@@ -33,11 +33,11 @@ class GroupsFixture {
   Response lead(GroupId group, const Operation& operation);
   // Builds the client's next request to this group, without sending it.
   Command request_to(GroupId group, Operation operation);
-  // Applies one log entry, without following referrals or finishing transactions.
+  // Applies one log entry, without following redirects or finishing transactions.
   Response apply(GroupId group, const Command& command);
   Response step(GroupId group, const GroupStep& step);
 
-  // Continues the client session of `other`, from which these groups came.
+  // Takes over the client session of `other`, the fixture whose groups were copied into this one.
   void continue_as_client_of(const GroupsFixture& other) {
     client = other.client;
     request_ = other.request_;
@@ -51,7 +51,7 @@ class GroupsFixture {
   WallTime wall{1};
   std::optional<Asker> asker;  // the caller on whose behalf commands run
   GroupId first_asked;
-  bool delays_outcomes = false;  // the participants of a command stay locked
+  bool delays_outcomes = false;  // leaves transactions unfinished, with their participants locked
   GroupId last_asked;
   // The latest transaction that wrote to other groups, and the number of such transactions.
   TransactionId last_transaction;

@@ -20,7 +20,7 @@ GroupId any_group(const GroupsFixture& fs, Random& random) {
       ->first;
 }
 
-// The root group's rows first, then group by group.
+// Imports the rows of all groups, the root group's first, into a new single state machine.
 StateMachine import_of_all_groups(GroupsFixture& fs) {
   const SettingsRow row = fs.groups.at(kRootGroup).tables().settings();
   ClusterFixture fresh(0);
@@ -55,7 +55,7 @@ StateMachine import_of_all_groups(GroupsFixture& fs) {
 // Returns how many transactions wrote to several groups.
 uint64_t compare_with_one_group(uint64_t seed, bool mounts) {
   Random random(seed);
-  // A third of the seeds split at the first version of groups, and are upgraded half way.
+  // A third of the seeds start at the oldest cluster version with groups, and upgrade half way.
   const uint32_t version = seed % 3 == 0 ? kGroupsVersion : kLatestClusterVersion;
   GroupsFixture whole(version);
   GroupsFixture parts(version);

@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Two groups, and a striped directory with a file in each.
+// Two metadata groups, and a directory that spans both, with a file in each group.
 class TwoGroups : public GroupsFixture {
  public:
   TwoGroups() : upper(split(kRootGroup)) {
@@ -66,7 +66,7 @@ TEST_CASE("a quota holds in a group that owns fewer directories than the path is
 TEST_CASE("the trash lists removals in their order, whichever group decided them") {
   TwoGroups fs;
   REQUIRE(fs.ask(SetTrash{.seconds = 1000}));
-  // The log and the clock of one group run ahead.
+  // Puts the second group's log index and trash clock ahead of the root group's.
   for (int i = 0; i < 40; ++i) REQUIRE(was_done(fs.step(fs.upper, FollowRoot{})));
   REQUIRE(fs.apply(fs.upper, {.operation = AdvanceTrash{0, 20}}));
   REQUIRE(fs.ask(Remove{.path = fs.file_in.at(fs.upper)}));
@@ -95,7 +95,7 @@ TEST_CASE("a shared lock stops writers, and an exclusive lock stops readers, too
   CHECK(met_a_lock(fs.lock_rows(fs.upper, kAnotherTransaction, {.shared = row})));
   CHECK(met_a_lock(fs.step(fs.upper, SplitGroup{Slot(50'000)})));
 
-  // The session has not remembered the attempts that met the lock.
+  // After the unlock the same request succeeds: the session did not cache its blocked attempts.
   REQUIRE(was_done(fs.step(fs.upper, UnlockRows{kOneTransaction})));
   CHECK_FALSE(fs.read_waits(fs.upper, path));
   CHECK(was_done(fs.apply(fs.upper, cut)));

@@ -1,5 +1,5 @@
-// A rule is given Tables. Their reads reach the guard, and an unguarded read compiles only if the
-// rule asks for the unguarded view by name.
+// Tests that every read through Tables is seen by the guard that locks rows for transactions, and
+// that an unguarded read compiles only through the explicit view LocalRows.
 
 #include <cstdint>
 #include <string>

@@ -19,7 +19,7 @@ namespace {
 
 constexpr int kImportedKeys = 40;
 
-// Two groups with a striped bucket, and a new cluster of three groups.
+// An old cluster whose bucket spans two groups, and a new cluster of three groups to import into.
 class GroupImport {
  public:
   GroupImport() {

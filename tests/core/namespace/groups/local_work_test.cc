@@ -1,4 +1,4 @@
-// The work that each group does by itself: under quotas, into the trash, and in removed trees.
+// Tests the work that each metadata group does locally: for quotas, the trash and tree removals.
 
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/trash_order.h"
@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Four groups, and the striped directory /top.
+// Four metadata groups, and the directory /top, whose entries are spread over all of them.
 class FourGroups : public GroupsFixture {
  public:
   explicit FourGroups(uint32_t version = kLatestClusterVersion) : GroupsFixture(version) {
@@ -177,12 +177,12 @@ TEST_CASE("a bucket with versions from before the upgrade stops asking for old v
     CHECK(std::get<ObjectFound>(fs.read(ObjectQuery{name}).value()).object);
   }
   CHECK_EQ(fs.lock_rounds, rounds);
-  // Old versions that are made by hand are found again.
+  // The groups must notice a manually created directory of old-format versions.
   REQUIRE(fs.ask(MakeDirectory{.path = "/top/%s3-versions"}));
   fs.check();
 }
 
-// A rename between two groups whose participant has no outcome yet.
+// A rename between two groups that the coordinator has committed, but the other group not applied.
 class CutRename : public FourGroups {
  public:
   CutRename() {

@@ -78,7 +78,7 @@ TEST_CASE("merged pages and sums equal those of the joined state") {
   for (uint64_t seed = 1; seed <= kShareSeeds; ++seed) {
     CAPTURE(seed);
     Random random(seed);
-    // At the first version of groups a split shares most directories.
+    // Even seeds use the oldest version with groups, where a split leaves most directories shared.
     GroupsFixture fs(seed % 2 == 0 ? kGroupsVersion : kLatestClusterVersion);
     const bool early = seed % 4 == 1;
     if (early) split_in_four(fs);
@@ -153,7 +153,7 @@ TEST_CASE("a share knows of a change in its range, even of one that was undone")
   StripedBox fs;
   const ObjectsQuery first_keys{{"box"}, {"0"}};
   const ObjectsQuery folders{{"box"}, {"3", "/"}};
-  put_in_box(fs, "39/next");  // a walk looks one name ahead
+  put_in_box(fs, "39/next");  // absorbs the listing's look-ahead of one name
   const auto since = fs.mark();
   put_in_box(fs, "39/other");
   CHECK_FALSE(fs.has_changed(first_keys, since));

@@ -54,7 +54,7 @@ std::string RandomUser::claim(const InodeName& file) {
   return say(LockFile{file.file, {.claim = claims_.back().file, .type = LockType::kExclusive}});
 }
 
-// Writes so many ranges that the file gets spans.
+// Writes so many ranges that the file's extents overflow into separate rows (spans).
 std::string RandomUser::write_in_place(const InodeName& file) {
   const auto written = write_blocks({.for_file = file});
   if (!written) return "payload: refused";

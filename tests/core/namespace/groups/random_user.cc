@@ -18,8 +18,8 @@ constexpr std::array<const char*, 2> kUserBuckets{"plain", "versioned"};
 constexpr uint32_t kUserPage = 3;
 constexpr int kCleaningStepsMax = 2000;
 
-// A striped bucket has several uploads directories where another bucket has one, so no sum that is
-// compared counts them. `above` 0: anywhere.
+// Counts the hidden directories of multipart uploads below `above` (0: anywhere). Their number
+// depends on how the cluster is split, so compared totals must exclude them.
 uint64_t uploads_directories_below(const GroupsFixture& fs, InodeId above) {
   std::set<std::string> names;
   for (const auto& [group, machine] : fs.groups) {
@@ -89,7 +89,7 @@ std::string RandomUser::act(uint64_t seed) {
   return said + subject_;
 }
 
-// Few names, so that most paths lead somewhere.
+// Returns a random path from few names, so that most paths exist.
 std::string RandomUser::path(uint64_t depth_min) {
   std::string out;
   for (uint64_t depth = random_.between(depth_min, 2); depth > 0; --depth)
@@ -166,7 +166,7 @@ Result<RandomUser::Upload> RandomUser::write_blocks(const StartUpload& start) {
   return upload;
 }
 
-// Some uploads stay open while other things happen.
+// Starts or finishes a random upload. Some uploads stay open during later actions.
 std::string RandomUser::upload() {
   if (uploads_.empty() || random_.chance(3, 4)) {
     const auto written = write_blocks({.path = file_path()});
@@ -186,7 +186,7 @@ std::string RandomUser::change_settings() {
   switch (random_.below(5)) {
     case 0: {
       std::string said = say(SetTrash{.seconds = random_.below(2) * 100});
-      // Groups make the trash's directory by themselves, and one group at its first removal.
+      // Removes a file so that /.trash exists: an unsplit cluster creates it at its first removal.
       said += say(PutInline{.path = "/first", .content = ""});
       return said + say(Remove{.path = "/first"});
     }
@@ -342,7 +342,7 @@ std::string RandomUser::describe(const std::string& path) {
                      sum->use.entries - uploads_directories_below(fs_, found->id));
 }
 
-// Names in the trash, and those that hold uploads, are made of log indexes.
+// Lists a directory. Skips uploads and the trash's contents, whose names depend on log indexes.
 std::string RandomUser::list(const std::string& path, bool recursive) {
   std::string said;
   for (ListQuery query{.path = path, .limit = kUserPage};;) {

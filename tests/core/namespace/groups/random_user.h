@@ -54,7 +54,7 @@ class RandomUser {
   std::string clean_up();
   std::string look();
 
-  // Defined in random_mount.cc.
+  // The actions of a mount, defined in random_mount.cc.
   std::string use_mount();
   std::string mounted_path();
   std::optional<InodeName> open(const std::string& path);

@@ -1,4 +1,4 @@
-// Groups that stopped at different moments are made to agree.
+// Tests the recovery that reconciles metadata groups which stopped at different moments.
 #include "core/namespace/recovery/reconciled_groups.h"
 
 #include <span>
@@ -65,7 +65,7 @@ struct ReconciliationHistory {
   std::vector<PublishedFiles> files;
 };
 
-// Each group goes back by up to `lag` actions. Returns how many changes were needed.
+// Rolls each group back by up to `lag` actions, and reconciles them. Returns the number of fixes.
 size_t tear_and_reunite(const GroupsFixture& present, const ReconciliationHistory& history,
                         size_t lag, Random& random) {
   GroupsFixture torn;
@@ -77,7 +77,7 @@ size_t tear_and_reunite(const GroupsFixture& present, const ReconciliationHistor
   }
   const size_t changes = reunite_in_place(torn).size();
 
-  // A file that was there all the time is still there.
+  // A file that existed throughout the rolled-back period must survive the reconciliation.
   const auto kept = published_files(torn.joined());
   for (const auto& [file, bytes] : history.files[last]) {
     const bool settled = std::ranges::all_of(
@@ -87,7 +87,7 @@ size_t tear_and_reunite(const GroupsFixture& present, const ReconciliationHistor
     REQUIRE(kept.contains(file));
     REQUIRE((kept.at(file) == bytes));
   }
-  // A recovery that was cut off is run again.
+  // A second reconciliation, as after an interrupted recovery, must change nothing.
   REQUIRE(reunite_in_place(torn).empty());
   torn.continue_as_client_of(present);
   RandomUser user(torn);

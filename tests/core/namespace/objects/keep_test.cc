@@ -51,7 +51,7 @@ TEST_CASE("what is replaced is kept, the latest first") {
   ClusterFixture fs(6, "rs-4-2", kObjectRowsVersion - 1);
   REQUIRE(fs.make_directory("/b"));
   CHECK_EQ(outcome(fs.ask(kept_version_of("1", ""))), "ok");
-  CHECK_EQ(noncurrent_ids(fs), "not_found");  // nothing was there
+  CHECK_EQ(noncurrent_ids(fs), "not_found");  // the first put replaced no version
   CHECK_EQ(outcome(fs.ask(kept_version_of("2", "v2"))), "ok");
   CHECK_EQ(outcome(fs.ask(kept_version_of("3", "v3"))), "ok");
   CHECK_EQ(noncurrent_ids(fs), "v2 null");

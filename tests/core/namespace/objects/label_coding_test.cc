@@ -1,4 +1,4 @@
-// The compact form of labels gives back every label as it was, also one that only looks usual.
+// Tests that the compact encoding of labels round-trips, even for near misses of common values.
 #include "core/base/random.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/store/schema.h"

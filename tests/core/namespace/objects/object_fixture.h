@@ -27,7 +27,7 @@ class ObjectFixture : public ClusterFixture {
 
   // The following methods fail the test on an error.
   ObjectChanged change(Operation operation);
-  // The content is the ETag, too.
+  // Stores an object, using `content` as both its bytes and its ETag.
   ObjectChanged put_object(const std::string& key, const std::string& content,
                            ObjectConditions conditions = {});
   ObjectChanged delete_object(const std::string& key, const std::string& version = "");

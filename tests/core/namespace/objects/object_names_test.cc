@@ -38,7 +38,7 @@ TEST_CASE("a file in the way becomes the object of the directory that takes its 
   CHECK_EQ(labels_at(fs, "/b/a/c"), "s3.implied");
   CHECK_EQ(labels_at(fs, "/b"), "");
   check_sound(fs);
-  CHECK_EQ(outcome(imply(fs, "/b/a/c/d")), "ok");  // nothing is left to do
+  CHECK_EQ(outcome(imply(fs, "/b/a/c/d")), "ok");  // repeating the call changes nothing
   CHECK_EQ(fs.names("/b/a/c"), "d/");
   REQUIRE(fs.put("/f"));
   CHECK_EQ(outcome(imply(fs, "/f/a")), "precondition");

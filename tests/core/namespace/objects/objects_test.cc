@@ -330,7 +330,7 @@ TEST_CASE("a held file keeps its blocks until the hold ends") {
   SUBCASE("removed while it is appended to") {
     REQUIRE(fs.ask(OpenAppend{.path = "/b/k"}));
     REQUIRE(fs.remove("/b/k"));
-    garbage = 1;  // the open block
+    garbage = 1;  // the open append block becomes garbage
   }
   SUBCASE("joined to a file that is removed") {
     REQUIRE(fs.put("/b/other", {300}));

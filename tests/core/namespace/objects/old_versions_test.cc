@@ -1,5 +1,5 @@
-// Versions that gateways stored below kObjectRowsVersion read the same before, during and after
-// their move.
+// Tests that object versions in the format before kObjectRowsVersion read the same before, during
+// and after their migration.
 #include "core/base/random.h"
 #include "core/namespace/api/objects/key_path.h"
 
@@ -16,7 +16,7 @@ Keep old_keep(const std::string& key, const std::string& marker = {}) {
           .marker = marker};
 }
 
-// The id is the ETag, too.
+// Stores an object version in the old format, using `id` as both its version id and its ETag.
 void put_old(ObjectFixture& fs, const std::string& key, const std::string& id) {
   const Labels labels{{LabelKind::kXattr, std::string(kVersionLabel), id},
                       {LabelKind::kHeader, std::string(kEtagLabel), id}};

@@ -1,4 +1,4 @@
-// The rules of a directory where features meet in one file, in one metadata group and in many.
+// Tests that files obey their directory's settings when features combine, in one group and in many.
 
 #include <functional>
 

@@ -203,7 +203,7 @@ class ByteModel {
       REQUIRE(may_be_plain());
   }
 
-  // The names are in several groups, so the file leaves the group of its row.
+  // Renames a random file to `path`, often into another metadata group than the one with its inode.
   void move(const std::string& path) {
     const std::string from = any_path();
     if (from == path) return;
@@ -256,7 +256,7 @@ class ByteModel {
     return std::get<KeyListing>(*page).objects;
   }
 
-  // An id of a version names the same bytes for ever, and so does an ETag.
+  // Records all versions, and checks that a version id or an ETag never comes to mean other bytes.
   void note_versions(bool reads) {
     for (const ObjectVersion& version : versions()) {
       if (version.delete_marker) continue;

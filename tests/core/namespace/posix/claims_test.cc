@@ -97,7 +97,7 @@ TEST_CASE("a renewal names the first claim that a split has taken to another gro
   fs.change(RenewClaims{{apart.begin(), apart.end()}});
 }
 
-// The model's last position stands for all bytes from there on.
+// A per-byte model of range locks. Its last position stands for all bytes from there on.
 class LockModel {
  public:
   static constexpr uint64_t kPlaces = 12;

@@ -1,4 +1,4 @@
-// Names of mounts: stale paths, kinds of files, the limits of hard links, times and rights.
+// Tests mounts' directory operations: stale paths, file types, hard link limits, times and rights.
 #include <string>
 
 #include "tests/core/namespace/cluster_fixture.h"
@@ -70,7 +70,7 @@ TEST_CASE("hard links stay in one bucket, under one key, and outside versioning"
   CHECK_EQ(verdict_of(fs.ask(LinkEntry{.path = "/top/h", .linked = file})), refused);
   CHECK_EQ(verdict_of(fs.ask(WriteInode{.inode = file, .bytes = ContentChange{1}})), refused);
   fs.put("/top/f", "new", 3);
-  // The version has become a file of its own, and the other name has the old file.
+  // The put gave /top/f a separate file, so the old inode keeps only its link /top/g.
   CHECK_EQ(fs.inspect({.inode = file}).moved_name, "g");
   CHECK_EQ(fs.status("/top/g").links, 1);
   fs.check_all();
@@ -224,7 +224,7 @@ TEST_CASE("only root gives a file away or makes a device, and others keep to the
   const InodeName file = fs.name("/top/f");
   const std::string refused = verdict_of(Obstacle::kNotPermitted);
   const WriteInode extension{.inode = file, .bytes = ContentChange{5}};
-  CHECK_EQ(fs.as("ada", extension), "ok");  // as through the descriptor that made the file
+  CHECK_EQ(fs.as("ada", extension), "ok");  // the owner may write despite mode 0400
   CHECK_EQ(fs.as("bob", extension), "denied");
   CHECK_EQ(fs.as("bob", StartUpload{.for_file = file}), "denied");
   CHECK_EQ(fs.as("bob", ClaimFile{file}), "denied");

@@ -1,4 +1,4 @@
-// Images, and the steps of a restore.
+// Tests the descriptions of files that backups read (images), and the operations of a restore.
 #include <array>
 #include <string>
 
@@ -58,7 +58,7 @@ TEST_CASE("whatever a restore sends, a refusal writes nothing and the state stay
       const auto before = fs.rows();
       if (fs.ask(generate_restore_step(random, fs)))
         ++done;
-      else if (fs.groups.size() == 1)  // a refused transaction still leaves ordering marks
+      else if (fs.groups.size() == 1)  // with several groups, even a refusal changes rows
         REQUIRE(fs.rows() == before);
       fs.check_all();
     }

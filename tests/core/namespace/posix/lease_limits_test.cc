@@ -1,4 +1,4 @@
-// The limit of each kind of lease.
+// Tests the limit on each kind of lease.
 #include "tests/core/namespace/posix/posix_fixture.h"
 
 #include "tests/doctest.h"

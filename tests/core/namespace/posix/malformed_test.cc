@@ -25,7 +25,7 @@ class MalformedRequests {
     fs_.change(fs_.writing(file, scattered, std::string(100, 's'), PosixFixture::Via::kPack));
   }
 
-  // Returns whether the request was done.
+  // Sends one random request, and checks the invariants. Returns whether it succeeded.
   bool step() {
     const Operation operation = any_operation();
     CAPTURE(operation_name(operation));
@@ -33,7 +33,7 @@ class MalformedRequests {
     const auto before = fs_.rows();
     const bool done = verdict_of(fs_.ask(operation)) == "ok";
     fs_.asker.reset();
-    // A refused transaction leaves the marks of its order in the rows of groups.
+    // A refusal must change no row, except with several groups, which record transaction order.
     if (!done && fs_.groups.size() == 1) REQUIRE((fs_.rows() == before));
     fs_.check_all();
     std::ignore = fs_.read(InodeQuery{.path = random_.chance(1, 3) ? path() : "",

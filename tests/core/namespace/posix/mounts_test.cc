@@ -1,4 +1,4 @@
-// Regained locks, guarded changes, the list of mounts, and eviction.
+// Tests mounts' regained locks, changes that depend on a lock, the list of mounts, and eviction.
 #include <utility>
 #include <vector>
 

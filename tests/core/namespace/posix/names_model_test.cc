@@ -56,7 +56,7 @@ class NameModel {
     fs_.check_all();
     CHECK_EQ(fs_.count_rows(Tag::kFile), 0);
     CHECK_EQ(fs_.joined().counters().blocks, 0);
-    CHECK_LE(fs_.count_rows(Tag::kTimes), 2);  // the root and the packs
+    CHECK_LE(fs_.count_rows(Tag::kTimes), 2);  // only "/" and the packs' directory remain
   }
 
  private:
@@ -95,7 +95,7 @@ class NameModel {
     const std::vector<std::string> all = below("/top");
     return all.empty() ? any_path() : all[random_.below(all.size())];
   }
-  // Whether the operation was done.
+  // Runs the operation, and requires the result `verdict`. Returns whether it succeeded.
   bool expect(const Operation& operation, const std::string& verdict) {
     CAPTURE(operation_name(operation));
     REQUIRE_EQ(verdict_of(fs_.ask(operation)), verdict);

@@ -33,7 +33,7 @@ std::string play_sealing(const KeyReference& key, const std::string& plain) {
   return out;
 }
 
-// `stored` has the whole frames that the slice touches, and no other bytes.
+// Fakes the decryption of a slice. `stored` has exactly the encrypted frames that it touches.
 std::string play_opening(const SegmentSlice& slice, uint64_t length, std::string_view stored) {
   if (length == 0) return {};
   if (slice.start == 0) stored.remove_prefix(kSegmentHeaderBytes);

@@ -1,8 +1,8 @@
 #pragma once
-// PosixFixture: a cluster that serves mounts, with the work of a mount, of chunk servers and of the
-// leaders done by short calls. It keeps the bytes of all blocks, so files can be read. Encryption
-// is faked: frames stay readable, and their tags name their key and their place. Owned by one test
-// case, which fails when a step is refused that must succeed.
+// PosixFixture: metadata state machines, with methods that stand in for a mount, the chunk servers
+// and the leaders. It keeps the bytes of all blocks, so files can be read. Encryption is faked:
+// frames stay readable, and their tags name their key and their place. Owned by one test case,
+// which fails when a step is refused that must succeed.
 
 #include <map>
 #include <optional>
@@ -18,7 +18,7 @@ namespace dogfs::metadata {
 // Returns the number of seeds to test: `usual`, or more if DOGFS_TEST_SEEDS says so.
 uint64_t seeds_to_run(uint64_t usual);
 
-// Returns "ok", the name of an error's code, or "obstacle N".
+// Returns "ok", the name of an error's code, or "obstacle N" for the POSIX refusal number N.
 std::string verdict_of(const Response& response);
 std::string verdict_of(Obstacle obstacle);
 
@@ -50,17 +50,17 @@ class PosixFixture : public GroupsFixture {
   // Reads the whole file. `contents` has the same meaning as in LocateQuery.
   std::string bytes_of_file(FileHandle file, uint64_t contents = 0);
 
-  // Closes the pack, and moves all bytes out of sparse blocks. Returns the number of moves.
+  // Closes the block of packed small writes, and compacts sparse blocks. Returns the move count.
   uint64_t compact();
   void finish_removals();
   // Runs the leaders' cleanup, and also frees removed files that are still kept for mounts.
   void clean_up();
   void split_any(Random& random);
-  // Each group is replaced by a copy from its snapshot.
+  // Simulates a restart: reloads each metadata group from its own snapshot.
   void restart();
   void check_all() const;
 
-  // All rows but those of sessions.
+  // Returns all metadata rows by key, except those of client sessions.
   std::map<std::string, std::string> rows() const;
   uint64_t count_rows(Tag tag) const;
 

@@ -1,4 +1,4 @@
-// Writes in place: their cost, their space, and single promises.
+// Tests in-place writes: their metadata cost, their use of space, and individual guarantees.
 #include <algorithm>
 #include <string>
 
@@ -15,7 +15,7 @@ namespace {
 
 using Via = PosixFixture::Via;
 
-// Every second byte from the file's end on is a piece, and so is each hole between them.
+// Fragments the file by appending about `pieces` alternating one-byte holes and one-byte writes.
 void add_pieces_to(PosixFixture& fs, const InodeName& file, uint64_t pieces) {
   ContentChange change{.at_end = true};
   for (uint64_t i = 0; i < limits::kRangesPerWrite; ++i) change.ranges.push_back({2 * i + 1, 1});
@@ -64,7 +64,7 @@ TEST_CASE("a write, a copy and a truncation touch few rows of a file with 100,00
     return fs.writing(file, {.ranges = {{offset, 3}}}, "new", Via::kPack);
   };
   for (const uint64_t offset : {0, 33'333, 77'777, 200'000}) check_cheap(write_at(offset), 12);
-  // Shared spans are copied on the way down, and each span below them gets another sharer.
+  // A copy shares the extent tree. The next write copies one path, and references all its children.
   check_cheap(Copy{.from = "/top/f", .to = "/top/copy"}, limits::kPiecesPerRow + 12);
   CHECK_LE(cost_of(fs, write_at(50'000)).rows, 3 * limits::kPiecesPerRow);
   check_cheap(write_at(50'010), 12);

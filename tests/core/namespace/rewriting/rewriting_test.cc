@@ -1,4 +1,4 @@
-// The log entries of the rewriter, with the leader and the chunk servers played by the test.
+// Tests the log entries that compact and re-encode blocks, acting as leader and chunk servers.
 #include <string>
 #include <vector>
 

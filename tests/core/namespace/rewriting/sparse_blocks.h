@@ -1,6 +1,6 @@
 #pragma once
 // The blocks that a leader with ample free space would compact, the sparsest first. For tests that
-// play the rewriter themselves.
+// perform the compaction themselves.
 
 #include <vector>
 

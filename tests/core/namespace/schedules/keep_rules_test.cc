@@ -1,4 +1,4 @@
-// The retention of scheduled snapshots. Numbers name bug reports of Ceph.
+// Tests the retention rules of scheduled snapshots. Issue numbers refer to Ceph's bug tracker.
 #include "core/namespace/api/schedules/keep_rules.h"
 
 #include <vector>

@@ -1,6 +1,6 @@
 #pragma once
-// SnapshotFixture: groups, and the work that their leaders do on tree snapshots. Each call ends
-// before the next begins, and fails the test case if a step is refused.
+// SnapshotFixture: metadata groups, with methods that do their leaders' work on tree snapshots.
+// Each call ends before the next begins, and fails the test case if a step is refused.
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +17,7 @@ class SnapshotFixture : public GroupsFixture {
  public:
   SnapshotNumber take(const std::string& path, SnapshotOrigin origin = SnapshotOrigin::kManual);
   void drop(SnapshotNumber number);
-  // Prunes old rows, and frees the held blocks that no group names.
+  // Deletes the old row versions, and frees the blocks, that no snapshot needs any more.
   void tidy_up();
   // Runs a query on a snapshot, starting at the group `first_asked`.
   QueryResponse read_at(SnapshotNumber number, const Query& query);

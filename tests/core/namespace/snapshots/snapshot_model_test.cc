@@ -209,7 +209,7 @@ class SnapshotModel {
     }
   }
 
-  // Some groups have lost their latest entries.
+  // Rolls some groups back, reconciles them, and checks the snapshots that all groups still have.
   void recover() {
     SnapshotFixture torn;
     for (auto& [id, machine] : fs_.groups) {

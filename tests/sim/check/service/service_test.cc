@@ -1,4 +1,4 @@
-// The measures of service and their oracles, on forged samples.
+// Tests the service metrics (rate, latency, pauses) and their limits, on hand-made samples.
 
 #include <string>
 #include <vector>
@@ -144,7 +144,7 @@ TEST_CASE("a gap of refused changes is not blamed on idle clients, nor closed by
   CHECK_FALSE(violations.kept().front().text.ends_with(kFewChangesAsked));
 }
 
-// One change in every `pace` of twenty seconds; those within `outage` are refused.
+// Adds one change per `pace` for twenty seconds. Those within `outage` are refused.
 void add_changes(std::vector<Sample>& samples, std::string_view kind, Duration pace,
                  TimeWindow outage) {
   for (Instant at; at < Instant(20s); at += pace) {
