@@ -8,10 +8,10 @@
 namespace dogfs::net {
 namespace {
 
-// The event loop itself reads cached data, up to this size: the bytes stay in one core's cache
-// while they are checked and sent, and two thread switches are saved.
+// What is at hand in the kernel's memory is read by the loop itself, so much at a time: on one core
+// it is still warm when it is checked and sent, and two changes of threads are saved.
 constexpr size_t kReadAtOnceMax = limits::kMiB;
-// How long a page-cache check stays valid. Most replies are sent this soon, and need no recheck.
+// Most replies are sent in the turn in which their pages were found, and need no second look.
 constexpr auto kPagesBelievedFor = std::chrono::microseconds(200);
 
 class PoolFile final : public File {
@@ -35,8 +35,8 @@ class PoolFile final : public File {
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
     return length <= kReadAtOnceMax ? file_->read_cached(offset, length) : std::nullopt;
   }
-  // Probes once with a one-byte read, because senders fall back on read_at_once(), which some file
-  // systems never support.
+  // A byte is read once, since a sender falls back on read_at_once(), which some file systems
+  // always refuse.
   bool can_send(uint64_t offset, size_t length) override {
     if (length < limits::kStoredReadBytesMin || !is_cached(offset, length)) return false;
     reads_at_once_ = reads_at_once_ || file_->read_cached(offset, 1).has_value();
@@ -73,7 +73,7 @@ class PoolFile final : public File {
   }
   Task<Result<uint64_t>> size() override {
     if (!file_->is_local()) co_return co_await calls_.make([file = file_] { return file->size(); });
-    co_await calls_.pass();  // the kernel caches the size of every open file
+    co_await calls_.pass();  // the kernel knows it of every open file
     co_return file_->size();
   }
 
@@ -141,7 +141,7 @@ Task<Result<void>> FileDisk::sync_directory(std::string directory) {
 
 Task<Result<Space>> FileDisk::space() {
   if (!root_->is_local()) co_return co_await calls_->make([root = root_] { return root->space(); });
-  co_await calls_->pass();  // the kernel keeps the free space in memory
+  co_await calls_->pass();  // the kernel counts it in memory
   co_return root_->space();
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 // FileDisk: one data directory of a process, with threads of its own (disk_calls.h). Calls own the
-// bytes and the open file they work on, so a File may be destroyed while they run. A File must not
-// outlive the disk, which counts its syncs.
+// bytes and the open file they work on, so a File may be destroyed while they run; not longer than
+// the disk lives, which counts what they sync.
 
 #include <memory>
 #include <string>
@@ -14,7 +14,7 @@ namespace dogfs::net {
 
 class FileDisk final : public Disk {
  public:
-  // reattach() looks the directory up at `path`, which may differ from where `root` was opened.
+  // `path` is where the root is looked up again; it need not have been opened from there.
   FileDisk(std::string path, std::shared_ptr<RootDirectory> root, std::unique_ptr<DiskCalls> calls)
       : path_(std::move(path)), root_(std::move(root)), calls_(std::move(calls)) {}
 
@@ -28,10 +28,10 @@ class FileDisk final : public Disk {
   void abandon(const std::string&) override { calls_->abandon(); }
   Task<Result<void>> reattach() override;
 
-  // The number of file and directory syncs begun so far.
+  // Of files and directories, begun so far.
   uint64_t syncs() const { return syncs_; }
-  // Called when the process dies. Starts no further call, and unlocks the directory, unless a call
-  // still hangs at `until`: that call could overwrite the next owner's data.
+  // The process dies: no further call begins, and others may have the directory, unless a call
+  // hangs until then. It would write into what they do.
   void end(DiskCalls::Deadline until) {
     if (calls_->end(until)) root_->unlock();
   }

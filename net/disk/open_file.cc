@@ -80,7 +80,7 @@ Result<Buffer> OpenFile::read(uint64_t offset, size_t length) const {
   UNREACHABLE();
 }
 
-// Reads the whole device blocks around the range into aligned memory, as direct I/O requires.
+// Whole blocks around what is wanted, into memory that begins where one may.
 Result<Buffer> OpenFile::read_directly(uint64_t offset, size_t length) const {
   const uint64_t begin = round_down(offset);
   const size_t wanted = round_up(offset + length) - begin;
@@ -137,7 +137,7 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
     const ssize_t count =
         preadv2(descriptor_, &piece, 1, static_cast<off_t>(offset + done), RWF_NOWAIT);
     if (count < 0) return std::nullopt;
-    // Some kernels (Linux 5.9 and 5.10) also return 0 where they would have to wait.
+    // Some kernels (Linux 5.9 and 5.10) say 0 where they would have to wait, too.
     if (count == 0 && !ends_by(offset + done)) return std::nullopt;
     if (count == 0) break;
     done += static_cast<size_t>(count);
@@ -146,14 +146,14 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
   return std::move(into).freeze();
 }
 
-// Whether mincore() is reliable: it calls all pages cached unless we own or may write the file.
+// To a process that neither owns a file nor may write it, mincore() says that all is in memory.
 bool OpenFile::shows_its_pages() const {
   if (struct stat status{}; !shows_its_pages_ && fstat(descriptor_, &status) == 0)
     shows_its_pages_ = status.st_uid == geteuid();
   return shows_its_pages_;
 }
 
-// Maps the range only for mincore(). It is never touched, so it costs no page tables or SIGBUS.
+// The mapping is never touched, so it costs no page tables and cannot raise SIGBUS.
 bool OpenFile::is_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return false;
   if (!check_disk_range(offset, length) || !shows_its_pages()) return false;
@@ -187,7 +187,7 @@ Result<void> OpenFile::write(uint64_t offset, Buffer bytes) const {
     if (count < 0) return system_failure(errno, "write", path_);
     done += static_cast<size_t>(count);
   }
-  // Start writeback. Any error shows up at the sync, which every writer does.
+  // An error of what it begins shows at the sync, which every writer does.
   if ((written_bytes_ += done) >= kWriteBackBytes) {
     written_bytes_ = 0;
     sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE);

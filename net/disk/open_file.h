@@ -1,7 +1,7 @@
 #pragma once
-// OpenFile: an open file descriptor, with calls that block. Shared by the File of a frame and the
-// jobs in flight on it, so it is closed when the last of them is over. Its calls may run on several
-// threads at a time.
+// OpenFile: an open file as the operating system has it, with calls that block. Shared by the File
+// of a frame and the jobs under way on it, so it is closed when the last of them is over. Its calls
+// may run on several threads at a time.
 
 #include <atomic>
 #include <cstdint>
@@ -15,23 +15,23 @@ namespace dogfs::net {
 
 // The error of a failed system call (errno) on a path, as core/env/disk.h promises its codes.
 std::unexpected<Error> system_failure(int error, std::string_view act, std::string_view path);
-// Like system_failure(), for a failed sync, which must never be retried.
+// The same of a sync, which must not be made again whatever its reason.
 std::unexpected<Error> sync_failure(int error, std::string_view act, std::string_view path);
 
 class OpenFile {
  public:
-  // Direct I/O needs offset, length and memory aligned to the device's block size, which is at most
-  // this value.
+  // Direct input wants offset, length and memory to be multiples of what the device reads at least,
+  // which is no more than this.
   static constexpr uint64_t kDeviceBlockBytes = 4096;
   // Where reads get the bytes.
   enum class Source : uint8_t {
-    kMemory,     // the page cache, which reads missing pages from the device
-    kDevice,     // direct I/O: the descriptor was opened with O_DIRECT
-    kPagesAnew,  // the device, by dropping the cached pages before and after the read
+    kMemory,     // of the kernel, which asks the device for what it has not there
+    kDevice,     // by direct input: the descriptor was opened with O_DIRECT
+    kPagesAnew,  // the device, through memory that forgets the bytes before and afterwards
   };
   struct Access {
     Source source = Source::kMemory;
-    // False on a network file system, where even a read of cached pages may wait for a server.
+    // Else a server elsewhere is asked, perhaps even for what the kernel has in memory.
     bool is_local = true;
   };
   // Takes over the descriptor.
@@ -45,19 +45,19 @@ class OpenFile {
   int descriptor() const { return descriptor_; }
   const std::string& path() const { return path_; }
   bool is_local() const { return access_.is_local; }
-  // Whether closing the file may block: the file is unlinked or has preallocated space, which the
-  // file system then frees.
+  // To close it has the file system do something: it has no name left, and its space becomes free,
+  // or what was set aside for further writes does.
   bool is_work_to_close() const;
 
-  // Reads a range, blocking if needed, with the contract of File::read() in core/env/disk.h.
+  // See core/env/disk.h.
   Result<Buffer> read(uint64_t offset, size_t length) const;
-  // Like read(), but never waits for the disk. Returns nothing if the range is not entirely in the
-  // page cache, or if the read fails.
+  // The same, when all of it is in the kernel's memory: it never waits for the disk. Nothing
+  // otherwise, or when it fails.
   std::optional<Buffer> read_cached(uint64_t offset, size_t length) const;
-  // Whether the page cache has all pages of the range, and has finished reading them.
+  // Whether the kernel's memory has all pages of the range, and has finished reading them.
   bool is_cached(uint64_t offset, size_t length) const;
-  // Writes the bytes, and starts writeback of the dirty pages from time to time, so that a sync at
-  // the end of a long file has little left to wait for.
+  // From time to time it also asks the kernel to begin writing to the disk what there is, so that a
+  // sync at the end of a long file has little left to wait for.
   Result<void> write(uint64_t offset, Buffer bytes) const;
   Result<void> sync() const;
   Result<void> truncate(uint64_t size) const;

@@ -34,8 +34,8 @@ int flags_of(OpenMode mode) {
   UNREACHABLE();
 }
 
-// Opens with O_NOATIME, because an atime update could block the event loop on the disk. Only the
-// file's owner may use that flag, so EPERM retries without it.
+// Reading must not write: the time of the last access, for which the loop would wait for the disk,
+// is left alone. Only the owner of a file may ask for that.
 int open_retrying(int directory, const char* path, int flags) {
   flags |= O_CLOEXEC | O_NOFOLLOW | O_NOATIME;
   for (;;) {
@@ -59,8 +59,8 @@ bool reads_directly([[maybe_unused]] int descriptor) {
   return true;
 }
 
-// Chooses how to read a file that was opened for direct I/O. Some file systems refuse O_DIRECT, and
-// some accept it but still read through the page cache.
+// Of a file that was opened for direct input, if its file system did not refuse that. Some take it
+// and read through memory without a word.
 OpenFile::Source choose_source(int descriptor) {
   const int flags = descriptor < 0 ? 0 : fcntl(descriptor, F_GETFL);
   if ((flags & O_DIRECT) != 0 && reads_directly(descriptor)) return OpenFile::Source::kDevice;
@@ -68,7 +68,7 @@ OpenFile::Source choose_source(int descriptor) {
   return OpenFile::Source::kPagesAnew;
 }
 
-// Whether the directory is on a local file system that neither the network nor FUSE serves.
+// The kernel has all that it needs to know here, or on a disk of this machine.
 bool asks_nobody(const std::string& directory) {
   const std::string type = file_system_type(directory);
   return !is_network_file_system(type) && !is_served_by_program(type);
@@ -95,7 +95,7 @@ Result<void> sync_parent(const std::string& path) {
 
 Result<std::shared_ptr<RootDirectory>> RootDirectory::open(std::string path) {
   if (path.empty()) return std::shared_ptr<RootDirectory>(new RootDirectory(nullptr));
-  // Create the directory only if it is missing: on a hung disk, mkdir(2) would always block.
+  // Made only when it is missing: on a disk that hangs, mkdir(2) would wait for it in any case.
   int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0 && errno == ENOENT) {
     if (mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST)
@@ -165,7 +165,7 @@ Result<std::shared_ptr<OpenFile>> RootDirectory::open_file(std::string path, Ope
 std::shared_ptr<OpenFile> RootDirectory::open_cached(const std::string& path) const {
   if (!is_local_ || !check_path(path)) return nullptr;
   open_how how{};
-  // O_NONBLOCK does not affect regular files, but keeps a FIFO from blocking the open.
+  // Files never block; a fifo would.
   how.flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NOATIME | O_NONBLOCK;
   how.resolve = RESOLVE_CACHED;
   const long descriptor =
@@ -206,7 +206,7 @@ Result<std::vector<DirectoryEntry>> RootDirectory::list(std::string path) const 
   else
     TRY_VOID(check_path(path));
   TRY(directory, open_directory(path));
-  const int own = dup(directory->descriptor());  // fdopendir() takes ownership of its descriptor
+  const int own = dup(directory->descriptor());  // fdopendir takes it over
   DIR* stream = own >= 0 ? fdopendir(own) : nullptr;
   if (stream == nullptr) {
     const int error = errno;

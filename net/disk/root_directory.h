@@ -18,18 +18,19 @@ class RootDirectory {
   // kUnavailable while another process uses it. With an empty path every later call fails: a
   // process without a disk.
   static Result<std::shared_ptr<RootDirectory>> open(std::string path);
-  // Returns `known` if the path still leads to that directory, or else opens the directory that is
-  // there now. Never creates a directory.
+  // `known` if the path still leads to that directory, else the directory that is there now. Makes
+  // none.
   static Result<std::shared_ptr<RootDirectory>> reopen(std::shared_ptr<RootDirectory> known,
                                                        std::string path);
 
-  // Releases the directory's lock, for a Process that is killed while the program keeps running.
+  // Lets another process have the directory; for one that lives on after its death.
   void unlock();
-  // Whether the disk is local, so that reads of cached data never block.
+  // The disk is one of this machine. What the kernel has of it in memory is there at once.
   bool is_local() const { return is_local_; }
 
-  // Opens a file for reading if the kernel can resolve its path from cache; otherwise, or on
-  // failure, returns null. The other calls are as in core/env/disk.h.
+  // See core/env/disk.h.
+  // The same for reading, when all that is needed to find the file is in the kernel's memory.
+  // Nothing otherwise, or when it fails.
   std::shared_ptr<OpenFile> open_cached(const std::string& path) const;
   Result<std::shared_ptr<OpenFile>> open_file(std::string path, OpenMode mode) const;
   Result<void> rename(std::string from, std::string to) const;
@@ -46,7 +47,7 @@ class RootDirectory {
   Result<std::shared_ptr<OpenFile>> open_directory(std::string directory) const;
   std::string full(std::string_view path) const;
 
-  std::shared_ptr<OpenFile> root_;  // null for a process without a data directory
+  std::shared_ptr<OpenFile> root_;  // null: no disk
   bool is_local_ = true;
 };
 

@@ -9,14 +9,14 @@
 namespace dogfs::net {
 namespace {
 
-constexpr auto kAttemptDelay = std::chrono::milliseconds(250);  // as RFC 8305 recommends
+constexpr auto kAttemptDelay = std::chrono::milliseconds(250);  // as the RFC recommends
 constexpr size_t kAttemptsMax = 16;
 
 }  // namespace
 
 std::vector<TcpConnect::Endpoint> endpoints_in_turn(const std::vector<asio::ip::address>& addresses,
                                                     uint16_t port) {
-  std::vector<TcpConnect::Endpoint> first;  // endpoints in the preferred address's family
+  std::vector<TcpConnect::Endpoint> first;  // the family of the best address
   std::vector<TcpConnect::Endpoint> second;
   for (const auto& address : addresses)
     (address.is_v6() == addresses.front().is_v6() ? first : second).emplace_back(address, port);
@@ -64,8 +64,8 @@ void TcpConnect::try_next() {
 void TcpConnect::ended(size_t attempt, error_code error) {
   if (winner_ != nullptr) return;
   auto& socket = sockets_[attempt];
-  // Reject a TCP self-connection, which happens if the socket's ephemeral port is the very local
-  // port that it dials.
+  // A port of this machine that nobody listens on may be the one that this socket was given, and
+  // then TCP connects it with itself.
   error_code ignored;
   if (!error && socket.local_endpoint(ignored) == socket.remote_endpoint(ignored))
     error = asio::error::connection_refused;

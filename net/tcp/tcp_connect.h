@@ -1,7 +1,8 @@
 #pragma once
-// TcpConnect: connects to whichever of several addresses answers first (RFC 8305). The next attempt
-// starts after a short delay, or at once after a refusal. Owned by the waiting coroutine; the
-// reactor holds only a weak reference, so an abandoned connect closes its sockets at once.
+// TcpConnect: connects to whichever of some addresses answers first, as RFC 8305 says: one that
+// stays silent for a moment gets company, one that refuses is followed at once. Owned by the frame
+// that waits; the reactor knows it weakly, so an attempt that is given up closes its sockets at
+// once.
 
 #include <memory>
 #include <string>
@@ -19,7 +20,7 @@ class TcpConnect : public std::enable_shared_from_this<TcpConnect> {
   using Endpoint = asio::ip::tcp::endpoint;
   TcpConnect(asio::io_context& io, Operations& operations, std::vector<Endpoint> endpoints);
 
-  // Starts to connect. `op` always completes without an error; refusal() reports a failure.
+  // Completes `op` with success when connected or when refusal() says why not.
   void start(OperationRef op);
   const std::string& refusal() const { return refusal_; }
   asio::ip::tcp::socket take_socket() { return std::move(*winner_); }
@@ -30,8 +31,8 @@ class TcpConnect : public std::enable_shared_from_this<TcpConnect> {
 
   Operations& operations_;
   const std::vector<Endpoint> endpoints_;
-  std::vector<asio::ip::tcp::socket> sockets_;  // one socket for each endpoint
-  asio::steady_timer patience_;                 // the delay before the next endpoint is tried
+  std::vector<asio::ip::tcp::socket> sockets_;  // of the endpoints
+  asio::steady_timer patience_;                 // with the latest
   OperationRef op_;
   size_t begun_ = 0;
   size_t failed_ = 0;
@@ -39,8 +40,8 @@ class TcpConnect : public std::enable_shared_from_this<TcpConnect> {
   std::string refusal_ = "no address";
 };
 
-// Orders endpoints as in RFC 8305: address families alternate, so a broken family costs one
-// attempt. Each family's preferred addresses come first; a very long list is truncated.
+// The order of RFC 8305: the families take turns, so that one that leads nowhere costs one attempt.
+// The best of each come first; some are left out when there are very many.
 std::vector<TcpConnect::Endpoint> endpoints_in_turn(const std::vector<asio::ip::address>& addresses,
                                                     uint16_t port);
 

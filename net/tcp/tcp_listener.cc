@@ -40,12 +40,12 @@ bool comes_from_another_machine(const tcp::socket& socket) {
 
 }  // namespace
 
-// Shared with the accepting coroutines, which check here whether the listener still exists.
+// Shared with the frames that accept, which look here whether the listener is still there.
 struct TcpListener::State : std::enable_shared_from_this<State> {
   State(Env& e, std::vector<tcp::acceptor> a)
       : env(e), acceptors(std::move(a)), armed(acceptors.size()), arrived(e) {}
 
-  // Accepts a pending connection from any of the listening sockets.
+  // The next connection, of whichever address has one.
   error_code take(tcp::socket& socket) {
     error_code error;
     for (size_t tried = 0; tried < acceptors.size(); ++tried) {
@@ -56,7 +56,7 @@ struct TcpListener::State : std::enable_shared_from_this<State> {
     return error;
   }
 
-  // Arranges for `arrived` to be notified when a connection is pending.
+  // Has `arrived` notified when there is something to accept.
   void arm() {
     for (size_t i = 0; i < acceptors.size(); ++i) {
       if (armed[i]) continue;
@@ -73,10 +73,10 @@ struct TcpListener::State : std::enable_shared_from_this<State> {
   Env& env;
   std::vector<tcp::acceptor> acceptors;
   std::vector<bool> armed;
-  std::string replaced_control;  // the algorithm that avoid_pacing() replaced
+  std::string replaced_control;  // by avoid_pacing()
   size_t turn = 0;
   Event arrived;
-  bool is_short = false;  // a shortage of descriptors or memory has been logged
+  bool is_short = false;  // of descriptors or memory, and the log said so
   bool stopped = false;
 };
 

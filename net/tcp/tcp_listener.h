@@ -1,6 +1,6 @@
 #pragma once
 // TcpListener: one or more listening TCP sockets, for the addresses of a host. Any number of tasks
-// may accept from it at a time; tasks still waiting when it is destroyed get kClosed.
+// may accept from it at a time; those that wait when it is destroyed hear kClosed.
 
 #include <memory>
 #include <vector>
@@ -14,7 +14,7 @@ namespace dogfs::net {
 
 class TcpListener final : public Listener {
  public:
-  // Takes over listening, non-blocking acceptors; `address` is the requested address.
+  // Takes over listening, non-blocking acceptors; `address` is what was asked for.
   TcpListener(Env& env, std::vector<asio::ip::tcp::acceptor> acceptors, Address address);
   ~TcpListener() override;
 

@@ -21,7 +21,7 @@ namespace dogfs::net {
 class Gate;
 class MutualTls;
 
-// Maps the addresses that a cluster has recorded to the new addresses of servers that have moved.
+// Where servers are now that were somewhere else when a cluster recorded their addresses.
 using MovedServers = std::map<Address, Address>;
 
 class TcpNetwork final : public Network {
@@ -33,22 +33,22 @@ class TcpNetwork final : public Network {
         names_(std::move(gate)),
         moved_(std::move(moved)),
         sharing_(sharing) {}
-  // Not a constructor argument, because the Env is constructed after its network.
+  // The Env is made after the parts of which it consists.
   void attach(Env& env) { env_ = &env; }
 
   bool knows(const std::string& host) const override;
   Task<Result<void>> resolve(std::string host) override;
   Task<Result<Stream>> connect(Address address) override;
-  // connect_within() connects to a numeric address. `enclose` runs the step that opens the socket,
-  // perhaps in another network namespace.
+  // The same to a numeric address. `enclose` runs the step that opens the socket, perhaps in
+  // another network namespace.
   using Enclosure = std::function<void(const std::function<void()>& open)>;
   Task<Result<Stream>> connect_within(Address address, Enclosure enclose);
-  // Resolves the host, blocking, and listens. If this machine's own name resolves only to loopback
-  // (Debian maps it to 127.0.1.1 in /etc/hosts), it listens on all addresses instead, and logs
-  // that.
+  // The name of this machine may stand for an address that no other machine reaches (Debian has it
+  // in /etc/hosts, as 127.0.1.1): then it listens on all addresses, and the log says so. Looks a
+  // name up before it returns.
   Result<std::unique_ptr<Listener>> listen(Address address) override;
   Task<Result<Stream>> start_tls(Stream stream, std::shared_ptr<const TlsIdentity> self) override;
-  // Runs the server side of TLS on `stream`, which must come from a listener of this network.
+  // `stream` comes from a listener of this network.
   Task<Result<Stream>> accept_tls(Stream stream, IdentitySource self) override;
   size_t connections_max() const override;
 

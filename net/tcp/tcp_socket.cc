@@ -26,7 +26,7 @@ bool must_wait(const error_code& error) {
 struct Received {
   error_code error;
   size_t count = 0;
-  bool emptied = false;  // the receive queue is now empty, and no EOF is pending
+  bool emptied = false;  // the kernel has no further byte, and has not seen the end either
 };
 
 // With TCP_INQ the kernel says how many bytes are left, and at least 1 once the peer has ended.
@@ -48,14 +48,14 @@ Received receive(int socket, asio::mutable_buffer into, int flags) {
   return {.count = static_cast<size_t>(count), .emptied = left == 0};
 }
 
-// Also true after a socket error, which the next write reports.
+// Also after a failure, which the next write tells.
 bool is_writable(int socket) {
   pollfd asked{.fd = socket, .events = POLLOUT, .revents = 0};
   return ::poll(&asked, 1, 0) != 0;
 }
 
-// The usable space in the send buffer, half of which may go to kernel overhead (socket(7)). If the
-// size is unknown, no limit is reported, and writes wait instead.
+// Half of a send buffer may go to the kernel's bookkeeping (socket(7)). If the kernel does not
+// tell, writes wait instead.
 size_t free_send_bytes(int socket) {
   std::array<uint32_t, SK_MEMINFO_VARS> memory{};
   socklen_t size = sizeof memory;
@@ -106,18 +106,18 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   asio::mutable_buffer into;  // empty: the reader only waits for bytes
   bool peeks = false;
   bool watches_bytes = false;
-  bool empty = false;     // a read would block, until the reactor reports readiness
-  bool troubled = false;  // a socket error may be pending after the buffered bytes
+  bool empty = false;     // a read would be in vain, until the reactor says otherwise
+  bool troubled = false;  // an error may wait behind the last byte
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
-  size_t from_count = 0;  // 0: the writer only waits for buffer space
+  size_t from_count = 0;  // 0: the writer only waits for room
   size_t unsent_max = 0;
   bool watches_room = false;
 };
 
 void TcpSocket::State::serve_reader() {
-  if (!operations.pending(reader) || empty) return;  // the reader's buffer may be gone
+  if (!operations.pending(reader) || empty) return;  // the memory may be gone
   if (into.size() == 0) return operations.complete(reader, {});
   const Received got = receive(socket.native_handle(), into, peeks ? MSG_PEEK : 0);
   if (must_wait(got.error)) return await_bytes();
@@ -166,7 +166,7 @@ void TcpSocket::State::await_room() {
 
 TcpSocket::TcpSocket(Operations& operations, asio::ip::tcp::socket socket)
     : state_(std::make_shared<State>(operations, std::move(socket))) {
-  // Errors are ignored: they mean that the connection has ended, which the next I/O reports.
+  // Where these fail the connection has ended already, and reading or writing will say how.
   error_code error;
   state_->socket.non_blocking(true, error);
   state_->socket.set_option(asio::ip::tcp::no_delay(true), error);
@@ -235,7 +235,7 @@ void TcpSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state.serve_writer();
 }
 
-// An error is not reported here, because the next write() fails with it, too.
+// After an error the next write fails, too.
 size_t TcpSocket::write_at_once(std::span<const asio::const_buffer> from) {
   CHECK(!state_->operations.pending(state_->writer), "two writes at a time");
   error_code error;
@@ -284,7 +284,7 @@ void TcpSocket::close() {
   state.operations.complete(state.reader, asio::error::operation_aborted);
   state.operations.complete(state.writer, asio::error::operation_aborted);
   error_code ignored;
-  state.socket.close(ignored);  // the kernel still sends queued bytes, then FIN
+  state.socket.close(ignored);  // the kernel sends what it has, then the end
 }
 
 Address TcpSocket::peer() const { return state_->peer; }

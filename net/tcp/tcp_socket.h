@@ -1,8 +1,8 @@
 #pragma once
 // TcpSocket: a TCP connection. It never lends its user's memory to the reactor: it reads and writes
 // what is possible at once, and otherwise waits only for readiness and looks again whether the
-// operation is still pending. Handlers in the reactor hold only weak references to it, so it may be
-// destroyed at any time.
+// operation is still pending. Handlers in the reactor know it weakly, so it may be destroyed at any
+// time.
 
 #include <array>
 #include <memory>
@@ -41,7 +41,7 @@ class TcpSocket final : public TlsTransport {
     uint64_t offset;
     size_t length;
   };
-  // Implements File::send_at_once() for bytes that are in the page cache.
+  // File::send_at_once(), of bytes that are in the kernel's memory.
   std::optional<size_t> send_file(std::span<const asio::const_buffer> head, FileBytes bytes);
 
  private:

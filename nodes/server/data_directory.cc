@@ -56,7 +56,7 @@ Task<Result<std::optional<chunk::StoreIdentity>>> known_identity(Env& env) {
 
 Task<Result<void>> write_identity(Env& env, chunk::StoreIdentity identity) {
   Disk& disk = env.disk();
-  // Remove the temporary file of an interrupted attempt.
+  // What an interrupted attempt left is of no use.
   if (auto removed = co_await disk.remove(kTemporaryFile);
       !removed && !removed.error().is(Code::kNotFound))
     co_return removed;
@@ -81,7 +81,7 @@ Task<Result<bool>> finish_set_aside(Env& env, std::vector<std::string> subdirect
   const bool earlier = has([](const auto& e) { return e.name.starts_with(kDamagedDirectory); });
   if (!has([](const auto& e) { return e.name == kDamagedIdentityFile; })) co_return earlier;
   const auto identity = co_await read_identity_file(env, kDamagedIdentityFile);
-  const StoreId store = identity ? identity->store : StoreId();  // the identity may be damaged
+  const StoreId store = identity ? identity->store : StoreId();  // it may be what is damaged
   const std::string kept = fmt::format("{}{:016x}", kDamagedDirectory, store.value);
   if (auto made = co_await disk.make_directory(kept); !made && !made.error().is(Code::kExists))
     co_return fail(made.error());

@@ -1,7 +1,7 @@
 #pragma once
-// The identity file of a metadata server's data directory: whose directory this is, and its store
-// id. Written once, last, when everything else of a new directory is durable; so a directory with
-// an identity is whole, and one without is blank, whatever a crash left in it.
+// The identity file of a metadata server's data directory: whose directory this is, and which life
+// of it. Written once, last, when everything else of a new directory is durable; so a directory
+// with an identity is whole, and one without is blank, whatever a crash left in it.
 //
 // A directory that is damaged is set aside: its files are kept below damaged-STORE/ for a person,
 // and it is blank from then on. The identity goes first, so that a crash in the middle leaves no
@@ -16,23 +16,23 @@
 
 namespace dogfs::nodes {
 
-// The subdirectories of a metadata server's data directory.
+// Of a metadata server's data directory.
 inline constexpr const char* kWalDirectory = "wal";
 inline constexpr const char* kSnapshotDirectory = "snapshots";
 // Exists while a forced recovery changes several groups. No server starts then.
 inline constexpr const char* kRecoveringFile = "recovering";
 
-// Reads the identity file; returns nothing for a blank directory. kPrecondition when it belongs to
-// another cluster or node; kCorrupt (also when it cannot be read), kUnsupported, kIo.
+// Nothing for a blank directory. kPrecondition when it belongs to another cluster or node;
+// kCorrupt (also when it cannot be read), kUnsupported, kIo.
 Task<Result<std::optional<chunk::StoreIdentity>>> read_identity(Env& env, ClusterId cluster,
                                                                 NodeId node);
-// Returns the directory's identity, whichever cluster and node it names; nothing if it is blank.
+// Whoever the directory belongs to, or nothing.
 Task<Result<std::optional<chunk::StoreIdentity>>> known_identity(Env& env);
-// Writes the identity file, which is durable when this returns.
+// Durable when it returns.
 Task<Result<void>> write_identity(Env& env, chunk::StoreIdentity identity);
 
-// Makes a damaged data directory blank, by moving its identity and these subdirectories below
-// damaged-STORE/. Durable when it returns.
+// Makes the directory blank; the files of these subdirectories, and the identity, are kept. Durable
+// when it returns.
 Task<Result<void>> set_aside(Env& env, std::vector<std::string> subdirectories);
 // To be called before read_identity: ends what a crash interrupted, and says whether a directory
 // was ever set aside here. Such a server must not be made a first member of a group again.

@@ -23,7 +23,7 @@ namespace {
 
 constexpr Duration kReplicaLimit = waits::kDiskAnswer;
 constexpr Duration kStragglerLimit =
-    waits::kQuickHedge;  // the wait for other replicas once a quorum has answered
+    waits::kQuickHedge;  // for the others, once a quorum has answered
 constexpr Duration kCatchUpLimit = waits::kProcedure;
 constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
@@ -67,7 +67,7 @@ struct AppendSealer::Round {
         });
     return *found;
   }
-  // Whether no replica is left that could still report a longer log.
+  // Nobody is left who could know of more.
   bool all_said() const {
     return std::ranges::all_of(begun.block.shards, [&](const metadata::PlacedShard& shard) {
       const bool given_up =
@@ -76,7 +76,7 @@ struct AppendSealer::Round {
              without.contains(shard.index) || given_up;
     });
   }
-  // Counts replicas that have answered or still may. A log is given up only once recorded as lost.
+  // Replicas that have spoken, or may yet. A log is given up only once its loss is recorded.
   size_t left() const {
     return std::ranges::count_if(begun.block.shards, [&](const metadata::PlacedShard& shard) {
       if (lengths.contains(shard.index) || cut.contains(shard.index)) return true;
@@ -84,7 +84,7 @@ struct AppendSealer::Round {
       return !gone.contains(shard.node) && !(recorded && without.contains(shard.index));
     });
   }
-  // Intact logs count first; damaged logs only if too few are intact.
+  // Sound logs count first; others when there are too few of them.
   void choose() {
     if (lengths.size() < quorum()) lengths.insert(damaged.begin(), damaged.end());
     if (lengths.size() < quorum() && all_said()) lengths.insert(cut.begin(), cut.end());
@@ -96,7 +96,7 @@ struct AppendSealer::Round {
       if (held >= length) indexes.push_back(index);
     return indexes;
   }
-  // Goes on as if the longest log had not answered, if the others are a full quorum of intact logs:
+  // Goes on as if the longest log had not answered, if the others are a full quorum of sound logs:
   // one of those has every acknowledged record, too.
   bool pass_over_longest() {
     const auto sound = [&](const auto& held) { return !damaged.contains(held.first); };
@@ -107,7 +107,7 @@ struct AppendSealer::Round {
     length = lengths.at(longest().index);
     return true;
   }
-  // Names the servers that have not confirmed the block's full length.
+  // The servers that did not say that they have all of it.
   std::string lacking() const {
     std::string names;
     for (const metadata::PlacedShard& shard : begun.block.shards) {
@@ -128,15 +128,15 @@ struct AppendSealer::Round {
   }
 
   const metadata::SealBegun begun;
-  std::map<uint32_t, uint64_t> lengths;  // the log length of each replica that answered, by index
-  std::map<uint32_t, uint64_t> damaged;  // the lengths of logs that may be unreadable in part
-  // The lengths of logs that were found damaged before their server restarted. If the damage was at
-  // the end, reopening the log has truncated it.
+  std::map<uint32_t, uint64_t> lengths;  // of those that answered, by index
+  std::map<uint32_t, uint64_t> damaged;  // likewise, of logs that may not be read to their end
+  // Likewise, of logs that were judged damaged in an earlier life of their server: if it was their
+  // end, opening them has cut it off.
   std::map<uint32_t, uint64_t> cut;
-  std::set<uint32_t> without;  // replicas whose servers have lost the log
+  std::set<uint32_t> without;  // whose servers have lost the log
   std::set<NodeId> gone;       // servers that have left the cluster, if too few replicas answered
-  size_t answers = 0;          // replies so far, including errors
-  uint64_t length = 0;         // the length chosen for the sealed block
+  size_t answers = 0;          // errors included
+  uint64_t length = 0;         // that was chosen
   Event changed;
 };
 
@@ -168,7 +168,7 @@ UnsealedBlock UnsealedBlock::of(metadata::FileHandle file, const metadata::Locat
   return out;
 }
 
-// The primary is asked last: an unresponsive primary is the most common reason to seal.
+// The primary is asked last: its silence is the most common reason to seal.
 Task<Result<bool>> AppendSealer::close(UnsealedBlock block, Duration limit) {
   std::erase_if(block.replicas, [](const auto& replica) { return replica.capability.empty(); });
   if (block.replicas.empty()) {
@@ -205,7 +205,7 @@ Task<Result<void>> AppendSealer::ask_to_close(UnsealedBlock block, metadata::Pla
   co_return Result<void>();
 }
 
-// Returns kUnavailable if too few replicas reported a length.
+// kUnavailable: too few replicas had something to say.
 Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId block,
                                           Duration limit) {
   CO_TRY(reply, co_await execute_openly(parts_.calls,

@@ -1,14 +1,14 @@
 #pragma once
-// AppendSealer: seals an open append block after any suspected failure: nobody appends to it any
+// AppendSealer: ends the life of an open append block, on whatever doubt: nobody appends to it any
 // more, and its length is fixed so that every acknowledged record is within. Clients and chunk
 // servers do it alike, several at once if need be: log entries decide. A plain object; one thread.
 //
 // The epoch is raised in the log; each replica makes it durable and says how much it holds; the
-// longest of a quorum wins, since one of any quorum has every acknowledged record; shorter replicas
-// catch up; one entry fixes the length. (BookKeeper's recovery of a ledger is of this kind.) A
-// replica without a log has lost it, since records came only when all had begun one. A damaged
-// replica counts when there are too few others; a replica that was marked damaged and reopened
-// since counts only when all others have answered.
+// longest of a quorum wins, since one of any quorum has every acknowledged record; what others of
+// them lack is copied; one entry fixes the length. (BookKeeper's recovery of a ledger is of this
+// kind.) A replica without a log has lost it, since records came only when all had begun one. One
+// that is damaged counts when there are too few others; one that was judged damaged, and opened
+// again since, only when no replica is left that has not spoken.
 //
 // Users are not trusted with these steps. They ask one of the block's servers to take them.
 
@@ -55,17 +55,17 @@ class AppendSealer {
   };
   explicit AppendSealer(const Parts& parts) : parts_(parts) {}
 
-  // Succeeds if the block is sealed, or it is gone with its file. kUnavailable: not within `limit`,
+  // Done: the block is sealed, or it is gone with its file. kUnavailable: not within `limit`,
   // naming what its replicas said. kCorrupt, at once: too many of them are lost.
   Task<Result<void>> seal(metadata::FileHandle file, BlockId block, Duration limit);
-  // Seals for a client, which may be a user. False: none of the block's servers sealed it for the
-  // user, and there is time left: ask the leader for the block again.
+  // The same for a client, which may be a user. False: none of the block's servers sealed it for
+  // the user, and there is time left: ask the leader for the block again.
   Task<Result<bool>> close(UnsealedBlock block, Duration limit);
 
  private:
   Task<Result<void>> ask_to_close(UnsealedBlock block, metadata::PlacedShard replica,
                                   Duration limit);
-  // The state of one round of requests to the replicas.
+  // One round of questions.
   struct Round;
   Task<Result<void>> try_once(metadata::FileHandle file, BlockId block, Duration limit);
   Task<> ask_all(Nursery& children, std::shared_ptr<Round> round);

@@ -22,7 +22,7 @@ namespace {
 constexpr Duration kRetryPause = 200ms;
 
 // The boundary between units of this size that is nearest to the middle of a range which is not
-// empty; nothing when the range is within one unit.
+// empty; nothing when the range lies in one unit.
 std::optional<uint64_t> middle_boundary(ec::ByteRange range, uint64_t unit) {
   const uint64_t first = range.offset / unit;
   const uint64_t last = (range.end() - 1) / unit;
@@ -110,7 +110,7 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
   auto gathered = co_await gather(progress);
   for (const auto& [index, asked] : progress.under_way)
     if (asked.budgeted) parts_.health.hedges().refund(asked.range.length);
-  progress.under_way.clear();  // cancels the shard reads in flight
+  progress.under_way.clear();  // cancels what is still asked for
   slot.release();
   if (gathered) co_return co_await assemble(*std::move(gathered), progress);
   const auto split = split_point(progress);
@@ -120,7 +120,7 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
 }
 
 // Where to divide a read that met damage or bad sectors in several shards: between cells, as long
-// as it has more than one, then between units of checksums. A unit is intact or damaged as a whole.
+// as it has more than one, then between units of checksums. A unit is sound or damaged as a whole.
 std::optional<uint64_t> BlockReader::split_point(const Progress& progress) const {
   const ec::ByteRange range = progress.range;
   if (progress.damaged.size() + progress.unreadable.size() < 2 || range.empty())
@@ -154,7 +154,7 @@ Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint6
   co_return bytes;
 }
 
-// Fetches shards until there are enough, or none is left to try.
+// Until there is enough of the shards, or none left to ask.
 Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
   for (;;) {
     note_progress(progress);
@@ -181,7 +181,7 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
         parts_.env.now() + kRetryPause >= progress.deadline)
       co_return fail(too_few(progress));
     progress.slot->release();
-    // All remaining shards failed just now: try them again.
+    // All that are left could not be read just now: ask them again.
     const Duration backoff = std::exchange(progress.overloaded, false)
                                  ? rpc::overload_backoff(parts_.env.random(), ++progress.backoffs)
                                  : Duration();
@@ -198,7 +198,7 @@ bool BlockReader::needs_other_proof(const Progress& progress) const {
   return progress.denial && std::ranges::any_of(progress.under_way, is_late);
 }
 
-// Whether too few shards are left that a retry might read.
+// Too few shards are left that another try might read.
 bool BlockReader::is_hopeless(const Progress& progress) const {
   const auto left = std::ranges::count_if(block_.shards, [&](const metadata::LocatedShard& shard) {
     const bool gone = shard.state == placement::NodeState::kGone;
@@ -208,9 +208,9 @@ bool BlockReader::is_hopeless(const Progress& progress) const {
   return static_cast<uint32_t>(left) < layout_.shape().k;
 }
 
-// Requests the ranges that the best plan needs and that are not requested yet. A request includes
-// the shard's ranges that are already fetched or in flight, so a later answer covers the earlier
-// ones, and replacing them loses nothing.
+// Asks for what the best plan wants and nobody was asked for, if there is a plan. What is held
+// or under way of a shard is asked for along with the rest: so each answer covers those before, and
+// a plan never finds that the one before has cost it what it needs.
 Result<void> BlockReader::ask(Progress& progress) {
   progress.plan.reset();
   auto plan = plan_for(progress, candidates(progress));
@@ -257,7 +257,7 @@ void BlockReader::begin_read(Progress& progress, uint32_t index, ec::ByteRange r
                                 .next_look = now + parts_.health.hedge_after(parts_.hedge)});
 }
 
-// Processes the shard reads that have finished.
+// Takes the outcomes that have come.
 void BlockReader::collect(Progress& progress) {
   progress.changed.reset();
   for (auto each = progress.under_way.begin(); each != progress.under_way.end();) {
@@ -280,7 +280,7 @@ void BlockReader::collect(Progress& progress) {
   }
 }
 
-// Shards to plan with, the best first. Those at suspect servers, those that earlier reads found
+// Shards to plan with, the best first. Those at doubtful servers, those that earlier reads found
 // missing or damaged, and those whose answer is late, only when there are too few others. Those at
 // slow servers come between, unless the reader gets no parity to do without them.
 std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
@@ -371,9 +371,9 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
     if (renewable_) progress.denial = error.in(server_name(shard));
     outdated_ = true;
   } else if (block_.log && error.is(Code::kInvalid)) {
-    progress.failed.insert(shard.index);  // this replica of an open block is still behind
+    progress.failed.insert(shard.index);  // it has not got so much of an open block yet
   } else if (error.is(Code::kIo)) {
-    // A disk error may be transient, so the shard does not count as damaged yet.
+    // Its disk said no. It may read it yet, and until then nobody knows that the bytes are damaged.
     progress.failed.insert(shard.index);
     progress.unreadable.insert(shard.index);
     unreadable_.insert(shard.index);
@@ -414,7 +414,7 @@ Task<Result<BlockBytes>> BlockReader::assemble(ec::ReadPlan plan, Progress& prog
   co_return out;
 }
 
-// Returns slices of the received cells, without a copy.
+// Without a copy: the cells as they came.
 BlockBytes BlockReader::slices(ec::ByteRange range, const Progress& progress) const {
   if (layout_.shape().k == 1) {
     for (const auto& [index, fetched] : progress.fetched)
@@ -441,7 +441,7 @@ bool BlockReader::troubled() const {
          std::ranges::any_of(block_.shards, avoided);
 }
 
-// Says why a shard cannot be read. The text is empty if no fault is known.
+// What keeps a shard from being read; nothing: it can be, as far as is known.
 BlockReader::Trouble BlockReader::trouble_of(const Progress& progress,
                                              const metadata::LocatedShard& shard) const {
   if (progress.damaged.contains(shard.index)) return {"is damaged at", true};
@@ -454,7 +454,7 @@ BlockReader::Trouble BlockReader::trouble_of(const Progress& progress,
   return {silent ? "waits for an answer of" : "", false};
 }
 
-// The error for too few shards: says whether the loss is permanent, and names the missing servers.
+// Lost for good, or only out of reach for now: and whose shards are missing in either case.
 Error BlockReader::too_few(const Progress& progress) const {
   const uint32_t k = layout_.shape().k;
   size_t readable = 0;

@@ -5,7 +5,7 @@
 // of reads; remembers which shards failed, and asks those last. One thread.
 //
 // Damage counts for the range in which it was met. A read that meets it in too many shards is done
-// in parts, since it may be at another place in each.
+// in parts, since it may lie at another place in each.
 //
 // A user who may read only a part of an erasure-coded block gets no parity. When a data shard fails
 // or is late, a chunk server rebuilds for that user (remote_rebuild.h).
@@ -35,7 +35,7 @@ namespace dogfs::nodes {
 class ServerHealth;
 
 struct BlockBytes {
-  std::vector<Buffer> pieces;  // the bytes read, in order
+  std::vector<Buffer> pieces;  // in order
   uint64_t rebuilt_bytes = 0;
 };
 
@@ -45,34 +45,34 @@ class BlockReader {
     Env& env;
     ShardReads& reads;
     ServerHealth& health;
-    Duration hedge;  // the longest wait before a shard read is hedged at another server
-    Duration limit;  // the idle timeout of one read
+    Duration hedge;  // a shard that takes longer, or than usual, is asked for elsewhere, too
+    Duration limit;  // of silence, for one read
   };
-  // Returns kCorrupt or kInvalid if the block's location is inconsistent.
+  // kCorrupt, kInvalid: a location that cannot be.
   static Result<std::shared_ptr<BlockReader>> create(const Parts& parts,
                                                      metadata::LocatedBlock block,
                                                      uint32_t cell_bytes);
 
   // The bytes of a range within the block. kUnavailable when too few shards can be read now;
-  // kCorrupt when too few are left that ever can be. Both name the servers of the others. Gives up
-  // after Parts::limit without progress. kDenied: the capabilities of this location were refused.
+  // kCorrupt when too few are left that ever can be. Both name the servers of the others. After
+  // Parts::limit without progress. kDenied: the capabilities of this location were refused.
   // `trace`: the id of a request, which chunk servers log; 0: none.
   Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0);
   // The same range of each of these shards, decoded from any k. Errors as read().
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
                                                   ec::ByteRange range);
 
-  // Call after kDenied if the leader has no other capabilities. From now on a server that refuses
-  // counts as one that cannot be reached, and is asked again.
+  // After kDenied: the leader has no other capabilities. From now on a server that refuses counts
+  // as one that cannot be reached, and is asked again.
   void accept_refusals() { renewable_ = false; }
 
   const ec::StripeLayout& layout() const { return layout_; }
   const metadata::LocatedBlock& block() const { return block_; }
-  // Whether the location may be out of date: a server lacks its shard, cannot tell, or refuses.
+  // A server has not got its shard, cannot tell, or refuses: the location may be out of date.
   bool misplaced() const;
-  // Whether some shard failed, or is avoided because the leader suspects its server.
+  // Some shard failed, or is avoided because the leader doubted its server.
   bool troubled() const;
-  // Whether replies from one of the block's servers are filling the link.
+  // Replies from one of its servers are filling the link.
   bool is_congested() const;
 
  private:
@@ -82,32 +82,32 @@ class BlockReader {
       ec::ByteRange range;
       Instant begun;
       std::unique_ptr<ShardReads::Read> read;
-      bool late = false;       // the read was hedged, but its answer is still accepted
-      Instant next_look = {};  // when to check again whether the read is late
+      bool late = false;       // others are asked, too; its answer is still welcome
+      Instant next_look = {};  // at whether it is late
       bool budgeted = false;   // its hedge was paid from the HedgeBudget
     };
     Progress(Env& env, ec::ByteRange wanted, Instant limit, uint64_t request)
         : range(wanted), deadline(limit), trace(request), changed(env) {}
     const ec::ByteRange range;
-    std::vector<uint32_t> shards;  // the shards that `range` refers to; empty: the block
-    Instant deadline;              // extended while bytes arrive
+    std::vector<uint32_t> shards;  // whose range it is; none: the block's
+    Instant deadline;              // moves while bytes arrive
     ReadWindow::Slot* slot = nullptr;
     size_t failures = 0;
     const uint64_t trace;
     Event changed;
-    std::optional<ec::ReadPlan> plan;  // the plan whose reads were sent last
+    std::optional<ec::ReadPlan> plan;  // that was asked for last
     bool troubled = false;             // a shard failed or is late, so another plan may be better
     bool overloaded = false;           // a server refused for overload since the last backoff
     int backoffs = 0;
-    std::multimap<uint32_t, UnderWay> under_way;                   // the reads in flight, by shard
-    std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // the bytes received, by shard
-    std::set<uint32_t> missing;     // shards that their servers do not have
-    std::set<uint32_t> failed;      // shards that failed just now; retried after a pause
-    std::set<uint32_t> damaged;     // shards with corruption in the requested range
-    std::set<uint32_t> unreadable;  // shards whose disks gave a read error
-    std::set<uint32_t> denied;      // shards whose servers refused the capability
+    std::multimap<uint32_t, UnderWay> under_way;                   // by shard
+    std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
+    std::set<uint32_t> missing;     // their servers have not got them
+    std::set<uint32_t> failed;      // could not be read just now; asked again after a pause
+    std::set<uint32_t> damaged;     // somewhere in what was asked of them
+    std::set<uint32_t> unreadable;  // likewise: their disks gave an error
+    std::set<uint32_t> denied;      // their servers refused the capability
     std::string unreachable;        // why the last server could not be reached
-    std::optional<Error> denial;    // the last refusal of a capability, while a renewal may help
+    std::optional<Error> denial;    // the last such refusal, while it may be mended
   };
 
   BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout);
@@ -138,7 +138,7 @@ class BlockReader {
   Task<Result<BlockBytes>> assemble(ec::ReadPlan plan, Progress& progress);
   BlockBytes slices(ec::ByteRange range, const Progress& progress) const;
   struct Trouble {
-    std::string_view text;  // the shard's fault; empty if it has none
+    std::string_view text;  // empty: none
     bool for_good = false;
   };
   Trouble trouble_of(const Progress& progress, const metadata::LocatedShard& shard) const;
@@ -148,15 +148,15 @@ class BlockReader {
   const Parts parts_;
   const metadata::LocatedBlock block_;
   const ec::StripeLayout layout_;
-  const bool data_only_;   // the capabilities do not allow reading shards for decoding
+  const bool data_only_;   // its capabilities give nothing to decode from
   bool renewable_;         // the leader may have other capabilities than these
   bool outdated_ = false;  // a capability was refused, or a server failed to rebuild
   std::shared_ptr<const ec::Codec> codec_;  // made for the first read that has to decode
-  // The extra distance of each replica, by shard, once measured; zero for the nearest replicas.
+  // Of replicas, by shard, once they were measured: zero for the nearest replicas.
   std::map<uint32_t, Duration> detours_;
-  std::set<uint32_t> missing_;     // shards that were missing at the last read; tried last
-  std::set<uint32_t> damaged_;     // shards with corruption somewhere; tried last
-  std::set<uint32_t> unreadable_;  // shards whose last read gave a disk error
+  std::set<uint32_t> missing_;     // when they were asked last: they are asked last
+  std::set<uint32_t> damaged_;     // somewhere: they are asked last
+  std::set<uint32_t> unreadable_;  // their disks could not read them when they were asked last
 };
 
 }  // namespace dogfs::nodes

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kLargeCellBytes = 16 * limits::kKiB;
 // A shard is late when it has taken three times as long as half of the shards, and this much more.
 constexpr Duration kLateMargin = 100ms;
-// During the write, a server is late if its queue has been full without progress for this long.
+// While bytes still come, a server is late that has had no room and no progress for this long.
 constexpr Duration kLateWithoutRoom = waits::kSpareServer;
 // A shard is reported to its server if it took twice as long as half of the shards, and this much
 // more.
@@ -90,16 +90,15 @@ void BlockWriter::give_up_silent() {
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
 }
 
-// When the sender stalled, allowing for the pauses that its link explains. May be in the future.
+// Without the pauses that its link explains; so it may lie ahead.
 Instant BlockWriter::silent_since(const ShardSender& sender) const {
   const rpc::LinkEstimate link = sender.link();
   return sender.moved() + (link.delivered > begun_ ? congestion_allowance(link, link.send_rate)
                                                    : 2 * link.round_trip_min);
 }
 
-// Until the returned time the network explains why this sender is behind. If half of the others are
-// congested at a similar rate, they share this client's link, and only `patience` without progress
-// counts.
+// Until then the network explains why this sender is behind. If half of the others are congested
+// at a similar rate, they share this client's link, and only `patience` of silence counts.
 Instant BlockWriter::excused_until(const ShardSender& sender, Duration patience) const {
   const rpc::LinkEstimate link = sender.link();
   const uint64_t rate = shared_rate(sender);
@@ -212,7 +211,7 @@ Task<Result<void>> BlockWriter::wait_for_room() {
   }
 }
 
-// The shortest timeout among the senders that are still sending.
+// Of those that are waited for.
 Duration BlockWriter::shortest_patience() const {
   Duration shortest = lag_;
   for (const auto& sender : senders_)
@@ -221,8 +220,8 @@ Duration BlockWriter::shortest_patience() const {
   return shortest;
 }
 
-// The senders whose queues have been full for `patience`, or their own timeout if that is shorter,
-// while enough others have space. Half are enough while shards can move to spare servers.
+// The senders that have had no room for `patience`, or their own if that is shorter, while enough
+// others have some; half of them are enough while their shards can move.
 std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience) const {
   std::vector<ShardSender*> found;
   size_t others = 0;
@@ -241,7 +240,7 @@ std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience
 }
 
 void BlockWriter::give_up_laggards(Instant since) {
-  if (move_) return;  // try spare servers before giving up on a slow server
+  if (move_) return;  // move_late() comes first
   for (ShardSender* sender : laggards(since, lag_))
     sender->give_up_laggard({Code::kUnavailable, "it held the others up"});
 }
@@ -336,7 +335,7 @@ std::vector<NodeId> BlockWriter::failed_servers() const {
   return servers;
 }
 
-// The time at which `shards` shards were durable; kNever until they are.
+// When so many shards were durable; kNever before they are.
 Instant BlockWriter::durable_at(size_t shards) const {
   std::vector<Instant> durable;
   for (const auto& sender : senders_)
@@ -346,7 +345,7 @@ Instant BlockWriter::durable_at(size_t shards) const {
   return durable[shards - 1];
 }
 
-// The deadline for the shards that are not durable yet; stand_in_due() until enough are.
+// Until when the last of the shards that are not durable are waited for; kNever before enough are.
 Instant BlockWriter::waited_for_until() const {
   const Instant enough = durable_at(needed());
   if (enough == kNever) return stand_in_due();
@@ -374,7 +373,7 @@ size_t BlockWriter::count(ShardSender::State state) const {
   return static_cast<size_t>(std::ranges::count_if(senders_, is));
 }
 
-// How many shards this writer must make durable, not counting those moved to spare servers.
+// Of the shards that are written here.
 size_t BlockWriter::needed() const { return std::max(required(), moved_ + 1) - moved_; }
 
 size_t BlockWriter::required() const {

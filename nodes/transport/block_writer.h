@@ -32,11 +32,11 @@ struct BlockFormat {
   placement::Policy policy;
   ec::StripeShape shape;
   std::shared_ptr<const ec::Codec> codec;
-  metadata::FileHandle file{};  // stored in shards, for recovery without metadata
+  metadata::FileHandle file{};  // for whoever finds a shard and no metadata
   PlacementVersion placement = kFirstPlacement;
   size_t needed = 0;                      // shards that must be durable; 0: what the policy says
-  size_t queue_bytes = 4 * limits::kMiB;  // queued per server before write() blocks
-  bool spares = false;  // the shards go to spare servers, so even the last may be given up
+  size_t queue_bytes = 4 * limits::kMiB;  // wait for one server; then the writer waits, too
+  bool spares = false;  // a server without progress is given up even if no other is left
   placement::SpaceUse room_use = placement::SpaceUse::kNewData;
   // Not 0: the owner can write a failed block again on so many servers. Then even a needed server
   // is given up after `lag` without progress.
@@ -51,7 +51,7 @@ class BlockWriter {
   BlockWriter(const BlockWriter&) = delete;
   BlockWriter& operator=(const BlockWriter&) = delete;
 
-  // Sends the shards until stop() is called, when the block is durable or given up.
+  // Until stop(): the block was settled, or is given up.
   static Task<> run(std::shared_ptr<BlockWriter> self);
 
   // `move` is called at most once, with the indexes of shards that hold the others up or have
@@ -61,13 +61,13 @@ class BlockWriter {
   using MoveShards = std::function<Task<std::vector<uint32_t>>(std::vector<uint32_t>, bool)>;
   void on_late(MoveShards move) { move_ = std::move(move); }
 
-  // Writes whole stripes; only the block's last may be partial. Returns when the remaining servers
-  // can take more. kUnavailable: too few servers are left; kNoSpace: likewise, because disks are
-  // full.
+  // The next bytes: whole stripes, but for the last of the block. Returns when the servers that
+  // count have room for more. kUnavailable: too few of them are left; kNoSpace: so it is because
+  // the disks of the others are full.
   Task<Result<void>> write(Buffer stripes);
-  // Like write(), for `block_bytes` that are already encoded: whole cells of each placed shard.
+  // The same for `block_bytes` that are encoded already: whole cells of each placed shard.
   Task<Result<void>> write_encoded(std::vector<Buffer> shards, uint64_t block_bytes);
-  // Marks the end of the block's bytes.
+  // No more bytes.
   void end();
   // After end(): waits until the shards are durable, all of them or enough. Errors as write().
   Task<Result<metadata::CommittedBlock>> settle();
@@ -121,12 +121,12 @@ class BlockWriter {
   const metadata::PlacedBlock placed_;
   Event changed_;
   Event stopped_;
-  std::vector<std::unique_ptr<ShardSender>> senders_;  // one for each placed shard
-  uint64_t written_ = 0;                               // block bytes written so far
+  std::vector<std::unique_ptr<ShardSender>> senders_;  // of the shards that were placed
+  uint64_t written_ = 0;                               // bytes of the block
   const Instant begun_ = env_.now();
   Instant ended_at_;
   bool ended_ = false;
-  MoveShards move_;  // emptied after its one call
+  MoveShards move_;  // empty once it was called
   size_t moved_ = 0;
 };
 

@@ -23,19 +23,18 @@ constexpr int kNewWaysMax = 4;
 // Other requests keep a link moving, too. They must not keep a hopeless search alive.
 constexpr int kPostponementsMax = 6;
 
-// Bounds of the jittered pause after all servers were tried without success.
+// When all servers were tried in vain, with jitter.
 constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 1s;
-// The pause is at most 1/kPauseShare of the time waited so far. So it grows exponentially, and
-// delays finding a new leader by at most that fraction.
+// It takes up to so great a part of the time waited so far: the search slows down as fast as
+// any doubling would, and finds a new leader at most that much later than it could.
 constexpr int kPauseShare = 4;
 // Longer than an attempt and a pause. A failure that is older says nothing about a group any more.
 constexpr Duration kFailureCountsFor = 4s;
 // A request for a lost group ends after the first round of the servers that ends later than this.
 constexpr Duration kLostGroupLimit = waits::kGlance;
 constexpr Duration kAvoidInlineFor = 60s;
-// The member list is refreshed faster than all members can be replaced. The interval doubles while
-// the servers refuse the caller's key.
+// Less than it takes to replace all members. It doubles while the servers refuse the caller's key.
 constexpr Duration kAskMembersEvery = 2s;
 constexpr Duration kAskMembersEveryMax = 10min;
 // With a shorter round trip, requests queue because of the server and not because of the link.
@@ -60,16 +59,16 @@ struct MetadataCalls::Search {
   Instant deadline;
   Instant refused_deadline;
   size_t next_server = 0;
-  size_t tried = 0;  // servers tried since the last pause
+  size_t tried = 0;  // servers, since the last pause
   int redirects = 0;
   int postponements = 0;
   bool outlasted = false;  // a server has used up a whole attempt since the last pause
   Instant attempted{};     // when the last attempt began
-  int new_ways = 0;        // leaders and relays that probes have named since the last pause
+  int new_ways = 0;        // leaders and relays that inquiries have named since the last pause
   int doubtful_attempts = 0;
   bool refused = true;  // nothing but refused connections so far
   std::optional<Address> redirect;
-  std::optional<Address> silent;  // the last server that did not answer
+  std::optional<Address> silent;  // did not answer last
   Error last{Code::kUnavailable, "no metadata server was asked"};
   // Later redirects, and the attempt that the deadline cuts short, must not hide this cause.
   std::optional<Error> missing_group = {};
@@ -190,7 +189,7 @@ void MetadataCalls::note_failure(Search& search) {
     silences_.erase(search.group);
     return;
   }
-  // A leader that is about to lose its own quorum may have blamed a healthy group.
+  // A leader that is about to lose its own quorum may have blamed a sound group.
   if (now - search.missing_group_heard > kFailureCountsFor) search.missing_group.reset();
   if (!routes_.partitioned()) return;
   Silence& silence = silences_.try_emplace(search.group, Silence{now, now}).first->second;
@@ -219,7 +218,7 @@ void MetadataCalls::forget_leader(GroupId group, const Address& server) {
 }
 
 Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
-  members_->use_saved(rpc_.identity().cluster);  // a chunk server may have named the cluster
+  members_->use_saved(rpc_.identity().cluster);  // a call to a chunk server may have settled it
   if (!contact_.is_needed()) co_return Result<void>();
   CO_TRY(first,
          co_await contact_.make(std::min(limit, options_.attempt_limit), transit_[kRootGroup]));
@@ -354,7 +353,7 @@ Task<Error> MetadataCalls::after_failure(Search& search, Address to, ServerPaths
   }
   forget_leader(search.group, to);
   search.silent = to;
-  first_server_ = search.next_server % members_->preferred().size();  // skip the failed server
+  first_server_ = search.next_server % members_->preferred().size();  // not this one again
   if (error.is(Code::kUnsupported)) {
     if (!relayed && co_await is_stranger(to, limit_of_attempt(search)))
       co_return fail(knows_only_strangers() ? Code::kUnsupported : Code::kUnavailable,
@@ -382,7 +381,7 @@ void MetadataCalls::note_answer(const Search& search, const Address& server) {
   if (round_trip >= kDistantLeader) transit_[search.group].add(env_.now() - round_trip, env_.now());
 }
 
-// A real metadata server answers a status request, even if it refused or lacks the original call.
+// A metadata server that only lacks the request, or refuses what it asks for, tells its status.
 Task<bool> MetadataCalls::is_stranger(Address server, Duration limit) {
   if (std::ranges::count(members_->all(), server) == 0) co_return false;
   const auto status = co_await rpc_.call(server, rpc::Method::kMetadataStatus, Buffer(), limit);
@@ -419,7 +418,7 @@ Address MetadataCalls::next_server(Search& search) const {
 
 void MetadataCalls::redirected(Search& search, const Address& from, std::string_view address) {
   auto to = Address::parse(address);
-  // Do not follow a redirect to the server that has just failed to answer.
+  // Whoever did not answer just now is not asked again on hearsay alone.
   if (!to || *to == search.silent || ++search.redirects > kRedirectsMax) return;
   search.redirect = std::move(*to);
   search.postpone(rpc_.estimate(from).round_trip);

@@ -1,13 +1,13 @@
 #pragma once
 // MetadataCalls: how clients and chunk servers reach the metadata leader. Knows some metadata
-// servers, asks one of them, follows redirects, goes on to the next when one is unresponsive, and
-// backs off when all were tried. Owned by a Client or a ChunkNode; one thread; any number of calls
-// at a time, which share what is known of the leader.
+// servers, asks one of them, follows redirects, goes on to the next when one is silent, and backs
+// off when all were tried. Owned by a Client or a ChunkNode; one thread; any number of calls at a
+// time, which share what is known of the leader.
 //
 // A server that turns out to be of another kind, such as a chunk server, is left out from then on.
 // A leader that cannot be reached is asked through another server (relay/README.md).
 // members/README.md tells how it finds the cluster, and learns of other servers. Requests for a
-// group that has been unresponsive for a whole limit fail early (README.md).
+// group that has been silent for a whole limit fail early (README.md).
 //
 // Every request to the leader is answered with proto::MetadataReply: a redirect, after which the
 // server has done nothing, or a log index and a body in the method's own format.
@@ -45,24 +45,24 @@ namespace dogfs::nodes {
 
 struct MetadataCallOptions {
   std::vector<Address> servers;             // any of the metadata servers; at least one
-  Duration attempt_limit = waits::kAnswer;  // the idle timeout of one attempt
+  Duration attempt_limit = waits::kAnswer;  // of silence, for one request to one server
   // A request ends after so long if all servers have refused the connection, each time.
   Duration refused_limit = Duration::max();
   // Queries are answered by any server, leader or not: what it says may be old.
   bool stale = false;
-  // Called once for each address that turns out not to be a metadata server.
+  // Told once of each of the servers that is no metadata server.
   std::function<void(const Address&)> stranger{};
-  // The servers that may relay to an unresponsive server. If empty, the members are used.
+  // The servers that are asked for help when a server is silent. Empty: the members.
   std::function<std::vector<Address>()> relays{};
-  // The member list, to share it or to add saved servers. If null, it is built from `servers`.
+  // To share with other callers, or with saved servers. Null: made of `servers`.
   std::shared_ptr<KnownMembers> members{};
 };
 
 struct MetadataAnswer {
-  LogIndex index;  // the log index at which the answer is valid
+  LogIndex index;  // where in the log the answer holds
   Buffer body;
-  // How many earlier attempts may have reached a server. If 0, the request had no effect other than
-  // this answer.
+  // How often the request may have reached a server before: 0 says that this answer is the only
+  // thing that came of it.
   int doubtful_attempts = 0;
 };
 
@@ -71,18 +71,19 @@ class MetadataCalls {
   // `rpc` outlives this and is run by its owner, or by run().
   MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions options);
 
-  // Runs the rpc client, and keeps the member list current even when idle, until cancelled.
+  // Runs the rpc client, and follows the members while no request is made, too. For ever.
   Task<> run();
 
-  // Returns the leader's answer. Time in transit does not count against `limit` (README.md).
-  // Errors: the leader's own, passed through; kUnsupported when none of the servers is a metadata
-  // server; kUnavailable when no attempt was executed, naming what the servers said; kUnknown when
-  // one may have been. The message is not sent again once `outdated` says so.
+  // What the leader answers. Time in transit does not count against `limit` (README.md).
+  // Errors: the leader's own, passed through; kUnsupported
+  // when none of the servers is a metadata server; kUnavailable when no attempt was executed,
+  // naming what the servers said; kUnknown when one may have been. The message is not sent again
+  // once `outdated` says so.
   Task<Result<MetadataAnswer>> ask(rpc::Method method, Buffer message, Duration limit,
                                    GroupId group = kRootGroup, std::function<bool()> outdated = {});
 
-  // Call before contacting a server directly: settles which cluster is meant, if that is not known
-  // and any of the servers says so. Errors of plurality_cluster_id.
+  // Before a server is asked without this: settles which cluster is meant, if that is not known and
+  // any of the servers says so. Errors of plurality_cluster_id.
   Task<Result<void>> choose_cluster(Duration limit);
 
   void set_attempt_limit(Duration limit) { options_.attempt_limit = limit; }
@@ -91,21 +92,21 @@ class MetadataCalls {
   std::optional<Address> leader(GroupId group = kRootGroup) const;
   // For errors: "metadata leader", or "leader of metadata group 16384".
   std::string leader_in_words(GroupId group) const;
-  // Whether a leader has said lately that its group is short of memory.
+  // A leader has said lately that its group is short of memory.
   bool avoids_inline() const { return env_.now() < inline_avoided_until_; }
-  // The direct or relayed routes, for calls to one particular metadata server.
+  // For calls to one particular metadata server.
   ServerPaths& ways() { return ways_; }
   Routes& routes() { return routes_; }
   Env& env() const { return env_; }
   const std::shared_ptr<KnownMembers>& members() const { return members_; }
   // For how long requests to the group were in transit, so far.
   Duration transit_time(GroupId group) const;
-  // The metadata servers that were given in the options.
+  // The servers that were given.
   const std::vector<Address>& servers() const { return options_.servers; }
 
  private:
   struct Search;
-  // The period for which a metadata group has not answered requests.
+  // A group has been asked, and has not answered.
   struct Silence {
     Instant since;
     Instant last_failure;
@@ -141,8 +142,8 @@ class MetadataCalls {
   Routes routes_;
   Duration slow_answer_{};  // the longest that a leader took lately
   Instant inline_avoided_until_ = Instant::min();
-  std::vector<Address> strangers_;  // addresses that turned out not to be metadata servers
-  size_t first_server_ = 0;         // where the next leader search starts; skips a failed server
+  std::vector<Address> strangers_;  // of the servers, those of another kind
+  size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server
   ServerPaths ways_;
 };
 

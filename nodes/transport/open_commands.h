@@ -11,8 +11,8 @@ namespace dogfs::nodes {
 
 class MetadataCalls;
 
-// Executes an idempotent command without a session. Errors: those of the state machine;
-// kUnavailable: no answer within `limit`, so it may or may not have been applied.
+// Errors: those of the state machine; kUnavailable: no answer within `limit`, it may have been
+// applied or not.
 Task<Result<metadata::Reply>> execute_openly(MetadataCalls& calls, metadata::Operation operation,
                                              Duration limit);
 

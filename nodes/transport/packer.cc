@@ -56,7 +56,7 @@ Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer byte
   parts_.env.log().info("a small file is not packed: {}", stored.error());
   off_until_[pack] = parts_.env.now() + kPause;
   packs_.erase(pack);
-  // After a failure switch packs, unless space ran out: another pack would find none either.
+  // Where there is no room, another pack would find none either.
   if (!stored.error().is(Code::kNoSpace)) numbers_[group] = (number + 1) % limits::kPacksPerPolicy;
   co_return stored;
 }

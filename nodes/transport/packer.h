@@ -1,8 +1,9 @@
 #pragma once
 // Packer: appends the bytes of small files to packs (core/namespace/rules/blocks/packs.h), one
-// record each. The caller then makes a file of them (PutPacked); until it does, nothing references
-// them, so a failure here has no visible effect. Owned by a Client and shared with its views, who
-// all use the same pack of a policy. One thread; any number of calls at a time.
+// record each. The caller then makes a file of them (PutPacked); until it does, they are nobody's,
+// so that anything that fails here has changed nothing that is to be seen. Owned by a Client and
+// shared with its views, who all use the same pack of a policy. One thread; any number of calls at
+// a time.
 
 #include <map>
 #include <memory>
@@ -28,12 +29,12 @@ namespace dogfs::nodes {
 
 class Appender;
 
-// Where a small file's acknowledged bytes are stored in a pack.
+// Where the bytes of a file lie, acknowledged.
 struct PackedBytes {
   metadata::FileHandle pack;
   BlockId block;
   uint64_t block_offset = 0;
-  std::string receipt{};  // for a user: the primary's signed proof of these bytes
+  std::string receipt{};  // for a user
 };
 
 class Packer {
@@ -49,17 +50,18 @@ class Packer {
   Packer(const Packer&) = delete;
   Packer& operator=(const Packer&) = delete;
 
-  // Without `policy`, the directory's policy is fetched through `session`. After any error, store
-  // the file in another way, which reports the real cause. After a pack has failed, calls fail at
-  // once for a while. `implied`: the path's directories may be missing, as for an S3 key.
+  // `policy`: of the file; else that of its directory, asked for by that session. Any error: the
+  // file is to be stored in another way, which says what was wrong. At once for a while after a
+  // pack failed.
+  // `implied`: the directories of the path may be missing, as those of a key.
   Task<Result<PackedBytes>> store(Session& session, std::string path,
                                   std::optional<placement::Policy> policy, Buffer bytes,
                                   bool implied = false);
-  // Like store(), for a file whose storage policy and metadata group are known.
+  // The same for a file of that policy in that group.
   Task<Result<PackedBytes>> store_in(placement::Policy policy, Buffer bytes, GroupId group);
-  // Drops the cached layout of the path's directory, which has turned out to be wrong.
+  // The path's directory is not, or not any more, what it was taken for.
   void forget(const std::string& path);
-  // Pauses packing for a directory that is out of space, so that no bytes are stored in vain.
+  // It has no room: for a while nothing is packed for it, so that no bytes are stored in vain.
   void avoid(const std::string& path);
   DirectoryLayouts& layouts() { return layouts_; }
 
@@ -69,12 +71,12 @@ class Packer {
   Task<Result<void>> make_directory(uint64_t made_before);
 
   const Parts parts_;
-  Session session_;  // names no user, because packs belong to the cluster
+  Session session_;  // names no asker: packs are the cluster's own
   const uint32_t first_number_;
-  std::map<GroupId, uint32_t> numbers_;  // the number of each group's pack, until it fails
-  std::map<std::string, std::shared_ptr<Appender>> packs_;  // the open packs, by path
-  std::map<std::string, Instant> off_until_;      // when each failed pack may be used again
-  std::map<std::string, Instant> avoided_until_;  // by directory: when packing may resume
+  std::map<GroupId, uint32_t> numbers_;  // of the packs that it uses, until one fails
+  std::map<std::string, std::shared_ptr<Appender>> packs_;  // by path
+  std::map<std::string, Instant> off_until_;                // likewise, of those that failed
+  std::map<std::string, Instant> avoided_until_;            // by directory
   DirectoryLayouts layouts_;
   // The directory of the packs is made by one caller at a time.
   bool making_directory_ = false;

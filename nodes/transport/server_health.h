@@ -25,13 +25,13 @@ class ServerHealth {
     laggards_.erase(server);
     missed_.erase(server);
   }
-  // Records that a block was completed without this server, because it held the others up.
+  // A block was settled without it, because it held the others up.
   void lagged(NodeId server, Instant now) { laggards_[server] = now; }
-  // Records a read that took longer than hedge_after(). Only reads treat that as a failure.
+  // A read took longer than hedge_after(): for reads only it is as if it had failed.
   void was_slow(NodeId server, Instant now) { slow_[server] = now; }
-  // Records that the server stalled an append block, as its primary or as a replica.
+  // It did not answer as the primary of an append block, or its replica held such a block up.
   void stalled_appends(NodeId server, Instant now) { stalls_[server] = now; }
-  // Records that a block's write failed because this server was missing.
+  // A block failed for want of this server.
   void was_missed(NodeId server, Instant now) { missed_[server] = now; }
 
   bool doubtful(NodeId server, Instant now) const { return recent(failures_, server, now); }
@@ -42,7 +42,7 @@ class ServerHealth {
       if (now - when < kMemory) servers.push_back(server);
     return servers;
   }
-  // The servers that stalled appends. They are remembered longer, as detection takes seconds.
+  // Remembered for longer, since finding out again takes seconds.
   std::vector<NodeId> stalling_servers(Instant now) const {
     std::vector<NodeId> servers;
     for (const auto& [server, when] : stalls_)
@@ -66,10 +66,11 @@ class ServerHealth {
   }
   HedgeBudget& hedges() { return hedges_; }
 
-  // Records the latency of an answered read.
+  // A read was answered after so long.
   void took(Duration latency);
-  // The delay after which a read is hedged: twice the recent 95th percentile, between kHedgeFloor
-  // and `longest`. With too few samples it is `longest`.
+  // A read that takes longer is out of the ordinary: twice what one in twenty exceeded lately, not
+  // below a floor that scheduling alone may cost, at most `longest`, which it is while little is
+  // known.
   Duration hedge_after(Duration longest) const;
 
  private:
@@ -86,16 +87,16 @@ class ServerHealth {
     return found != events.end() && now - found->second < kMemory;
   }
 
-  std::map<NodeId, Instant> failures_;  // the time of each server's last failure
+  std::map<NodeId, Instant> failures_;  // the last one of each
   std::map<NodeId, Instant> slow_;
   std::map<NodeId, Instant> laggards_;
   std::map<NodeId, Instant> stalls_;
   std::map<NodeId, Instant> missed_;
   std::map<NodeId, Instant> probed_;
   HedgeBudget hedges_;
-  std::array<Duration, kRemembered> latencies_{};  // a ring buffer of read latencies
+  std::array<Duration, kRemembered> latencies_{};  // a ring
   size_t seen_ = 0;
-  Duration exceeded_by_few_{};  // the 95th percentile of latencies_, updated periodically
+  Duration exceeded_by_few_{};  // by one in twenty of latencies_, from time to time
 };
 
 inline void ServerHealth::took(Duration latency) {

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Tries to open the session in a group. Any other session that ends there meanwhile costs a try.
+// The session of any client that ends in a group meanwhile costs a try.
 constexpr int kTriesInGroup = 8;
 
 }  // namespace
@@ -32,9 +32,8 @@ RequestId Session::Registered::mark(const Lane& lane) const {
   return oldest;
 }
 
-// Holds the number of a change in flight, until its outcome is known or given up. An abandoned
-// request counts as answered, so a copy that is still on its way will not be applied after a later
-// request.
+// A change under way: its number, until its outcome is known or given up. What was given up counts
+// as answered, so a copy that is still on its way will not be applied after a later request.
 class Session::Request {
  public:
   Request(const Session& session, std::shared_ptr<Registered> registered, Lane& lane)
@@ -72,7 +71,7 @@ class Session::Request {
  private:
   const std::optional<metadata::Asker> asker_;
   const std::shared_ptr<Registered> registered_;
-  Lane& lane_;  // belongs to `registered_`
+  Lane& lane_;  // of `registered_`
   RequestId number_;
   bool settled_ = false;
 };
@@ -113,7 +112,7 @@ Task<Result<void>> Session::open(Duration limit) {
     }
   } leave{*shared_};
   shared_->opening = true;
-  // If this command is sent twice, it opens two sessions, and the unused session expires.
+  // Sent twice it opens two sessions, of which the unused one expires.
   const metadata::Command command{.client = {},
                                   .request = {},
                                   .acknowledged_below = {},
@@ -214,7 +213,7 @@ Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query
   for (RoutedRequest way(calls_, limit_);;) {
     question.route = way.route(question.query);
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
-    // A query changes nothing, so an unknown outcome is reported as kUnavailable.
+    // A question that may have been asked in vain changed nothing.
     if (!answer && answer.error().is(Code::kUnknown))
       co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());

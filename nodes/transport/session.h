@@ -1,10 +1,9 @@
 #pragma once
-// Session: a client's session with the metadata leader. It opens a session when the first change
-// needs one, numbers the requests, sends each until it is answered, and tells the leader which
-// answers it has, so that each change is applied once. Queries need none of that. Owned by the
-// Client; one thread; at most kClientRequestsMax changes are in flight in each group, and further
-// ones wait within their limit. Answers are confirmed for each group, so a lost group holds up no
-// other.
+// Session: a client's word with the metadata leader. It opens a session when the first change needs
+// one, numbers the requests, sends each until it is answered, and tells the leader which answers it
+// has, so that each change is applied once. Queries need none of that. Owned by the Client; one
+// thread; at most kClientRequestsMax changes are under way in each group, and further ones wait
+// within their limit. Answers are confirmed for each group, so a lost group holds up no other.
 //
 // An expired session is replaced: by the next change, and at once when the request surely never
 // arrived before.
@@ -38,9 +37,9 @@ class Session {
   // A view of the other's session. `sent` hears of each request, before it is sent.
   using RequestSent = std::function<void(ClientId, RequestId)>;
   Session(const Session& other, RequestSent sent);
-  // A view of the other's session that names no user, for the cluster's internal files.
+  // A view of the other's session that names no asker: for what is the cluster's own.
   static Session for_nobody(const Session& other);
-  // A view that names no user, and has its own time limit.
+  // The same, with a limit of its own.
   static Session for_nobody(const Session& other, Duration limit);
 
   // A view of this session with another limit.
@@ -48,13 +47,13 @@ class Session {
 
   template <class T>
   struct At {
-    LogIndex position;  // the log index at which the value is valid
+    LogIndex position;  // the log index at which it holds
     T value;
   };
 
-  // Errors: those of the state machine; kUnavailable: not applied; kUnknown: perhaps applied.
+  // Errors: those of the state machine; kUnavailable, surely not applied; kUnknown, perhaps.
   Task<Result<At<metadata::Reply>>> execute(metadata::Operation operation);
-  // Like execute(), for a reply of type T. A reply of any other type gives kUnknown.
+  // The same, when the answer must be a T; any other is kUnknown.
   template <class T>
   Task<Result<At<T>>> execute_for(metadata::Operation operation) {
     CO_TRY(done, co_await execute(std::move(operation)));
@@ -80,19 +79,19 @@ class Session {
   metadata::SnapshotNumber snapshot() const { return snapshot_; }
 
   MetadataCalls& calls() const { return calls_; }
-  // The log index of the last answer to this view, even if it was a refusal.
+  // Of the answer that came last to this view, a refusal included.
   LogIndex last_position() const { return last_position_; }
-  // The number of answers that this view has received.
+  // So many answers came so far.
   uint64_t answers() const { return answers_; }
 
  private:
   Session(const Session& other, RequestSent sent, std::optional<metadata::Asker> asker,
           Duration limit);
-  // The session's requests in flight to one metadata group.
+  // The session's part in one group.
   struct Lane {
     explicit Lane(Env& env) : room(env) {}
     RequestWindow window;
-    Event room;  // signalled when a request ends and frees a slot
+    Event room;  // a request has ended
   };
   // One registration at the metadata leader. Requests keep the one that they began with.
   struct Registered {
@@ -107,10 +106,10 @@ class Session {
   class Request;
   struct Shared {
     explicit Shared(Env& env) : changed(env) {}
-    std::shared_ptr<Registered> registered;  // null if no session is open, or it has expired
+    std::shared_ptr<Registered> registered;  // null: none, or it expired
     bool opening = false;
-    std::optional<Error> failure;  // why the last attempt to open a session failed
-    Event changed;                 // signalled when an attempt to open a session ends
+    std::optional<Error> failure;  // of the last opening
+    Event changed;                 // `opening` has ended
   };
 
   Task<Result<std::shared_ptr<Registered>>> registered(RoutedRequest& way);
@@ -122,7 +121,7 @@ class Session {
   const Duration limit_;
   const std::optional<metadata::Asker> asker_;
   const std::shared_ptr<Shared> shared_;
-  const RequestSent sent_;  // called before each request is sent; may be empty
+  const RequestSent sent_;  // may be empty
   metadata::SnapshotNumber snapshot_ = 0;
   LogIndex last_position_;
   uint64_t answers_ = 0;

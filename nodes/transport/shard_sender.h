@@ -3,7 +3,7 @@
 // within a window, finishes it; a small shard goes in one call. Owned by a BlockWriter, which
 // spawns run(), pushes cells without waiting and looks at queued_bytes(). One thread.
 //
-// Failed calls are retried until the server has been unresponsive for `patience`: every step may be
+// What fails is asked again as long as the server is not silent for `patience`: every step may be
 // repeated. After run() the shard is durable at its server, or given up. A capability that the
 // server refuses is renewed at the metadata leader, and does not count against the server.
 
@@ -48,7 +48,7 @@ class ShardSender {
     uint64_t expected_bytes = 0;
     NodeId server;
     Address address;
-    std::string capability{};  // set for a user, together with the ticket that renews it
+    std::string capability{};  // and the ticket to renew it, of a user
     std::string ticket{};
     placement::SpaceUse room_use = placement::SpaceUse::kNewData;
   };
@@ -58,21 +58,21 @@ class ShardSender {
     ServerHealth& health;
     uint64_t& copied_bytes;           // counts bytes that are copied on their way
     uint64_t trace = 0;               // the id of a request, which chunk servers log; 0: none
-    MetadataCalls* leader = nullptr;  // needed only to renew capabilities with tickets
+    MetadataCalls* leader = nullptr;  // for whoever has tickets
   };
-  // `changed` is notified whenever progress, queue space or state() changed.
+  // `changed` is notified whenever progress, room or state() changed.
   ShardSender(const Parts& parts, Target target, Duration patience, Event& changed);
 
   // Ends when the shard is durable or given up.
   Task<> run();
 
-  // Queues the next cell, with its checksum (chunk::cell_checksum).
+  // The next cell, with its checksum (chunk::cell_checksum).
   void push(chunk::CheckedBytes cell, uint32_t checksum);
-  // Marks the end of the shard's cells.
+  // No more cells.
   void end(uint64_t block_length);
   // Stops trying; cells that wait are dropped. run() ends soon.
   void give_up(Error why);
-  // Like give_up(), for a server that holds the others up. Its timeout is shorter for a while.
+  // The same for a server that holds the others up: less is expected of it for a while.
   void give_up_laggard(Error why);
   // The shard has gone to another server. It is given up here, even if it became durable meanwhile.
   void withdraw();
@@ -81,17 +81,17 @@ class ShardSender {
 
   enum class State { kSending, kDurable, kGivenUp };
   State state() const { return state_; }
-  const Error& failure() const { return failure_; }  // valid in State::kGivenUp
+  const Error& failure() const { return failure_; }  // when given up
   uint32_t index() const { return target_.shard.name.shard; }
   uint32_t checksum() const { return checksum_.value(); }
-  size_t queued_bytes() const { return queued_bytes_; }     // bytes not yet acknowledged
-  Instant last_progress() const { return last_progress_; }  // the last answer, or the start
-  // The later of last_progress() and the last time that bytes of a call moved.
+  size_t queued_bytes() const { return queued_bytes_; }     // pushed and not answered
+  Instant last_progress() const { return last_progress_; }  // its last answer, or its beginning
+  // The same, or when bytes of its calls last moved.
   Instant moved() const;
   rpc::LinkEstimate link() const;
-  Instant durable_at() const { return durable_at_; }  // kNever until the shard is durable
-  // How long this server may hold the others up. The time is short if it failed or held up another
-  // block shortly before.
+  Instant durable_at() const { return durable_at_; }  // kNever until it is
+  // How long it may hold the others up: not long when it failed before this block, or held up
+  // another one shortly before.
   Duration patience() const;
 
  private:
@@ -123,7 +123,7 @@ class ShardSender {
   MetadataCalls* const leader_;
   const Target target_;
   std::string capability_;
-  bool renewing_ = false;  // waiting for the leader to renew the capability
+  bool renewing_ = false;  // it waits for the leader, not for its server
   const bool doubted_;     // the server failed shortly before
   const Duration patience_;
   Event& changed_;
@@ -131,15 +131,15 @@ class ShardSender {
   State state_ = State::kSending;
   Error failure_{Code::kUnavailable, "not begun"};
   chunk::ShardChecksum checksum_;
-  std::deque<chunk::CheckedBytes> cells_;  // cells that are not sent yet
+  std::deque<chunk::CheckedBytes> cells_;  // not sent yet
   uint64_t upload_ = 0;
   uint64_t sent_ = 0;
   size_t queued_bytes_ = 0;
   size_t in_flight_ = 0;  // bytes of writes not answered
   std::optional<Error> write_failure_;
-  std::optional<uint64_t> block_length_;  // set once all cells were pushed
+  std::optional<uint64_t> block_length_;  // once all cells were pushed
   Instant last_progress_;
-  std::vector<const rpc::PendingCall*> calls_;  // the calls in flight
+  std::vector<const rpc::PendingCall*> calls_;  // in flight
   Instant durable_at_ = kNever;
 };
 

@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kElectionLimit = 20s;
 constexpr Duration kLookEvery = 100ms;
 
-// On a busy machine another leader may be elected at any time.
+// On a busy machine another may be elected at any time.
 Task<Result<void>> find_leader(Env& env, nodes::Client& client, Address& leader) {
   for (const Instant end = env.now() + kElectionLimit; env.now() < end;) {
     for (const auto& server : co_await client.metadata_status())

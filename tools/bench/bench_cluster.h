@@ -18,8 +18,8 @@ namespace dogfs::tool {
 
 class BenchCluster {
  public:
-  // Starts three metadata servers and a chunk server below `directory`. If a signal interrupts the
-  // start, it fails and sets `signal`.
+  // Starts three metadata servers and a chunk server below `directory`. `signal`: that of an
+  // interruption, which is then an error, too.
   static Result<std::unique_ptr<BenchCluster>> start(
       const std::filesystem::path& directory, int& signal,
       std::optional<uint64_t> lease_drift_percent = {});
@@ -30,7 +30,7 @@ class BenchCluster {
   Result<void> with_client(const ClientBody& body, int& signal) const;
   // The server that leads now.
   Result<LocalNode> leader(int& signal) const;
-  // Opens enough connections to the leader for `in_flight` concurrent operations of one kind.
+  // Connections to the leader for so many operations under way of one kind.
   Result<Load> load(MetadataWork work, uint32_t in_flight, int& signal);
 
  private:
@@ -38,10 +38,10 @@ class BenchCluster {
 
   LocalCluster cluster_;
   const Up up_;
-  uint32_t scripts_ = 0;  // workload scripts created so far
+  uint32_t scripts_ = 0;  // made so far
 };
 
-// Returns one connection per 256 concurrent operations, and at least two for 8 or more operations.
+// One connection for each 256 operations under way, at least two from 8 on.
 uint32_t connections_for(uint32_t in_flight);
 
 }  // namespace dogfs::tool

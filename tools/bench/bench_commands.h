@@ -1,7 +1,7 @@
 #pragma once
-// `dogfs bench`: measures real servers on this machine, against a baseline in the same run. Adds
-// the commands to the program; their callbacks keep references to `output`, which main() owns.
-// Results and the exit code go to `output`.
+// `dogfs bench`: how fast the real thing is on this machine, beside a yardstick in the same run.
+// Adds the commands to the program; their callbacks keep references to `output`, which main() owns.
+// What they report is told there, with the exit code.
 
 namespace CLI {
 class App;

@@ -23,16 +23,16 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 using nlohmann::json;
 
-// The cleanup after a Raft snapshot (log truncation, removal of files) counts as part of it.
+// What follows the file of a snapshot (the log is cut, old files go) counts as part of it.
 constexpr auto kAfterSnapshot = std::chrono::milliseconds(300);
 constexpr uint64_t kFilesToReturn = 100'000;
-constexpr double kLoadSeconds = 2;  // the duration of one period of background load
+constexpr double kLoadSeconds = 2;  // of one stretch of load beside something else
 constexpr auto kCatchUpLimit = std::chrono::seconds(120);
 
 // Whether any server is writing a snapshot, or was a moment ago.
 class SnapshotWatch {
  public:
-  // Watches all servers except `gone`, whose unfinished file stays as it is.
+  // Of all but the server `gone`, whose unfinished file stays as it is.
   explicit SnapshotWatch(const LocalCluster& cluster, const std::string& gone = {}) {
     for (const auto& node : cluster.nodes())
       if (node.metadata() && node.name != gone)
@@ -93,7 +93,7 @@ double seconds_since(Clock::time_point start) {
 }
 
 Result<void> GrowthBench::create() {
-  TRY_VOID(metadata_figures(dogfs_->cluster()));  // resets the longest event-loop turn
+  TRY_VOID(metadata_figures(dogfs_->cluster()));  // turns count from here
   SnapshotWatch watch(dogfs_->cluster());
   TRY(load, dogfs_->load(MetadataWork::kCreate, options_.in_flight, signal_));
   TRY(figures, load.run(options_.in_flight,
@@ -231,7 +231,7 @@ Result<void> GrowthBench::run() {
 }  // namespace
 
 Result<void> run_growth_bench(Output& output, const GrowthBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // outlives all that has to be cleaned up
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   auto done = GrowthBench(output, options, signal, place.path()).run();

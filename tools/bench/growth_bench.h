@@ -14,13 +14,13 @@ namespace dogfs::tool {
 class Output;
 
 struct GrowthBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary directory
+  std::filesystem::path directory;  // empty: a temporary one
   uint64_t files = 1'000'000;
   uint32_t in_flight = 64;
 };
 
-// Runs the benchmark, prints a line for each part, and removes its files and processes. Signals are
-// deferred until it ends.
+// Reports a line for each part; leaves nothing behind, as run_meta_bench. Signals wait until it is
+// over.
 Result<void> run_growth_bench(Output& output, const GrowthBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

@@ -73,7 +73,7 @@ Result<int> connect_to(const Address& address) {
 
 }  // namespace
 
-// A connection with its dialect, and the start times of its operations in flight.
+// A connection with its dialect, and since when each of its operations is under way.
 struct Load::Line {
   Line(int descriptor, std::unique_ptr<Dialect> spoken)
       : fd(descriptor), dialect(std::move(spoken)) {}
@@ -95,7 +95,7 @@ struct Load::Line {
     return {};
   }
 
-  // Returns false if no more bytes are available.
+  // False when nothing more is there.
   Result<bool> read() {
     const size_t before = in.size();
     in.resize(before + kReadBytes);
@@ -141,7 +141,7 @@ Result<Load> Load::connect(const Address& address, std::vector<std::unique_ptr<D
   return load;
 }
 
-// One poll round: sends pending bytes, waits for input, handles it, and begins new operations.
+// Sends what waits, takes what came, and begins what may be begun; waits for something to come.
 Result<void> Load::move_bytes(int timeout_ms) {
   std::vector<pollfd> polled;
   for (const auto& line : lines_) {

@@ -1,8 +1,8 @@
 #pragma once
-// Load: a closed loop of clients in one thread: a fixed number of operations in flight over a few
-// connections, each followed by the next as soon as it is answered. A Dialect implements the
-// protocol: DogFS, etcd and the minimal baselines get the same driver, which is cheap enough (a few
-// microseconds of CPU for an operation) not to distort the result.
+// Load: a closed loop of clients in one thread: so many operations under way over a few
+// connections, each followed by the next as soon as it is answered. What is said on a connection is
+// its Dialect's: DogFS, etcd and the null system get the same driver, which is cheap enough (a few
+// microseconds of CPU for an operation) not to be what is measured.
 //
 // Owned by a benchmark; blocks. After an error it can only be destroyed.
 
@@ -18,19 +18,18 @@
 
 namespace dogfs::tool {
 
-// The client side of a wire protocol on one connection. A slot is the index of one in-flight
-// operation.
+// One connection's side of a protocol. Slots number the operations under way on it.
 class Dialect {
  public:
   virtual ~Dialect() = default;
-  // greet() writes the handshake, and ready() says whether the handshake is complete.
+  // What is said before anything else, and whether the answers to it have come.
   virtual void greet(std::string& out) = 0;
   virtual bool ready() const = 0;
   // Begins the next operation of a slot.
   virtual void begin(uint32_t slot, std::string& out) = 0;
-  // Consumes the complete messages at the front of `in`, and returns their size. Appends the next
-  // bytes to send to `out`, and the slots whose operation succeeded to `ended`. Any other answer is
-  // an error.
+  // Takes the whole messages that stand at the front of `in`, gives their bytes. Adds what has to
+  // be said next to `out`, and the slots whose operation ended well to `ended`. Any other answer
+  // is an error.
   virtual Result<size_t> take(std::string_view in, std::string& out,
                               std::vector<uint32_t>& ended) = 0;
 };
@@ -43,19 +42,18 @@ struct Latencies {
   double max_us = 0;
 };
 
-struct LoadFigures : Latencies {  // covers all operations that ended during the measurement
+struct LoadFigures : Latencies {  // of all that ended while it was measured
   double seconds = 0;
   double client_cpu_us = 0;
-  Latencies usual;  // excludes the operations counted in `apart`
-  Latencies apart;  // operations that were in flight while Length::apart returned true
+  Latencies usual;  // without those apart
+  Latencies apart;  // of operations that were under way while Length::apart said so
 
   double per_second() const { return static_cast<double>(operations) / seconds; }
 };
 
 class Load {
  public:
-  // Opens one connection per dialect and completes the handshakes. Errors: kIo, kUnavailable,
-  // kDeadline, or the dialect's.
+  // Connects and greets. kIo, kUnavailable, kDeadline, or an error of the dialect.
   static Result<Load> connect(const Address& address,
                               std::vector<std::unique_ptr<Dialect>> dialects);
   Load(Load&&) noexcept;
@@ -63,12 +61,12 @@ class Load {
   ~Load();
 
   struct Length {
-    double seconds = 0;       // stop after this time, but not before the first answer
-    uint64_t operations = 0;  // or stop after this many operations, unless 0
-    // Optional; polled every few milliseconds. While it is true, latencies are counted separately.
+    double seconds = 0;       // stops after so long, but not before anything was answered,
+    uint64_t operations = 0;  // or after so many, unless 0
+    // Asked every few milliseconds, unless empty.
     std::function<bool()> apart;
   };
-  // Keeps `in_flight` operations in flight, spread evenly, and waits for the last of them.
+  // Keeps `in_flight` operations under way, spread evenly, and waits for the last of them.
   Result<LoadFigures> run(uint32_t in_flight, const Length& length);
 
  private:
@@ -82,12 +80,12 @@ class Load {
   void ended(Line& line, uint32_t slot);
 
   std::vector<std::unique_ptr<Line>> lines_;
-  // The state of the current run.
+  // Of the run under way.
   uint64_t begun_ = 0;
   uint64_t under_way_ = 0;
   uint64_t begin_at_most_ = 0;
   bool measuring_ = false;
-  bool apart_ = false;  // the latest result of Length::apart
+  bool apart_ = false;  // at the moment
   std::vector<float> usual_us_;
   std::vector<float> apart_us_;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// The resource usage of this or any other process, as the kernel counts it (proc(5)). For
-// benchmarks; CPU time is read from the process's CPU clock, and includes all threads.
+// What a process has used so far, as the kernel counts it (proc(5)): of this process and of others
+// alike. For benchmarks; CPU time is read from the process's CPU clock, and includes all threads.
 
 #include <cstdint>
 
@@ -17,7 +17,7 @@ struct ProcessUsage {
 // Zeros for a process that is gone.
 ProcessUsage process_usage(pid_t pid);
 
-// Resets the peak memory figure of the process.
+// Its peak memory is that of the time from now on.
 void forget_peak(pid_t pid);
 
 }  // namespace dogfs::tool

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kWatchEvery = 100ms;
 
-// The state that the concurrent workers of one run share.
+// All that work at the same time.
 struct Crew {
   Env& env;
   const Effort& effort;
@@ -26,7 +26,7 @@ struct Crew {
   Result<void> result;
   Instant begin;
   std::vector<std::unique_ptr<nodes::Client>> clients;
-  uint64_t begun = 0;  // operations begun so far, in an open loop
+  uint64_t begun = 0;  // at a rate
   bool over = false;
 
   bool goes_on(uint64_t turn) const {

@@ -1,7 +1,7 @@
 #pragma once
 // TimedWork: real clients against a local cluster, each of which repeats an operation: it begins
-// the next when the last has ended, or at a given rate. Blocks until all have ended, and returns
-// the bytes moved and the latency of each operation. For benchmarks of the data path, where the
+// the next when the last has ended, or at a given rate. Blocks until all have ended; what they
+// moved and how long each operation took comes out. For benchmarks of the data path, where the
 // client is part of what is measured.
 
 #include <cstdint>
@@ -25,36 +25,37 @@ namespace dogfs::tool {
 
 struct Timed {
   double seconds = 0;
-  uint64_t bytes = 0;                // file bytes transferred
+  uint64_t bytes = 0;                // of files
   std::vector<double> latencies_us;  // of each operation
-  uint64_t client_copied_bytes = 0;  // memory-to-memory copies
+  uint64_t client_copied_bytes = 0;  // from one piece of memory to another
   uint64_t operations() const { return latencies_us.size(); }
   double mib() const;
-  // The latency quantile, such as p99 for a `share` of 0.99. Returns 0 if no operation ran.
+  // The latency that a share of the operations did not exceed; 0 without any.
   double quantile_us(double share) const;
 };
 
-// One timed operation. Returns the file bytes transferred. `turn` counts a worker's operations.
+// The bytes of files that it moved. `turn` counts the operations of one worker.
 using Operation =
     std::function<Task<Result<uint64_t>>(nodes::Client& client, uint32_t worker, uint64_t turn)>;
 
 struct Effort {
   uint32_t clients = 1;
-  bool together = false;  // the workers share one Client, like the threads of a program
-  uint32_t programs = 1;  // with `together`: the number of shared Clients
-  uint64_t turns = 0;     // operations per client; 0: as many as end within `seconds`
+  bool together =
+      false;  // they share the connections and the memory of one, as a program's threads
+  uint32_t programs = 1;  // if together: so many such programs
+  uint64_t turns = 0;     // of each client; 0: as many as end within `seconds`
   double seconds = 0;
-  // If nonzero, an open loop: operations begin at this rate regardless of those in flight, and are
-  // timed from their scheduled start, so that a stall shows in the latencies.
+  // Not 0: operations begin at this rate, whatever is still under way, and are timed from when they
+  // should have begun; so a store that stops for a while is not let off.
   double per_second = 0;
-  // Polled periodically; returning true ends the work.
+  // Asked from time to time; true ends the work.
   std::function<Task<bool>(Env& env, nodes::Client& client)> over = {};
-  std::function<void()> at_end = {};  // called after the last operation, while the clients exist
-  Operation beside = {};  // an untimed operation that one extra client repeats meanwhile
-  std::optional<Profile> profile = {};  // absent: the profile in the cluster's directory
+  std::function<void()> at_end = {};    // when all have ended, while the clients are still there
+  Operation beside = {};                // one more client repeats it meanwhile, and is not timed
+  std::optional<Profile> profile = {};  // of the clients; else that of the cluster's directory
 };
 
-// The first failed operation ends the run. `signal` gets the interrupting signal, or 0.
+// The first error of an operation ends all. `signal`: that of an interruption, or 0.
 Result<Timed> run_clients(const LocalCluster& cluster, const Effort& effort,
                           const Operation& operation, int& signal);
 

@@ -11,7 +11,7 @@ namespace dogfs::tool {
 
 class Workplace {
  public:
-  // Creates the directory, or a temporary directory if none is named. kExists, kDenied, kIo.
+  // A new directory, or a temporary one when none is named. kExists, kDenied, kIo.
   static Result<Workplace> make(const std::filesystem::path& wanted);
   Workplace(Workplace&& other) noexcept;
   Workplace& operator=(Workplace&&) = delete;

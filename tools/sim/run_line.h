@@ -20,7 +20,7 @@ struct RunLine {
 };
 
 std::string format_run(const RunLine& line);
-// Parses a line from format_run(). Fails with kInvalid for any other text.
+// kInvalid for anything else.
 Result<RunLine> parse_run(std::string_view text);
 
 }  // namespace dogfs::tool

@@ -9,7 +9,7 @@
 namespace dogfs::tool {
 namespace {
 
-// A prime, so that all kinds of randomised runs get a turn. CI runs the first such seed.
+// A prime, so that all kinds of drawn runs take their turn. The first is among the seeds of CI.
 constexpr uint64_t kTwiceEvery = 47;
 constexpr uint64_t kFirstTwice = 10;
 constexpr uint64_t kSeedsMax = 10'000'000;

@@ -1,6 +1,6 @@
 #pragma once
-// SeedRuns: simulates a range of seeds in worker processes, and sums the results. One seed in 47 is
-// run twice, and its two trace hashes must be equal.
+// SeedRuns: a range of seeds over worker processes, summed up. One seed in 47 is run twice, and
+// its two trace hashes must be equal.
 
 #include <chrono>
 #include <cstdint>
@@ -19,18 +19,18 @@ namespace dogfs::tool {
 struct SeedRange {
   uint64_t first = 1;
   uint64_t last = 100;
-  // Parses a range such as "1..1000", or a single seed. Fails with kInvalid.
+  // "1..1000" or "7". kInvalid.
   static Result<SeedRange> parse(std::string_view text);
   uint64_t size() const { return last - first + 1; }
 };
 
 struct SeedRunsOptions {
   SeedRange seeds;
-  uint64_t step = 1;  // the distance between consecutive seeds that are run
+  uint64_t step = 1;  // from one seed of the range that is run to the next
   uint32_t workers = 1;
-  std::optional<sim::Scenario> scenario;  // absent: generated from each seed
+  std::optional<sim::Scenario> scenario;  // absent: drawn from each seed
   std::string mutant;                     // to plant, in the mutation build
-  bool service_table = false;  // collect the clients' errors and latencies (sim::RunOptions)
+  bool service_table = false;             // as in sim::RunOptions
 
   uint64_t count() const { return (seeds.size() - 1) / step + 1; }
   uint64_t seed_at(uint64_t number) const { return seeds.first + number * step; }
@@ -56,12 +56,12 @@ inline constexpr bool kBugsCanBePlanted = false;
 #endif
 void plant(const std::string& mutant);
 
-// Called as each run ends. Returning false stops all runs.
+// Told of each run as it ends; false: enough.
 using RunEnded = std::function<bool(const RunLine& line)>;
 
 Result<Totals> run_seeds(const SeedRunsOptions& options, const RunEnded& ended);
 
-// Runs one seed. Call it in a worker process (guarded_runs.h).
+// In a worker (guarded_runs.h).
 RunLine run_seed(const SeedRunsOptions& options, uint64_t seed);
 
 // The scenario of one seed.

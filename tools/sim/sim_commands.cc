@@ -29,7 +29,7 @@ namespace dogfs::tool {
 namespace {
 
 struct SimOptions {
-  std::string scenario;  // a file; empty: generated from the seed
+  std::string scenario;  // a file; empty: drawn
   std::string seeds;
   uint64_t step = 1;
   std::optional<uint64_t> seed;
@@ -79,7 +79,7 @@ Result<void> run_command(Output& output, const SimOptions& options) {
         show_progress(output, ++done, failed, runs.count());
         return true;
       }));
-  // Coverage floors apply only to the full mix of randomised runs, not to a single scenario.
+  // Floors are for all kinds of drawn runs together: a scenario stages what it stages.
   Bounds bounds;
   if (!runs.scenario && runs.step == 1) {
     bounds.below = totals.coverage.missed_floors();
@@ -98,9 +98,9 @@ LogLevel level_of(const std::string& name) {
   return LogLevel::kInfo;
 }
 
-// Replays in this process, so that a debugger and a crash show what happens. Most oracles check
-// when a run is over, so a replay learns the moments to mark from a run before. That run has a
-// process of its own: if it crashes, the replay still shows the way there.
+// In this process, so that a debugger and a crash show what happens. Most oracles judge when a run
+// is over, so a replay learns the moments to mark from a run before. That one has a process of its
+// own: if it crashes, the replay still shows the way there.
 Result<void> replay_command_run(Output& output, const SimOptions& options) {
   // A replay line from a build with mutants also works in a build without.
   const std::string mutant = kBugsCanBePlanted ? options.mutant : "";
@@ -175,7 +175,7 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
                 "no bugs can be planted in this build: tools/build mutants dogfs "
                 "dogfs-sim && build/mutants/dogfs sim mutants");
   TRY(scenario, load_scenario(options.scenario));
-  // A hunt ends with the first seed that kills, and a rare bug needs hundreds of randomised runs.
+  // A hunt ends with the first seed that kills, and a rare bug needs hundreds of drawn runs.
   constexpr SeedRange kHunted{1, 500};
   TRY(given, seeds_of(options, scenario));
   const SeedRunsOptions seeds{.seeds = !scenario && options.seeds.empty() ? kHunted : given,

@@ -19,10 +19,10 @@
 namespace dogfs::tool {
 namespace {
 
-// Answers begin with this byte; any other line is the worker's diagnostic output.
+// Answers begin with this byte; any other line is something the worker said.
 constexpr char kAnswer = '\x1e';
 constexpr size_t kLastWordsMax = 4000;
-constexpr std::chrono::seconds kJobLimit{300};  // CPU time after which a worker is killed
+constexpr std::chrono::seconds kJobLimit{300};  // of processor time; then the worker is killed
 
 bool write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {
@@ -77,7 +77,7 @@ class Worker {
   int descriptor() const { return descriptor_; }
   bool busy() const { return job_.has_value(); }
   uint64_t job() const { return *job_; }
-  // A run never sleeps, so CPU time is the measure: a busy machine makes no run late.
+  // A run never waits. So a machine that is busy with other work makes no run late.
   bool late() const { return busy() && processor_time() - began_ > kJobLimit; }
 
   bool give(uint64_t number) {
@@ -85,7 +85,7 @@ class Worker {
     began_ = processor_time();
     return ::write(descriptor_, &number, sizeof number) == sizeof number;
   }
-  // Returns false when the worker has exited.
+  // False at the end of the worker.
   bool receive() {
     char bytes[65536];
     const ssize_t size = ::read(descriptor_, bytes, sizeof bytes);
@@ -94,7 +94,7 @@ class Worker {
     received_.append(bytes, static_cast<size_t>(size));
     return true;
   }
-  // The answer to the job, once it is whole. Other lines are kept for a crash report.
+  // The answer to the job, once it is whole. Other lines become last words.
   std::optional<std::string> take_answer() {
     for (size_t end = received_.find('\n'); end != std::string::npos; end = received_.find('\n')) {
       std::string line = received_.substr(0, end);

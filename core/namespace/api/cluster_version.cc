@@ -12,7 +12,7 @@ constexpr uint32_t kFourth = 4;
 constexpr uint32_t kSixth = 6;
 constexpr uint32_t kEighth = 8;
 
-// The cluster version that an operation needs because of fields that were added to it later.
+// What an old kind of operation may say since.
 struct FieldVersion {
   uint32_t operator()(const MakeDirectory& op) const { return op.implied ? kEighth : kFirst; }
   uint32_t operator()(const Rename& op) const {
@@ -72,7 +72,7 @@ struct FieldVersion {
   uint32_t operator()(const auto&) const { return kFirst; }
 };
 
-// Whether the labels exceed the count or size limits that earlier builds can decode.
+// Earlier builds cannot decode such labels, or would overlook the object.
 bool is_wide(const auto& labels) {
   const auto long_value = [](const auto& label) {
     return label.name.size() > limits::kLabelNameBytesMax ||

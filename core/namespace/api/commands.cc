@@ -9,7 +9,7 @@ enum class Sender : uint8_t { kSession, kLeader, kAnybody };
 enum class Room : uint8_t { kStores, kFrees };
 enum class Import : uint8_t { kAlways, kServing };
 
-// An operation's properties from operations/table.def.
+// What the table says of an operation.
 struct Traits {
   std::string_view name;
   uint32_t version = 0;

@@ -1,11 +1,12 @@
 #pragma once
-// The input (Command) and the output (Response) of the metadata state machine: the typed form of a
-// log entry. Plain values; core/proto/namespace_codec encodes them.
+// What the metadata state machine can be told (Command) and what it answers (Response): the typed
+// form of a log entry. Plain values; core/proto/namespace_codec gives them their bytes.
 //
-// Each operation is a struct in operations/, and a line of operations/table.def that lists its
-// properties. A client's operation names its session and request, and is applied once however often
-// it is sent. The others (leader_operation()) are proposed by the leader itself, carry no session,
-// and are idempotent. A refused operation changes nothing but the session's results.
+// Each operation is a struct in operations/, and a line of operations/table.def that says all else
+// that there is to know of it. One of a client names its session and request, and is applied once
+// however often it is sent. The others (leader_operation()) are proposed by the leader itself,
+// carry no session, and do the same when applied twice. A refused operation changes nothing but the
+// session's results.
 
 #include <cstdint>
 #include <optional>
@@ -47,33 +48,33 @@ struct Operation : detail::Operations {
   bool operator==(const Operation& other) const { return equals(other); }
 };
 
-// The operation's name for errors, traces and metrics, such as "make_directory".
+// "make_directory", for errors, traces and metrics.
 std::string_view operation_name(const Operation& operation);
-// The cluster version that introduced the operation. Its fields may need more (version_of()).
+// The cluster version that brought it; what it says may need a later one (version_of()).
 uint32_t operation_version(const Operation& operation);
 // True for operations without a session, most of which only the leader itself proposes.
 bool leader_operation(const Operation& operation);
-// True for sessionless operations that any peer may send: RegisterClient, state changes of append
-// blocks and packs, and reports that a block does not match its digest.
+// True for those of them that anybody may send: RegisterClient, what becomes of append blocks and
+// of what lies in packs, and that a block is not what its digest says.
 bool open_operation(const Operation& operation);
-// True for operations that store data, which are refused while the metadata disks are full. The
-// other operations delete data or keep the cluster running, and need very little log space.
+// True for operations that store something: not possible while the disks of the metadata are full.
+// The others remove, free or keep the cluster going, and take next to nothing of the log.
 bool needs_room(const Operation& operation);
-// True for operations that are allowed while a namespace is being imported.
+// True for operations that are done while a namespace is imported, too.
 bool allowed_in_import(const Operation& operation);
 
 inline constexpr uint32_t kCommandFormat = 1;
 
 struct Command {
-  ClientId client;               // the sender's session; 0 for an operation without a session
+  ClientId client;               // 0 for a leader operation
   RequestId request;             // from 1 up, unique in the session
   RequestId acknowledged_below;  // answers to lower requests have arrived and may be forgotten
-  WallTime wall;  // the leader's clock, for display; its only effect is to prolong a retention
+  WallTime wall;  // of the leader, for display; it can prolong a retention, and no more
   Operation operation;
-  std::optional<Asker> asker = std::nullopt;          // the caller; absent: no permission checks
-  std::optional<Clearance> clearance = std::nullopt;  // authorisation data, added by the leader
+  std::optional<Asker> asker = std::nullopt;          // present: permissions are checked
+  std::optional<Clearance> clearance = std::nullopt;  // only the leader writes it
   std::optional<Route> route = std::nullopt;
-  std::string transaction = {};  // an encoded Transaction, added by the leader
+  std::string transaction = {};  // only the leader writes it (partition/read_set.h)
   void describe(auto& fields) {
     fields.constant(1, "format", kCommandFormat);
     fields(2, "client", client);
@@ -99,8 +100,8 @@ struct Reply : detail::Replies {
   using detail::Replies::OneOf;
   bool operator==(const Reply& other) const { return equals(other); }
 };
-// The result of a command. kUnknown: the session has expired or has forgotten the request. The
-// command was not applied now, but may have been applied earlier.
+// kUnknown: the session is expired or the request was acknowledged long ago; whether it was applied
+// is not known any more, and it was not applied now.
 using Response = Result<Reply>;
 
 }  // namespace dogfs::metadata

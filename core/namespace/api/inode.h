@@ -1,9 +1,10 @@
 #pragma once
-// File handles, inode attributes and the caller's identity: the types that commands, queries and
-// rows share. Plain values.
+// What names a file, what inodes of files and directories carry, and who asks for them: the words
+// that commands, queries and rows share. Plain values.
 //
-// A type that is sent has describe(), which lists each member with its field number, name and
-// bounds (core/proto/wire_writer.h). choices() gives the first and the last value of an enum.
+// What travels describes itself: describe() hands out each member with the number and name that it
+// has on the wire, and its bounds (core/proto/wire_writer.h). choices() gives the first and
+// the last value of an enum.
 
 #include <cstdint>
 #include <optional>
@@ -22,8 +23,8 @@
 
 namespace dogfs::metadata {
 
-// Identifies a file regardless of its path, by its id and the directory in which it was created.
-// That directory never changes, and determines the file's metadata partition.
+// Names a file wherever it is linked: the directory it was made in, which never changes and gives
+// the slot, and its id.
 struct FileHandle {
   InodeId home;
   InodeId file;
@@ -34,8 +35,8 @@ struct FileHandle {
   auto operator<=>(const FileHandle&) const = default;
 };
 
-// Identifies one state of a file's inode, and never repeats: each published file has a unique id,
-// and each change increments `changes`.
+// Names a state of a file's inode, and never returns: each file published has an id of its own, and
+// each change of it counts.
 struct FileVersion {
   InodeId file;
   uint64_t changes = 0;
@@ -46,12 +47,13 @@ struct FileVersion {
   bool operator==(const FileVersion&) const = default;
 };
 
-// Asks to keep a replaced or removed file as an old version, in a separate directory. From cluster
-// version 11 on, versioned buckets do this themselves and use only `marker` (rules/legacy/).
+// Moves a file that is replaced or removed into a directory (rules/legacy/legacy.h). From cluster
+// version 11 on a bucket with versioning keeps its versions by itself, and takes only `marker` from
+// here.
 struct Keep {
-  std::string directory;    // receives the file, and is created if it is missing
-  bool unversioned = true;  // also keep a file that has no version id
-  std::string marker;       // for a removal: the version id of the delete marker; "": none
+  std::string directory;    // gets it, and is made if it is missing
+  bool unversioned = true;  // also a file that is no version
+  std::string marker;       // of a removal: the version that says that there is nothing; "": none
   void describe(auto& fields) {
     fields(1, "directory", directory, limits::kPathBytesMax);
     fields(2, "unversioned", unversioned);
@@ -60,7 +62,7 @@ struct Keep {
   bool operator==(const Keep&) const = default;
 };
 
-// Servers never follow a symbolic link, whose content is its target. Special files are empty.
+// Servers never follow a symbolic link, whose content is its target. The later types are empty.
 enum class FileType : uint8_t {
   kRegular = 0,
   kSymlink = 1,
@@ -72,7 +74,7 @@ enum class FileType : uint8_t {
 constexpr std::pair<FileType, FileType> choices(FileType) {
   return {FileType::kRegular, FileType::kBlockDevice};
 }
-// The type's name for messages, such as "symbolic link".
+// "symbolic link", for messages.
 constexpr std::string_view file_type_name(FileType type) {
   constexpr std::string_view kNames[] = {"file",   "symbolic link",    "named pipe",
                                          "socket", "character device", "block device"};
@@ -81,7 +83,7 @@ constexpr std::string_view file_type_name(FileType type) {
 
 enum class LabelKind : uint8_t {
   kXattr = 1,
-  kHeader = 2,  // an HTTP content header, such as "content-type"
+  kHeader = 2,  // of the content, as HTTP has them: "content-type"
   kTag = 3,
 };
 constexpr std::pair<LabelKind, LabelKind> choices(LabelKind) {
@@ -100,13 +102,13 @@ struct Label {
   bool operator==(const Label&) const = default;
 };
 
-// The attributes of a file or directory. Absent attributes take no storage.
+// Of files and directories. What is absent costs no bytes.
 struct InodeAttributes {
-  std::string owner;             // "": no owner
-  std::string group;             // "": no group
-  std::optional<uint16_t> mode;  // the 12 POSIX permission bits
+  std::string owner;             // "": nobody's
+  std::string group;             // "": nobody's
+  std::optional<uint16_t> mode;  // 12 bits
   std::optional<WallTime> accessed;
-  std::vector<Label> labels;  // sorted by kind and name, without duplicates
+  std::vector<Label> labels;  // by kind and name, none twice
   Protection protection = {};
   void describe(auto& fields) {
     fields(1, "owner", owner, limits::kUserNameBytesMax);
@@ -119,10 +121,10 @@ struct InodeAttributes {
   bool operator==(const InodeAttributes&) const = default;
 };
 
-// The limits of a directory tree. An absent limit means unlimited.
+// The most that a directory and all below it may hold; absent: no end.
 struct Quota {
   std::optional<uint64_t> bytes;
-  std::optional<uint64_t> entries;  // files and directories, excluding the directory itself
+  std::optional<uint64_t> entries;  // files and directories, itself not counted
   void describe(auto& fields) {
     fields(1, "bytes", bytes);
     fields(2, "entries", entries);
@@ -130,28 +132,28 @@ struct Quota {
   bool operator==(const Quota&) const = default;
 };
 
-// Whether a file's blocks are hashed, and whether they are deduplicated.
+// What is known of the content of a file's blocks.
 enum class ContentMode : uint8_t {
   kNone = 0,
   kSha256 = 1,  // blocks carry the SHA-256 of their bytes
-  kDedup = 2,   // as kSha256, and blocks are deduplicated within the directory that sets this mode
+  kDedup = 2,   // and one that the directory that says so knows already is not stored again
 };
 constexpr std::pair<ContentMode, ContentMode> choices(ContentMode) {
   return {ContentMode::kNone, ContentMode::kDedup};
 }
 
-// How new files in a directory tree are stored. An absent field is inherited from the parent
-// directory; the root inherits the settings with which the cluster was created.
+// In what files are stored that are made in a directory or below, as far as it says so; what is
+// absent is as above it, and above the root as the cluster was founded.
 struct Layout {
   std::optional<placement::Policy> policy;
   std::optional<uint64_t> block_bytes;
   std::optional<uint32_t> cell_bytes;  // unit of striping
   std::optional<ContentMode> content_mode = std::nullopt;
-  std::optional<std::string> encryption_key = std::nullopt;  // the key's name; "": no encryption
+  std::optional<std::string> encryption_key = std::nullopt;  // its name; "": no encryption
   bool operator==(const Layout&) const = default;
 };
 
-// The original path of a trash entry, and the time of its removal.
+// Where something was before it was removed, and when that was; of what lies in the trash.
 struct Removal {
   std::string path;
   WallTime at;
@@ -162,12 +164,12 @@ struct Removal {
   bool operator==(const Removal&) const = default;
 };
 
-// The identity of the caller. Permissions are not checked for a request without an identity.
+// Who asks. Without one nothing is checked.
 struct Asker {
   std::string user;
   std::vector<std::string> groups;
-  // Set by a mount that all users of a machine share: its kernel checks modes and owners instead of
-  // the cluster. The access policies of `user` still apply.
+  // A mount that is shared by the users of a machine, whose kernel checks modes and owners. The
+  // access policies of `user` still apply.
   bool root = false;
   void describe(auto& fields) {
     fields(1, "user", user, limits::kUserNameBytesMax);

@@ -1,4 +1,4 @@
-// This function has its own file, so that a test can replace it to imitate an earlier build.
+// Alone in its file: a test links a build of an earlier version with another one in its place.
 #include "core/namespace/api/cluster_version.h"
 
 namespace dogfs::metadata {

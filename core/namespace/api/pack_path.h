@@ -1,6 +1,6 @@
 #pragma once
-// The paths of packs, the internal files whose blocks hold many small files (packs.h). The state
-// machine and clients, which choose their pack themselves, share these functions. Pure.
+// Where packs are (packs.h), for the state machine and for clients, who choose one by themselves.
+// Pure.
 
 #include <string>
 #include <string_view>
@@ -12,9 +12,9 @@ namespace dogfs::metadata {
 
 inline constexpr std::string_view kPacksDirectory = "/.packs";
 
-// The path of the group's pack `number` (below limits::kPacksPerPolicy) for this storage policy.
+// Of files of that policy; `number` below limits::kPacksPerPolicy. Each group has packs of its own.
 std::string pack_path(const placement::Policy& policy, uint32_t number, GroupId group = {});
-// Parses the slot (metadata partition key) from a pack's name or path; 0 for any other text.
+// The slot that the name or the path of a pack gives; 0 for any other text.
 Slot slot_of_pack(std::string_view name);
 
 }  // namespace dogfs::metadata

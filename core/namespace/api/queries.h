@@ -31,8 +31,8 @@ constexpr std::pair<EntryKind, EntryKind> choices(EntryKind) {
   return {EntryKind::kDirectory, EntryKind::kFile};
 }
 
-// The level of the path that sets each layout field: 0 for the cluster's initial defaults, 1 for
-// the root, and n + 1 for the entry that the first n names lead to.
+// How deep in the path lies what says so: 0 the cluster as it was founded, 1 the root, n + 1 what
+// the first n names lead to.
 struct LayoutLevels {
   uint32_t policy = 0;
   uint32_t block_bytes = 0;
@@ -42,12 +42,12 @@ struct LayoutLevels {
   bool operator==(const LayoutLevels&) const = default;
 };
 
-// The effective layout: of a file as it was created, or of new files in a directory.
+// What a file was made with; for a directory, what new files in it get.
 struct LayoutInForce {
   placement::Policy policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
-  ContentMode content_mode = ContentMode::kNone;  // for a file: its directory's current mode
+  ContentMode content_mode = ContentMode::kNone;  // for a file, what its directory says now
   LayoutLevels from;
   std::string encryption_key = {};  // "": no encryption
   bool operator==(const LayoutInForce&) const = default;
@@ -56,29 +56,30 @@ struct LayoutInForce {
 struct Attributes {
   EntryKind kind = EntryKind::kDirectory;
   InodeId id;
-  InodeId home;          // files only: the directory in which the file was created
-  uint64_t length = 0;   // files only
-  uint32_t blocks = 0;   // files only
-  uint64_t changes = 0;  // files only: changes since publication; with `id`, the file's version
+  InodeId home;          // of a file
+  uint64_t length = 0;   // of a file
+  uint32_t blocks = 0;   // of a file
+  uint64_t changes = 0;  // of a file, since it was published: with its id, its version
   WallTime modified;
-  InodeAttributes inode;     // a listing includes only the requested labels
-  placement::Policy policy;  // for a directory: the storage policy of new files in it
-  // The file is being appended to, and continues past `length` in an open block. For the exact
-  // length, locate that block and ask its primary.
+  InodeAttributes inode;     // in a listing with those labels only that were asked for
+  placement::Policy policy;  // of a file; for a directory, what new files in it get
+  // It is being appended to: the file goes on behind `length` in a block whose length is not fixed.
+  // Locate it and ask the block's primary.
   bool appending = false;
-  uint64_t block_bytes = 0;  // the effective block size
+  uint64_t block_bytes = 0;  // with the policy, as in LayoutInForce
   uint32_t cell_bytes = 0;
   ContentMode content_mode = ContentMode::kNone;
   LayoutLevels layout_from;
-  std::optional<Removal> removed = std::nullopt;  // for a trash entry: its origin, if known
-  std::string encryption_key = {};  // for a directory: the key of new files; "": no encryption
-  std::optional<FileEncryption> encryption = {};  // files only
-  // For a directory in a partitioned cluster: a routing hint to the groups that store its entries.
+  std::optional<Removal> removed = std::nullopt;  // in the trash, as far as that is known
+  std::string encryption_key = {};  // of a directory: new files get this key; "": no encryption
+  std::optional<FileEncryption> encryption = {};  // of a file
+  // Of a directory in a partitioned cluster: the slots of its names. The Session takes this hint.
   std::optional<Elsewhere> names = {};
   FileType type = FileType::kRegular;
-  std::string link_target = {};  // symbolic links only
-  uint32_t more_names = 0;       // the file's additional hard links, which all have its id
-  std::optional<InodeStatus> status = {};  // set only in listings for mounts
+  std::string link_target = {};            // of a symbolic link
+  uint32_t more_names = 0;                 // of a file with hard links; all have its id
+  std::optional<InodeStatus> status = {};  // in the listing of a mount
+  // All its bytes live in its inode, and not in blocks.
   FileVersion version() const { return {id, changes}; }
   bool is_inline() const { return kind == EntryKind::kFile && blocks == 0; }
   void describe(auto& fields) {
@@ -112,18 +113,18 @@ struct Attributes {
   bool operator==(const Attributes&) const = default;
 };
 
-// The usage of a directory tree. Bytes are logical file lengths, however the files are stored.
+// What lies below a directory: bytes as long as the files are, however they are stored.
 struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
-  // The remaining fields are not sent to clients.
-  uint64_t locked = 0;         // files under object lock (rules/objects/locks.h)
+  // The rest is not told to clients.
+  uint64_t locked = 0;         // files (rules/objects/locks.h)
   uint64_t versions = 0;       // noncurrent versions and delete markers; they are entries, too
-  uint64_t keys = 0;           // S3 keys: current files, and explicitly created directories
+  uint64_t keys = 0;           // the other files, and directories that are not only implied
   uint64_t plain = 0;          // files with unencrypted bytes
   uint64_t links = 0;          // further names of files with hard links
-  uint64_t unfinished = 0;     // object versions that a writer still has open
-  uint64_t version_bytes = 0;  // noncurrent part of `bytes`; only in a group's local sums
+  uint64_t unfinished = 0;     // versions (rules/objects/unfinished_versions.h)
+  uint64_t version_bytes = 0;  // of `bytes`; only a group's own sums have them
   bool operator==(const Use&) const = default;
 };
 inline constexpr uint64_t Use::* kUseMembers[] = {
@@ -144,7 +145,7 @@ struct DirectoryUse {
 struct ListEntry {
   std::string name;
   Attributes attributes;
-  std::vector<ImageFound> image = {};  // the full metadata, in raw listings; a vector saves memory
+  std::vector<ImageFound> image = {};  // one, for ListQuery::verbatim; a list keeps entries small
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "attributes", attributes);
@@ -154,8 +155,8 @@ struct ListEntry {
 };
 
 struct Listing {
-  std::vector<ListEntry> entries;  // sorted bytewise by name
-  bool more = false;               // more entries follow: query again after the last name
+  std::vector<ListEntry> entries;  // by name, bytewise
+  bool more = false;               // ask again after the last name
   void describe(auto& fields) {
     fields(1, "entries", entries, limits::kListPageMax);
     fields(2, "more", more);
@@ -163,14 +164,14 @@ struct Listing {
   bool operator==(const Listing&) const = default;
 };
 
-// A byte range of a block.
+// A stretch of a block.
 struct PackedRange {
   uint64_t offset = 0;
   uint64_t length = 0;
   auto operator<=>(const PackedRange&) const = default;
 };
 
-// The byte ranges that one file uses in a block shared by small files.
+// What a file has of a block of a pack.
 struct PackedFile {
   FileHandle file;
   std::vector<PackedRange> ranges;  // ascending, none twice
@@ -181,13 +182,13 @@ struct PackedFile {
   bool operator==(const PackedFile&) const = default;
 };
 
-// The location of a pack's block, and one page of the files that use it. `last` is the last file
-// examined, even if that file is not in `files`.
+// The files that have bytes of a block of a pack, and where it is. A page of them: `last` was the
+// last that was looked at, also when it is none of these.
 struct BlockReferrers {
-  LocatedBlock block;             // the location of the whole block
+  LocatedBlock block;             // all of it
   std::vector<PackedFile> files;  // by id; at most limits::kReferrersPerAnswer
   InodeId last;
-  bool more = false;  // more files follow: query again after `last`
+  bool more = false;  // ask again after the last one
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "files", files, limits::kReferrersPerAnswer);
@@ -197,51 +198,51 @@ struct BlockReferrers {
   bool operator==(const BlockReferrers&) const = default;
 };
 
-// Metadata groups exchange these counters by position, so add new members at the end.
+// Groups send these to each other by position, so a new member goes to the end.
 struct Counters {
-  uint64_t files = 0;        // linked files, and files in trees that are being removed
-  uint64_t directories = 0;  // including the root
-  uint64_t uploads = 0;      // open uploads
+  uint64_t files = 0;        // linked ones, and those of trees being removed
+  uint64_t directories = 0;  // the root counts
+  uint64_t uploads = 0;      // open ones
   uint64_t sessions = 0;
   uint64_t blocks = 0;                   // allocated or committed, not garbage
-  uint64_t blocks_below_full_width = 0;  // committed blocks that lack a shard
+  uint64_t blocks_below_full_width = 0;  // committed ones with a shard missing
   uint64_t garbage_blocks = 0;
-  uint64_t garbage_bytes = 0;       // shard bytes awaiting deletion, including obsolete generations
-  uint64_t append_blocks = 0;       // blocks in append logs: open, sealing or awaiting conversion
-  uint64_t former_generations = 0;  // obsolete generations of live blocks, awaiting deletion
-  uint64_t placed_bytes = 0;        // shard bytes of live blocks, excluding obsolete generations
-  uint64_t pack_bytes = 0;          // total length of sealed packs (blocks shared by small files)
-  uint64_t packed_bytes = 0;        // bytes that files use in blocks of packs, sealed or not
-  uint64_t block_bytes = 0;         // total length of sealed live blocks, each counted once
-  uint64_t known_blocks = 0;        // sealed blocks that are available for deduplication
-  uint64_t stand_in_blocks = 0;     // temporarily replicated blocks that await erasure coding
-  uint64_t held_bytes = 0;          // bytes of sealed blocks that only tree snapshots keep
-  uint64_t old_rows = 0;            // old rows kept for tree snapshots, counting every group's copy
+  uint64_t garbage_bytes = 0;  // shard bytes awaiting deletion, former generations' among them
+  uint64_t append_blocks = 0;  // in use, with append logs: open, being sealed or to be converted
+  uint64_t former_generations = 0;  // of blocks in use, awaiting deletion
+  uint64_t placed_bytes = 0;        // of shards of blocks in use, former generations not counted
+  uint64_t pack_bytes = 0;          // of sealed blocks of packs
+  uint64_t packed_bytes = 0;        // that files have in blocks of packs, sealed or not
+  uint64_t block_bytes = 0;         // of sealed blocks in use, each counted once
+  uint64_t known_blocks = 0;        // of them, those that new files may share by their digests
+  uint64_t stand_in_blocks = 0;     // sealed blocks whose replicas await their conversion
+  uint64_t held_bytes = 0;          // of sealed blocks that only tree snapshots keep
+  uint64_t old_rows = 0;            // that tree snapshots keep, in all groups that hold them
   uint64_t old_row_bytes = 0;
-  uint64_t conversions = 0;        // trees being converted to their storage policies
-  uint64_t converting_blocks = 0;  // blocks marked for another storage policy
+  uint64_t conversions = 0;        // of trees, to their storage policies
+  uint64_t converting_blocks = 0;  // that are marked for another storage policy
   uint64_t converting_bytes = 0;
   bool operator==(const Counters&) const = default;
 };
 
 struct ClusterSettings {
-  ClusterId cluster;  // 0: the cluster has not been created yet
+  ClusterId cluster;  // 0: not created yet
   Incarnation incarnation;
   uint32_t cluster_version = 0;
   placement::Policy policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
-  uint32_t inline_bytes = 0;   // files up to this size are stored in their inode
-  uint64_t trash_seconds = 0;  // how long removed entries stay in the trash
+  uint32_t inline_bytes = 0;   // files up to here live in their inode
+  uint64_t trash_seconds = 0;  // how long what is removed is kept
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
-  bool refuses_stand_ins = false;  // forbids temporary replicas in place of erasure coding
+  bool refuses_stand_ins = false;  // see SetStandIns
   bool operator==(const ClusterSettings&) const = default;
 };
 
 struct ClusterStatus {
   ClusterSettings settings;
   Counters counters;
-  uint64_t file_bytes = 0;  // total logical length of all linked files
+  uint64_t file_bytes = 0;  // of all files that have a name, as long as they are
   MapVersion map_version;
   SpaceCounts space = {};
   void describe(auto& fields) {
@@ -284,7 +285,7 @@ struct ClusterStatus {
   bool operator==(const ClusterStatus&) const = default;
 };
 
-// --- Queries from clients ---
+// --- What clients ask -------------------------------------------------------------------------
 
 struct StatQuery {
   std::string path;
@@ -294,13 +295,13 @@ struct StatQuery {
 
 struct ListQuery {
   std::string path;
-  std::string after;                     // the page starts after this name
+  std::string after;                     // names up to this one were seen already
   uint32_t limit = 0;                    // capped at limits::kListPageMax
-  std::vector<std::string> labels = {};  // names of the labels to return with each entry
-  // Set by mounts: the expected directory id, or else kNotFound. Entries then include their status.
+  std::vector<std::string> labels = {};  // by name: entries are given with these of theirs
+  // From a mount: the id of the directory, or else kNotFound. The entries then have their status.
   InodeId directory = {};
-  // A raw listing, for administrators: it includes hidden names, and returns each entry's full
-  // metadata (ImageFound) instead of attributes. The path may name a hidden directory.
+  // For administrators: all names as they are stored, hidden names too, with images in place of
+  // attributes. The path may lead to a dormant directory.
   bool verbatim = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -315,17 +316,17 @@ struct ListQuery {
 
 struct LocateQuery {
   std::string path;
-  FileHandle file;  // used if `path` is empty
+  FileHandle file;  // instead of the path, when that is empty
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
-  // For integrity checks: omit the damaged shards and replicas that a reader may still try.
+  // For checks: without the damaged shards and copies that a reader may still try.
   bool without_lost = false;
   Reading reading = Reading::kUnaware;
-  Opening opening = {};  // how `file` was opened; required from users
+  Opening opening = {};  // of `file`; users need it
   // The reader knows FileLocation::pieces and FileLocation::type. Other readers get kUnsupported
   // for files that need them.
   bool knows_pieces = false;
-  uint64_t contents = 0;  // id of the content that the read began with; a pin may have kept it
+  uint64_t contents = 0;  // the bytes that the reader has begun with, which a pin may have kept
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
@@ -351,19 +352,18 @@ struct StatusQuery {
   bool operator==(const StatusQuery&) const = default;
 };
 
-// Asks for the usage of a directory tree, or of a single file.
+// Of a directory, or a file, which holds itself.
 struct UseQuery {
   std::string path;
   void describe(auto& fields) { fields(1, "path", path, limits::kPathBytesMax); }
   bool operator==(const UseQuery&) const = default;
 };
 
-// Lists the files that use a sealed, re-encoded block of small files, for compaction. kDenied: the
-// query names a user. kNotFound: the block is gone, or garbage. kPrecondition: another kind of
-// block.
+// Of a sealed and converted block of a pack, for those who compact it; kDenied for who names an
+// asker. kNotFound: it is gone, or garbage; kPrecondition: it is another kind of block.
 struct ReferrersQuery {
   BlockId block;
-  InodeId after;  // the page starts after this file
+  InodeId after;  // files up to this one were seen already
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "after", after);
@@ -371,7 +371,7 @@ struct ReferrersQuery {
   bool operator==(const ReferrersQuery&) const = default;
 };
 
-// Locates a block for repair. Refused for users, and for garbage or append-log blocks.
+// Where a sealed and converted block lies, for those who repair it; errors as of ReferrersQuery.
 struct BlockQuery {
   BlockId block;
   void describe(auto& fields) { fields(1, "block", block); }
@@ -388,12 +388,12 @@ struct Query : detail::Queries {
   using detail::Queries::OneOf;
   bool operator==(const Query& other) const { return equals(other); }
 };
-// A query with the identity of its caller, whose permissions are checked.
+// A query and who asks it, which is then checked.
 struct Question {
   Query query;
   std::optional<Asker> asker;
   std::optional<Route> route = std::nullopt;
-  SnapshotNumber snapshot = 0;  // nonzero: read files and directories as of this tree snapshot
+  SnapshotNumber snapshot = 0;  // a query of files or directories is answered as of then
   void describe(auto& fields) {
     fields.one_of("query", query);
     fields(15, "asker", asker);
@@ -403,7 +403,7 @@ struct Question {
   bool operator==(const Question&) const = default;
 };
 
-using placement::MapChanges;  // the answer to MapQuery
+using placement::MapChanges;  // to MapQuery
 namespace detail {
 using Answers = OneOf<void
 #define ANSWER(type, ...) , type
@@ -416,10 +416,10 @@ struct Answer : detail::Answers {
 };
 using QueryResponse = Result<Answer>;
 
-// The query's name for errors, traces and metrics, such as "stat".
+// "stat", for errors, traces and metrics.
 std::string_view query_name(const Query& query);
 
-// --- Types for the leader's background loops, which keep the timers ---
+// --- For the leader's loops, which hold the clocks ---------------------------------------------
 
 struct OpenUpload {
   FileHandle file;
@@ -435,20 +435,20 @@ struct OpenSession {
   bool operator==(const OpenSession&) const = default;
 };
 
-// Why a block became garbage. The reason decides how long its shards are kept.
+// Why nothing refers to a block any more; how long its shards are kept depends on it.
 enum class Waste : uint8_t {
-  kUnsaid = 0,    // unknown: the block became garbage before kWasteVersion
-  kMoved = 1,     // the block's bytes were moved, but an earlier export still refers to them here
-  kRemoved = 2,   // the block's files were removed, replaced or truncated, or their lease expired
-  kUnread = 3,    // the writer abandoned the block before it was ever readable
-  kReserved = 4,  // allocated for compaction, and not yet put to use by MoveBytes
+  kUnsaid = 0,    // it became garbage below kWasteVersion
+  kMoved = 1,     // bytes of it were moved elsewhere: an export from before looks for them here
+  kRemoved = 2,   // its files were removed, replaced or cut, or their writer fell silent
+  kUnread = 3,    // its writer gave it up: nobody was ever able to read it
+  kReserved = 4,  // the rewriter is writing it, and a MoveBytes may still take it
 };
 
 struct GarbageShard {
   uint32_t index = 0;
   NodeId node;
   Generation generation;
-  uint64_t bytes = 0;  // for garbage: roughly the space that deleting the shard frees
+  uint64_t bytes = 0;  // of garbage: about so many are freed with it
   bool operator==(const GarbageShard&) const = default;
 };
 
@@ -456,42 +456,42 @@ struct GarbageBlock {
   BlockId block;
   Generation generation;
   PlacementVersion placement_version;
-  LogIndex since;  // the log entry that made the block garbage
+  LogIndex since;  // the entry that made it garbage
   Waste waste = Waste::kUnsaid;
-  std::optional<uint64_t> clock;     // the cluster's monotonic seconds at `since`, if known
-  bool ordered = false;              // the deletion is committed, and may be sent to chunk servers
-  std::vector<GarbageShard> shards;  // shards that may still exist
+  std::optional<uint64_t> clock;     // StateMachine::trash_clock() then; absent as kUnsaid
+  bool ordered = false;              // chunk servers may be told to delete
+  std::vector<GarbageShard> shards;  // that may still exist
   bool operator==(const GarbageBlock&) const = default;
 };
 
-// An obsolete generation of a live block (OrderDeletion::former).
+// A generation of a block in use that its row needs no more (OrderDeletion::former).
 struct FormerBlock {
   FormerName name;
-  PlacementVersion placement_version;  // the block's current placement version
-  std::optional<uint64_t> clock;       // the cluster's monotonic seconds when it became obsolete
-  bool ordered = false;              // the deletion is committed, and may be sent to chunk servers
-  std::vector<GarbageShard> shards;  // shards that may still exist
+  PlacementVersion placement_version;  // of the block as it is now
+  std::optional<uint64_t> clock;       // as of GarbageBlock: when it was needed no more
+  bool ordered = false;                // chunk servers may be told to delete
+  std::vector<GarbageShard> shards;    // that may still exist
   bool operator==(const FormerBlock&) const = default;
 };
 
 // A block with append logs, open or not.
 struct AppendBlock {
   BlockId block;
-  FileHandle file;  // the block's original file; other files may share a sealed block
+  FileHandle file;  // that it was made for; of a sealed one others may have it
   Generation generation;
   LocatedState state = LocatedState::kAppending;
-  uint64_t activation = 0;           // 0: the primary has not activated the block yet
-  bool damaged = false;              // at least one replica is damaged
-  std::vector<GarbageShard> shards;  // the replicas; once sealed, only the complete replicas
+  uint64_t activation = 0;           // 0: its primary has not asked yet
+  bool damaged = false;              // a replica is
+  std::vector<GarbageShard> shards;  // the replicas; of a sealed one the holders
   bool operator==(const AppendBlock&) const = default;
 };
 
-// The server on which a shard is to be rebuilt.
+// Where a shard is to be built anew.
 struct RepairShard {
   uint32_t index = 0;
   NodeId node;
   std::string address;
-  bool proven = false;  // the row has a checksum against which the rebuilt shard is verified
+  bool proven = false;  // the row has its checksum, which the outcome is compared with
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
@@ -501,12 +501,12 @@ struct RepairShard {
   bool operator==(const RepairShard&) const = default;
 };
 
-// A repair that the leader assigns to the first server in `shards`. Safe to repeat or to drop.
+// A repair that the leader hands to the first of those servers. Harmless as an AppendTask is.
 struct RepairTask {
   BlockId block;
-  PlacementVersion placement;  // the block's placement version when the repair was planned
+  PlacementVersion placement;  // of the row that it was decided by
   std::vector<RepairShard> shards;
-  bool urgent = false;  // no redundancy is left: the repair goes first and never yields
+  bool urgent = false;  // the block has no margin: it goes first, and gives way to nobody
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "placement_version", placement);
@@ -517,12 +517,12 @@ struct RepairTask {
 };
 
 enum class AppendTaskKind : uint8_t {
-  kSeal = 1,     // stop appends to the block, and fix its length
-  kConvert = 2,  // re-encode the sealed block with its file's storage policy
+  kSeal = 1,     // BeginSeal, find the length, FixAppend
+  kConvert = 2,  // BeginConversion, write the shards, CommitConversion
 };
 
 // Work on an append block that the leader hands to one of its replicas, in replies to heartbeats.
-// The task is safe to repeat, to run on two servers at once, or to drop.
+// Harmless when done twice, or by two, or never.
 struct AppendTask {
   FileHandle file;
   BlockId block;

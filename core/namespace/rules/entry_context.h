@@ -1,6 +1,6 @@
 #pragma once
-// The properties of its log entry that an operation may use. A plain value. Anything else that
-// differs between replicas (clocks, addresses, load) must come in the command or in the state.
+// What an operation may know of the log entry that it is applied from. A plain value. Anything else
+// that differs between replicas (clocks, addresses, load) must come in the command or in the state.
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
@@ -10,11 +10,11 @@ namespace dogfs::metadata {
 
 struct EntryContext {
   LogIndex index;
-  WallTime wall;                 // the leader's time, used only for display and object-lock dates
+  WallTime wall;                 // for display, and the dates of retentions (locks.h)
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
-  uint64_t holder = 0;           // identifies the key with which the sender authenticated
-  uint64_t order = 0;  // logical (Lamport) time, which orders entries across metadata groups
+  uint64_t holder = 0;           // as Clearance::holder
+  uint64_t order = 0;  // in a partitioned cluster: above that of all entries that this one saw
 };
 
 inline EntryContext context_of(LogIndex index, const Command& command) {

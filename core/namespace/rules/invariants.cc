@@ -19,14 +19,14 @@
 namespace dogfs::metadata {
 namespace {
 
-// All rows of the namespace, decoded once.
+// Everything the rows say, decoded once.
 struct Contents {
   std::map<InodeId, DirectoryRow> directories;
   std::map<std::pair<InodeId, std::string>, DentryRow> dentries;
   std::map<FileHandle, FileRow> files;
   std::map<BlockId, BlockRow> blocks;
-  std::map<BlockId, std::set<FileHandle>> referrers;       // each block's recorded back-references
-  std::map<std::pair<BlockId, InodeId>, uint64_t> packed;  // each file's bytes in a pack's block
+  std::map<BlockId, std::set<FileHandle>> referrers;       // as the rows say
+  std::map<std::pair<BlockId, InodeId>, uint64_t> packed;  // likewise: bytes of files in packs
   std::map<std::pair<InodeId, Sha256Digest>, BlockId> known;
   std::map<ClientId, SessionRow> sessions;
   std::map<ClientId, uint32_t> results;
@@ -118,7 +118,7 @@ Result<> check_pack(const std::string& name, const FileRow& row) {
   return broken("{} in the directory of packs is none", name);
 }
 
-// The pack directory, if it exists, is in the root, and holds all packs and nothing else.
+// The directory, if there is one, is below the root, and all packs are in it and nothing else.
 Result<> check_packs(const Contents& all, const Tables& tables) {
   for (const auto& [id, row] : all.directories) {
     if (!row.packs) continue;
@@ -142,7 +142,7 @@ Result<> check_packs(const Contents& all, const Tables& tables) {
   return {};
 }
 
-// Checks the directories without a parent, at which upward walks for usage and quotas end.
+// What nothing is above: sums are made and quotas are looked for upwards, to where they end.
 Result<> check_tops(const Contents& all) {
   if (all.trees.contains(kRootDirectory)) return broken("the root is being removed");
   const auto top = [&](InodeId id) -> Result<> {
@@ -155,7 +155,7 @@ Result<> check_tops(const Contents& all) {
   return {};
 }
 
-// Checks that each directory is reached exactly once, from the root or from the deletion queue.
+// Each directory is entered from its parent's name or from the outbox, and only once.
 Result<> check_directories(const Contents& all) {
   TRY_VOID(check_tops(all));
   std::vector<InodeId> open(all.trees.begin(), all.trees.end());
@@ -226,7 +226,7 @@ struct References {
   std::set<BlockId> open_ends;
 };
 
-// Checks an extent whose block is not sealed, and so has no length yet.
+// Where the block of an extent has no length yet.
 Result<> check_unsealed(const FileHandle& file, const FileRow& row, const Extent& extent,
                         const BlockRow& block) {
   if (block.pack && extent.length > 0) {
@@ -245,7 +245,7 @@ Result<> check_unsealed(const FileHandle& file, const FileRow& row, const Extent
   return {};
 }
 
-// Checks a block's AppendRow, and that only the right blocks have one.
+// What a block of appends carries, and that only they carry it.
 Result<> check_append(BlockId id, const BlockRow& block) {
   if (!block.append) {
     return block.unsealed() ? Result<>(broken("block {} takes appends and has no epoch", id))
@@ -287,7 +287,7 @@ Result<> check_servers(BlockId id, const std::vector<ShardRow>& shards) {
   return {};
 }
 
-// A block's generations are distinct, the next is the highest, and each uses distinct servers.
+// No two generations are one, the next is above all, and each lies on servers of its own.
 Result<> check_generations(BlockId id, const BlockRow& block) {
   TRY_VOID(check_servers(id, block.shards));
   if (!block.append) return {};
@@ -364,7 +364,7 @@ Result<> check_referrers(const Contents& all, const References& references) {
   return {};
 }
 
-// The deduplication indexes and the rows of their blocks agree in both directions.
+// What a directory knows is as it knows it, and is what says that it is known.
 Result<> check_known(const Contents& all) {
   for (const auto& [place, id] : all.known) {
     const auto block = all.blocks.find(id);
@@ -428,7 +428,7 @@ Result<> check_blocks(const Contents& all, const SettingsRow& cluster) {
 
 Result<> check_ids(const Contents& all, const Tables& tables) {
   const Incarnation current = tables.settings().settings.incarnation;
-  // Ids of earlier incarnations always pass. The root's id predates the first incarnation.
+  // Of an earlier incarnation all are; slot 0 gave the root before there was one.
   const auto below = [&](InodeId id) {
     return incarnation_of(id) < current ||
            (incarnation_of(id) == current && counter_of(id) < tables.slot(slot_of(id)).next_inode);
@@ -469,7 +469,7 @@ Result<> check_sessions(const Contents& all, const Tables& tables) {
   return {};
 }
 
-// Checks that each pending removal has exactly one entry in the deletion queue.
+// What waits in the outbox waits there once.
 Result<> check_outbox(const Contents& all, const Tables& tables) {
   if (tables.backlog().removals.size() != all.trees.size() + all.dropped.size()) {
     return broken("removals miscounted");
@@ -480,7 +480,7 @@ Result<> check_outbox(const Contents& all, const Tables& tables) {
   return {};
 }
 
-// Runs the group of checks with the number `kind`. Returns false after the last group.
+// All that rows can break, one kind after another; false behind the last.
 Result<bool> check_kind(const Contents& all, const Tables& tables, uint64_t kind) {
   switch (kind) {
     case 0:
@@ -593,16 +593,16 @@ Result<> check_invariants(const Tables& tables) {
 struct ImportCheck::Parts {
   Contents read;
   std::string position;  // the key that was read last
-  uint64_t rows = 0;     // rows read so far
+  uint64_t rows = 0;     // read
   bool all_read = false;
-  uint64_t kind = 0;  // the next group of checks, for check_kind()
+  uint64_t kind = 0;  // of what is checked next
 };
 
 ImportCheck::ImportCheck() : parts_(std::make_unique<Parts>()) {}
 ImportCheck::~ImportCheck() = default;
 
-// Other rows written meanwhile (sessions, metadata servers) are neither read nor counted, so that a
-// step is the same whenever it is taken.
+// What else is written meanwhile (sessions, metadata servers) is neither read nor counted, so that
+// a step is the same whenever it is taken.
 Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
   Parts& p = *parts_;
   auto at = tables.local().tree().seek(p.position.empty() ? "" : p.position + std::string(1, '\0'));
@@ -614,7 +614,7 @@ Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
     ++p.rows;
     ++seen;
   }
-  // Skip trailing rows that were not imported, such as sessions, before testing for the end.
+  // Rows of sessions come and go, and do not say whether the import has more.
   while (at.valid() && !is_exported(*key::parse(at.key()), at.value())) at.next();
   if (at.valid()) return {};
   if (p.rows != rows_expected) {

@@ -1,6 +1,6 @@
 #pragma once
-// The invariants of the metadata, which hold at every applied index. Checked by a full scan: for
-// tests, the simulator and imports.
+// What must hold of the metadata at every applied index, checked by walking all of it: for tests,
+// the simulator and imports.
 
 #include <cstdint>
 #include <memory>
@@ -15,19 +15,20 @@ class Tables;
 // - every directory is reached exactly once, from the root or from a tree being removed, and knows
 //   its parent; every name leads to a row;
 // - every file has exactly one name, or is an open upload, or is named by the outbox;
-// - every block is referred to by exactly one extent, or by exactly its listed referrers, or is
-//   garbage that the outbox names; extents are contiguous and, once published, are in blocks sealed
-//   at min_shards or more (k, if older than the last import or recovery);
-// - every directory's usage total equals the result of a walk;
+// - every block is referred to by exactly one extent, or by just the files that its set of
+// referrers
+//   names, or is garbage that the outbox names; extents are contiguous and, once published, lie in
+//   blocks sealed at min_shards or more (k, if older than the last import or recovery);
+// - what every directory holds is what a walk finds;
 // - no two shards of a block are on one server;
-// - ids are below the counters of their slot;
-// - derived counters and sets agree with the rows; sessions count their results.
+// - ids lie below the counters of their slot;
+// - counters and sets kept on the side equal what the rows say; sessions count their results.
 Result<> check_invariants(const Tables& tables);
 
-// Checks, in steps, the invariants that imported rows can break. A step reads at most
-// limits::kImportRowsMax rows, or checks one property of all rows read. If the rows do not change
-// between steps, each step is deterministic on every replica. Owned by Tables during the check; it
-// holds all rows, decoded.
+// The part of it that rows can break which came from elsewhere, for an import, in steps: one reads
+// at most limits::kImportRowsMax rows, or checks all that were read in one respect. The rows must
+// not change in between; then each step does and says the same whenever, and by whomever, it is
+// taken. Owned by RowStore while it goes on; it holds all rows, decoded.
 class ImportCheck {
  public:
   ImportCheck();
@@ -35,10 +36,10 @@ class ImportCheck {
   ImportCheck(const ImportCheck&) = delete;
   ImportCheck& operator=(const ImportCheck&) = delete;
 
-  // Returns false when the check is complete and has passed. Fails with kCorrupt, without
-  // advancing, if an invariant is broken or the number of rows is not `rows_expected`.
+  // False when nothing is left to check: all is sound. kCorrupt when it is not, or when there are
+  // not as many rows as expected; the step is not taken then.
   Result<bool> step(const Tables& tables, uint64_t rows_expected);
-  uint64_t steps() const { return steps_; }  // steps taken so far
+  uint64_t steps() const { return steps_; }  // taken
 
  private:
   Result<> read_some(const Tables& tables, uint64_t rows_expected);

@@ -10,12 +10,12 @@ namespace dogfs::metadata {
 namespace btree {
 
 // A leaf is split above this size, unless one row alone exceeds it.
-constexpr size_t kLeafBytesMax = 2048;  // a leaf is searched row by row
+constexpr size_t kLeafBytesMax = 2048;  // it is searched row by row
 constexpr size_t kLeafBytesMin = kLeafBytesMax / 4;
 constexpr size_t kChildrenMax = 64;
 constexpr size_t kChildrenMin = kChildrenMax / 4;
 
-// A B-tree node. A leaf has rows; an inner node has children, with separator keys between them.
+// A leaf has rows and no children; an inner node has children, and between two of them a bound.
 struct Node {
   uint64_t version = 0;
   Leaf rows;
@@ -36,16 +36,16 @@ uint64_t row_digest(std::string_view key, std::string_view value) {
   return Digest().add(key).add(value).value();
 }
 
-// Chooses where to split a full leaf: in the middle of its bytes, or at the insertion point for
-// ascending keys, so that they leave full leaves behind. The rows after the insertion point move
-// with the new row, unless they are most of the leaf.
+// Where a leaf that grew too large is cut: in the middle of its bytes, but where ascending keys
+// come in, so that these leave full leaves behind: what lies behind them moves on with them, unless
+// it is most of the leaf.
 size_t leaf_cut(const Node& leaf, size_t added, bool ascending) {
   const size_t end = leaf.rows.row(added).end;
   if (added == 0 || (end < leaf.rows.bytes() && !ascending)) return leaf.rows.middle();
   return leaf.rows.bytes() - end > kLeafBytesMax / 2 ? end : added;
 }
 
-// Moves the children from `cut` on to a new node. `bound` gets the separator for the parent.
+// bounds[cut - 1] goes up to the parent, as `bound`.
 std::shared_ptr<Node> split_inner(Node& inner, size_t cut, std::string& bound) {
   auto right = std::make_shared<Node>();
   right->version = inner.version;
@@ -231,7 +231,7 @@ bool BTree::erase(std::string_view key, const Replaced& replaced) {
   return true;
 }
 
-// Erasing a missing row copies its path needlessly, but that is rare.
+// The way to a row that is not there is copied for nothing; hardly anybody asks for that.
 BTree::Erased BTree::erase_below(NodePointer& node, std::string_view key,
                                  const Replaced& replaced) {
   Node& here = own(node);

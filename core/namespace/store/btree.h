@@ -3,12 +3,12 @@
 // gives a BTreeView that never changes; a write after it copies the few nodes on its path, once.
 //
 // A node belongs to the tree's current version or is shared: freeze() ends a version, and a node of
-// an earlier version is copied before it is changed. So a view may be read and dropped on any
-// thread while the one owner of the tree goes on writing.
+// an earlier one is copied before it is changed. So a view may be read and dropped on any thread
+// while the one owner of the tree goes on writing.
 //
-// Leaves store keys with prefix compression (btree_leaf.h), so that rows of one directory cost
-// little more than their values. Both tree and view keep an order-independent digest of their rows
-// up to date with every change.
+// Leaves hold keys by what they differ from the one before (btree_leaf.h), so that rows of one
+// directory cost little more than their values. Both tree and view keep an order-independent digest
+// of their rows up to date with every change.
 
 #include <cstdint>
 #include <functional>
@@ -29,7 +29,7 @@ struct Node;
 class Cursor {
  public:
   bool valid() const { return !path_.empty(); }
-  // The returned view is valid until the next call of next().
+  // Until the next call of next().
   std::string_view key() const { return key_; }
   std::string_view value() const;
   void next();
@@ -38,9 +38,9 @@ class Cursor {
   friend class BTreeView;
   struct Step {
     const btree::Node* node;
-    size_t at;  // in a leaf: the row's byte offset; in an inner node: the child's index
+    size_t at;  // of a leaf: the row's offset in its bytes; else which child
   };
-  // Moves to the next leaf if the current leaf is exhausted.
+  // Leaves a leaf that is used up and enters the next one.
   void settle();
   std::vector<Step> path_;
   std::string key_;
@@ -53,11 +53,11 @@ class BTreeView {
 
   // The value lives as long as the view, and for a tree until its next change.
   std::optional<std::string_view> find(std::string_view key) const;
-  // Returns a cursor at the first row whose key is not below `key`.
+  // At the first row whose key is not below `key`.
   Cursor seek(std::string_view key) const;
 
   uint64_t size() const { return size_; }
-  // A hash of all rows that does not depend on the order in which they were written.
+  // Equal for equal rows, whatever the order in which they were written.
   uint64_t digest() const { return digest_; }
 
  private:
@@ -73,10 +73,10 @@ class BTree : public BTreeView {
   BTree() = default;
   BTree(BTree&&) = default;
   BTree& operator=(BTree&&) = default;
-  BTree(const BTree&) = delete;  // two writers would collide; take a copy with freeze()
+  BTree(const BTree&) = delete;  // freeze() instead: two writers of one version would collide
   BTree& operator=(const BTree&) = delete;
 
-  // Called with the old value just before it is replaced or erased.
+  // Told of the value that goes, before it does.
   using Replaced = std::function<void(std::string_view)>;
   void put(std::string_view key, std::string_view value, const Replaced& replaced = {});
   // False when there was no such row.
@@ -90,7 +90,7 @@ class BTree : public BTreeView {
 
  private:
   using NodePointer = std::shared_ptr<btree::Node>;
-  // The right half of a node that was split, and the separator key between the halves.
+  // A node that was split off, with a bound between the two.
   struct Split {
     NodePointer right;
     std::string bound;

@@ -6,7 +6,7 @@
 namespace dogfs::metadata::btree {
 namespace {
 
-// A leaf's storage grows by this much, instead of doubling.
+// What a leaf's storage grows by, instead of doubling.
 constexpr size_t kSlackBytes = 128;
 constexpr size_t kNumberBytesMax = 5;
 
@@ -48,8 +48,8 @@ Leaf::Row Leaf::row(size_t offset) const {
   return row;
 }
 
-// If a row shares a longer prefix with its predecessor than the key does, it compares like the
-// predecessor. With a shorter prefix it sorts after the key. Only the other rows are compared.
+// A row that shares more with the one before than the key does compares to the key as that one; one
+// that shares less lies behind the key. Only the others have to be looked at.
 Leaf::Place Leaf::find(std::string_view key, const Mark& mark) const {
   Place place;
   const char* const begin = rows_.data();
@@ -119,7 +119,7 @@ void Leaf::splice(size_t offset, size_t old_size, size_t shared, std::string_vie
 
 void Leaf::insert(const Place& place, std::string_view key, std::string_view value) {
   if (place.offset < rows_.size()) {
-    // The next row may share a longer prefix with the inserted row.
+    // The row behind now follows the new one, with which it may have more in common.
     const Row behind = row(place.offset);
     if (place.next_shared > behind.shared) {
       const std::string suffix(behind.suffix.substr(place.next_shared - behind.shared));
@@ -140,7 +140,7 @@ void Leaf::erase(const Place& place, Mark& mark) {
   const Row gone = row(place.offset);
   const size_t before = rows_.size();
   if (gone.end < rows_.size()) {
-    // The next row must now store the prefix bytes that it shared only with the erased row.
+    // What the row behind had in common only with the one that goes, it must now hold itself.
     const Row behind = row(gone.end);
     if (behind.shared > gone.shared) {
       std::string suffix(gone.suffix.substr(0, behind.shared - gone.shared));

@@ -22,18 +22,18 @@ class Leaf {
     std::string_view value;
     size_t end = 0;  // offset of the next row
   };
-  // The position of a key, or the position at which it would be inserted.
+  // Where a key is or belongs.
   struct Place {
-    size_t offset = 0;       // offset of the first row that is not below the key
-    bool equal = false;      // the row at `offset` has exactly this key
+    size_t offset = 0;       // of the first row that is not below the key
+    bool equal = false;      // that row has the key
     size_t shared = 0;       // bytes that the key has in common with the row before
-    size_t next_shared = 0;  // bytes that the key has in common with the row at `offset`, if any
+    size_t next_shared = 0;  // and with the row at the offset, if there is one
   };
 
-  // A search hint: a known row, at which a search for the same or a later key can begin.
+  // A row that is known, so that a search for what stands at or behind it can begin there.
   struct Mark {
     size_t begin = 0;
-    size_t end = 0;  // 0: there is no hint
+    size_t end = 0;  // 0: none is known
     std::string key;
   };
 
@@ -46,13 +46,14 @@ class Leaf {
 
   void insert(const Place& place, std::string_view key, std::string_view value);
   void replace(const Place& place, std::string_view value);
-  // Adjusts `mark`, so that it still points to the same row.
+  // A mark stays where its row is.
   void erase(const Place& place, Mark& mark);
 
-  // Splits before the row at `offset`, which is neither the first row nor the end, and returns the
-  // right part. `bound` becomes the shortest key above all rows kept and not above any returned.
+  // Cuts before the row at `offset`, neither the first nor the end; returns what follows. `bound`
+  // becomes a key that is above all rows kept and not above those returned, as short as can be.
   Leaf split(size_t offset, std::string& bound);
-  // The offset of the row just after the middle, never 0 or the end. Needs at least two rows.
+  // The offset of the row nearest behind the middle, never the first nor the end: there must be
+  // two.
   size_t middle() const;
   void append(const Leaf& right);
 

@@ -14,8 +14,8 @@ constexpr uint8_t kResponseFormat = 1;
 // The first byte behind the format says what follows: an error, or the answer with that number.
 constexpr uint8_t kError = 0;
 constexpr uint8_t kErrorWithReason = 255;
-constexpr uint8_t kContentUploadStarted = 9;     // an UploadStarted with its content mode
-constexpr uint8_t kAllocatedWithStandIns = 254;  // a BlocksAllocated with stand_in_servers
+constexpr uint8_t kContentUploadStarted = 9;     // as UploadStarted, and a mode of content
+constexpr uint8_t kAllocatedWithStandIns = 254;  // as BlocksAllocated, and its stand_in_servers
 template <class Kind>
 constexpr uint8_t kNumber = 0;
 #define REPLY(type, name, field, kept) \
@@ -23,10 +23,10 @@ constexpr uint8_t kNumber = 0;
   constexpr uint8_t kNumber<type> = kept;
 #include "core/namespace/api/operations/table.def"
 
-// Flag in a stored InodeStatus::mode: ACLs and security attributes follow the other members.
+// In the stored mode of an InodeStatus: its protection follows the other members.
 constexpr uint32_t kProtectedStatus = 1U << 31;
 
-// Encodes a reply for a session's cache, with fixed-width numbers and without server addresses.
+// Writes the members that an answer describes: numbers as wide as they are, and no addresses.
 class Writer {
  public:
   explicit Writer(Encoder& out) : out_(out) {}
@@ -61,7 +61,7 @@ class Writer {
   void if_set(int, std::string_view, const Protection&) {}
 
  private:
-  // describe() is not const because the reader uses it too. The writer changes no member.
+  // A description hands out its members to be read into, too. They are const here again.
   template <class T>
   void describe(const T& value) {
     const_cast<T&>(value).describe(*this);

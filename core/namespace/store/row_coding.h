@@ -1,7 +1,7 @@
 #pragma once
 // How the fields of rows are written and read: numbers, ids, attributes. A row is a format byte and
-// its fields; RowReader validates each field, so it never returns an impossible value. Internal to
-// schema.cc and schema_blocks.cc.
+// its fields; RowReader checks as it goes, so that what it gives out can be. Internal to schema.cc
+// and schema_blocks.cc.
 
 #include <cstdint>
 #include <string>
@@ -21,28 +21,28 @@
 namespace dogfs::metadata {
 
 inline constexpr uint8_t kRowFormat = 2;
-// Bits that say which attributes follow in the row.
+// Which attributes follow.
 inline constexpr uint8_t kOwnerBit = 1;
 inline constexpr uint8_t kGroupBit = 2;
 inline constexpr uint8_t kModeBit = 4;
 inline constexpr uint8_t kAccessedBit = 8;
 inline constexpr uint8_t kLabelsBit = 16;
-inline constexpr uint8_t kCompactLabelsBit = 32;  // labels follow in compact form (label_coding.h)
+inline constexpr uint8_t kCompactLabelsBit = 32;  // instead of kLabelsBit (label_coding.h)
 inline constexpr uint8_t kAttributeBits = 47;
-inline constexpr uint8_t kProtectionBit = 64;  // ACLs or security attributes follow
+inline constexpr uint8_t kProtectionBit = 64;  // beside kAttributeBits
 inline constexpr uint16_t kModeMax = 07777;
 
 inline bool label_before(const Label& a, const Label& b) {
   return std::tie(a.kind, a.name) < std::tie(b.kind, b.name);
 }
 
-// Writes LEB128 in its shortest form, because most rows hold small numbers.
+// LEB128, the shortest form only: small numbers are what most rows hold.
 inline void put_number(Encoder& out, uint64_t x) {
   for (; x >= 0x80; x >>= 7) out.u8(static_cast<uint8_t>(x | 0x80));
   out.u8(static_cast<uint8_t>(x));
 }
 
-// Writes slot, incarnation and counter separately, which takes five or six bytes instead of eight.
+// Eight bytes fixed are five or six when slot, incarnation and counter stand apart.
 template <class Id>
 void put_id(Encoder& out, Id id) {
   out.u16(slot_of(id).value);
@@ -79,7 +79,7 @@ inline void put_attributes(Encoder& out, const InodeAttributes& attributes, bool
     (compact ? put_compact_label : put_label)(out, label);
 }
 
-// Reads the fields of one row. good() turns false after the first malformed field.
+// Reads fields of one row; bad() once anything was out of place.
 class RowReader {
  public:
   explicit RowReader(std::string_view bytes) : in_(bytes), size_(bytes.size()) {
@@ -93,7 +93,7 @@ class RowReader {
       if (shift == 63 && byte > 1) break;
       x |= uint64_t{byte & 0x7fu} << shift;
       if (byte < 0x80) {
-        if (byte == 0 && shift > 0) break;  // reject an overlong encoding
+        if (byte == 0 && shift > 0) break;  // not the shortest form
         return x;
       }
     }
@@ -131,7 +131,7 @@ class RowReader {
     if (size < least) bad_ = true;
     return std::string(bad_ ? std::string_view() : in_.raw(size));
   }
-  // Reads the attributes whose bits are set. A present attribute must not be empty.
+  // Those whose bit is set: none of them can be what an absent one stands for.
   InodeAttributes attributes_present() {
     InodeAttributes out;
     const uint8_t bits = in_.u8();
@@ -187,7 +187,7 @@ class RowReader {
   bool compact_labels_ = false;
 };
 
-// Returns an encoder that holds the format byte with which every row begins.
+// What every row begins with.
 inline Encoder begin_row() {
   Encoder out;
   out.u8(kRowFormat);

@@ -15,7 +15,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Bits that say which fields follow in a directory row.
+// What follows in a directory row.
 constexpr uint8_t kPolicyBit = 1;
 constexpr uint8_t kQuotaBytesBit = 2;
 constexpr uint8_t kQuotaEntriesBit = 4;
@@ -26,28 +26,28 @@ constexpr uint8_t kPacksBit = 64;
 constexpr uint8_t kContentModeBit = 128;
 // The first byte of a dentry.
 enum class Link : uint8_t { kDirectory = 1, kFileAtHome = 2, kFileElsewhere = 3 };
-constexpr uint8_t kRemovedBit = 4;     // the original path and the removal time follow
-constexpr uint8_t kNoncurrentBit = 8;  // DentryRow::noncurrent_since follows
+constexpr uint8_t kRemovedBit = 4;     // with it: where it was, and when it was removed, follow
+constexpr uint8_t kNoncurrentBit = 8;  // since when follows
 constexpr size_t kIdBytes = 8;
 
-// Bits of the state byte of a file row.
+// In the byte of a file row that holds its state.
 constexpr uint8_t kFileStateBits = 3;
 constexpr uint8_t kFileLeaseBit = 4;    // client and epoch follow
-constexpr uint8_t kFileContentBit = 8;  // inline bytes precede or replace the extents
+constexpr uint8_t kFileContentBit = 8;  // the bytes themselves stand before or instead of extents
 constexpr uint8_t kFileAttributesBit = 16;
 constexpr uint8_t kFileChangesBit = 32;
 constexpr uint8_t kFileMoreBit = 64;  // another byte of bits follows
 constexpr uint8_t kFileSegmentsBit = 128;
-// Bits of the second flag byte, which kFileMoreBit announces.
+// In that other byte.
 constexpr uint8_t kFileAppendsBit = 1;
-constexpr uint8_t kFileHeadBit = 2;  // the file has both inline bytes and extents
+constexpr uint8_t kFileHeadBit = 2;  // extents follow the bytes
 constexpr uint8_t kFileBlockBytesBit = 4;
 constexpr uint8_t kFileCellBytesBit = 8;
 constexpr uint8_t kFilePackBit = 16;
 constexpr uint8_t kFileCutsBit = 32;
 constexpr uint8_t kFilePinsBit = 64;
 constexpr uint8_t kFileAwaitsReadersBit = 128;
-// In a referrer row: the file's byte count in the block follows.
+// Of a referrer: the bytes that it has in the block follow.
 constexpr uint8_t kPackedBytes = 1;
 
 // --- Keys ---
@@ -58,7 +58,7 @@ Encoder key_of(uint64_t id, Tag tag) {
   return out;
 }
 
-// The key prefix of a slot's own rows: the id with counter 0, which no inode or block has.
+// The id that stands for a slot itself: counters of inodes and blocks start above 0.
 uint64_t slot_id(Slot slot) { return compose_id<InodeId>(slot, Incarnation(0), 0).value; }
 
 uint64_t number_at(std::string_view tail, size_t offset) {
@@ -265,7 +265,7 @@ Result<DirectoryRow> decode(std::string_view bytes) {
 
 namespace {
 
-// Whether the file was created in this directory, and its id has the directory's slot.
+// The file takes the slot of its home.
 bool at_home(const DentryRow& dentry, InodeId directory) {
   return dentry.home == directory && slot_of(dentry.id) == slot_of(directory);
 }
@@ -590,7 +590,7 @@ Result<SlotRow> decode(std::string_view bytes) {
   return in.finish(row, "slot");
 }
 
-// The state of an import; 0: none. With kChecking, a step count follows the number of rows.
+// The state of an import, 0 without one. The last has its steps behind the number of rows.
 constexpr uint8_t kImporting = 1;
 constexpr uint8_t kChecking = 2;
 constexpr uint64_t kServesMountsFlag = 1;
@@ -640,7 +640,7 @@ Result<SettingsRow> decode(std::string_view bytes) {
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
   constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
-  // The optional fields have 1, 2, 4 and 8 bytes, so the remaining length tells which are present.
+  // The length of the rest tells which of the fields, of 1, 2, 4 and 8 bytes, are there.
   if (in.plain().remaining() % 2 == 1) row.settings.strategy = in.choice(kOther, kOther);
   if (in.plain().remaining() % 4 == 2) {
     row.rolled_back_from = in.plain().id<Incarnation>();

@@ -52,8 +52,8 @@ enum class Tag : char {
 
 enum class OutboxKind : uint8_t {
   kGarbage = 1,     // a block whose shards are to be deleted
-  kRemoveTree = 2,  // an unlinked directory whose contents are not yet freed
-  kDropFile = 3,    // an unlinked file that has many blocks, or is in another slot
+  kRemoveTree = 2,  // a directory taken out of the namespace, not yet taken apart
+  kDropFile = 3,    // a file likewise, with many blocks or in another slot
 };
 
 namespace key {
@@ -68,31 +68,31 @@ std::string known(InodeId directory, const Sha256Digest& digest);
 std::string version_id(InodeId directory, std::string_view name, std::string_view id);
 std::string slot(Slot slot);
 std::string session(ClientId client);
-// A result's key sorts after its session's key.
+// Sorts behind its session's key.
 std::string result(ClientId client, RequestId request);
 std::string outbox(Slot slot, OutboxKind kind, uint64_t id);
 std::string settings();
 std::string node(NodeId node);
-// The key of a record of the trust state. The empty name holds the count of changes.
+// The row with the empty name counts the changes of the others.
 std::string trust(std::string_view name);
 std::string ring_key(uint32_t id);
 
 // The slot in which a client's session and results live.
 Slot session_slot(ClientId client);
 
-// The parts of a key. parse() returns nothing for a malformed key.
+// What a key says of itself; nothing for bytes that are no key.
 struct Parsed {
-  uint64_t id = 0;  // the directory, block or slot that the row belongs to
+  uint64_t id = 0;  // directory, home, block, or the slot's id with counter 0
   Tag tag = Tag::kDirectory;
   std::string_view tail;
 };
 std::optional<Parsed> parse(std::string_view key);
 std::string of(const Parsed& parsed);
-// Reads the id from a key, or from its first nine bytes.
+// Of a key, or of its first nine bytes.
 uint64_t id_of(std::string_view key);
 inline Tag tag_of(std::string_view key) { return static_cast<Tag>(key[sizeof(uint64_t)]); }
-// These functions parse a key's tail: the file of kFile and kReferrer; kind and id of kOutbox;
-// client and request (0: the session itself) of kSession; the node of kNode; the digest of kKnown.
+// Of tails: the file of kFile and kReferrer; kind and id of kOutbox; client and request (0: the
+// session itself) of kSession; the node of kNode; the digest of kKnown.
 InodeId file_of(std::string_view tail);
 Sha256Digest digest_of(std::string_view tail);
 OutboxKind outbox_kind_of(std::string_view tail);
@@ -102,11 +102,11 @@ RequestId request_of(std::string_view tail);
 
 }  // namespace key
 
-// Marks a tree that is being converted to its storage policy (rules/rewriting/conversions.h).
+// The tree is being converted (rules/rewriting/conversions.h).
 struct TreeConversion {
   uint64_t serial = 0;
   std::optional<uint64_t> bytes_per_second = {};
-  std::vector<SlotRange> done = {};  // the slots already converted; ascending and not adjacent
+  std::vector<SlotRange> done = {};  // ascending, and apart from each other
   bool operator==(const TreeConversion&) const = default;
 };
 
@@ -119,7 +119,7 @@ struct DirectoryRow {
   std::optional<uint64_t> block_bytes;
   std::optional<uint32_t> cell_bytes;
   std::optional<ContentMode> content_mode = std::nullopt;
-  bool packs = false;  // this is /.packs, which holds the containers of small files
+  bool packs = false;  // the directory of packs (packs.h)
   std::optional<std::string> encryption_key = std::nullopt;
   std::optional<TreeConversion> conversion = std::nullopt;
   Layout layout() const { return {policy, block_bytes, cell_bytes, content_mode, encryption_key}; }
@@ -136,23 +136,23 @@ struct DirectoryRow {
 struct DentryRow {
   EntryKind kind = EntryKind::kDirectory;
   InodeId id;
-  InodeId home;  // files only: the directory in which the file was created
-  std::optional<Removal> removed = std::nullopt;  // set for trash entries, from kOriginsVersion on
-  std::optional<WallTime> noncurrent_since = std::nullopt;  // set for a noncurrent version
+  InodeId home;                                   // of a file
+  std::optional<Removal> removed = std::nullopt;  // of what was removed since kOriginsVersion
+  std::optional<WallTime> noncurrent_since = std::nullopt;  // of a version with a hidden name
   FileHandle file() const { return {home, id}; }
   bool operator==(const DentryRow&) const = default;
 };
 
 enum class FileState : uint8_t {
-  kSpan = 0,       // not a file, but a reference-counted node of extent trees (posix_rows.h)
+  kSpan = 0,       // holds pieces of other files, as long as any names it (posix_rows.h)
   kUpload = 1,     // unlinked, held by a lease
   kPublished = 2,  // linked by exactly one dentry
-  kDropped = 3,    // unlinked for good; queued for deletion unless readers pin it
+  kDropped = 3,    // unlinked for good, named by an outbox row unless it awaits readers
 };
 
 struct Extent {
   uint64_t file_offset = 0;
-  uint64_t length = 0;  // in an upload: the allocated length
+  uint64_t length = 0;  // of an upload: as allocated
   BlockId block;
   uint64_t block_offset = 0;
   bool operator==(const Extent&) const = default;
@@ -162,47 +162,46 @@ struct FileRow {
   FileState state = FileState::kUpload;
   placement::Policy policy;
   WallTime modified;
-  ClientId client;              // the lease's holder; 0 without a lease
-  Epoch epoch;                  // the lease's epoch; 0 without a lease
-  std::vector<Extent> extents;  // the file's block ranges, contiguous after its inline bytes
-  std::string content;  // an inline file's bytes, or the inline head of a file that was appended to
-  uint64_t changes = 0;  // number of changes since the file was published
+  ClientId client;              // of the lease; 0 when there is none
+  Epoch epoch;                  // likewise
+  std::vector<Extent> extents;  // contiguous from where the content ends
+  std::string content;          // the bytes of an inline file; the head of one that was appended to
+  uint64_t changes = 0;         // since it was published
   InodeAttributes attributes;
-  uint32_t appends = 0;      // number of append blocks so far, and so the last block's ordinal
-  BlockId last_append;       // the last append block that got any bytes; its row may be gone
-  uint64_t block_bytes = 0;  // the maximum block size; 0: the cluster's default
-  uint32_t cell_bytes = 0;   // the cell size of new blocks; 0: the cluster's default
-  bool pack = false;         // the file is an internal container for small files (packs.h)
-  uint64_t cuts = 0;         // the content generation: counts truncations since publication
-  // For a reader's lease: the file that it keeps readable (rules/tree/pins.h).
-  std::optional<FileHandle> holds = std::nullopt;
-  bool awaits_readers = false;  // the file is dropped, but still pinned
-  // The segments of an encrypted file. `content` or `extents` hold their stored bytes, in order.
+  uint32_t appends = 0;      // append blocks that it was given so far: the ordinal of the last one
+  BlockId last_append;       // of those that got any bytes; its row may be gone
+  uint64_t block_bytes = 0;  // most of a block; 0: the cluster's
+  uint32_t cell_bytes = 0;   // of blocks to be made; 0: the cluster's
+  bool pack = false;         // packs.h
+  uint64_t cuts = 0;         // of its end, since it was published: what was put behind differs
+  std::optional<FileHandle> holds = std::nullopt;  // it is a hold on that file (rules/tree/pins.h)
+  bool awaits_readers = false;                     // it is dropped, and held
+  // Of an encrypted file. Its content or extents hold their stored bytes, one behind the other.
   std::vector<Segment> segments = {};
-  // For a file that was modified in place: its byte ranges, each mapped to a hole, `content`,
-  // `extents` or a child row. An encrypted file then has one empty segment, which names its key.
+  // Of a file that was written in place. They say which bytes the content and the extents hold. An
+  // encrypted file then has one empty segment, which names a key.
   std::vector<Piece> pieces = {};
   PosixRow posix = {};
 
-  // Returns nothing if the row is not a lease.
+  // Absent: the row is no lease.
   std::optional<LeaseKind> lease() const {
     if (state != FileState::kUpload) return std::nullopt;
     if (holds) return epoch == kClaimEpoch ? LeaseKind::kClaim : LeaseKind::kPin;
     return epoch == kCopyEpoch ? LeaseKind::kCopy : LeaseKind::kUpload;
   }
   bool readable() const { return state == FileState::kPublished || awaits_readers; }
-  uint64_t stored_length() const;  // excludes an unsealed block; for an upload: as allocated
-  uint64_t length() const;         // like stored_length(), but in plaintext bytes
+  uint64_t stored_length() const;  // of an upload: as allocated; without a block that is not sealed
+  uint64_t length() const;         // the same, but plain bytes of an encrypted file
   bool is_inline() const { return extents.empty() && !content.empty() && pieces.empty(); }
-  // The length to display. For a hard link, whose row has no bytes, it is the linked file's length.
+  // As a name of the file shows it. The row of a hard link has no bytes of its own.
   uint64_t shown_length() const { return posix.link ? posix.link->length : length(); }
   FileHandle identity(FileHandle own) const { return posix.link ? posix.link->file : own; }
   uint64_t data_bytes() const;   // the length without the holes
-  bool has_plain_bytes() const;  // whether any data is unencrypted; symlink targets do not count
-  uint32_t block_count() const;  // as stat reports it; never 0 for a file modified in place
-  // The child rows in the file's extent tree.
+  bool has_plain_bytes() const;  // a link's target counts as a name, not as bytes
+  uint32_t block_count() const;  // as Attributes::blocks; not 0 for a file in pieces
+  // The spans that its pieces name.
   std::vector<FileHandle> spans() const;
-  // Whether the file's last block is open for appends or is being sealed. That extent has length 0.
+  // Its last block takes appends, or its length is being found out: that extent has length 0.
   bool unsealed() const;
   bool operator==(const FileRow&) const = default;
 };
@@ -210,61 +209,61 @@ struct FileRow {
 enum class BlockState : uint8_t {
   kOpen = 1,       // allocated, nothing known to be durable
   kSealed = 2,     // length and checksums fixed, at least min_shards durable
-  kGarbage = 3,    // unreferenced, and in its grace period
+  kGarbage = 3,    // nothing refers to it; waits for its grace
   kOrdered = 4,    // chunk servers may delete its shards
-  kAppending = 5,  // a file's last block, open for appends
-  kSealing = 6,    // an append block whose final length is being determined
+  kAppending = 5,  // the last of a file, open for appends
+  kSealing = 6,    // likewise, and its length is being found out
 };
 
 struct ShardRow {
-  NodeId node;  // 0: the shard has no server, or is garbage that was deleted
+  NodeId node;  // 0: unplaced, or (garbage) known to be deleted
   bool durable = false;
-  // The shard was durable, but its server has found it damaged or missing. In an unsealed block:
-  // the replica was found damaged.
+  // Was durable, and its server has found it damaged or missing; of a block that is not sealed: a
+  // replica that was found damaged.
   bool lost = false;
-  uint32_t checksum = 0;  // the expected checksum of a durable or lost shard
+  uint32_t checksum = 0;  // of a durable or lost shard: what it must be
   bool operator==(const ShardRow&) const = default;
 };
 
-// The target generation and servers of a block that is being converted or recoded.
+// Where the bytes of a log, or of a block that is recoded, are being written to.
 struct NextRow {
   Generation generation;
   uint64_t attempt = 0;
-  std::vector<NodeId> nodes;  // the server of each shard; 0: unplaced
+  std::vector<NodeId> nodes;  // one for each shard; 0: unplaced
   bool operator==(const NextRow&) const = default;
 };
 
-// An obsolete generation of a block, kept until its shards are deleted.
+// A generation that is needed no more, until its shards are deleted.
 struct FormerRow {
   Generation generation;
   bool ordered = false;  // chunk servers may delete its shards
   std::vector<ShardRow> shards;
-  std::optional<uint64_t> clock = std::nullopt;  // the trash clock when it became obsolete
+  std::optional<uint64_t> clock = std::nullopt;  // as OutboxRow::clock; below kWasteVersion absent
   bool operator==(const FormerRow&) const = default;
 };
 
-// The extra state of an append block, kept until it is converted and its logs are deleted. Other
-// blocks have this state while they are recoded, with ordinal 0 and their old policy as `target`.
+// What a block of appends carries until it is converted and nothing of before is left.
+// Any other block carries it while it is recoded, with ordinal 0 and its old policy as the target.
 struct AppendRow {
-  FileHandle file;  // the block's original file; other files may share a sealed block
+  FileHandle file;  // that it was made for; of a sealed one others may have it
   uint32_t ordinal = 0;
-  BlockId previous;  // the file's previous append block that got any bytes
+  BlockId previous;  // last_append of the file when this was made
   uint64_t capacity = 0;
-  placement::Policy target;        // the storage policy that the block will be converted to
-  uint32_t target_cell_bytes = 0;  // the cell size after conversion; 0: the cluster's default
+  placement::Policy target;        // that it is converted to
+  uint32_t target_cell_bytes = 0;  // as BlockRow::cell_bytes
   Epoch epoch;
-  uint64_t activation = 0;  // identifies the only run of the primary that may append; 0: none yet
-  bool begun = false;       // every replica has begun its log: there may be records
-  uint64_t claimed = 0;     // end of the bytes that small files ever used; no seal may cut them off
-  std::optional<NextRow> next;    // the running conversion, if any; only for a sealed block
-  std::vector<FormerRow> former;  // obsolete generations that await deletion, oldest first
+  uint64_t activation = 0;        // of the one life of its primary that may append; 0: none yet
+  bool begun = false;             // every replica has begun its log: there may be records
+  uint64_t claimed = 0;           // of a pack: up to here bytes are, or were, files'
+  std::optional<NextRow> next;    // only of a sealed log
+  std::vector<FormerRow> former;  // by generation
   bool is_log(Generation generation) const;
-  // The storage policy of a generation that is not an append log.
+  // Of a generation that is no log.
   placement::Policy policy_of(Generation generation) const;
   bool operator==(const AppendRow&) const = default;
 };
 
-// The generation of append logs. Conversion creates higher generations.
+// Append logs are of this one; conversion gives higher ones.
 inline constexpr Generation kLogGeneration{1};
 
 struct BlockRow {
@@ -272,69 +271,68 @@ struct BlockRow {
   placement::Policy policy;
   Generation generation;
   PlacementVersion placement_version;
-  uint64_t length = 0;  // the allocated length if open, 0 if unsealed, the real length if sealed
-  bool shared = false;  // kReferrer rows list the block's files; false: it has a single file
-  bool pack = false;    // files use only ranges of the block, so its live bytes are counted
-  std::vector<ShardRow> shards;  // has policy.width() elements
+  uint64_t length = 0;           // open: as allocated; unsealed: 0; sealed: of its bytes
+  bool shared = false;           // its referrers are the rows of kReferrer; else one file has it
+  bool pack = false;             // made for a pack, or split by a write: files have parts of it
+  std::vector<ShardRow> shards;  // policy.width() of them
   uint32_t cell_bytes = 0;       // unit of striping; 0: the cluster's
   std::optional<AppendRow> append;
-  // The SHA-256 of the block's bytes; cleared when the block becomes garbage.
-  std::optional<Sha256Digest> digest = std::nullopt;
-  InodeId known_in = {};  // the directory whose deduplication index has the block; 0: none
-  bool disowned = false;  // a reader found a digest mismatch, so the block is never deduplicated
-  bool moved = false;     // compaction has moved some files' bytes to another block
-  // Set if the block is replicated only because too few servers were up: its intended policy.
+  std::optional<Sha256Digest> digest = std::nullopt;  // of its bytes; of garbage, forgotten
+  InodeId known_in = {};  // the directory that knows it by its digest (KnownRow); 0: none
+  bool disowned = false;  // somebody read bytes that have another digest: none knows it any more
+  bool moved = false;     // of a pack: some of what files had in it was moved to another block
+  // Of stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
   std::optional<placement::Policy> stands_in_for = std::nullopt;
 
   // Not 0: the sealed block has no file, and waits until no tree snapshot needs it. The number
   // differs each time that the block loses its last file.
   uint64_t held_since = 0;
-  // The policy to convert to. If it is weaker, files from `unchecked_from` on must first allow it.
+  // The mark of a conversion. A weaker mark waits until the files from this id on have agreed.
   std::optional<placement::Policy> converts_to = std::nullopt;
   std::optional<InodeId> unchecked_from = std::nullopt;
 
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }
-  // Whether the shards are append logs. In a sealed block, each durable log has all the bytes.
+  // Its shards are append logs; of a sealed block a durable one holds all its bytes.
   bool has_log() const { return append && append->is_log(generation); }
   bool is_to_be_recoded() const {
     return !has_log() && (converts_to || stands_in_for) && !unchecked_from;
   }
   bool awaits_conversion() const { return has_log() || (append && is_to_be_recoded()); }
-  // The block's final storage policy without its pending conversion (`converts_to`), and with it.
+  // The storage policy that it will have without its mark, and with it.
   placement::Policy unmarked_policy() const;
   placement::Policy destined_policy() const;
-  // The weaker of the block's policies with and without its pending conversion: safe to rely on.
+  // The weaker of those two, which a new file of the block can count on.
   placement::Policy assured_policy() const;
-  // Whether this is a pack's block whose live bytes can be moved: it is sealed and converted, and
-  // its logs are deleted.
+  // Of a pack, and what its files have of it can be moved to another: sealed, converted, and
+  // nothing of before is left.
   bool compactable() const { return pack && state == BlockState::kSealed && !append; }
   uint32_t durable_shards() const;
   uint32_t lost_shards() const;
   // Bytes of the shards that are placed, as far as the row knows: each holds a k-th of the block.
   uint64_t placed_bytes() const;
-  // Bytes of the placed shards of obsolete generations.
+  // Likewise of the former generations.
   uint64_t former_bytes() const;
   uint64_t former_shard_bytes(const FormerRow& former) const;
   bool operator==(const BlockRow&) const = default;
 };
 
-// Records that a file, which was made in `home`, refers to a shared block.
+// That the file, which was made in `home`, refers to a shared block.
 struct ReferrerRow {
   InodeId home;
-  uint64_t bytes = 0;  // the bytes that the file uses in a partly used block; 0 for other blocks
-  // A fingerprint of the file's ranges, or 0. Equal ranges, as of a copy, count as live only once.
+  uint64_t bytes = 0;  // that it has in a block of a pack; 0 of other blocks
+  // Not 0: a fingerprint of its ranges, which a copy may have too. Equal ranges count once.
   uint32_t ranges = 0;
   bool operator==(const ReferrerRow&) const = default;
 };
 
-// An entry of a directory's deduplication index: maps a digest to the block with that content.
+// Under a digest, in a directory: the block with that content, for others to share.
 struct KnownRow {
   BlockId block;
   bool operator==(const KnownRow&) const = default;
 };
 
-// Maps a name and a version id to the version's sequence, if they differ (hidden_names.h).
+// Under a key's name and a version id that is not the version's sequence (hidden_names.h).
 struct VersionIdRow {
   uint64_t sequence = 0;
   bool operator==(const VersionIdRow&) const = default;
@@ -343,43 +341,42 @@ struct VersionIdRow {
 struct SessionRow {
   Epoch epoch;
   RequestId acknowledged_below;
-  uint32_t results = 0;  // the number of stored responses
-  uint64_t holder = 0;   // identifies the key that opened the session; 0: no key
+  uint32_t results = 0;  // result rows
+  uint64_t holder = 0;   // as Clearance::holder; 0: it was opened without a key
   bool evicted = false;
   std::optional<MountRow> mount = {};
   bool operator==(const SessionRow&) const = default;
 };
 
-// An entry of the deletion queue. kGarbage uses since, waste and clock; kDropFile uses home, waste
-// and clock; other kinds use no field.
+// kGarbage: since, waste, clock. kDropFile: home, waste, clock. kRemoveTree: nothing.
 struct OutboxRow {
   LogIndex since;
   InodeId home;
   Waste waste = Waste::kUnsaid;
-  uint64_t clock = 0;  // the trash clock when the entry was queued; 0 if `waste` is unknown
+  uint64_t clock = 0;  // SettingsRow::trash_clock at that entry; 0 with kUnsaid
   bool operator==(const OutboxRow&) const = default;
 };
 
 // Counters of one slot, from which ids are made.
 struct SlotRow {
-  uint64_t next_inode = 2;  // counter 1 of slot 0 is the root directory
+  uint64_t next_inode = 2;  // 1 of slot 0 is the root
   uint64_t next_block = 1;
-  uint64_t directories_made = 0;  // subdirectories created from this slot; picks the next slot
+  uint64_t directories_made = 0;  // in directories of this slot; chooses the slot of the next one
   bool operator==(const SlotRow&) const = default;
 };
 
 struct SettingsRow {
   ClusterSettings settings;
-  uint64_t trash_clock = 0;  // monotonic seconds; runs while trash, garbage or retentions wait
+  uint64_t trash_clock = 0;  // seconds counted while trash, garbage or a retention waited
   bool importing = false;
-  uint64_t imported = 0;       // rows imported so far
-  uint64_t checked_steps = 0;  // completed steps of the check of the imported rows
+  uint64_t imported = 0;       // rows
+  uint64_t checked_steps = 0;  // of the check of those that were imported
   uint64_t next_client = 1;
   uint32_t next_node = 0;
-  Incarnation rolled_back_from{};    // after a metadata rollback: the newest incarnation seen
-  uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: the current size
-  bool serves_mounts = false;        // the cluster keeps the extra state that POSIX mounts need
-  // The largest inline file accepted. Clients and files outlive a reduction of the inline size.
+  Incarnation rolled_back_from{};    // as RecordRollback::seen; 0: no rollback is recorded
+  uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: that is the present one
+  bool serves_mounts = false;        // since EnableMounts
+  // The most that a file may have inline: clients and files outlive a change of the size.
   uint32_t inline_bytes_accepted() const {
     return former_inline_bytes > 0 ? former_inline_bytes : settings.inline_bytes;
   }
@@ -387,9 +384,9 @@ struct SettingsRow {
 };
 
 std::string encode(const DirectoryRow& row);
-// Encodes an entry of `directory`. A file that was created there gets a shorter form of its id.
+// A file in its home directory, as most are, needs no more than the counter of its id.
 std::string encode(const DentryRow& row, InodeId directory);
-// Encodes a file's row. `compact_labels` is allowed only from kObjectRowsVersion on.
+// `compact_labels`: from kObjectRowsVersion on.
 std::string encode(const FileRow& row, bool compact_labels = false);
 std::string encode(const VersionIdRow& row);
 std::string encode(const TimesRow& row);
@@ -402,7 +399,7 @@ std::string encode(const OutboxRow& row);
 std::string encode(const SlotRow& row);
 std::string encode(const SettingsRow& row);
 
-// kUnsupported for a format this build does not know, kCorrupt for bytes that do not decode.
+// kUnsupported for a format this build does not know, kCorrupt for bytes that are no such row.
 template <class Row>
 Result<Row> decode(std::string_view bytes);
 template <>
@@ -435,18 +432,18 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 FileState peek_file_state(std::string_view bytes);
 placement::Policy peek_file_policy(std::string_view bytes);
 bool peek_pin(std::string_view bytes);
-// Whether a dentry names a directory, without decoding the rest.
+// Likewise whether a dentry names a directory.
 bool peek_directory_name(std::string_view bytes);
-// Whether a file row is a pack, and whether a directory row is /.packs, without decoding the rest.
+// Likewise whether it is a pack, and whether a directory row is that of packs.
 bool peek_pack(std::string_view bytes);
 bool peek_packs(std::string_view bytes);
-// A block's state, whether it has an AppendRow, and whether it is a pack's, without full decoding.
+// Likewise whether a block row has what blocks of appends carry, and whether it is of a pack.
 BlockState peek_block_state(std::string_view bytes);
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
-// A quick test on an encoded block row: false means that the block does not await re-encoding.
+// False: the block has no mark, and is no stand-in.
 bool peek_recoding(std::string_view bytes);
-// Whether a file row has only inline bytes, was appended to, or was changed, without decoding it.
+// Of a file row: it has inline bytes and no extent; it was appended to; it was changed at all.
 bool peek_only_inline(std::string_view bytes);
 bool peek_appended(std::string_view bytes);
 bool peek_changed(std::string_view bytes);

@@ -1,4 +1,4 @@
-// Encodes and decodes the rows of blocks, including the extra state of append blocks.
+// Rows of blocks, and what those of appends carry beside.
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -11,22 +11,22 @@ namespace dogfs::metadata {
 namespace {
 
 constexpr uint8_t kDurableBit = 1;
-// Flag bits in the state byte of a block row.
+// Beside a block's state.
 constexpr uint8_t kSharedBit = 8;
 constexpr uint8_t kAppendBit = 16;
 constexpr uint8_t kCellBit = 32;
 constexpr uint8_t kLostBit = 64;
 constexpr uint8_t kPackBit = 128;
 constexpr uint8_t kBlockStateBits = 7;
-// The stored state of a sealed block that only snapshots keep. BlockRow::held_since follows.
+// Instead of BlockState::kSealed: BlockRow::held_since follows.
 constexpr uint8_t kHeldState = 0;
-// An escape value: the real state follows in the next byte, with flags about the content.
+// Instead of a state, which then follows in a byte of its own, with what is said of the content.
 constexpr uint8_t kContentState = 7;
 constexpr uint8_t kKnownBit = 8;
 constexpr uint8_t kDisownedBit = 16;
-constexpr uint8_t kMovedBit = 32;  // BlockRow::moved; no digest follows
+constexpr uint8_t kMovedBit = 32;  // and there is no digest
 constexpr uint8_t kContentBits = 63;
-// Flag bits of an obsolete generation.
+// Of a former generation.
 constexpr uint8_t kOrderedBit = 1;
 constexpr uint8_t kClockBit = 2;
 
@@ -44,7 +44,7 @@ ShardRow read_shard(RowReader& in) {
   return shard;
 }
 
-// Writes a mask of the lost shards and their expected checksums, after the list of shards.
+// Behind the shards of a block that lost some: which, and what they must be.
 void put_lost(Encoder& out, const std::vector<ShardRow>& shards) {
   uint64_t mask = 0;
   for (size_t i = 0; i < shards.size(); ++i) mask |= uint64_t{shards[i].lost} << i;
@@ -68,7 +68,7 @@ uint32_t read_small(RowReader& in, uint32_t most = UINT32_MAX) {
   return static_cast<uint32_t>(in.number_up_to(most));
 }
 
-// --- The extra state of append blocks ---
+// --- What blocks of appends carry ---
 
 void put_append(Encoder& out, const AppendRow& append) {
   put_id(out, append.file.home);
@@ -144,7 +144,7 @@ AppendRow read_append(RowReader& in) {
   return append;
 }
 
-// Estimates the bytes of the placed shards: each holds a k-th of the block.
+// Shards of that policy that are placed, as far as is known: each holds a k-th of the bytes.
 template <class Shards>
 uint64_t bytes_placed(const Shards& shards, uint64_t length, uint64_t k) {
   const auto unplaced = std::ranges::count(shards, NodeId(0), &ShardRow::node);

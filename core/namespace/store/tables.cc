@@ -141,7 +141,7 @@ bool has_default_acl(const Tables& tables, InodeId directory) {
          tables.traits(directory).has_default_acl;
 }
 
-// If the entries span groups, checks the usage total instead, for which no rows have to be sent.
+// A sum costs the other groups no rows, and a name in this group spares them the question.
 bool has_no_names(const Tables& tables, InodeId directory) {
   tables.store().guard_directory(directory);
   if (tables.local().slots().contains(
@@ -163,7 +163,7 @@ Use use_of(const Tables& tables, const DentryRow& entry) {
 
 // --- Writing ---
 
-// Checks all locks for a directory entry first, so that a conflict cannot leave it half changed.
+// A guard may end the operation, and must do so before a name and its sums are half changed.
 void Tables::guard_naming(InodeId directory, std::string_view name, const DentryRow* entry) const {
   RowGuard* guard = store_.guard();
   if (guard == nullptr) return;

@@ -1,8 +1,8 @@
 #pragma once
-// Tables: typed access to the metadata rows, and the only view that an operation (a rule) gets.
-// Each read and write goes to the RowGuard first, which locks the row, fetches it from another
-// group, or ends the operation. So a rule sees one namespace, however many groups hold it.
-// Unguarded state must be asked for by name: local(), unguarded() or store().
+// Tables: the typed, guarded view of a RowStore, and the only view that a rule is given. Each read
+// and write goes to the RowGuard first, which locks the row, fetches it from another group, or ends
+// the operation. So a rule sees one namespace, however many groups hold it. Unguarded state must be
+// asked for by name: local(), unguarded() or store().
 //
 // Owned by the StateMachine, and owns its store. Reading a row that is there never fails: rows were
 // checked when they came in.
@@ -32,21 +32,21 @@ struct NameChanges {
 
 class Tables {
  public:
-  // Makes the empty tables of a transaction or snapshot read, which load their rows on demand.
+  // Tables whose store is an overlay on the store of `own`.
   static Tables view_over(const Tables& own, uint64_t clock);
 
-  // --- Access that bypasses transaction locks ---
+  // --- Unguarded state ---
   // This group's own rows. In a transaction they lack the transaction's writes.
   LocalRows local() const { return LocalRows(store_.own()); }
-  // Like local(), but in a transaction or snapshot view: the rows loaded or written so far.
+  // In an overlay: only the rows that were loaded or written so far. Otherwise as local().
   LocalRows unguarded() const { return LocalRows(store_); }
   auto& store(this auto& self) { return self.store_; }
 
   // --- Reading ---
-  // Every group has the settings and the map. Operations await locks on the settings beforehand.
+  // Every group has these two. An operation waits for locks on the settings before it starts.
   const SettingsRow& settings() const { return store_.settings(); }
   const placement::ClusterMap& map() const { return store_.map(); }
-  // How long the trash keeps entries. Unlike settings(), it waits for any transaction on a setting.
+  // Unlike settings(), it waits for every transaction that changes a setting.
   uint64_t trash_seconds() const;
 
   std::optional<DirectoryRow> directory(InodeId id) const;
@@ -66,17 +66,17 @@ class Tables {
   // The first file from this id on that refers to a shared block.
   std::optional<FileHandle> first_referrer(BlockId block, InodeId from) const;
 
-  // Cached properties of a directory, read without decoding. Only layout() needs it to exist.
+  // These four decode no row. Only layout() needs the directory to exist.
   const DirectoryTraits& traits(InodeId directory) const;
   InodeId parent(InodeId directory) const { return traits(directory).parent; }
   const Layout& layout(InodeId directory) const;
   const BucketSettings& bucket(InodeId directory) const;
-  // The bytes and entries below a directory, in all metadata groups; zero if it does not exist.
+  // The bytes and entries below a directory, in all groups; zero if it does not exist.
   Use use(InodeId directory) const;
   bool is_pinned(FileHandle file) const;
   // The directory that has the name of a file whose last block is not sealed.
   InodeId directory_of_unsealed(FileHandle file) const;
-  // The leader's queues of background work. A transaction sees only the first items of each.
+  // The work for the leader's steps, as in the indexes. A transaction sees only its first part.
   struct PendingSteps {
     const std::set<std::string>& removals;
     const Retentions& retentions;
@@ -85,14 +85,14 @@ class Tables {
   PendingSteps backlog() const;
 
   // --- Writing ---
-  // Stores a directory. Its label kImpliedLabel may change only while the directory is linked.
+  // Whether a directory is implied may change only while it has a name.
   void put(InodeId directory, const DirectoryRow& row) { store_.put_directory(directory, row); }
   void put(InodeId directory, const TimesRow& row);
-  // Adds a directory entry. The row of the named file or directory must exist: its usage is added
-  // to all ancestors. The length of a file with a name changes only by resize().
+  // The row of what gets the name must be there: its use is counted in all directories above. The
+  // length of a file with a name changes only by resize().
   void put(InodeId directory, std::string_view name, const DentryRow& row);
   void put(FileHandle file, const FileRow& row);
-  // Updates a file that has a name in `directory`. Its bytes, its lock, its writer, or whether its
+  // Of a file that has a name in that directory: its bytes, its lock, its writer, or whether its
   // last block is sealed, may change.
   void resize(InodeId directory, FileHandle file, const FileRow& row);
   void put(BlockId block, const BlockRow& row);
@@ -106,9 +106,9 @@ class Tables {
 
   void erase_directory(InodeId directory);
   void erase_dentry(InodeId directory, std::string_view name);
-  // Erases an existing row that is neither a directory nor a directory entry.
+  // Erases an existing row of any other kind.
   void erase(const std::string& key);
-  // Records all further changes of names in `changes`; null ends the recording.
+  // The following changes of names are recorded there; null ends the recording.
   void record_names(NameChanges* changes) { name_changes_ = changes; }
 
  private:
@@ -125,7 +125,7 @@ class Tables {
 bool has_referrers(const Tables& tables, BlockId block);
 bool has_default_acl(const Tables& tables, InodeId directory);
 bool has_no_names(const Tables& tables, InodeId directory);
-// The bytes and entries that this entry adds to the usage of its directory.
+// The amount that the name of an entry adds to the use of its directory.
 Use use_of(const Tables& tables, const DentryRow& entry);
 // Brings the rows of the file's hard links up to date. Tables::resize() does so by itself.
 void update_links(Tables& tables, FileHandle linked, const FileRow& row);

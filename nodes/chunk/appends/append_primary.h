@@ -1,13 +1,13 @@
 #pragma once
 // AppendPrimary: this server as the primary of one open append block. It gives each record its
-// offset, batches waiting records into entries, has every replica (itself included) make them
+// place, puts what waits together into entries, has every replica (itself included) make them
 // durable, and answers when a quorum has. Owned by AppendService, which spawns run(); one thread.
 //
-// A primary is authorised by one log entry (ActivateAppend), before it sends anything to a replica:
-// a restarted primary is refused and never resumes. It takes records when every replica has begun
-// its log, which another entry records. It closes at the first problem: a replica that fails or
-// lags, a refusal, a full block, or a while without records. Then the block is to be sealed;
-// records not yet sent to any replica are certainly not stored.
+// A life of a primary is allowed by one log entry (ActivateAppend), before it gives anything to a
+// replica: one that was started anew is refused and never resumes. It takes records when every
+// replica has begun its log, which another entry says. It ends, `closed`, at the first doubt: a
+// replica that fails or lags, a refusal, no more room, or a while without records. Then the block
+// is to be sealed; what was not yet given to any replica is surely not stored.
 //
 // Bounded: kAppendQueueBytesMax of records wait and as much is kept for replicas that lag.
 
@@ -45,8 +45,8 @@ class AppendPrimary {
     MetadataCalls& metadata;
     chunk::AppendDisks& logs;
     ClusterId cluster;
-    NodeId node;    // this server
-    Duration idle;  // a block is sealed after this long without a record
+    NodeId node;    // itself
+    Duration idle;  // without a record a block is sealed
   };
   struct Place {
     metadata::FileHandle file;
@@ -57,13 +57,11 @@ class AppendPrimary {
   };
   struct Record {
     chunk::AppendedRecord head;
-    // The id that this writer had before authentication was switched on or off, to recognise a
-    // retry.
+    // The writer's name under the other mode of security, which an earlier try may have had.
     uint64_t alias = 0;
     uint64_t first_tried = 0;
     Buffer data;
-    // The key of a client that wants signed proof of its append.
-    std::optional<crypto::Key> receipt_for{};
+    std::optional<crypto::Key> receipt_for{};  // a user who wants a receipt
   };
 
   AppendPrimary(const Parts& parts, Place place);
@@ -71,12 +69,12 @@ class AppendPrimary {
   AppendPrimary(const AppendPrimary&) = delete;
   AppendPrimary& operator=(const AppendPrimary&) = delete;
 
-  // Runs the primary from its activation until it is closed.
+  // From the activation until it is closed.
   static Task<> run(std::shared_ptr<AppendPrimary> self);
 
   // Answers through `respond`, now or later.
   void append(Record record, rpc::Responder respond);
-  // Returns the block length that a quorum has stored. kPrecondition: the primary is closed.
+  // What a quorum has. kPrecondition: it is closed.
   static Task<Result<uint64_t>> committed_length(std::shared_ptr<AppendPrimary> self);
 
   const Place& place() const { return place_; }
@@ -114,20 +112,20 @@ class AppendPrimary {
   const Parts parts_;
   const Place place_;
   const uint64_t activation_;
-  metadata::AppendActivated active_;  // valid once activated_ is set
+  metadata::AppendActivated active_;  // once activated
   bool activated_ = false;
   bool draining_ = false;  // no more entries; closed when all are committed
   bool closed_ = false;
-  std::vector<NodeId> laggards_;  // the slow replicas that caused the block to close
+  std::vector<NodeId> laggards_;  // for which it was closed
   chunk::AppendRequests requests_;
   std::vector<std::shared_ptr<Replica>> replicas_;
   std::deque<Waiter> waiting_;  // records that are in no entry yet
   size_t waiting_bytes_ = 0;
-  std::deque<Entry> entries_;  // entries that some replica has not stored yet
+  std::deque<Entry> entries_;  // not yet on every replica
   size_t entry_bytes_ = 0;
   uint64_t first_entry_ = 0;  // number of entries_.front()
   uint64_t committed_ = 0;    // entries that a quorum has
-  uint64_t length_ = 0;       // the block's length, including entries in flight
+  uint64_t length_ = 0;       // of the block, with what is under way
   uint64_t committed_length_ = 0;
   Instant last_record_;
   Event changed_;

@@ -73,7 +73,7 @@ Task<> AppendService::keep(Nursery& children) {
   co_await never.wait();
 }
 
-// Checks that the request is for this server: a replacement lacks its predecessor's logs.
+// A server that took the place of another has not got what that one promised.
 Result<chunk::ShardName> AppendService::name_of(const proto::AppendReplica& replica) const {
   const chunk::ShardName name{BlockId(replica.block()), replica.shard(),
                               Generation(replica.generation())};
@@ -151,7 +151,7 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
                  std::move(respond));
 }
 
-// Returns null if the block is known with another epoch, or no primary can be started now.
+// Null when the block is known with another epoch, or none can be begun now.
 std::shared_ptr<AppendPrimary> AppendService::primary(const AppendPrimary::Place& place) {
   const auto known = primaries_.find(place.block);
   if (known != primaries_.end()) return known->second->place() == place ? known->second : nullptr;
@@ -164,7 +164,8 @@ std::shared_ptr<AppendPrimary> AppendService::primary(const AppendPrimary::Place
   return made;
 }
 
-// Forgetting a closed primary is safe: it can be created again, but is never activated twice.
+// Those that are forgotten can be begun again, but the log entry that allowed them is not given
+// twice.
 void AppendService::forget_closed() {
   if (primaries_.size() < limits::kAppendLogsMax) return;
   std::erase_if(primaries_, [](const auto& each) { return each.second->closed(); });
@@ -204,7 +205,7 @@ AppendService::Answered<proto::AppendStoreReply> AppendService::store(
                                    .activation = request.activation(),
                                    .ordinal = request.ordinal(),
                                    .file_offset = request.file_offset()};
-  // Only a block's first entry creates a log, so a replica that lost its log cannot restart it.
+  // Whoever has lost what it promised does not begin anew.
   const bool beginning = !entries.empty() && chunk::peek_entry(entries.front().view())->kind ==
                                                  chunk::AppendEntryKind::kRequests;
   CO_TRY(log, beginning ? co_await parts_.logs.find_or_create(origin, limits::kBlockBytesMin)
@@ -216,7 +217,7 @@ AppendService::Answered<proto::AppendStoreReply> AppendService::store(
 AppendService::Answered<proto::AppendSealReply> AppendService::seal(
     proto::AppendSealRequest request) {
   CO_TRY(name, name_of(request.replica()));
-  // A replica that never heard of the block must also refuse its entries from now on.
+  // One that never heard of the block must refuse it, too, from now on.
   const chunk::AppendOrigin origin{.identity = {parts_.cluster, name},
                                    .epoch = {},
                                    .activation = 0,

@@ -1,7 +1,7 @@
 #pragma once
-// AppendService: a chunk server's RPC handlers for append blocks, as a block's primary
-// (append_primary.h) and as a replica of blocks whose primary is another server. Owned by the chunk
-// node, which registers it with its rpc server and runs run(); one thread.
+// AppendService: what a chunk server answers about append blocks, as a block's primary
+// (append_primary.h) and as a replica of blocks whose primary is another. Owned by the chunk node,
+// which registers it with its rpc server and runs run(); one thread.
 
 #include <map>
 #include <memory>
@@ -40,11 +40,11 @@ class AppendWorker;
 
 class AppendService {
  public:
-  // Blocks that need sealing are handed to `worker`.
+  // The worker hears of blocks that are to be sealed.
   AppendService(const AppendPrimary::Parts& parts, AppendWorker& worker);
 
   void register_with(rpc::Server& server);
-  // Runs the tasks of primaries; ends only by cancellation.
+  // Keeps the tasks of primaries; ends only by cancellation.
   Task<> run();
 
  private:
@@ -77,7 +77,7 @@ class AppendService {
 
   const AppendPrimary::Parts parts_;
   AppendWorker& worker_;
-  Nursery* children_ = nullptr;  // set only while run() is active
+  Nursery* children_ = nullptr;  // while run() runs
   std::map<BlockId, std::shared_ptr<AppendPrimary>> primaries_;
 };
 

@@ -38,7 +38,7 @@ std::vector<BlockId> AppendWorker::unfinished() const {
   return blocks;
 }
 
-// The leader hands a failed task out again.
+// What fails is handed out again by the leader.
 Task<> AppendWorker::run() {
   for (;;) {
     while (tasks_.empty()) co_await changed_.wait();
@@ -46,7 +46,7 @@ Task<> AppendWorker::run() {
     const auto done = co_await perform(task);
     if (!done) parts_.env.log().info("append block {}: {}", task.block, done.error());
     tasks_.pop_front();
-    // Drop the other tasks of an unavailable metadata group: each would time out, too.
+    // The other tasks of a lost group would each wait as long.
     if (!done && lacks_group(done.error()))
       std::erase_if(tasks_, [&](const metadata::AppendTask& other) {
         return parts_.metadata.routes().in_one_group(other.block, task.block);
@@ -73,7 +73,7 @@ Task<Result<void>> AppendWorker::convert(metadata::AppendTask task) {
        .needs_all_shards = false});
 }
 
-// Reads from the local append log, or else from any replica that answers.
+// From the log that is here, or else from whichever holder answers.
 Task<Result<Buffer>> AppendWorker::read(metadata::AppendLog log, uint64_t offset, size_t length) {
   Error last{Code::kUnavailable, "no holder of the log has an address"};
   for (const auto& holder : log.holders) {

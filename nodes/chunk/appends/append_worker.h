@@ -1,9 +1,8 @@
 #pragma once
-// AppendWorker: a chunk server's background work on append blocks. It seals blocks whose primary
-// has stopped, and converts sealed blocks to their file's policy. Tasks come from its own primaries
-// and from the metadata leader, by heartbeats; each is harmless when done twice or by two servers.
-// Owned by the chunk node, which runs run(); one thread. One task at a time, at most
-// kAppendTasksMax wait.
+// AppendWorker: what a chunk server does with append blocks after their life: it seals those that
+// are in doubt, and converts sealed ones to their file's policy. Tasks come from its own primaries
+// and from the metadata leader, by heartbeats; each is harmless when done twice or by two. Owned by
+// the chunk node, which runs run(); one thread. One task at a time, at most kAppendTasksMax wait.
 
 #include <deque>
 #include <vector>
@@ -31,9 +30,9 @@ class AppendWorker {
   explicit AppendWorker(const Parts& parts);
 
   Task<> run();
-  // Queues the task, unless it is queued already or the queue is full.
+  // Dropped when it waits already, or too many do.
   void add(metadata::AppendTask task);
-  // The blocks that are queued or in progress.
+  // The blocks that are queued or under way.
   std::vector<BlockId> unfinished() const;
 
  private:

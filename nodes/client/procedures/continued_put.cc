@@ -29,7 +29,7 @@ bool is_part(std::string_view text) {
   return text.empty() || (text.size() > 1 && text[0] == '.' && all_hexadecimal(text.substr(1)));
 }
 
-// A source that yields the next `bytes` bytes of a file.
+// The next so many bytes of another source.
 class Piece final : public nodes::ByteSource {
  public:
   Piece(FileSource& whole, uint64_t bytes) : whole_(whole), left_(bytes) {}
@@ -46,7 +46,7 @@ class Piece final : public nodes::ByteSource {
   uint64_t left_;
 };
 
-// One resumable put. Its only persistent state is the part file in the cluster.
+// One put. Nothing of it is kept here but what the cluster has: the part, as far as it goes.
 class Further {
  public:
   Further(nodes::Client& client, FileSource& source, std::string path, std::string begin,
@@ -81,7 +81,7 @@ class Further {
   }
 
  private:
-  // The length of the part file, or nothing if it does not exist.
+  // Of the part; nothing: there is none.
   Task<Result<std::optional<uint64_t>>> length() {
     auto found = co_await client_.stat(part_);
     if (!found && found.error().is(Code::kNotFound)) co_return std::nullopt;
@@ -90,12 +90,12 @@ class Further {
     co_return found->attributes.length;
   }
 
-  // Sets the part file's mtime, which each concatenation of a piece has changed.
+  // Each piece that was joined has changed it.
   Task<Result<void>> set_modified() {
     metadata::SetAttributes changes{.path = part_};
     changes.modified = options_.modified;
     const auto changed = co_await client_.set_attributes(std::move(changes));
-    // If the part file is gone, a concurrent put has finished first; publish() checks that.
+    // Without a part another one was quicker; publish() looks.
     if (changed || changed.error().is(Code::kNotFound) || changed.error().is(Code::kUnsupported))
       co_return Result<void>();
     co_return fail(changed.error());
@@ -105,13 +105,13 @@ class Further {
     auto renamed = co_await client_.rename(part_, path_);
     if (renamed) co_return Result<void>();
     if (!renamed.error().is(Code::kNotFound)) co_return fail(std::move(renamed).error());
-    // A concurrent put of the same file may have published it first.
+    // Another one that did the same was quicker.
     const auto found = co_await client_.stat(path_);
     if (found && found->attributes.id == file_) co_return Result<void>();
     co_return fail(Code::kUnavailable, "{} was removed meanwhile; run the put again", part_);
   }
 
-  // Removes the part files of other versions of the local file.
+  // Parts of what the local file was at other times.
   Task<Result<void>> remove_others() {
     nodes::DirectoryPages pages(client_,
                                 {.path = directory_.empty() ? "/" : directory_, .after = begin_});
@@ -131,8 +131,8 @@ class Further {
     co_return Result<void>();
   }
 
-  // Stores the next piece. The last piece is never so short that it would be stored without blocks,
-  // because such a file cannot be concatenated.
+  // The next piece. No last one is so short that it would be stored without blocks, which cannot
+  // be joined with others.
   Task<Result<void>> add(std::optional<uint64_t> there) {
     const uint64_t at = there.value_or(0);
     const uint64_t left = size_ - at;
@@ -145,7 +145,7 @@ class Further {
     options.size = bytes;
     if (moved_) options.progress = [this, at](uint64_t count) { moved_(at + count); };
     auto stored = co_await client_.put(name, piece, std::move(options));
-    // If a concurrent put stored this piece, it has the same bytes.
+    // Whoever put it, the same bytes are in it.
     const bool theirs = !stored && stored.error().is(Code::kExists);
     if (!stored && !theirs) co_return fail(std::move(stored).error());
     if (stored) done_.blocks_below_full_width += stored->blocks_below_full_width;
@@ -158,7 +158,7 @@ class Further {
     if (!there) co_return Result<void>();
     auto joined = co_await client_.concatenate(part_, {name}, at);
     if (joined) co_return Result<void>();
-    // A concurrent put joined this piece first, or the piece can never be joined.
+    // Another one was quicker; or the piece is one that can never be joined.
     const bool quicker =
         joined.error().is(Code::kPrecondition) || joined.error().is(Code::kNotFound);
     if (quicker || joined.error().is(Code::kTooLarge))
@@ -180,9 +180,9 @@ class Further {
   const std::function<void(uint64_t)> moved_;
   const uint64_t size_;
   const std::string directory_;  // without a slash at its end
-  const std::string begin_;      // ".NAME.", the prefix of all part names
-  const std::string part_;       // the path of this put's part file
-  InodeId file_;                 // the part file's inode, as last seen
+  const std::string begin_;      // ".NAME.", of all parts
+  const std::string part_;       // path of the own one
+  InodeId file_;                 // the part, as it was seen last
   ContinuedPut done_;
 };
 
@@ -226,7 +226,7 @@ Task<> remove_left_parts(nodes::Client& client, std::vector<std::string> parts) 
 
 Task<std::vector<std::string>> find_left_parts(nodes::Client& client, std::string path) {
   std::vector<std::string> parts;
-  constexpr uint32_t kListed = 8;  // a small page: usually no parts are left over
+  constexpr uint32_t kListed = 8;  // mostly there is none
   const std::string directory = parent_path(path);
   const std::string begin = (co_await remote_part_begin(client, path)).value_or("");
   if (begin.empty()) co_return parts;
@@ -239,7 +239,7 @@ Task<std::vector<std::string>> find_left_parts(nodes::Client& client, std::strin
       if (!name.starts_with(begin)) co_return parts;
       const size_t suffix = name.find(kPartSuffix, begin.size());
       if (suffix == name.npos) continue;
-      // A piece's name has its offset after the suffix.
+      // Behind the suffix a piece has its offset.
       const std::string_view part = std::string_view(name).substr(0, suffix + kPartSuffix.size());
       const bool is_part = part_version(begin, part).size() == kPartDigestDigits;
       if (is_part && entry.attributes.kind == metadata::EntryKind::kFile)

@@ -17,8 +17,8 @@ constexpr size_t kShortQueueBytes = 768 * limits::kKiB;
 constexpr size_t kLongQueueBytes = 8 * limits::kMiB;
 constexpr Duration kLongQueueFrom = 6ms;  // a round trip in which 1 Gbit/s empties a short queue
 constexpr size_t kBlocksAtOnce = 2;
-// A block is placed anew at most this many times; the pauses outlast the time after which the
-// leader stops placing blocks on an unresponsive server.
+// A block is placed anew at most so often; the pauses outlast the time after which the leader
+// stops placing blocks on a silent server.
 constexpr int kAttemptsMax = 4;
 constexpr Backoff kPlacementBackoff(300ms, 2400ms);
 
@@ -199,8 +199,8 @@ uint64_t FileWriter::end_of_blocks() const {
   return last.file_offset + last.length;
 }
 
-// Doubles the number of blocks each time, so that small files waste none and large files ask
-// seldom. If the size is known, allocates for the rest of the file.
+// Twice as many each time, so that a small file does not allocate in vain nor a large one ask
+// often; what is left of it, when the size is known.
 std::vector<uint64_t> FileWriter::lengths_to_allocate() {
   const uint64_t begin = end_of_blocks();
   const uint64_t block_bytes = upload_.block_bytes;
@@ -254,7 +254,7 @@ Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
   }
 }
 
-// Gives back all uncommitted blocks, and allocates new blocks in their place.
+// The blocks that were allocated from the oldest on are given back for new ones.
 Task<Result<void>> FileWriter::place_again(Nursery& children) {
   std::vector<uint64_t> lengths;
   for (const Block& block : blocks_) lengths.push_back(block.writer->placed().length);

@@ -1,16 +1,16 @@
 #pragma once
-// FileWriter: the blocks of one upload. It splits the source into blocks, writes them (one being
+// FileWriter: the blocks of one upload. It cuts the source into blocks, writes them (one being
 // filled while the one before becomes durable) and commits each in order. Made for one write() and
 // then thrown away. One thread.
 //
 // The bytes of blocks that are not committed are kept, at most ClientOptions::write_memory of them.
 // When a block cannot be written to enough servers, the writer goes back to it: this block and the
-// next are placed anew and written again. A shard whose server is merely late goes to a spare
-// server, from the same bytes. The leader may answer with stand-in replicas
+// one behind it are placed anew and written again. A shard whose server is merely late goes to a
+// spare server, from the same bytes. The leader may answer with stand-in replicas
 // (core/placement/stand_in.h), so the blocks of a file can differ in their format.
 //
-// With deduplication, each block is gathered whole, and sent only when the metadata says that it is
-// not there already. A block that is too large to be kept is sent in any case.
+// Where blocks are known by their content, each is gathered whole, and sent only when the metadata
+// says that it is not there already. One that is too large to be kept is sent in any case.
 
 #include <deque>
 #include <memory>
@@ -27,14 +27,14 @@
 namespace dogfs::nodes {
 
 struct WrittenBlocks {
-  uint64_t bytes = 0;  // counts stored bytes, after any encryption
+  uint64_t bytes = 0;  // as they are stored
   uint64_t deduplicated_bytes = 0;
   uint32_t below_full_width = 0;
 };
 
 class FileWriter {
  public:
-  // All four arguments must outlive the writer.
+  // All four outlive the writer.
   FileWriter(const PutParts& parts, PutSource& source, const StoreOptions& options,
              const metadata::UploadStarted& upload);
   ~FileWriter();
@@ -46,12 +46,12 @@ class FileWriter {
   // A block that is not committed.
   struct Block {
     std::shared_ptr<BlockWriter> writer;
-    std::vector<Buffer> batches;  // the written bytes, kept for a retry
+    std::vector<Buffer> batches;  // what was written, to write it again
     uint64_t length = 0;
-    std::shared_ptr<Sha256> sum;  // hashes the written bytes, if a digest is wanted
+    std::shared_ptr<Sha256> sum;  // of what was written, if its digest is wanted
     bool ended = false;
     bool kept = true;  // false: too large to be kept, so it cannot be written again
-    std::optional<metadata::PlacedBlock> spares;  // spare servers for its late shards
+    std::optional<metadata::PlacedBlock> spares;  // of its late shards
   };
 
   Result<void> choose_format(const placement::Policy& policy);
@@ -90,20 +90,20 @@ class FileWriter {
 
   const PutParts& parts_;
   PutSource& source_;
-  const StoreOptions& options_;  // `options_.size` counts bytes after encryption
+  const StoreOptions& options_;  // its size counts stored bytes
   const metadata::UploadStarted& upload_;
-  BlockFormat format_;                        // the format of the latest allocated blocks
-  size_t batch_bytes_ = 0;                    // a whole number of stripes
-  std::deque<Block> blocks_;                  // uncommitted blocks, in file order
-  std::deque<Block> gathered_;                // follow blocks_, and await the deduplication lookup
-  std::deque<metadata::PlacedBlock> placed_;  // allocated in advance; they follow blocks_
-  size_t allocated_at_once_ = 0;              // blocks per allocation; grows with the file
-  size_t asked_at_once_ = 1;                  // blocks per deduplication lookup; grows with hits
+  BlockFormat format_;                        // of the latest allocation
+  size_t batch_bytes_ = 0;                    // whole stripes
+  std::deque<Block> blocks_;                  // not committed, by offset
+  std::deque<Block> gathered_;                // behind those, without a writer: to be asked for
+  std::deque<metadata::PlacedBlock> placed_;  // allocated ahead, behind blocks_
+  size_t allocated_at_once_ = 0;              // grows with the file
+  size_t asked_at_once_ = 1;                  // grows while blocks are known
   size_t kept_bytes_ = 0;
   uint64_t committed_bytes_ = 0;
   uint64_t deduplicated_bytes_ = 0;
   uint32_t below_full_width_ = 0;
-  int attempts_ = 0;  // write attempts since the last commit
+  int attempts_ = 0;  // since the last commit
 };
 
 }  // namespace dogfs::nodes

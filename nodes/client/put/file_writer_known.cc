@@ -1,4 +1,4 @@
-// FileWriter: deduplication, which looks each block up by its digest before sending it.
+// Blocks that are asked for by their content before they are sent.
 #include <algorithm>
 
 #include "core/env/nursery.h"
@@ -18,8 +18,8 @@ std::shared_ptr<Sha256> FileWriter::new_sum() const {
                                                               : std::make_shared<Sha256>();
 }
 
-// One block is sent while the next are buffered. No digest is looked up during a send: if that
-// block had to be placed again, the blocks after it would have to be given back.
+// One block is being sent while the next are gathered. Nothing is asked for while any is: were that
+// one to be placed anew, those behind it would have to be given back.
 Task<Result<void>> FileWriter::store_unknown(Nursery& children) {
   for (;;) {
     CO_TRY_VOID(co_await gather(children));
@@ -30,7 +30,7 @@ Task<Result<void>> FileWriter::store_unknown(Nursery& children) {
   }
 }
 
-// Buffers the blocks for one deduplication lookup, as far as the source and the memory allow.
+// As many blocks as are to be asked for at once, as far as the source and the memory go.
 Task<Result<void>> FileWriter::gather(Nursery& children) {
   while (gathered_.size() < asked_at_once_) {
     const bool room = kept_bytes_ + upload_.block_bytes <= write_memory();
@@ -41,7 +41,7 @@ Task<Result<void>> FileWriter::gather(Nursery& children) {
   co_return Result<void>();
 }
 
-// Buffers one block. Returns false if the source has ended.
+// False: the source has ended.
 Task<Result<bool>> FileWriter::gather_block(Nursery& children) {
   Block block;
   block.sum = new_sum();
@@ -69,7 +69,7 @@ Task<Result<bool>> FileWriter::gather_block(Nursery& children) {
   co_return true;
 }
 
-// Adds to the file the buffered blocks that the cluster already has, up to the first new block.
+// Those that are known, up to the first that is not, are the file's.
 Task<Result<void>> FileWriter::use_known() {
   metadata::UseBlocks ask{
       .file = upload_.file, .epoch = upload_.epoch, .file_offset = committed_bytes_, .blocks = {}};
@@ -108,7 +108,7 @@ Task<Result<void>> FileWriter::commit_block(metadata::CommitBlocks commit) {
   co_return Result<void>();
 }
 
-// Sends the first buffered block. No other block is in flight meanwhile.
+// The first of them; it is the only one that is being sent.
 Task<Result<void>> FileWriter::send_gathered(Nursery& children) {
   std::vector<uint64_t> lengths{gathered_.front().length};
   CO_TRY(placed, co_await place(committed_bytes_, std::move(lengths)));

@@ -35,8 +35,8 @@ Task<Result<uint64_t>> ask_length(rpc::Client& rpc, metadata::FileHandle file,
   co_return reply.message.length();
 }
 
-// Retries if the primary did not answer, but not if it says that the block is not open there: that
-// answer is final.
+// A primary that only did not answer may do so at the next question; one that says that the block
+// is not open there never will say anything else.
 Task<Result<uint64_t>> open_length(AppendSealer::Parts parts, metadata::FileHandle file,
                                    metadata::LocatedBlock block) {
   for (int questions = 1;; ++questions) {
@@ -58,7 +58,7 @@ Task<Result<void>> add_tail(AppendSealer::Parts parts, Session& session,
   co_return Result<void>();
 }
 
-// Returns false if an object vanished. An object whose open block is lost is listed without it.
+// False: an object went meanwhile. An object whose end is lost is listed without it.
 Task<Result<bool>> add_tails(AppendSealer::Parts parts, Session& session,
                              metadata::KeyListing& page, Instant deadline) {
   for (metadata::ObjectVersion& object : page.objects) {

@@ -1,8 +1,8 @@
 #pragma once
-// BlockCheck: an end-to-end check of blocks that are read whole. It compares their SHA-256 with the
-// writer's digest in the metadata, in addition to the checksums of cells and frames. Partial reads
-// and blocks without a digest are not checked. Owned by one get; hashing runs off the event loop.
-// One thread.
+// BlockCheck: whether blocks that are read whole, from their first byte to their last, have the
+// content that their writer saw: their SHA-256 against the digest in their row, behind the
+// checksums of cells and frames. Of blocks without a digest, and of parts, it says nothing. Owned
+// by one get; the sums are made off the event loop. One thread.
 
 #include <memory>
 #include <optional>
@@ -20,7 +20,7 @@ class Env;
 
 namespace dogfs::nodes {
 
-// Adds the pieces to the hash. Nobody else may use `sum` until the task ends.
+// Adds bytes to a sum that nobody else uses meanwhile.
 Task<> add_to_sum(Env& env, std::shared_ptr<Sha256> sum, std::vector<Buffer> pieces);
 
 class BlockCheck {
@@ -29,20 +29,20 @@ class BlockCheck {
   struct Part {
     BlockId block;
     uint64_t block_length = 0;
-    std::optional<Sha256Digest> digest;  // the expected digest of the whole block
+    std::optional<Sha256Digest> digest;  // of the whole block
     uint64_t offset = 0;
     std::vector<Buffer> pieces;
   };
   explicit BlockCheck(Env& env) : env_(env) {}
 
-  // The parts of a block must come in order, and may overlap. The only error is kCorrupt: this part
-  // completes the block, and the digest does not match.
+  // Those of one block come in order, and may overlap. kCorrupt: with these the block is whole, and
+  // is not what was written. It fails in no other way.
   Task<Result<void>> add(Part part);
 
  private:
   Env& env_;
-  BlockId block_;      // the block being hashed; 0: none
-  uint64_t next_ = 0;  // the next offset in block_ to hash
+  BlockId block_;      // that is being summed; 0: none
+  uint64_t next_ = 0;  // the offset in it to go on at
   std::shared_ptr<Sha256> sum_;
 };
 

@@ -19,7 +19,7 @@ static_assert(kPartBytes <= limits::kShardReadBytesMax, "a replica is read in su
 // A fast read is bound by the cost of its requests, and halves their number. On a slow link longer
 // parts would delay the first byte, and for a slow sink they would only hold memory.
 constexpr uint64_t kFastPartBytes = 2 * kPartBytes;
-constexpr uint64_t kFastShardBytesMax = limits::kMiB;  // the most a server reads without a thread
+constexpr uint64_t kFastShardBytesMax = limits::kMiB;  // a server reads no more without a thread
 constexpr size_t kPartsAheadMax = 64;
 constexpr int kRelocationsMax = 2;
 constexpr int kNewCapabilitiesMax = 8;
@@ -61,8 +61,8 @@ ec::ByteRange first_part(const KnownExtent& extent, uint64_t offset, uint64_t en
   return {offset, std::min(rest, part - begin % part)};
 }
 
-// Withdraws a block with a wrong digest from deduplication, so that no put shares its bytes. Best
-// effort: the read has failed either way.
+// So that nobody is given for their own bytes what was read as others. Whether that is heard or
+// not, the read has failed.
 Task<> disown(MetadataCalls& calls, metadata::DisownBlock block) {
   (void)co_await execute_openly(calls, block, kDisownLimit);
 }
@@ -72,7 +72,7 @@ Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::FailedPosition sp
   (void)co_await places->relocate(std::move(spot));
 }
 
-// Prefetches locations. After an error, the read that needs them asks again.
+// After an error the read that needs the places asks again.
 Task<> locate_piece(std::shared_ptr<FilePlaces> places, ec::ByteRange plain) {
   (void)co_await places->find_piece(plain);
 }
@@ -110,7 +110,7 @@ FileReader::FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteS
 Task<Result<GetResult>> FileReader::read() {
   CO_TRY_VOID(encryption::check_customer_key(places_->encryption(), options_.customer_key));
   if (rest_.empty()) co_return result_;
-  // A series of reads controls its own prefetching, so it gets no readahead.
+  // A series chooses by itself how much to fetch.
   if (rest_.length <= kPartBytes && rest_.end() < places_->plain_length() && !series_.reached)
     follow_stream();
   Walk walk{rest_};
@@ -121,7 +121,7 @@ Task<Result<GetResult>> FileReader::read() {
   co_return result_;
 }
 
-// Returns nothing at the end of the read, or if the leader must be asked for the next location.
+// Absent: the walk has ended, or the leader has to be asked for its next piece or extent.
 std::optional<FileReader::Part> FileReader::next_part(Walk& walk) const {
   if (walk.ended()) return std::nullopt;
   if (walk.stored.empty()) {
@@ -169,7 +169,7 @@ void FileReader::follow_stream() {
     locate_ahead({ahead.offset, 4 * ahead.length});
 }
 
-// Asks for the first unknown locations in this range, so that readahead does not stop there.
+// Asks for the first unknown places in this range, so that readahead does not stop there.
 void FileReader::locate_ahead(ec::ByteRange range) {
   const uint64_t length = places_->plain_length();
   Walk walk{range_behind({0, std::min(range.end(), length)}, range.offset)};
@@ -181,7 +181,7 @@ void FileReader::locate_ahead(ec::ByteRange range) {
                                           : locate_extent(places_, offset));
 }
 
-// Returns the new prefetch window: how many bytes may be fetched ahead of the sink.
+// The bytes that may be ahead of the sink from now on.
 uint64_t FileReader::widened(uint64_t window) {
   const uint64_t wanted = path_.readahead_bytes();
   if (series_.sink == nullptr) return wanted;
@@ -189,7 +189,7 @@ uint64_t FileReader::widened(uint64_t window) {
                                                                                      : window;
 }
 
-// Prefetches only known locations. A frame that begins before the range was requested already.
+// Only where the places are known. A frame that begins before the range was asked for already.
 void FileReader::fetch_ahead(ec::ByteRange range) {
   if (const auto piece = places_->known_piece(range.offset); piece && piece->sealed) {
     const uint64_t start = piece->slice_at(range.offset).start;
@@ -206,7 +206,7 @@ void FileReader::fetch_ahead(ec::ByteRange range) {
 
 Task<> FileReader::copy_pinned() {
   FilePin pin(path_.leases(places_->session()), places_->hold_request());
-  // Pin the file now, because the rest of its blocks have yet to be located.
+  // The rest of its blocks will have to be asked for.
   if (places_->incomplete()) outcome_ = co_await pin.try_to_take();
   co_await nursery(path_.env, [&](Nursery& children) {
     children.spawn(pin.keep());
@@ -231,10 +231,10 @@ Task<> FileReader::copy() {
 }
 
 Task<> FileReader::copy_ahead(Nursery& children) {
-  std::deque<std::shared_ptr<PartAhead>> ahead;  // parts requested and not yet delivered
+  std::deque<std::shared_ptr<PartAhead>> ahead;  // asked for and not delivered
   uint64_t bytes_ahead = 0;
   uint64_t window = widened(path_.options.read_ahead);
-  // A series of reads has reserved a fixed amount of memory, so its parts must not grow.
+  // A series has reserved its memory.
   const bool may_widen = &series_ == &own_series_ && path_.options.read_ahead >= kFastPartBytes;
   ReadSpeed speed(path_.env.now());
   for (Walk walk{rest_}; outcome_ && !(walk.ended() && ahead.empty());) {
@@ -274,13 +274,14 @@ Task<> FileReader::fetch(Part& part) {
   part.bytes = co_await path_.cache.read(*std::move(asked));
 }
 
-// `part` must be the next part to be delivered.
+// Of the part that is to be delivered next.
 FilePlaces::FailedPosition FileReader::spot_of(const Part& part) const {
   return {part.piece, rest_.offset, part.extent, part.stored.offset};
 }
 
-// Returns the part's error unless another attempt may succeed. The leader lists damaged shards only
-// when too few others count as intact, which it learns from the checks that this read triggered.
+// Gives the part's error unless another attempt may succeed. Shards that are known as damaged are
+// named only once too few others count as sound, which takes the verdicts that this read has
+// caused.
 Task<Result<void>> FileReader::find_elsewhere(Part failed) {
   const Error& error = failed.bytes.error();
   if (error.is(Code::kDenied)) {
@@ -355,7 +356,7 @@ Task<Result<void>> FileReader::check_digest(Part& part) {
                                            .digest = extent.digest,
                                            .offset = extent.in_block(part.stored.offset),
                                            .pieces = part.bytes->pieces});
-  // Withdrawing an intact block by mistake is safe: it only loses some deduplication.
+  // A client that is wrong about it costs others nothing but what they might have shared.
   if (!sound || path_.env.buggify("a sound block is disowned"))
     co_await disown(path_.calls.calls, {.block = extent.block, .digest = *extent.digest});
   co_return sound;

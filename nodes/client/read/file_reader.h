@@ -19,32 +19,32 @@
 
 namespace dogfs::nodes {
 
-// The state that consecutive FileReaders of one download share.
+// The state of reads that continue each other.
 struct ReadSeries {
-  BlockCheck check;                      // verifies the digests of the delivered blocks
+  BlockCheck check;                      // of what is delivered
   std::optional<uint64_t> reached = {};  // the stored offset of the part that was delivered last
   bool more_at_hand = false;  // if the sink's present write succeeds, another follows at once
-  PacedSink* sink = nullptr;  // accounts for the memory of these reads
+  PacedSink* sink = nullptr;  // which accounts for the memory of these reads
 };
 
 class FileReader {
  public:
-  // Uses only these options: the range, `progress`, `trace`, `hold` and `customer_key`.
+  // Of the options it uses the range, `progress`, `trace`, `hold` and `customer_key`.
   FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteSink& sink,
              const GetOptions& options, ReadSeries* series = nullptr);
 
-  // Errors as for Client::get().
+  // Errors as of Client::get().
   Task<Result<GetResult>> read();
-  // The number of bytes that the sink has taken.
+  // What the sink has taken.
   uint64_t delivered() const { return result_.bytes; }
 
  private:
-  // The rest of the read: stored bytes of the current piece, and plain bytes after that piece.
+  // What a walk has left: stored bytes of its present piece, and plain bytes behind that piece.
   struct Walk {
     ec::ByteRange plain;
     FilePlaces::Piece piece = {};
     ec::ByteRange stored = {};
-    bool fast = false;  // a fast read fetches parts twice as long
+    bool fast = false;  // its parts may be twice as long
     bool ended() const { return plain.empty() && stored.empty(); }
   };
   // Stored bytes that are fetched as a unit: some stripes of a block, inline bytes, or zeros.
@@ -85,10 +85,10 @@ class FileReader {
   ec::ByteRange rest_;  // the plain bytes that the sink lacks
   ReadSeries own_series_;
   ReadSeries& series_;
-  std::optional<FrameDecrypter> decrypter_;  // for the piece that is being delivered
-  Result<void> outcome_;                     // the result of the last pass over the pieces
-  std::optional<Part> failed_;               // the part whose failure ended the last pass
-  int relocations_ = 0;  // repeated location lookups since the sink last got bytes
+  std::optional<FrameDecrypter> decrypter_;  // of the piece that is being delivered
+  Result<void> outcome_;                     // of the last walk
+  std::optional<Part> failed_;               // the part that ended that walk
+  int relocations_ = 0;                      // both since the last delivery
   int denials_ = 0;
   GetResult result_;
 };

@@ -21,21 +21,21 @@ using metadata::LocatedState;
 using placement::NodeState;
 
 constexpr size_t kOpenFilesPerTurn = 256;
-constexpr Duration kSealingAfter = 2s;     // whoever began the seal may still be working on it
-constexpr Duration kSuspiciousAfter = 3s;  // how long a block with a suspect replica stays open
+constexpr Duration kSealingAfter = 2s;     // whoever began may be at it
+constexpr Duration kSuspiciousAfter = 3s;  // with a replica that is suspect
 constexpr Duration kMoveOnAfter =
-    2s;  // how long a block with a slow replica stays open; its writer may have had no choice
-constexpr Duration kUnusedAfter = 1min;  // for an open block whose primary never activated it
-constexpr Duration kOpenAfter = 1h;      // by then the primary should have sealed an idle block
+    2s;  // open with a slow replica; its writer may have had no choice
+constexpr Duration kUnusedAfter = 1min;  // open, and its primary never asked
+constexpr Duration kOpenAfter = 1h;      // its primary should have sealed it, idle
 constexpr Duration kSealAgainAfter = waits::kOperation;
 constexpr Duration kConvertAgainAfter = waits::kShardWork;
-constexpr size_t kTasksPerServer = 8;  // concurrent tasks per chunk server
+constexpr size_t kTasksPerServer = 8;  // at a time
 
 AppendTaskKind kind_of(const AppendBlock& block) {
   return block.state == LocatedState::kSealed ? AppendTaskKind::kConvert : AppendTaskKind::kSeal;
 }
 
-// Whether the directory became encrypted while the block was open. Sealing stops further appends.
+// The directory got its policy while the block was open. Sealed, the file takes no more records.
 bool is_now_encrypted(const metadata::Tables& tables, metadata::FileHandle file) {
   const auto named = tables.local().usage().unsealed().find(file);
   if (named == tables.local().usage().unsealed().end() ||
@@ -81,8 +81,8 @@ Task<> AppendTasks::turn(Term) {
   }
 }
 
-// The group of a block does not know where the file's name is. That group finishes a seal that is
-// begun, so the seals of other groups' files are returned.
+// The group of a block does not know where the file's name is. It finishes a seal that is begun, so
+// the seals of other groups' files are returned.
 std::vector<metadata::BeginSeal> AppendTasks::find_newly_encrypted() {
   std::vector<metadata::BeginSeal> seals;
   if (!files_swept_ && std::exchange(names_changed_, false)) files_swept_.emplace();
@@ -162,7 +162,7 @@ bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
   return false;
 }
 
-// An open block that lost a replica must be sealed: a second loss could lose acknowledged records.
+// An open block that lost a replica could lose what is acknowledged with the next one.
 bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   if (block.damaged || could_be_wider(block)) return true;
   if (is_now_encrypted(group_.state().tables(), block.file)) return true;
@@ -179,7 +179,7 @@ bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   return has_come(watched.since + (block.activation == 0 ? kUnusedAfter : kOpenAfter), watched);
 }
 
-// Whether the block got few replicas because servers were down or full, and they are back.
+// It was opened while servers were away or full, and they are back.
 bool AppendTasks::could_be_wider(const AppendBlock& block) const {
   const auto& state = group_.state();
   if (block.shards.size() >= limits::kAppendReplicas) return false;
@@ -189,7 +189,7 @@ bool AppendTasks::could_be_wider(const AppendBlock& block) const {
          block.shards.size();
 }
 
-// Whether a block opened now would be on fewer slow servers.
+// A block that was opened now would lie on fewer slow servers.
 bool AppendTasks::could_be_quicker(const AppendBlock& block) const {
   const auto slow = std::ranges::count_if(
       block.shards, [this](const auto& shard) { return is_slow(shard.node); });
@@ -234,7 +234,7 @@ void AppendTasks::give(const AppendBlock& block, Watched& watched) {
                   .kind = kind_of(block)};
 }
 
-// Picks the least busy live replica, avoiding the previous worker and slow servers if possible.
+// The live replica with the least to do, another one than before and a quick one if there is any.
 NodeId AppendTasks::chosen(const AppendBlock& block, NodeId before) const {
   NodeId best;
   std::tuple<bool, bool, size_t> least;

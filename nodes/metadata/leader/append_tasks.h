@@ -1,9 +1,9 @@
 #pragma once
-// AppendTasks: assigns the sealing and conversion of append blocks. The leader looks at blocks that
-// are open, being sealed or to be converted, and hands each that needs work to one live chunk
-// server with a replica, in the reply to a heartbeat; after a timeout, to another server. Tasks are
-// harmless when they are lost, late or done twice: every step is fenced by a log entry. Owned by
-// the metadata node.
+// AppendTasks: which append blocks need somebody's work, and whose. The leader looks at blocks that
+// are open, being sealed or to be converted, and hands each that should not stay as it is to one
+// live chunk server with a replica, in the reply to a heartbeat; to another one, if nothing became
+// of it in time. Tasks are harmless when they are lost, late or done twice: every step is fenced by
+// a log entry. Owned by the metadata node.
 
 #include <map>
 #include <optional>
@@ -21,16 +21,16 @@ class AppendTasksTerm {
   // What the leader knows of a block since its election.
   struct Watched {
     metadata::LocatedState state = metadata::LocatedState::kSealed;
-    Instant since{};                    // when the block was first seen in `state`
-    std::optional<Instant> suspicious;  // since when a replica of the open block is not live
-    metadata::AppendTask task;          // the latest task for the block
+    Instant since{};                    // in that state
+    std::optional<Instant> suspicious;  // since when a replica of an open one is not live
+    metadata::AppendTask task;          // the last that was found for it
     NodeId given_to;
     Instant given_at{};
     bool taken = false;
     Instant next_look{};
   };
 
-  // Blocks that wait until one of their replicas has capacity for a task.
+  // Blocks that wait until one of their replicas has room for a task.
   struct Backlog {
     metadata::BlockSet seals;
     metadata::BlockSet conversions;
@@ -38,13 +38,13 @@ class AppendTasksTerm {
 
   std::map<BlockId, Watched> watched_;
   metadata::BlockSet changed_;
-  DueQueue<BlockId> looks_;                      // when each block is next checked
-  std::map<NodeId, std::set<BlockId>> at_work_;  // each server's assigned tasks
+  DueQueue<BlockId> looks_;                      // at the end of each block's next wait
+  std::map<NodeId, std::set<BlockId>> at_work_;  // tasks given and not yet given up
   std::map<NodeId, Backlog> backlogs_;
-  // The cluster map version last seen. A change starts a pass over all append blocks.
+  // A pass over all append blocks follows each change of the cluster map.
   std::optional<MapVersion> map_seen_;
   std::optional<BlockId> swept_;
-  // Set when a directory or a name changes, to start a slow pass over the files open for appends.
+  // A slow pass over the open files follows each change of a directory or a name.
   bool names_changed_ = true;
   std::optional<metadata::FileHandle> files_swept_;
 };
@@ -69,7 +69,7 @@ class AppendTasks final : public LeaderLoopWith<AppendTasksTerm>, private RowFol
   BlockId next_to_look_at();
   void look_at(BlockId id);
   void release(BlockId block, NodeId worker);
-  // Whether `when` has been reached. If not, schedules the block's next check for that time.
+  // Otherwise the block is looked at again at that time.
   bool has_come(Instant when, Watched& watched);
   bool takes_task(NodeId node) const;
   bool needs_work(const metadata::AppendBlock& block, Watched& watched);

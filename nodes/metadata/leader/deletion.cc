@@ -23,12 +23,11 @@ constexpr int64_t kRemovedPerCommitOfRest = 256;
 constexpr Duration kLeastDeletionRest = 1ms;
 constexpr Duration kRestAfterGarbageBudget = 10ms;
 constexpr Duration kLeastReservation = 20s;
-constexpr Duration kShortGrace = 5s;  // the grace period of removed data when disks are full
-// The cluster's clock may overstate the age of garbage by up to this much.
+constexpr Duration kShortGrace = 5s;  // of what was removed, when disks are full
+// The cluster's clock says of an age up to so much more than is true.
 constexpr Duration kClockError = 1min;
 
-// With kPlentyPercent of a disk free, garbage gets its full grace; with kScarcePercent, almost
-// none.
+// With so much of a disk free what was removed has all of its grace, with so little next to none.
 constexpr int64_t kPlentyPercent = 20;
 constexpr int64_t kScarcePercent = 5;
 
@@ -124,7 +123,7 @@ void Deletion::queue_new_garbage() {
       return;
     }
     BlockId block = changed_.take();
-    if (swept_ && block > *swept_) continue;  // the running scan will reach this block
+    if (swept_ && block > *swept_) continue;  // the pass will come to it
     if (!block) swept_ = block = garbage().waiting().next(*swept_);
     if (!block) swept_.reset();
     for (const Waiting& waiting : waiting_in(block)) queue(waiting, known_since(waiting));
@@ -170,7 +169,7 @@ void Deletion::queue(const Waiting& waiting, Instant since) {
   for (const metadata::GarbageShard& shard : waiting.shards) add_for(shard.node);
 }
 
-// Garbage that is new to this leader may have waited under earlier leaders, and that time counts.
+// What this leader has just seen others may have counted for a while.
 Instant Deletion::known_since(const Waiting& waiting) const {
   const uint64_t clock = group_.state().trash_clock();
   const Duration counted =
@@ -188,7 +187,7 @@ Duration Deletion::grace_in(const QueueName& queue) const {
   return options_.grace;
 }
 
-// The free space of an unresponsive server is unknown, and nothing could be freed there now.
+// Of servers that are not heard nothing is known, and nothing would be freed there now.
 int64_t Deletion::free_percent(NodeId node) const {
   const placement::Node* known = group_.state().cluster_map().find(node);
   const bool heard = known != nullptr && (known->state == placement::NodeState::kLive ||

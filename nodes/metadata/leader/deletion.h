@@ -30,18 +30,18 @@ struct DeletionOptions {
 class DeletionTerm {
  protected:
   enum class Grace : uint8_t { kNone, kByRoom, kFull, kReservation };
-  // The garbage blocks and superseded block generations whose grace began in the same second.
+  // The garbage and the former generations that began to wait in one second.
   struct Batch {
     metadata::BlockSet garbage;
     std::set<metadata::FormerName> formers;
   };
-  // A block waits in a queue of each server that has a shard. The earliest expiry counts, so a disk
-  // that fills up shortens the waits that have begun.
+  // A block waits in a queue of each server that has a shard. The first end of a grace counts, so
+  // a disk that fills up shortens the waits that have begun.
   using QueueName = std::pair<NodeId, Grace>;
 
   std::map<QueueName, std::map<Instant, Batch>> queues_;
   metadata::BlockSet changed_;
-  std::optional<BlockId> swept_ = BlockId();  // cursor of the scan of earlier terms' garbage
+  std::optional<BlockId> swept_ = BlockId();  // through the garbage from before this term
   BlockId held_up_seen_;
   Instant next_removal_{};
 };
@@ -57,9 +57,9 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   std::vector<Order> orders_for(NodeId node, size_t limit) const;
   bool has_orders() const;
   bool has_orders_for(NodeId node) const;
-  // Whether any garbage is waiting for its grace period to end.
+  // Something waits out its grace.
   bool waiting() const { return is_active() && !garbage().waiting().empty(); }
-  // The bytes that are waiting to be deleted from this server's disks.
+  // The bytes that are to leave the disks of that server.
   proto::FreeingReport freeing(NodeId node) const;
 
  private:
@@ -93,10 +93,10 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   std::optional<metadata::AckDeleted> shards_that_hold_up();
 
   const DeletionOptions options_;
-  // rest_owed_ and has_more_ describe the current round of the loop.
+  // Both of the turn under way.
   Duration rest_owed_{};
   bool has_more_ = false;
-  bool clients_wrote_ = false;  // clients have written since the last round ended
+  bool clients_wrote_ = false;  // since the last turn ended
   Duration pause_{};
 };
 

@@ -6,10 +6,10 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kExpiriesPerTurn = 256;        // per kind of expiry; each takes a log entry
+constexpr size_t kExpiriesPerTurn = 256;        // of each kind; each takes a log entry
 constexpr size_t kChangedFilesMax = 1'000'000;  // beyond that, a new pass finds the files
 
-// Resumes a scan of the keys of a set or a map at the cursor `swept`.
+// Goes on with a pass over the keys of a set or a map.
 template <class Id, class Rows, class Visit>
 void sweep_keys(const Rows& rows, std::optional<Id>& swept, metadata::RowBudget& budget,
                 const Visit& visit) {
@@ -58,8 +58,8 @@ void Expiry::heard(const metadata::Command& command) {
 
 void Expiry::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
   if (sign < 0 || !in_term()) return;
-  // An entry that was undone may have written a row with this id. That false sign of life is gone
-  // after the first check, and until then each write counts as the first.
+  // An entry that was undone may have written a row with this id. That sign is gone after the
+  // first look, and until then each write counts as the first.
   const auto note_written = [this](auto& signs, auto id) {
     Instant& last = signs.note(id, now());
     if (!signs.looks.contains(id)) last = now();
@@ -164,7 +164,7 @@ Task<> Expiry::expire_leases(Term term) {
   }
 }
 
-// A removed file is kept for one lease timeout, counted from when this leader first saw it.
+// A file lingers for as long as a claim lasts, counted from when this leader first saw it.
 void Expiry::watch_file(metadata::FileHandle file) {
   const metadata::Tables& tables = group_.state().tables();
   const Instant end = now() + options_.claim_silence;

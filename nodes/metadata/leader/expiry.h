@@ -1,8 +1,8 @@
 #pragma once
-// Expiry: the leader's detection of clients that are gone. The state machine expires nothing by
-// itself; the leader measures inactivity on its monotonic clock, counted from the later of its
-// election and the last sign of life, and proposes the end of sessions, leases and open-file
-// leases. The entry checks the epoch. Owned by the metadata node.
+// Expiry: the leader's judgement of which clients are gone. The state machine expires nothing by
+// itself; the leader measures silence on its monotonic clock, counted from the later of its
+// election and the last sign of life, and proposes the end of sessions, leases and claims. The
+// entry checks the epoch. Owned by the metadata node.
 
 #include <deque>
 #include <map>
@@ -17,21 +17,20 @@ namespace dogfs::nodes {
 struct ExpiryOptions {
   Duration session_silence = waits::kSessionSilence;
   Duration lease_silence = waits::kLeaseSilence;
-  // The lease timeout of a mount. A removed file is kept as long, so that mounts can still lease
-  // it.
+  // Of a mount. A removed file lingers as long, for mounts that have yet to claim it.
   Duration claim_silence = waits::kClaimSilence;
 };
 
 class ExpiryTerm {
  protected:
-  // When each session or lease was last active since the election. Each is checked once after its
-  // first activity, and then only when it could have timed out.
+  // The last signs of life since the election. An id is looked at once after its first sign, and
+  // then only when its silence could be over.
   template <class Id>
   struct Signs {
     std::map<Id, Instant> last;
     std::deque<Id> fresh;
     DueQueue<Id> looks;
-    std::optional<Id> swept = Id();  // cursor of the scan of earlier terms' rows
+    std::optional<Id> swept = Id();  // through the rows from before this term
 
     Instant& note(Id id, Instant now) {
       const auto [sign, is_new] = last.try_emplace(id, now);
@@ -39,7 +38,7 @@ class ExpiryTerm {
       return sign->second;
     }
   };
-  // Files that are kept for a while because a mount may still take a lease on them.
+  // Files that wait for a mount's claim.
   struct Unclaimed {
     DueQueue<metadata::FileHandle> ends;
     std::optional<metadata::FileHandle> swept = metadata::FileHandle();
@@ -57,7 +56,7 @@ class Expiry final : public LeaderLoopWith<ExpiryTerm>, private RowFollower {
   Expiry(Env& env, ExpiryOptions options, MetadataGroup& group)
       : LeaderLoopWith(env, group), RowFollower(group), options_(options) {}
 
-  // Records an executed command as a sign of life of its client.
+  // A command of this client was executed.
   void heard(const metadata::Command& command);
 
  private:
@@ -65,16 +64,16 @@ class Expiry final : public LeaderLoopWith<ExpiryTerm>, private RowFollower {
   void rows_replaced() override;
   Task<> turn(Term term) override;
   Duration pause() const override { return 1s; }
-  // The clock by which inactivity is measured.
+  // Silence is measured with it.
   Instant now() const;
-  // Returns some ids of `rows` that have timed out, each with its last sign of life.
+  // Some ids of `rows` whose silence is over, each with its last sign.
   template <class Id, class Row, class Silence>
   std::map<Id, Instant> find_silent(Signs<Id>& signs, const std::map<Id, Row>& rows,
                                     const Silence& allowed);
-  // A condition that holds while this server leads in `term` and `id` shows no new sign of life.
+  // Holds while this server leads in that term, and hears no further sign of life.
   template <class Id>
   MetadataGroup::Premise still_silent(Term term, const Signs<Id>& signs, Id id, Instant heard);
-  // Whether this group may expire the upload. False once a split has moved it to another group.
+  // False once a split has given the upload to another group, whose leader hears its writer.
   bool judges(metadata::FileHandle upload) const;
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);

@@ -19,16 +19,16 @@ class Exports {
 
   static constexpr Duration kIdleMax = std::chrono::seconds(60);
 
-  // Drops idle exports, until cancelled.
+  // Drops what is idle, for ever.
   Task<> run();
-  // kUnavailable: too many exports are open; kNotFound: this export is unknown or was dropped.
+  // kUnavailable: too many are read at a time; kNotFound: this one is not, or no longer.
   Result<proto::ExportPart> part(const proto::ExportQuestion& question);
-  // For an export of several groups: open() freezes the state under `id`; keep() delays its expiry.
+  // For an export of several groups: freezes the state under this id, and counts it as used.
   Result<void> open(uint64_t id);
   Result<void> keep(uint64_t id);
   void close(uint64_t id) { views_.erase(id); }
   metadata::BeginImport settings() const;
-  // The cluster's settings at the time when this export was frozen.
+  // As they were when that state was frozen.
   Result<metadata::BeginImport> settings_of_export(uint64_t id);
 
  private:

@@ -10,7 +10,7 @@ Task<> Liveness::begin_term() {
 }
 
 Task<> Liveness::turn(Term) {
-  // A leader that was paused has heard nobody, so it waits for a round of heartbeats first.
+  // A leader that stood still has heard nobody, so it waits for a round of heartbeats first.
   if (last_look_ && env_.now() - *last_look_ >= options_.dead_after)
     co_await env_.sleep(2 * kHeartbeatWithin + delay_);
   last_look_ = env_.now();
@@ -32,14 +32,14 @@ Task<bool> Liveness::answers(NodeId node) {
   co_return false;
 }
 
-// Checks again, because a heartbeat may have arrived during the earlier proposals.
+// Judges again: the node may have been heard while the proposals before this one were under way.
 Task<> Liveness::propose_state(NodeId id) {
   const placement::Node* node = group_.state().cluster_map().find(id);
   if (node == nullptr) co_return;
   const auto change = judge(*node);
   if (!change) co_return;
   env_.log().info("{} is {}", node->name, placement::state_name(change->state));
-  // A refusal means that the node or the leader changed meanwhile: the next check sees it.
+  // A refusal means that the node or the leader changed meanwhile: the next look sees it.
   if (auto done = co_await group_.propose(*change); !done)
     env_.log().debug("state of node {}: {}", id, done.error());
 }
@@ -59,13 +59,13 @@ Duration Liveness::silence(NodeId node) const {
 }
 
 std::optional<metadata::SetNodeState> Liveness::judge(const placement::Node& node) {
-  if (node.kind != placement::NodeKind::kChunk) return std::nullopt;  // Raft monitors the others
+  if (node.kind != placement::NodeKind::kChunk) return std::nullopt;  // Raft watches its own
   if (node.state == NodeState::kGone || node.state == NodeState::kDraining) return std::nullopt;
   const Duration silent = silence(node.id) - allowance(node.id);
   NodeState state = NodeState::kLive;
   if (silent >= options_.suspect_after) state = NodeState::kSuspect;
   if (silent >= options_.dead_after) state = NodeState::kDead;
-  // After an election, a server's state improves only once its heartbeat has arrived.
+  // An election makes nobody healthier: that takes a heartbeat.
   if (!last_heard_.contains(node.id) && state < node.state) return std::nullopt;
   if (state == node.state) return std::nullopt;
   return metadata::SetNodeState{node.id, state, node.changed};

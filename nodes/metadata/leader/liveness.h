@@ -1,5 +1,5 @@
 #pragma once
-// Liveness: the leader's failure detector for servers. It measures unresponsive time on its own
+// Liveness: the leader's judgement of which servers are there. It measures silence on its own
 // monotonic clock, counted from the later of its election and the last heartbeat, and proposes
 // state changes of the cluster map; the entries decide. Owned by the metadata node, which runs
 // run().
@@ -14,13 +14,13 @@
 namespace dogfs::nodes {
 
 struct LivenessOptions {
-  Duration suspect_after = waits::kSuspectAfter;  // unresponsive this long: no new shards
-  Duration dead_after = waits::kDeadAfter;        // unresponsive this long: shards count as missing
+  Duration suspect_after = waits::kSuspectAfter;  // of silence; then a server gets no new shards
+  Duration dead_after = waits::kDeadAfter;        // then its shards count as missing
 };
 
 class LivenessTerm {
  protected:
-  std::map<NodeId, Instant> last_heard_;  // each server's last heartbeat in this term
+  std::map<NodeId, Instant> last_heard_;  // since the election
   std::map<NodeId, Duration> round_trips_;
   std::optional<Instant> last_look_;
 };
@@ -32,22 +32,22 @@ class Liveness final : public LeaderLoopWith<LivenessTerm> {
 
   // A heartbeat or registration of this node arrived.
   void heard(NodeId node, Duration ago = {}) { last_heard_[node] = env_.now() - ago; }
-  // Records the round-trip time that the node has measured to this leader.
+  // As the node has measured it to this leader.
   void note_round_trip(NodeId node, Duration time) { round_trips_[node] = time; }
-  // Whether the node has been unresponsive for `dead_after`, whatever the cluster map says.
+  // Silent for so long, whatever the cluster map says of it.
   bool dead(NodeId node) const { return silence(node) >= options_.dead_after + allowance(node); }
-  // Whether the node has been unresponsive for `suspect_after`.
+  // For longer than a server that runs.
   bool silent(NodeId node) const {
     return silence(node) >= options_.suspect_after + allowance(node);
   }
-  // The time since the node's last heartbeat, or since the election if that is later.
+  // Since its last heartbeat, or since the election.
   Duration silence(NodeId node) const;
   Duration until_dead(NodeId node) const {
     return std::max(options_.dead_after + allowance(node) - silence(node), Duration());
   }
   // Waits for a heartbeat of this node, as long as one may take.
   Task<bool> answers(NodeId node);
-  // Extends the timeouts by `delay`, for keep-alives that other metadata servers relay.
+  // From now on other metadata servers pass signs of life on, which then arrive so much later.
   void allow_for(Duration delay) { delay_ = delay; }
 
  private:

@@ -16,7 +16,7 @@ constexpr size_t kDoubtfulMax = 1000;
 using metadata::BlockRow;
 using metadata::ShardRow;
 
-// The checksum of each reported shard, by block, index and generation.
+// By block, index and generation; the checksum.
 using Named = std::map<std::tuple<uint64_t, uint32_t, uint64_t>, uint32_t>;
 
 Named named_in(const proto::ShardReportRequest& page) {

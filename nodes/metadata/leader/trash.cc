@@ -44,8 +44,8 @@ Task<> Trash::turn(Term term) {
   }
 }
 
-// The trash clocks of all groups always run, and so stay close: one group may timestamp an entry
-// whose age another group measures.
+// The clocks of all groups run all the time, and so stay close: one group may stamp what another
+// counts the age of.
 bool Trash::needed() const {
   if (group_.state().tables().local().partitioned()) return true;
   if (group_.state().tables().local().snapshots().any()) return true;

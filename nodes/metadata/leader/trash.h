@@ -1,9 +1,9 @@
 #pragma once
-// Trash: counts the time that removed names spend in the trash, on the leader's monotonic clock,
-// and has the state machine drop what is due. The same clock says to a new leader how long garbage
-// has waited, and when retentions end, so it goes on while there are any. Time without a leader,
-// and what passed between the last count and a change of leaders, does not count. Owned by the
-// metadata node.
+// Trash: counts the time that removed names lie in the trash, on the leader's monotonic clock, and
+// has the state machine drop what is due. The same clock says to a new leader how long garbage has
+// waited, and when retentions end, so it goes on while there are any. Time without a leader, and
+// what passed between the last count and a change of leaders, does not count. Owned by the metadata
+// node.
 
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/leader_loop.h"
@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 
 class TrashTerm {
  protected:
-  Instant counted_{};  // the trash clock has been advanced up to this time
+  Instant counted_{};  // the clock has the time up to here
 };
 
 class Trash final : public LeaderLoopWith<TrashTerm> {

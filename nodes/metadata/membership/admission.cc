@@ -10,7 +10,7 @@ namespace dogfs::nodes {
 namespace {
 constexpr Duration kLookAtAdmissionEvery = 1s;
 constexpr Duration kAskLimit = waits::kCommit;
-constexpr int kLooksApart = 3;  // checks without a leader; an election takes fewer
+constexpr int kLooksApart = 3;  // an election takes less
 
 std::string reason_of(const Error& error) {
   if (!error.is(Code::kUnsupported)) return error.message;
@@ -57,8 +57,8 @@ void Admission::look_for_members() {
 }
 
 // A server that was removed knows a configuration; it is not blank, and does not come back by
-// itself. A server that only an uncommitted entry admitted is blank still: the leader that wrote it
-// may be gone and the entry with it, and the next leader does not know this server.
+// itself. One that only an uncommitted entry admitted is blank still: the leader that wrote it may
+// be gone and the entry with it, and the next leader knows of nobody here.
 bool Admission::is_blank() const {
   const raft::Log& log = raft_.host().core().log();
   if (log.configuration().empty()) return true;
@@ -66,7 +66,7 @@ bool Admission::is_blank() const {
          std::ranges::binary_search(log.configuration().learners, raft_.host().core().self());
 }
 
-// Whether the cluster map has an outdated address, store id or build for this server.
+// The map does not know where this server is, or under which store, or which build it runs now.
 bool Admission::has_news() const {
   const raft::Core& core = raft_.host().core();
   const placement::Node* known = state_.cluster_map().find(core.self().node);
@@ -76,7 +76,7 @@ bool Admission::has_news() const {
          bool(core.leader()) && core.role() != raft::Role::kLeader;
 }
 
-// Whether this server has had no leader for longer than an election takes.
+// For longer than the others need to elect somebody.
 bool Admission::is_apart() {
   looks_apart_ = raft_.host().core().leader() ? 0 : looks_apart_ + 1;
   return looks_apart_ >= kLooksApart;
@@ -118,7 +118,7 @@ Task<> Admission::ask_for_place() {
     for (const auto& row : reply->members())
       if (auto address = Address::parse(row.address()))
         now[NodeId(row.node())] = std::move(*address);
-    // Save the members' addresses first: once this server is blank, it needs them to rejoin.
+    // A blank server has to find them.
     if (co_await write_down(std::move(now))) take_place(*reply);
     co_return;
   }
@@ -133,7 +133,7 @@ void Admission::take_place(const proto::JoinGroupReply& reply) {
   const bool member = std::ranges::any_of(reply.members(), [&](const proto::GroupMember& row) {
     return row.node() == self.node.value && row.store() == self.store.value;
   });
-  if (member && !is_copy()) return;  // still a member, so the leader will contact this server
+  if (member && !is_copy()) return;  // its leader will find it
   if (!member && reply.in_its_place() == 0)
     return complaint_.say(
         "this server was removed from the group and takes no part in it. To bring it back: dogfs "
@@ -151,7 +151,7 @@ void Admission::take_place(const proto::JoinGroupReply& reply) {
   raft_.leave(RaftServer::Directory::kCountsNoMore);
 }
 
-// Saves the addresses of the current members only.
+// Of members only: what became of a node that left is of no use.
 Task<> Admission::note_addresses() {
   if (noted_ == state_.cluster_map().version()) co_return;
   const MapVersion seen = state_.cluster_map().version();

@@ -1,12 +1,13 @@
 #pragma once
-// Admission: how a metadata server makes itself known to its group. A server with a blank data
-// directory asks the leader to admit it, until the group's configuration reaches it. A server that
-// has moved reports its new address. A server that hears no leader asks whether it is still a
-// member: if another directory has replaced it, or it was restored from a copy, its state is set
-// aside and it rejoins blank. Admission also saves the other members' addresses (peer_file.h).
+// Admission: how a metadata server makes itself known to its group: one whose data directory is
+// blank asks the leader to be admitted, until the group's configuration reaches it; one that the
+// cluster map has at another address says where it is now. One that hears of no leader asks what
+// became of its place: when another directory has it, because this one was away for a while, or
+// when this one was restored from a copy, what is here is set aside, and the server comes back
+// blank. It also writes down where the others are (peer_file.h).
 //
-// A server that is not admitted logs the reason and the remedy. Owned by the metadata node, which
-// runs run(); one thread.
+// Why a server is not admitted stands in its log, with the way out. Owned by the metadata node,
+// which runs run(); one thread.
 
 #include <optional>
 #include <string>
@@ -28,12 +29,12 @@ namespace dogfs::nodes {
 
 class Admission {
  public:
-  // `seeds` are addresses where members may be found; if empty, there is nobody to ask. `known` are
-  // the addresses that the peer file already has or does not need.
+  // `seeds`: where members may be found; empty: there is nobody to ask. `known`: what the file
+  // says, or has no need to say.
   Admission(Env& env, RaftServer& raft, const metadata::StateMachine& state, SelfDescription self,
             std::vector<Address> seeds, PeerAddresses known);
 
-  // Keeps this server's membership and address up to date, until cancelled.
+  // For ever.
   Task<> run();
 
  private:
@@ -52,13 +53,13 @@ class Admission {
   Env& env_;
   RepeatedWarning complaint_;
   RaftServer& raft_;
-  const metadata::StateMachine& state_;  // holds the cluster map, which a restore replaces
+  const metadata::StateMachine& state_;  // its map is another object after each restore
   const SelfDescription self_;
   const std::vector<Address> seeds_;
-  std::optional<MetadataCalls> calls_;  // calls the seeds and any members learned of
-  MapVersion noted_;                    // the last cluster map version whose addresses were noted
-  PeerAddresses known_;                 // the addresses in the peer file
-  int looks_apart_ = 0;                 // consecutive checks that found no leader
+  std::optional<MetadataCalls> calls_;  // to the seeds, and to members that were heard of
+  MapVersion noted_;                    // of the map
+  PeerAddresses known_;                 // in the file
+  int looks_apart_ = 0;                 // without a leader, one after the other
 };
 
 }  // namespace dogfs::nodes

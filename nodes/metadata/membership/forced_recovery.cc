@@ -20,7 +20,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The log begins after the snapshot, and is useless without it.
+// The log begins after it: without it, the log is worth nothing.
 Task<Result<void>> check_snapshot(Env& env, Survivor survivor) {
   const raft::SnapshotMeta meta = survivor.snapshot;
   if (!meta.last.index) co_return Result<void>();
@@ -53,9 +53,8 @@ Task<Result<Survivor>> read_survivor(Env& env, chunk::StoreIdentity identity) {
   co_return survivor;
 }
 
-// The records of a recovery: an election that the survivor wins alone, the new membership in force
-// at once, and the command that raises the incarnation. They are committed when the server starts,
-// with all before them.
+// An election that it wins by itself, the new membership in force at once, and the command that
+// raises the incarnation. They are committed when the server starts, with all before them.
 raft::PersistRequest new_beginning(const Survivor& survivor) {
   const Term term = survivor.hard_state.term.next();
   metadata::Command raise;
@@ -99,7 +98,7 @@ Task<Result<Survivor>> recover_from(Env& env) {
 
 Task<Result<void>> begin_anew(Env& env, chunk::StoreIdentity identity,
                               std::map<GroupId, raft::PersistRequest> requests) {
-  // The start counts are obsolete, because all servers that knew them are given up.
+  // Whoever knew of its starts is given up.
   if (auto gone = co_await env.disk().remove(kStartsFile);
       !gone && !gone.error().is(Code::kNotFound))
     co_return fail(gone.error());

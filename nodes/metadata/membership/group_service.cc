@@ -31,7 +31,7 @@ raft::Member member_of(const proto::GroupMember& row) {
   return {NodeId(row.node()), StoreId(row.store())};
 }
 
-// A member needs both a node id and a store id, and 0 is not valid for either.
+// A member is known by both, and node 0 by nothing.
 Result<void> check_named(const raft::Member& member) {
   if (member.node && member.store) return {};
   return fail(Code::kInvalid, "member {} of the metadata group lacks its node id or its store id",
@@ -80,7 +80,7 @@ std::string GroupService::names(const std::vector<raft::Member>& members) const 
   return text.empty() ? "nobody" : text;
 }
 
-// While a node is replacing its own store, returns the member that will stay.
+// Of a node that takes its own place, with another store, the one that stays.
 raft::Member GroupService::present(NodeId node) const {
   const raft::Membership now = raft::membership_of(core().configuration());
   for (const auto* list : {&now.voters, &now.learners})
@@ -104,7 +104,7 @@ Task<Result<rpc::Reply>> GroupService::join(rpc::Call call) {
                    call.peer.identity.node, member);
   if (request.has_start()) co_return co_await greet(member, std::move(request));
   if (!group_.leading()) co_return redirect();
-  // This leader's state is complete only when an entry of its own term has committed.
+  // What this leader knows is whole only when an entry of its own term has committed.
   CO_TRY_VOID(co_await group_.host().read_barrier());
   if (request.returns()) co_return standing(member);
   CO_TRY_VOID(may_join(member, request.admit()));
@@ -143,7 +143,7 @@ Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGro
   co_return answer(group_.host().applied(), reply);
 }
 
-// A directory that has been offline since the group was created may know no member's address.
+// A directory that was away since its group was founded may know of nobody.
 void GroupService::learn_addresses(const proto::JoinGroupRequest& request) {
   for (const auto& member : request.members()) {
     const NodeId node(member.node());
@@ -153,14 +153,14 @@ void GroupService::learn_addresses(const proto::JoinGroupRequest& request) {
   }
 }
 
-// Whether the member now holds less of the log than it has acknowledged to this leader.
+// It had acknowledged more to this leader than it holds now.
 bool GroupService::has_lost(const raft::Member& member, const proto::MemberStart& told) const {
   if (core().followers() == nullptr || Term(told.term()) != core().term()) return false;
   const auto progress = core().followers()->find(member);
   return progress != core().followers()->end() && progress->second.match().value > told.last();
 }
 
-// A member is told that it was replaced only once that is committed, as it then discards its state.
+// To be set aside it must have lost its place for good: a change that is not committed may be lost.
 Result<rpc::Reply> GroupService::standing(const raft::Member& member) const {
   const raft::Log& log = core().log();
   if (core().configuration().contains(member) ||
@@ -178,8 +178,8 @@ Error GroupService::still_runs(const raft::Member& present, const raft::Member& 
                       name(present), present.store.value, newcomer.store.value)};
 }
 
-// Checked before the address is recorded. Messages go where the cluster map says, so recording a
-// refused server would cut off the member whose id it claims.
+// Before anything is written down: messages go where the cluster map says, so a server that is
+// refused, but whose address was recorded, would cut off the one whose id it has.
 Result<void> GroupService::may_join(const raft::Member& member, bool admit) const {
   if (core().configuration().contains(member)) return {};
   if (!admit) return fail(Code::kPrecondition, "{} is no member of the group", member);
@@ -271,8 +271,8 @@ Task<> GroupService::run() {
         co_await keep_place(newcomer);
 }
 
-// Cancels a replacement: a server briefly missed its disk, asked to rejoin with a blank directory,
-// and is now back with the old directory. Nobody else would end that change.
+// A server that missed its disk for a moment asked for its own place with a blank directory, and is
+// back with the one that has it. Nobody else would end that change: the newcomer is no more.
 Task<> GroupService::keep_place(raft::Member newcomer) {
   const auto& voters = core().configuration().voters;
   const auto former = std::ranges::find(voters, newcomer.node, &raft::Member::node);
@@ -283,7 +283,7 @@ Task<> GroupService::keep_place(raft::Member newcomer) {
   if (!wanted) co_return;
   env_.log().info("{} ({}) is back and keeps its place; {} is gone", name(*former), *former,
                   newcomer);
-  (void)co_await group_.host().change_membership(*std::move(wanted));  // a failure is retried
+  (void)co_await group_.host().change_membership(*std::move(wanted));  // else the next time
 }
 
 // --- An operator changes the group ---
@@ -331,11 +331,11 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
     reply.add_plan("warning: " + safe.error().message);
   if (!request.dry_run()) {
     if (request.has_add()) {
-      // A server that has joined has already reported its own address.
+      // Where a member is, it has said itself.
       if (!joined) CO_TRY_VOID(co_await record(request.add()));
       CO_TRY_VOID(co_await note_wanted(change.add, true));
     }
-    // Record the removal first, or the member could ask to join again and be admitted.
+    // Before it leaves, or it could ask to join and nobody would know.
     if (change.remove) CO_TRY_VOID(co_await note_wanted(change.remove, false));
     auto begun = co_await group_.host().change_membership(std::move(wanted));
     const bool refused = !begun && !begun.error().is(Code::kUnknown);
@@ -345,7 +345,7 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
   co_return answer(group_.host().applied(), reply);
 }
 
-// Explains why the Raft core would refuse this membership.
+// What the core would refuse, in words.
 Result<void> GroupService::check(const raft::Membership& wanted) const {
   const auto refusal = core().refusal_of(wanted);
   if (!refusal) return {};
@@ -359,7 +359,7 @@ Result<void> GroupService::check(const raft::Membership& wanted) const {
               wanted.voters.size(), names(wanted.voters), names(silent));
 }
 
-// The servers that an earlier change is adding, and that do not answer.
+// Who is to join by an earlier change and is not heard.
 std::vector<raft::Member> GroupService::silent_newcomers(const raft::Membership& wanted) const {
   std::vector<raft::Member> silent = raft::newcomers_of(core().configuration());
   std::erase_if(silent, [&](const raft::Member& member) {
@@ -464,7 +464,7 @@ Task<Result<rpc::Reply>> GroupService::raise_version(rpc::Call call) {
   co_return answer(group_.host().applied(), reply);
 }
 
-// Checks the builds of all metadata servers, and of all chunk servers that may come back.
+// Of the servers that read the log, and of all chunk servers that may come back.
 Result<void> GroupService::check_builds(uint32_t version) const {
   const placement::ClusterMap& map = group_.state().cluster_map();
   if (group_.newest_version() < version)

@@ -3,9 +3,9 @@
 // admitted or tells where it is, an operator asks for another membership or another leader. Owned
 // by the metadata node, which registers it with its rpc server; one thread.
 //
-// A server that asks to be admitted must answer, as that node and store, at the address it gives. A
-// server that an operator removes is "draining" in the cluster map from then on, under that store:
-// it is readmitted only by an operator, or with a new store.
+// Who asks to be admitted must answer, as that node and store, at the address it gives. Whom an
+// operator removes is "draining" in the cluster map from then on, under that store: such a one is
+// not admitted by asking, only by an operator, or with a new store.
 //
 // Greetings (member_greetings.h) are answered by every member.
 
@@ -32,19 +32,19 @@ class KeyWatch;
 
 class GroupService {
  public:
-  // `client` is used to call back servers that ask to join.
+  // `client`: with which servers that ask to join are called.
   GroupService(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Client& client,
                StartHistory& starts, KeyWatch& keys)
       : env_(env), group_(group), peers_(peers), client_(client), starts_(starts), keys_(keys) {}
 
   void register_with(rpc::Server& server);
-  // Lets the other groups veto a voter's removal. `planned`: an operator asked for it.
+  // What the other groups say before a voter leaves. `planned`: an operator asks for it.
   using RemovalCheck = std::function<Result<void>(const raft::Member&, bool planned)>;
   void set_removal_check(RemovalCheck check) { may_remove_ = std::move(check); }
-  // Computes which failures the cluster tolerates if the root group has these voters.
+  // What the cluster survives if the root group has these voters.
   using SurvivalCount = std::function<FaultTolerance(const std::vector<raft::Member>&)>;
   void set_survival_count(SurvivalCount count) { survival_ = std::move(count); }
-  // Runs the leader's automatic upkeep of the membership, until cancelled.
+  // What a leader mends by itself. For ever.
   Task<> run();
 
  private:
@@ -65,7 +65,7 @@ class GroupService {
   Task<Result<void>> admit(raft::Member member);
   Task<> keep_place(raft::Member newcomer);
   bool was_removed(const raft::Member& member) const;
-  // Notes in the cluster map that an operator wants this member in the group, or out of it.
+  // Notes in the cluster map that an operator wants this one in the group, or out of it.
   Task<Result<void>> note_wanted(raft::Member member, bool wanted);
   Result<raft::Membership> with_replacement(const raft::Member& member) const;
   Error still_runs(const raft::Member& present, const raft::Member& newcomer) const;

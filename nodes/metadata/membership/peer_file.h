@@ -14,9 +14,9 @@ namespace dogfs::nodes {
 
 using PeerAddresses = std::map<NodeId, Address>;
 
-// Returns no addresses if the file is missing or unreadable, since it is only a hint.
+// Nothing when there is no file, or none that can be read: it is a hint.
 Task<PeerAddresses> read_peer_file(Env& env);
-// Saves the members' addresses, which are durable when this returns.
+// Durable when it returns.
 Task<Result<void>> write_peer_file(Env& env, PeerAddresses addresses);
 
 }  // namespace dogfs::nodes

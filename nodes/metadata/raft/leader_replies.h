@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 // `body` is the answer itself, as of the state with everything up to `index`.
 rpc::Reply leader_reply(LogIndex index, std::string_view body);
 
-// The reply of a server that does not lead: it names the leader.
+// For who came to a server that does not lead.
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers);
 rpc::Reply redirection(NodeId leader, const RaftPeers& peers);
 

@@ -12,7 +12,7 @@
 
 namespace dogfs::nodes {
 namespace {
-constexpr int kTicksLate = 3;  // this many missed ticks count as a pause of the process
+constexpr int kTicksLate = 3;  // from so many on, a pause
 constexpr Duration kFullDiskRetry = std::chrono::milliseconds(500);
 constexpr Duration kSyncRemembered = std::chrono::seconds(3);
 // After a slow round no follower is deferred for a multiple of its excess, so that waiting for an
@@ -27,7 +27,7 @@ std::string nodes_of(const std::vector<raft::Member>& members) {
   return out;
 }
 
-// Formats the state that decides elections, for log messages.
+// What decides who can be elected.
 std::string describe(const raft::Core& core) {
   const raft::Configuration& members = core.configuration();
   auto out = fmt::format("last {} of term {}, commit {}, voters{}", core.last().index,
@@ -74,9 +74,8 @@ void RaftHost::tick(Instant now) {
   give_due_ticks(now);
 }
 
-// With leases, delivers all due ticks, so that ticks measure time. Ticks missed in a pause are
-// dropped: a follower that was given them all at once would miss a leader whose messages wait to be
-// received.
+// With leases, all that are due, so that ticks count time. But not those that a pause swallowed: a
+// follower that was given them all at once would miss a leader whose messages wait to be received.
 void RaftHost::give_due_ticks(Instant now) {
   const bool leases = core_->options().lease_drift_percent.has_value();
   if (now - next_tick_ >= (leases ? kTicksLate : 0) * options_.tick) {
@@ -165,13 +164,13 @@ Task<Result<void>> RaftHost::persist_waiting() {
   co_return Result<void>();
 }
 
-// The snapshot's record is durable, at or after `record`. Entries after the snapshot stay where
+// The snapshot's record is durable, at or behind `record`. Entries after the snapshot stay where
 // they were written.
 Task<Result<void>> RaftHost::forget_before(LogIndex snapshot, Lsn record) {
   while (!written_.empty() && written_.front().last <= snapshot) written_.pop_front();
   const Lsn keep_from = written_.empty() ? record : std::min(written_.front().first, record);
   parts_.wal.release(core_->options().group, keep_from);
-  // The log no longer refers to older snapshots, but may soon refer to a newer snapshot.
+  // The log does not name what is older than this snapshot any more; it may name a newer one soon.
   return wal::remove_snapshots_below(env_, parts_.snapshots, snapshot);
 }
 
@@ -300,7 +299,7 @@ void RaftHost::receive(raft::Message message) {
   if (started_ && (!hibernating() || (of_leader && has_dropped_state()))) step(std::move(message));
 }
 
-// A leader lease is measured in ticks, so deliver the due ticks before each step.
+// A lease is only as good as the ticks.
 void RaftHost::step(raft::Input input) {
   if (core_->options().lease_drift_percent && !hibernating()) give_due_ticks(env_.now());
   advance(std::move(input));
@@ -365,9 +364,9 @@ void RaftHost::apply(const raft::Entry& entry) {
   if (snapshot_is_due()) snapshot_wanted_.notify();
 }
 
-// Fails the proposals of an earlier term that are not in the log with which this server leads now.
-// Another server's log may still hold them, so only "unknown" is true; and nothing would settle
-// them here, for the indexes at which they stood are given out anew.
+// Proposals of an earlier term that are not in the log with which this server leads now. Another
+// server's log may still hold them, so only "unknown" is true; and nothing would settle them here,
+// for the indexes at which they stood are given out anew.
 void RaftHost::give_up_overwritten() {
   while (!accepted_.empty() && !core_->log().holds(accepted_.back().position)) {
     accepted_.back().then(fail(Code::kUnknown, "another leader took over"));
@@ -375,7 +374,7 @@ void RaftHost::give_up_overwritten() {
   }
 }
 
-// Matches this step's results to the waiting proposals. Both lists are ordered by id.
+// The proposals of this step are among those that wait; both stand in the order of their ids.
 void RaftHost::settle_proposed(const raft::Output& output) {
   auto accepted = output.accepted.begin();
   auto refused = output.refused.begin();
@@ -416,7 +415,7 @@ void RaftHost::settle_refused_reads(const raft::Output& output) {
 }
 
 void RaftHost::settle_reads(const std::vector<raft::ReadReady>& reads) {
-  if (failure_) return;  // the failure has already answered all reads
+  if (failure_) return;  // settled already
   for (const auto& ready : reads) {
     const auto found = reads_.find(ready.id);
     CHECK(found != reads_.end());
@@ -455,7 +454,7 @@ void RaftHost::fail_with(Error error) {
   env_.log().error("group {} stops: {}", core_->options().group, error);
   failure_ = error;
   failed_.set();
-  // The pending proposals will never be answered here, and may or may not commit.
+  // Nobody will ever settle these: whether they took place is not known here.
   const auto unknown = fail(Code::kUnknown, "the server failed: {}", error.message);
   for (auto& accepted : std::exchange(accepted_, {})) accepted.then(unknown);
   const auto unavailable = fail(Code::kUnavailable, "the server failed: {}", error.message);

@@ -36,17 +36,17 @@ class Nursery;
 
 namespace dogfs::nodes {
 
-// Converts a refusal of the Raft core into an error for the caller.
+// A refusal of the core for whoever asked.
 Error error_of(raft::Refusal reason, const raft::Member& leader);
 
 struct RaftHostOptions {
   raft::Options raft;
-  // The Raft tick. The election timeout is ten to twenty ticks: 200 to 400 ms, or at least ten
-  // heartbeats. Neither the disk nor a turn of the event loop delays a heartbeat that long. Slow
-  // links lengthen the timeout (core/raft/README.md, "Timeouts").
+  // With the core's ten to twenty ticks: a leader is missed after 200 to 400 ms of silence, ten
+  // heartbeats or more. Nothing that a heartbeat waits for takes as long: not the disk, nor a turn
+  // of the event loop. Slow links lengthen the wait (core/raft/README.md, "Timeouts").
   Duration tick = std::chrono::milliseconds(20);
-  // The least log growth between two snapshots; a large state needs more. Random jitter of up to 50
-  // % is added, so that the members do not all write a snapshot at the same moment.
+  // Of log since the last snapshot, at least; a large state asks for more. Up to half as much again
+  // is drawn each time: members that apply the same log do not all write at the same moment.
   uint64_t snapshot_after_bytes = 16 * limits::kMiB;
 };
 
@@ -57,8 +57,8 @@ struct RaftHostParts {
   RaftPeers& peers;
   ReplicatedState& state;
   metadata::RaftObserver* observer;  // may be null
-  // Called when a new group splits off, with its state, first log position and members. An error
-  // stops this group.
+  // Takes a part that splits off, and the position and members that it begins with. An error stops
+  // the group.
   std::function<Result<void>(ReplicatedState::Split, raft::SnapshotMeta)> split;
 };
 
@@ -86,16 +86,17 @@ class RaftHost {
   void tick(Instant now);
   Instant next_tick() const { return next_tick_; }
 
-  // Gives a group that has just split off its initial state. That becomes the group's first
-  // snapshot, unless its log has the state already.
+  // The group has split off with this state. Unless the log has the state already, it becomes the
+  // first snapshot.
   void inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth);
   bool inheriting() const { return inheritance_.has_value(); }
 
-  // Call when the group has moved to other servers. Unless a leader was heard within `quiet`, the
-  // state leaves the memory and the host takes no part, as if it were paused. A leader's message,
-  // or wake(), brings the state back from the disk. `absent_at`: a committed index at which the
-  // group does not have this member, or 0. If the log ends at or before it, a later call replaces
-  // the snapshot by a tombstone (README.md). Then only a leader's snapshot brings the state back.
+  // The group has moved away. Unless a leader was heard within `quiet`, the state leaves the memory
+  // and the host takes no part, as if it were paused. A leader's message, or wake(), brings the
+  // state back from the disk.
+  // `absent_at`: a committed index at which the group does not have this member, or 0. If the log
+  // ends at or before it, a later call replaces the snapshot by a tombstone (README.md). Then only
+  // a leader's snapshot brings the state back.
   void hibernate(Duration quiet, LogIndex absent_at);
   void wake();
   bool hibernating() const {
@@ -105,21 +106,21 @@ class RaftHost {
     return hibernation_ == Hibernation::kDropping || hibernation_ == Hibernation::kDropped;
   }
 
-  // The size of the log entries that no snapshot covers.
+  // Of the entries that no snapshot covers.
   uint64_t log_bytes_needed() const;
-  // Rewrites the entries that no snapshot covers, then releases all older write-ahead log records.
+  // Writes those entries again, and then releases all older records of the write-ahead log.
   void rewrite_log();
 
   // Replicates a command and gives the state machine's answer to it. kNotLeader and kUnavailable:
   // surely not applied. kUnknown: it may be applied, or have been. Waits as long as that takes;
   // whoever has a deadline cancels, and then the outcome is unknown.
   Task<Result<Committed>> propose(Buffer command);
-  // Proposes without a coroutine: `then` is called with the outcome, later, from within a step. It
+  // The same without a coroutine: `then` is called with the outcome, later, from within a step. It
   // must not wait nor call this host. A host that is destroyed drops it.
   using ProposalThen = std::move_only_function<void(Result<Committed>)>;
   void propose(Buffer command, ProposalThen then);
 
-  // Begins a membership change (core/raft/membership.h); the answer comes when the first entry of
+  // Begins another membership (core/raft/membership.h); the answer comes when the first entry of
   // the change is committed, the rest follows by itself. As propose, and kPrecondition, kExists:
   // refused, nothing has changed. kUnavailable, too, until a split is confirmed.
   Task<Result<Committed>> change_membership(raft::Membership wanted);
@@ -130,25 +131,25 @@ class RaftHost {
   using ReadThen = std::move_only_function<void(Result<LogIndex>)>;
   void read_barrier(ReadThen then);
 
-  // Handles a message of this group from the network.
+  // A message of this group from the network.
   void receive(raft::Message message);
-  // Stores a piece of a snapshot file that a leader sends. Gives the offset to go on from: where
-  // this server has got to, or file_bytes when all of it is durable and installed (or not needed).
+  // A piece of a snapshot file that a leader sends. Gives the offset to go on from: where this
+  // server has got to, or file_bytes when all of it is durable and installed (or not needed).
   Task<Result<uint64_t>> receive_snapshot_piece(RaftPeers::Piece piece);
 
-  // The progress of sending a snapshot to the member `to`. `bytes` is 0 if none is being sent.
+  // Of a snapshot that is being sent to this member; bytes 0: none is.
   struct Sending {
     raft::Member to;
     uint64_t sent = 0;
     uint64_t bytes = 0;
   };
   const Sending& sending() const { return sending_; }
-  // Whether the state is loaded from disk, and the host takes part in the group.
+  // Takes part: what was on the disk is loaded.
   bool started() const { return started_; }
 
   const raft::Core& core() const { return *core_; }
   const ReplicatedState& state() const { return parts_.state; }
-  // Whether this server is in the group's configuration, as far as it knows.
+  // As far as it knows.
   bool is_member() const {
     return !hibernating() && core_->configuration().contains(core_->self());
   }
@@ -161,8 +162,8 @@ class RaftHost {
   // Notified when role, term or leader changed.
   Event& role_changed() { return role_changed_; }
   void transfer_leadership(const raft::Member& to) { step(raft::TransferLeadership{to}); }
-  // A timeout for waits on other metadata servers: the longer of `least` and `round_trips` round
-  // trips to the farthest server.
+  // The limit of a wait for other metadata servers: `least`, or so many round trips to the
+  // farthest.
   Duration stretched(Duration least, int round_trips) const;
   // How long a proposal or a read has waited for the quorum, by a sample since the last call.
   Duration take_quorum_wait();
@@ -223,7 +224,7 @@ class RaftHost {
   Task<Result<std::shared_ptr<ReplicatedState::Restoring>>> read_state(wal::SnapshotFile& file);
   Task<Result<void>> write_pieces(std::shared_ptr<ReplicatedState::Frozen> frozen, LogIndex index,
                                   std::string head);
-  // Writes and syncs the records, and returns the log position of the first.
+  // The position of the first of the records.
   Task<Result<wal::Lsn>> make_durable(std::vector<std::string> records);
   Task<Result<void>> persist_waiting();
   Task<Result<void>> forget_before(LogIndex snapshot, wal::Lsn record);
@@ -260,14 +261,14 @@ class RaftHost {
   Instant next_tick_ = {};
   LogIndex applied_;
 
-  // One batch of entries in the write-ahead log. It can be released once a snapshot covers its
-  // highest entry, `last`.
+  // The batches in the log that hold entries, with the highest of each: which of them go when a
+  // snapshot stands for it.
   struct Written {
     LogIndex last;
     wal::Lsn first;
   };
   std::deque<Written> written_;
-  raft::HardState hard_state_;  // the latest state handed to the write-ahead log
+  raft::HardState hard_state_;  // the last one given to the log
   std::deque<raft::PersistRequest> to_persist_;
   Event persist_wanted_;
   enum class Rewrite : uint8_t { kNone, kWanted, kUnderWay };
@@ -275,38 +276,36 @@ class RaftHost {
   std::deque<raft::SnapshotOffer> snapshots_to_send_;
   Event send_wanted_;
   Sending sending_;
-  uint64_t log_bytes_ = 0;             // bytes applied since the last snapshot
-  uint64_t uncovered_bytes_ = 0;       // bytes applied since the last durable snapshot
+  uint64_t log_bytes_ = 0;             // applied since the last snapshot
+  uint64_t uncovered_bytes_ = 0;       // the same, since the last snapshot that became durable
   uint64_t snapshot_bytes_ = 0;        // size of the last snapshot
-  uint64_t snapshot_delay_ = 0;        // jitter of the next snapshot, in 1/1024 of its threshold
-  bool newest_is_spoiled_ = false;     // the newest snapshot file must be written again
-  Instant snapshot_ended_at_ = {};     // when the last attempt to write a snapshot ended
-  std::deque<raft::Entry> forgotten_;  // entries that the latest step dropped from the log
+  uint64_t snapshot_delay_ = 0;        // in 1/1024 of the log after which the next one is due
+  bool newest_is_spoiled_ = false;     // the newest snapshot file: to be written anew
+  Instant snapshot_ended_at_ = {};     // the latest attempt to write one
+  std::deque<raft::Entry> forgotten_;  // of the log, by the latest step
   Event snapshot_wanted_;
   std::shared_ptr<Arrival> arrival_;                        // a piece that snapshot_loop() takes
   std::unique_ptr<Incoming> incoming_;                      // a snapshot being received
-  std::shared_ptr<ReplicatedState::Restoring> installing_;  // a complete snapshot to restore
-  uint64_t installing_bytes_ = 0;           // the file size of the snapshot being installed
-  std::optional<Inheritance> inheritance_;  // a split-off state, waiting for snapshot_loop()
+  std::shared_ptr<ReplicatedState::Restoring> installing_;  // complete, for Output::restore
+  uint64_t installing_bytes_ = 0;                           // of its file
+  std::optional<Inheritance> inheritance_;                  // that snapshot_loop() takes
 
   uint64_t next_id_ = 1;
-  raft::Propose to_propose_;               // the commands for the next Raft step
-  std::vector<Proposed> proposed_;         // the callbacks of to_propose_, in the same order
-  std::vector<ReadThen> to_read_;          // the read barriers for the next Raft step
-  Event requests_wanted_;                  // set when to_propose_ or to_read_ is not empty
-  std::deque<AcceptedProposal> accepted_;  // uncommitted proposals, in log order
+  raft::Propose to_propose_;               // in the next step
+  std::vector<Proposed> proposed_;         // who waits for them, in their order
+  std::vector<ReadThen> to_read_;          // in the next step
+  Event requests_wanted_;                  // one of both is not empty
+  std::deque<AcceptedProposal> accepted_;  // by index
   std::map<raft::ReadId, std::vector<ReadThen>> reads_;
   struct TimedRound {
     Instant began;
-    LogIndex last;           // the round lasts until this entry is committed
-    raft::ReadId next_read;  // the round also lasts until all earlier reads are answered
+    LogIndex last;           // the round ends when this entry is committed,
+    raft::ReadId next_read;  // and the reads before this one are answered
   };
   std::optional<TimedRound> timed_round_;
   Duration quorum_wait_{};
-  // Until then, after a slow commit, entries go to all followers at once (README.md, "Lone
-  // entries").
-  Instant may_defer_from_ = Instant::min();
-  Instant sync_began_ = kNever;  // the start of the log write in progress
+  Instant may_defer_from_ = Instant::min();  // README.md, "Lone entries"
+  Instant sync_began_ = kNever;              // of the write under way
   Instant synced_at_ = {};
   Duration sync_took_{};
   Event role_changed_;
@@ -314,10 +313,10 @@ class RaftHost {
   std::optional<Error> failure_;
   enum class Hibernation : uint8_t { kAwake, kWanted, kHibernating, kWaking, kDropping, kDropped };
   Hibernation hibernation_ = Hibernation::kAwake;
-  Instant needed_at_ = {};          // when a leader last needed this replica
-  uint64_t measurements_seen_ = 0;  // the last seen value of RaftPeers::measurements()
+  Instant needed_at_ = {};          // by a leader, last
+  uint64_t measurements_seen_ = 0;  // of the peers
   bool started_ = false;
-  bool short_of_space_ = false;  // the value last reported to the Raft core
+  bool short_of_space_ = false;  // as the core knows
 };
 
 }  // namespace dogfs::nodes

@@ -18,16 +18,17 @@ constexpr size_t kPieceBytes = limits::kSnapshotChunkBytes;
 constexpr int kSendAttempts = 8;
 
 constexpr uint64_t kLogShare = 4;
-constexpr uint64_t kDelayUnit = 1024;  // the denominator of snapshot_delay_
+constexpr uint64_t kDelayUnit = 1024;  // of snapshot_delay_
 
-// Dropped entries are freed in batches of this size (some 100 us), with a pause between batches.
+// Destroyed within one turn of the event loop, some 100 us; and how long the loop has for others
+// before the next.
 constexpr size_t kForgottenAtOnce = 1000;
 constexpr Duration kBetweenForgotten = std::chrono::milliseconds(1);
 
-// The polling interval while waiting for a snapshot to be rewritten before it is offered again.
+// How often it is looked whether a snapshot that is offered again has been written.
 constexpr Duration kUntilWrittenAnew = std::chrono::milliseconds(500);
 
-// After each piece, the snapshot writer pauses this many times as long as it worked.
+// How many times as long as it worked on a piece the writer of a snapshot rests.
 constexpr int kPausesPerPiece = 5;
 
 std::optional<Buffer> next_framed_piece(ReplicatedState::Frozen& frozen) {
@@ -69,7 +70,7 @@ RaftHost::RaftHost(Env& env, RaftHostOptions options, const RaftHostParts& parts
   core_.emplace(options_.raft, std::move(recovered), env.random().fork("raft"));
   hard_state_ = core_->hard_state();
   draw_snapshot_delay();
-  // The recovered entries' positions in the write-ahead log are unknown, so all of it is kept.
+  // Where in the log the recovered entries stand is not known: all of it is kept for them.
   if (core_->last().index) written_.push_back({core_->last().index, wal::Lsn(1)});
 }
 
@@ -95,7 +96,7 @@ Task<Result<void>> RaftHost::load() {
   co_return restoring->finish();
 }
 
-// Reads the state from a snapshot file. The caller only has to call finish() on the result.
+// The state that the file holds, complete: only to be finished.
 Task<Result<std::shared_ptr<ReplicatedState::Restoring>>> RaftHost::read_state(
     wal::SnapshotFile& file) {
   std::shared_ptr<ReplicatedState::Restoring> restoring = parts_.state.begin_restore();
@@ -127,7 +128,7 @@ Task<> RaftHost::snapshot_loop() {
     } else if (!snapshot_is_due()) {
       co_await snapshot_wanted_.wait();
     } else if (auto written = co_await write_snapshot(); !written) {
-      // The log goes on growing; the next attempt comes after another full snapshot interval.
+      // The log goes on growing; the next attempt comes after as much again.
       env_.log().warning("group {}: snapshot: {}", core_->options().group, written.error());
       if (is_shortage(written.error())) continue;
       fail_with(written.error().in("snapshot"));
@@ -136,8 +137,8 @@ Task<> RaftHost::snapshot_loop() {
   }
 }
 
-// A snapshot is due after the configured amount of log, or after a fraction of the state's size if
-// that is more, so that a large state is not rewritten for few changes.
+// After as much log as was asked for; of a large state, a part of its size: it is not written over
+// and over for the sake of little news.
 bool RaftHost::snapshot_is_due() const {
   if (hibernating()) return false;
   // Only the log can bring back the part that split off.
@@ -151,14 +152,14 @@ bool RaftHost::snapshot_is_due() const {
 void RaftHost::draw_snapshot_delay() { snapshot_delay_ = env_.random().below(kDelayUnit / 2); }
 
 Task<Result<void>> RaftHost::write_snapshot() {
-  incoming_ = nullptr;  // this overwrites a half-received snapshot; its sender starts again
+  incoming_ = nullptr;  // its unfinished file is written over; the sender begins again
   const raft::SnapshotMeta meta = core_->snapshot_meta(applied_);
   const uint64_t covered = uncovered_bytes_;
   log_bytes_ = 0;
   draw_snapshot_delay();
   const auto written = co_await write_pieces(parts_.state.freeze(), meta.last.index,
                                              raft::encode_snapshot_meta(meta));
-  newest_is_spoiled_ = false;  // set again if the new file turns out damaged, too
+  newest_is_spoiled_ = false;  // or found to be so once more
   snapshot_ended_at_ = env_.now();
   CO_TRY_VOID(written);
   uncovered_bytes_ -= covered;
@@ -200,7 +201,7 @@ void RaftHost::drop_state(LogIndex absent_at) {
 
 // One rename replaces the snapshot. After a crash the log finds the snapshot or the tombstone.
 Task<Result<void>> RaftHost::write_tombstone() {
-  incoming_ = nullptr;  // this overwrites a half-received snapshot
+  incoming_ = nullptr;  // as in write_snapshot()
   CO_TRY(writer, co_await wal::SnapshotWriter::begin(env_, parts_.snapshots, applied_, ""));
   CO_TRY_VOID(co_await writer->publish());
   hibernation_ = Hibernation::kDropped;
@@ -217,7 +218,7 @@ void RaftHost::wake() {
   snapshot_wanted_.notify();
 }
 
-// Enters or leaves hibernation. The snapshot must hold all applied entries, and no more may follow.
+// The snapshot must hold all that was applied, and nothing more may be applied while it rests.
 Task<Result<void>> RaftHost::change_rest() {
   if (hibernation_ == Hibernation::kDropping) co_return co_await write_tombstone();
   if (hibernation_ == Hibernation::kWaking) {
@@ -248,7 +249,7 @@ void RaftHost::inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMet
 Task<Result<void>> RaftHost::take_inheritance() {
   const raft::SnapshotMeta birth = inheritance_->birth;
   if (!core_->last().index) {
-    incoming_ = nullptr;  // this overwrites a half-received snapshot
+    incoming_ = nullptr;  // as in write_snapshot()
     CO_TRY_VOID(co_await write_pieces(inheritance_->state->freeze(), birth.last.index,
                                       raft::encode_snapshot_meta(birth)));
     CO_TRY_VOID(co_await install(birth.last.index, raft::Inherit{birth}));
@@ -257,8 +258,8 @@ Task<Result<void>> RaftHost::take_inheritance() {
   co_return Result<void>();
 }
 
-// Frees entries in batches on the thread that allocated them. Freeing them all on another thread
-// would later stall this thread in the allocator.
+// Entries were made by this thread, one by one, and go so: another thread that frees them all at
+// once leaves the allocator a long turn of its own in this one.
 Task<> RaftHost::forget(std::deque<raft::Entry> entries) {
   while (entries.size() > kForgottenAtOnce) {
     entries.erase(entries.begin(), entries.begin() + kForgottenAtOnce);
@@ -266,7 +267,7 @@ Task<> RaftHost::forget(std::deque<raft::Entry> entries) {
   }
 }
 
-// Destroys an object with very many allocations off the event loop.
+// What has a great many parts is destroyed off the event loop.
 template <class T>
 Task<> RaftHost::let_go(T unwanted) {
   co_await offload(env_, 0, [gone = std::make_shared<T>(std::move(unwanted))]() mutable {
@@ -315,11 +316,11 @@ Task<> RaftHost::send_snapshots_loop() {
   }
 }
 
-// Passes on the result of reading this server's snapshot at `index`. If that is damaged, a new
-// snapshot is written at once: the state is at hand, and the next regular one may be far off.
+// What was read of the snapshot at `index`. If that is spoiled, another one is written at once: the
+// state is at hand, and the log may not grow by as much as brings the next one for long.
 template <class T>
 Result<T> RaftHost::own(LogIndex index, Result<T> read) {
-  // A snapshot that a newer one has replaced may simply have been deleted.
+  // One that has a successor may be gone.
   if (read || newest_is_spoiled_ || index != core_->log().snapshot().last.index) return read;
   env_.log().warning("group {}: the own snapshot at {} is spoiled, another one is written: {}",
                      core_->options().group, index, read.error());
@@ -369,7 +370,7 @@ Task<Result<uint64_t>> RaftHost::receive_snapshot_piece(RaftPeers::Piece piece) 
     co_return fail(Code::kUnavailable, "this server needs a snapshot beyond entry {}",
                    core_->last().index);
   if (piece.offer.snapshot.last.index <= core_->commit())
-    co_return piece.file_bytes;  // this server does not need the snapshot
+    co_return piece.file_bytes;  // nothing to gain from it
   if (arrival_) co_return fail(Code::kUnavailable, "busy with another piece");
   const auto arrival = std::make_shared<Arrival>(env_, std::move(piece));
   arrival_ = arrival;
@@ -381,15 +382,14 @@ Task<Result<uint64_t>> RaftHost::receive_snapshot_piece(RaftPeers::Piece piece) 
 Task<> RaftHost::take_piece() {
   const auto arrival = arrival_;
   auto next = co_await write_piece(std::move(arrival->piece));
-  // After a failed write or sync the file's state is unknown, so the error is fatal, as for the
-  // log.
+  // What a failed write or sync left, nobody knows: final, as for the log.
   const Error error = next ? Error{} : next.error();
   if (std::exchange(arrival_, nullptr)) arrival->next.settle(std::move(next));
   if (error.is(Code::kIo)) fail_with(error.in("snapshot"));
 }
 
 Task<Result<uint64_t>> RaftHost::write_piece(RaftPeers::Piece piece) {
-  // A transfer of the same file resumes where it stopped, even in a later term.
+  // The same file goes on where it stopped, also in a later term.
   if (incoming_ && incoming_->offer.snapshot == piece.offer.snapshot &&
       incoming_->file_bytes == piece.file_bytes &&
       incoming_->file_checksum == piece.file_checksum) {
@@ -439,7 +439,7 @@ Task<Result<void>> RaftHost::install(LogIndex index, raft::Input announcement) {
   installing_ = std::move(restoring);
   installing_bytes_ = file->size();
   step(std::move(announcement));
-  co_await let_go(std::exchange(installing_, nullptr));  // also frees the replaced state
+  co_await let_go(std::exchange(installing_, nullptr));  // with the state that it replaced
   co_return Result<void>();
 }
 

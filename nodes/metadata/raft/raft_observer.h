@@ -1,5 +1,5 @@
 #pragma once
-// RaftObserver: an interface to watch a Raft group from outside, without taking part: the oracles
+// RaftObserver: whoever wants to watch a Raft group from outside, without taking part: the oracles
 // of the simulator. RaftHost calls it, on its own thread, from the node's event loop; production
 // servers have none. The observer outlives the host and must not call back into it.
 //

@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 constexpr Duration kPieceLimit = waits::kOperation;
-constexpr size_t kQueuesKept = 16;  // empty queues that are kept to reuse their memory
+constexpr size_t kQueuesKept = 16;  // empty, for their memory
 constexpr Duration kMeasureLinksEvery = 100ms;
 }  // namespace
 
@@ -78,7 +78,7 @@ void RaftPeers::measure(const raft::Configuration& configuration) {
                   (address(there->identity.node) != to && client_.expect(to, node)));
     traffic.measured(connected ? client_.estimate(to) : rpc::LinkEstimate(), now);
     round_trip_ = std::max(round_trip_, traffic.estimate().round_trip);
-    // Open the heartbeat connection early: a handshake would take too long once the link is full.
+    // A handshake would take too long once the link is full.
     if (connected && traffic.has_carried_bulk() && overtaking_.expect(to, node))
       overtaking_.prepare(to);
   }

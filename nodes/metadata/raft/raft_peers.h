@@ -31,21 +31,21 @@ class RaftPeers {
             std::map<NodeId, Address> addresses)
       : env_(env), client_(client), overtaking_(overtaking), addresses_(std::move(addresses)) {}
 
-  // Returns a node's address as text, or an empty string. It must outlive this, or be replaced.
+  // The text of an address, or nothing. Outlives this, or is replaced.
   using Directory = std::function<std::string_view(NodeId)>;
   void set_directory(Directory directory) { directory_ = std::move(directory); }
   void learn(NodeId node, Address address) { addresses_[node] = std::move(address); }
-  // Records an address that the member itself announced. Ignored while it is connected at another.
+  // The member itself has named this address. Ignored while it is connected at another.
   void note_claim(const raft::Member& member, Address claimed);
-  // Drops the announced addresses that the directory confirms, and those of members that are being
-  // replaced or have left. Precondition: the directory is up to date.
+  // Drops the claims that the directory confirms, and those of members that are being replaced or
+  // have left. Precondition: the directory is up to date.
   void settle_claims(const raft::Configuration& configuration);
 
-  // Refreshes, if due, the round-trip and bandwidth estimates for these members and all receivers.
+  // Reads the estimates of the links to these members and to all receivers, if that is due.
   void measure(const raft::Configuration& configuration);
   uint64_t measurements() const { return measurements_; }
   raft::Links links(const raft::Configuration& configuration, Duration tick) const;
-  // The round-trip time to the farthest connected server.
+  // To the farthest server that is connected.
   Duration round_trip() const { return round_trip_; }
   size_t piece_bytes(NodeId node) { return traffic_[node].piece_bytes(); }
 
@@ -66,16 +66,16 @@ class RaftPeers {
    private:
     RaftPeers& peers_;
   };
-  // The number of message frames sent so far.
+  // So many frames of messages were sent so far.
   uint64_t frames_sent() const { return frames_sent_; }
 
   // One piece of a snapshot file, named by its offer.
   using Piece = proto::RaftSnapshotPieceRequest;
-  // Returns the offset that the receiver wants next: file_bytes when all of it is durable and
-  // installed there. kUnavailable when the node has no address, otherwise as rpc::Client::call.
+  // Where the receiver wants to go on: file_bytes when all of it is durable and installed there.
+  // kUnavailable when the node has no address, otherwise as rpc::Client::call.
   Task<Result<uint64_t>> send_piece(Piece piece);
 
-  // The node's address. Its host is empty if the address is unknown.
+  // Empty host when unknown.
   const Address& address(NodeId node) const;
 
  private:
@@ -94,13 +94,12 @@ class RaftPeers {
   uint64_t measurements_ = 0;
   Duration round_trip_{};
   std::map<NodeId, Claim> claims_;
-  // Messages that a Bundle holds back, by receiver.
-  std::map<NodeId, std::vector<raft::Message>> unsent_;
+  std::map<NodeId, std::vector<raft::Message>> unsent_;  // by receiver
   int bundles_ = 0;
   uint64_t frames_sent_ = 0;
   std::map<NodeId, Address> addresses_;
   Directory directory_;
-  // A cache of each node's last address from the directory, as text and parsed.
+  // Of what the directory said last: text and the same, parsed.
   mutable std::map<NodeId, std::pair<std::string, Address>> parsed_;
 };
 

@@ -48,7 +48,7 @@ Result<raft::SnapshotMeta> first_configuration(const Bootstrap& bootstrap) {
   return birth;
 }
 
-// Removes the files that an interrupted first start left behind.
+// What an interrupted start left in a directory that never became whole.
 Task<Result<void>> remove_files(Env& env, std::string directory) {
   auto entries = co_await env.disk().list(directory);
   if (!entries && entries.error().is(Code::kNotFound)) co_return Result<void>();
@@ -58,7 +58,7 @@ Task<Result<void>> remove_files(Env& env, std::string directory) {
   co_return Result<void>();
 }
 
-// Marks the directory as blank first, so that files from a write still in flight do not count.
+// Marked first: what a write that is still under way leaves behind is worth nothing.
 Task<Result<void>> set_log_aside(Env& env, StartHistory& starts) {
   if (auto noted = co_await starts.note(StartHistory::Own::kBlank);
       !noted && !is_shortage(noted.error()))
@@ -99,7 +99,7 @@ RaftServer::RaftServer(Env& env, const RaftServerOptions& options, Found found,
 Task<Result<std::unique_ptr<RaftServer>>> RaftServer::open(Env& env, RaftServerOptions options,
                                                            ReplicatedState& state) {
   CO_TRY(damaged_before, co_await finish_set_aside(env, {kWalDirectory, kSnapshotDirectory}));
-  // A server that lost its directory was a member before, so it must not bootstrap again.
+  // It founded the group, or joined it, and lost that.
   if (damaged_before) options.bootstrap.reset();
   CO_TRY_VOID(co_await check_complete(env, options.directory));
   auto starts = std::make_unique<StartHistory>(env);
@@ -131,7 +131,7 @@ Task<Result<RaftServer::Found>> RaftServer::read_back(Env& env, RaftServerOption
                                    identity ? std::optional(identity->store) : std::nullopt);
 }
 
-// `store` comes from the identity file, if there is one.
+// `store` of the identity, if there is one.
 Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOptions options,
                                                           std::optional<StoreId> store) {
   Found found;
@@ -147,7 +147,7 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
   const auto add = [&](const wal::Record& logged) -> Result<void> {
     empty = false;
     TRY(record, raft::decode_record(logged.payload.view()));
-    // Records of other groups were written by a later build.
+    // A later build has written it.
     if (record.group != kRootGroup && !options.make_state)
       return fail(Code::kUnsupported, "the log has records of group {}", record.group);
     return replays[record.group].add(record.body);
@@ -160,7 +160,7 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
                          .zeros_ahead_bytes = options.zeros_ahead_bytes};
   CO_TRY(opened, co_await wal::Wal::open(env, log, add));
   found.wal = std::move(opened);
-  // The server may have voted and acknowledged entries under this id, and has lost all of that.
+  // It may have voted and acknowledged under this id, and all of it is gone.
   if (store && empty)
     co_return fail(
         Code::kCorrupt,
@@ -241,7 +241,7 @@ Task<> RaftServer::drive(Nursery& children) {
   co_await over_.wait();
 }
 
-// Detects a deleted data directory: writes to the open log would still succeed, but be lost.
+// Writes to the open log would still succeed, and be gone with the process.
 Task<> RaftServer::watch_directory() {
   for (;;) {
     co_await env_.sleep(chunk::kLookForIdentityEvery);
@@ -257,7 +257,7 @@ Task<> RaftServer::take_part() {
   if (ended && gate_) co_await gate_();
   if (ended) ended = co_await groups_.run();
   const Error error = ended ? Error{Code::kClosed, "stopped"} : ended.error();
-  // An intact log whose snapshot is damaged is treated like a damaged log.
+  // The log is whole, but the snapshot that it stands on is not: no better than a damaged log.
   const bool damaged = error.is(Code::kCorrupt) || error.is(Code::kNotFound);
   if (!host().started() && damaged && has_peers_) {
     env_.log().error("{} is damaged; what it holds is kept below damaged-*: {}", directory_, error);
@@ -288,7 +288,7 @@ Task<Result<void>> RaftServer::make_whole() {
     CO_TRY_VOID(
         co_await write_identity(env_, {identity_.cluster, identity_.node, identity_.store}));
   }
-  // On a full disk this start is not counted, and the previous start is announced again.
+  // With a full disk it is not counted: others are told of the start before once more.
   if (auto begun = co_await found_.starts->begin(identity_.store);
       !begun && !is_shortage(begun.error()))
     co_return begun;

@@ -4,10 +4,10 @@
 // ReplicatedState it is given. Owned by the node; the state outlives it.
 //
 // A blank data directory is given a new store id, and a member is known by node and store id: a
-// server that lost its directory never votes again under its old identity. Only a bootstrap, once
-// and explicitly, makes a blank directory a voter. A damaged directory is as good as lost: where
-// there are other members to heal from, it is set aside for a person and is blank from then on. A
-// directory that lost a part, its identity or its whole log, is refused and stays as it is.
+// server that lost its directory never votes with what it forgot. Only a bootstrap, once and
+// explicitly, makes a blank directory a voter. A damaged directory is as good as lost: where there
+// are other members to heal from, it is set aside for a person and is blank from then on. One that
+// lost a part, its identity or its whole log, is refused and stays as it is.
 
 #include <functional>
 #include <map>
@@ -31,23 +31,23 @@ namespace dogfs::nodes {
 
 struct MetadataPeer {
   NodeId node;
-  std::string name;  // such as "meta-2"
-  Address address;   // the address at which other servers reach it
+  std::string name;  // "meta-2"
+  Address address;   // as others reach it
 };
 
 // Given to the first members of a new cluster at their first start, and never again, or a server
-// that lost its directory would vote again although it has forgotten its log.
+// that lost its directory would vote with what it forgot.
 struct Bootstrap {
-  StoreId store;                     // this server's store id
+  StoreId store;                     // of this server
   std::vector<raft::Member> voters;  // all first members, this one included
 };
 
 struct RaftServerOptions {
   NodeId node;
   ClusterId cluster;
-  std::string directory = "the data directory";  // the directory's name in error messages
+  std::string directory = "the data directory";  // what errors call it
   std::vector<MetadataPeer> peers;  // metadata servers that are known beforehand, this one, too
-  std::vector<Address> seeds;       // further servers that may know the group
+  std::vector<Address> seeds;       // further ones, to ask for the group
   std::optional<Bootstrap> bootstrap;
   // Called, if set, when the directory belongs to this server durably, before it takes part in the
   // group: from then on a bootstrap must not be given again. An error ends the server.
@@ -55,11 +55,10 @@ struct RaftServerOptions {
   Duration tick = RaftHostOptions().tick;
   uint64_t snapshot_after_bytes = 16 * limits::kMiB;
   uint64_t tail_entries = 1024;                       // kept behind a snapshot for slow followers
-  uint64_t segment_bytes = limits::kWalSegmentBytes;  // the size of a write-ahead log segment
+  uint64_t segment_bytes = limits::kWalSegmentBytes;  // of the log
   uint64_t zeros_ahead_bytes = wal::kZerosAheadBytes;
-  uint64_t reserve_bytes = 0;  // disk space kept for votes and removals when the disk is full
-  // Clock drift that a lease allows; absent: no leases.
-  std::optional<uint64_t> lease_drift_percent;
+  uint64_t reserve_bytes = 0;                   // of disk, for votes and removals when it is full
+  std::optional<uint64_t> lease_drift_percent;  // as raft::Options; absent: no leader lease
   metadata::RaftObserver* observer = nullptr;
   MakeState make_state;  // for groups that split off; empty: there is only the root group
 };
@@ -73,36 +72,36 @@ class RaftServer {
   RaftServer(const RaftServer&) = delete;
   RaftServer& operator=(const RaftServer&) = delete;
 
-  // Registers the handlers for calls from other Raft members.
+  // The calls of other members.
   void register_with(rpc::Server& server);
   // Awaited, if set, before this server takes part in the group; called when its connections work.
   void set_gate(std::function<Task<>()> gate) { gate_ = std::move(gate); }
   // Takes part in the group until that fails or is cancelled, or leave() was called.
   Task<Result<void>> run();
 
-  // Ends run(); the server must then be opened again. With kCountsNoMore, the directory's content
-  // is set aside, and the server comes back blank.
+  // Ends run(); then this is to be opened anew. What the directory holds is set aside if it counts
+  // no more: the server comes back blank.
   enum class Directory { kCounts, kCountsNoMore };
   void leave(Directory directory);
   bool begins_anew() const { return begins_anew_; }
 
   const rpc::Identity& identity() const { return identity_; }
-  // Whether this is the first start with this data directory.
+  // This is the first start of its directory.
   bool is_new() const { return found_.blank; }
   StartHistory& starts() { return *found_.starts; }
-  // The host of the root group.
+  // Of the root group.
   RaftHost& host() { return groups_.root(); }
   HostedGroups& groups() { return groups_; }
   RaftPeers& peers() { return peers_; }
-  // The connections to the other members, which run() drives.
+  // Its connections; run() keeps them.
   rpc::Client& client() { return client_; }
 
  private:
-  // The state that open() read from the data directory.
+  // What open() found.
   struct Found {
     StoreId store;
     bool blank = false;                       // no identity yet
-    std::optional<raft::SnapshotMeta> birth;  // the first snapshot, written before all else
+    std::optional<raft::SnapshotMeta> birth;  // to be written before anything else
     std::unique_ptr<wal::Wal> wal;
     std::map<GroupId, raft::Recovered> recovered;
     std::unique_ptr<StartHistory> starts;
@@ -131,8 +130,8 @@ class RaftServer {
   const std::function<Result<void>()> founded_;
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;
-  Event over_;                       // signalled when ended_ is set
-  std::vector<raft::Message> late_;  // messages to deliver a second time; simulator only
+  Event over_;                       // ended_ is set
+  std::vector<raft::Message> late_;  // that come a second time; only in the simulator
   bool sets_aside_ = false;
   bool begins_anew_ = false;
 };

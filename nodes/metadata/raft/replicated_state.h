@@ -20,13 +20,13 @@ class ReplicatedState {
   // Applies the committed command at `index` and gives the answer for whoever proposed it. An error
   // means that this build cannot read the command: the node must stop, it never skips one.
   virtual Result<Buffer> apply(LogIndex index, const Buffer& command) = 0;
-  // Advances the state past a committed entry that holds no command.
+  // A committed entry that holds no command.
   virtual void skip(LogIndex index) = 0;
-  // A hash of the state. It is equal on members that applied the same entries.
+  // Equal on members that applied the same entries.
   virtual uint64_t digest() const = 0;
 
-  // An immutable snapshot of the state. Used by one thread at a time, not always the same, also
-  // beside the state's own thread; and it may outlive the state.
+  // The state as it is now, unmoved by what is applied later. Used by one thread at a time, not
+  // always the same, also beside the state's own thread; and it may outlive the state.
   class Frozen {
    public:
     virtual ~Frozen() = default;
@@ -35,9 +35,9 @@ class ReplicatedState {
   };
   virtual std::unique_ptr<Frozen> freeze() = 0;
 
-  // Restores a snapshot: add() each piece in order, then complete() and finish(). The state changes
-  // only in finish(), which is short; complete() may run beside the thread of the state, and
-  // outlive it. The replaced state is destroyed with this object.
+  // Takes the pieces in order, then is completed and finished. The state changes only in finish(),
+  // which is short; complete() may run beside the thread of the state, and outlive it. What
+  // finish() replaces is destroyed with this.
   class Restoring {
    public:
     virtual ~Restoring() = default;
@@ -50,8 +50,8 @@ class ReplicatedState {
   // --- Only for a state that splits (nodes/metadata/partition/README.md) ---
 
   struct Split {
-    GroupId group;  // the new group's id, never used before in this cluster
-    std::unique_ptr<ReplicatedState> state;  // the new group's state at the splitting entry
+    GroupId group;                           // never used before in this cluster
+    std::unique_ptr<ReplicatedState> state;  // as of the entry that split it off
   };
   // The part that the command just applied has split off, if any. Given once.
   virtual std::optional<Split> take_split() { return std::nullopt; }
@@ -60,7 +60,7 @@ class ReplicatedState {
   virtual std::optional<GroupId> unconfirmed_split() const { return std::nullopt; }
   // The command that confirms this split and no other. Applying it twice does no harm.
   virtual Buffer confirmation() const { return {}; }
-  // Empties the state until it is restored. The result owns the old data; drop it on any thread.
+  // Makes the state empty until it is restored. What it held goes with the result, on any thread.
   virtual std::shared_ptr<void> vacate() { return nullptr; }
 };
 

@@ -64,7 +64,7 @@ uint32_t MetadataGroup::newest_version() const { return state_.newest_version();
 
 Result<void> MetadataGroup::check_version(const metadata::Command& command) const {
   auto allowed = metadata::check_version(command, state().settings().cluster_version);
-  // A new leader may have applied too little to know the version.
+  // Who has just been elected may have applied too little to know the version.
   if (!allowed && !is_current())
     return fail(Code::kUnavailable,
                 "the leader is new and does not know the cluster's version yet");

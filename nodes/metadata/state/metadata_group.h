@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 class ClusterClock;
 class MemoryGauge;
 
-// The memory pressure of the group's member that is nearest to its limit.
+// Of the member of a group that is nearest to its limit.
 enum class MemoryPressure : uint8_t {
   kNone,
   kHigh,  // small files are stored on chunk servers, and inline files are moved there
@@ -37,11 +37,11 @@ class MetadataGroup {
   RaftHost& host() { return host_; }
   const metadata::StateMachine& state() const { return state_.machine(); }
 
-  // A row budget for one slice of background work; take a new budget after each wait.
+  // For one stretch of background work; take a new budget after each wait.
   metadata::RowBudget budget() const { return state_.budget(); }
   metadata::RowListeners& listeners() { return state_.listeners(); }
 
-  // Returns an immutable snapshot of the current state.
+  // The state as it is now, for ever.
   metadata::Snapshot freeze() { return state_.freeze_rows(); }
 
   // kUnsupported when the cluster's version does not allow the command: it must not reach the log,
@@ -49,22 +49,21 @@ class MetadataGroup {
   Result<void> check_version(const metadata::Command& command) const;
   // The newest cluster version that this server understands.
   uint32_t newest_version() const;
-  // Commits a command; returns its encoded Response and log index. Errors as RaftHost::propose.
+  // The bytes of a Response and the index at which it was given. Errors as RaftHost::propose.
   Task<Result<Committed>> execute(metadata::Command command);
-  // Proposes an encoded command that was already checked; `then` is as in RaftHost::propose.
+  // The same for the bytes of a command that was checked, without a coroutine: as the host's.
   void execute(std::string_view command, RaftHost::ProposalThen then);
-  // A condition that the leader relied on for an operation, and that the log entry cannot check. A
-  // transaction takes time, so it asks again just before its deciding entry, and gives
-  // kPrecondition on false.
+  // What the leader knew when it chose an operation, and its entry cannot check. A transaction
+  // takes time, so it asks again just before its deciding entry, and gives kPrecondition on false.
   using Premise = std::function<bool()>;
-  // Proposes an operation of the leader itself. The operation's own refusal is an error here, too.
+  // An operation of the leader itself. The operation's own refusal is an error here, too.
   Task<Result<metadata::Reply>> propose(metadata::Operation operation, Premise premise = {});
 
   bool leading() const { return host_.leading(); }
   Term term() const { return host_.core().term(); }
-  // Whether this server still leads in `term`, and so may act on what it saw in that term.
+  // Still the leader that it was: what was seen as that leader may be acted on.
   bool leads(Term term) const { return leading() && this->term() == term; }
-  // Whether an entry of the current term is applied, and so all that earlier leaders acknowledged.
+  // It has applied an entry of the present term, and so all that earlier leaders acknowledged.
   bool is_current() const { return host_.core().log().term_at(host_.applied()) == term(); }
   // Waits until this server leads.
   Task<> leadership();
@@ -72,8 +71,7 @@ class MetadataGroup {
 
   // --- Time and memory (README.md) ---
 
-  // The clock and memory gauge that all groups of a server share. Without a clock, the machine's
-  // time is used; without a gauge, memory is not limited.
+  // All groups of a server share these. Null: the machine's own clock counts, or no limit does.
   struct Gauges {
     ClusterClock* clock = nullptr;
     MemoryGauge* memory = nullptr;
@@ -81,21 +79,21 @@ class MetadataGroup {
   Gauges& gauges() { return gauges_; }
   // The date of a log entry that is proposed now: ClusterTime::stamp.
   WallTime time() const;
-  // A cautious, early time for deleting by age. Returns nothing while clocks are being compared.
+  // ClusterTime::trusted. Nothing while other servers are being asked.
   std::optional<WallTime> trusted_time() const;
   MemoryPressure memory_pressure() const;
 
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
-  // Completes, as a transaction, a leader's operation whose log entry was answered with Unfinished.
+  // Goes on with an operation of the leader whose entry was answered Unfinished.
   using Finisher = std::function<Task<Result<Committed>>(metadata::Command, Committed, Premise)>;
   void set_finisher(Finisher finisher) { finisher_ = std::move(finisher); }
   // Notified when locks, decisions or slots may have changed.
   Event& stepped() { return stepped_; }
-  // The deadline of a transaction's wait for a lock. It is randomised, so that one of two
-  // deadlocked transactions gives up first.
+  // Until when a transaction waits for a lock. Drawn, so that of two that wait for each other one
+  // gives up first.
   Instant end_of_patience();
-  // Marks a request that waits for locks. While a Waiter exists, new transactions yield to it.
+  // While one lives, new transactions let it go first.
   class Waiter {
    public:
     explicit Waiter(MetadataGroup& group) : group_(group) { ++group_.waiters_; }
@@ -120,7 +118,7 @@ class MetadataGroup {
   size_t waiters_ = 0;
 };
 
-// If the committed entry did nothing and must be retried, returns its Unfinished answer.
+// The answer of an entry that did nothing, and is to be tried again.
 std::optional<metadata::Unfinished> unfinished_in(const Committed& committed);
 bool is_referral(const Committed& committed);
 

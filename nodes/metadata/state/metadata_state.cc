@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Log entries of a later cluster version would be misread, or not recognised at all.
+// Entries of a later version would be taken for others, or not known at all.
 Result<void> check_understood(const metadata::ClusterSettings& settings, uint32_t newest) {
   if (settings.cluster_version <= newest) return {};
   return fail(Code::kUnsupported, "the cluster is at version {}, this build understands {}",

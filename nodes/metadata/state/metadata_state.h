@@ -20,7 +20,7 @@ class MetadataState final : public ReplicatedState {
   // Adds the rows that it reads to `rows_read`, which is null or outlives it. Entries and snapshots
   // of a cluster version above `newest_version` are refused with kUnsupported.
   MetadataState(metadata::RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn);
-  // The state of a group that has just split off. It serves only for that group's first snapshot.
+  // Of a group that has just split off: it is only frozen, for that group's first snapshot.
   explicit MetadataState(metadata::Snapshot inheritance) : inheritance_(std::move(inheritance)) {}
 
   Result<Buffer> apply(LogIndex index, const Buffer& command) override;
@@ -40,7 +40,7 @@ class MetadataState final : public ReplicatedState {
   // Called after an entry or a snapshot that may have changed the rows of trust.
   void when_trust_changes(std::function<void()> changed) { trust_changed_ = std::move(changed); }
 
-  // Called after an entry or a snapshot that may have advanced a transaction or a split.
+  // Likewise for the steps of transactions and splits.
   void when_stepped(std::function<void()> stepped) { stepped_ = std::move(stepped); }
 
   metadata::RowBudget budget() { return {rows_read_->all, rows_per_turn_}; }

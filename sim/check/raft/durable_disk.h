@@ -1,7 +1,7 @@
 #pragma once
-// DurableDisk: an oracle's view of one chunk server's disk. It shows only the data that would
-// remain if power failed now and nothing unsynced survived. A run backs it with a simulated disk;
-// tests use a fake. Views stay valid until the disk changes.
+// DurableDisk: what an oracle may know of one chunk server's disk: the durable view, which is what
+// is left when every machine loses power now and nothing unsynced survives. The run shows it a
+// simulated disk; tests forge one. Views stay valid until the disk changes.
 
 #include <optional>
 #include <string>
@@ -14,23 +14,23 @@ class DurableDisk {
  public:
   struct File {
     std::string_view bytes;
-    // A fault (bit rot, an unreadable sector, a misdirected write) corrupted bytes of the file, and
-    // they have not been overwritten since.
+    // Bytes of it were spoiled behind the server's back (bit rot, unreadable sectors, misdirected
+    // writes) and not written over since.
     bool spoiled = false;
-    bool unreadable = false;  // the file has an unreadable sector
+    bool unreadable = false;  // a sector of it
   };
 
   virtual ~DurableDisk() = default;
-  // The machine's name, which is also its node's name in the cluster map.
+  // The machine's, which is its node's in the cluster map.
   virtual const std::string& name() const = 0;
-  // Whether the disk was ever replaced by an empty disk.
+  // The disk was replaced by a blank one at some time.
   virtual bool was_lost() const = 0;
-  // Whether one of the machine's disks was ever out of use. Files that were deleted meanwhile are
-  // still on that disk, and are orphans when it returns.
+  // One of several disks of the machine was not used for a while, or at all: what was deleted
+  // meanwhile lies there still, and is an orphan when it comes back.
   virtual bool was_away() const { return false; }
-  // Whether the server had reason to consider this file lost: it read the file while the file was
-  // corrupt, failed to change it, or repeatedly failed to read it; or the file's whole data
-  // directory failed.
+  // Whether the server had reason to take this very file for lost: it read the file while that was
+  // spoiled, or failed to change it, or failed to read it again and again, or the file lay in a
+  // data directory that failed as a whole.
   virtual bool gave_trouble(const std::string& /*path*/) const { return true; }
   virtual std::optional<File> find(const std::string& path) const = 0;
   // The paths of all files, in one order on every call.

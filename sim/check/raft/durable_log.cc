@@ -3,7 +3,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Appends the payloads of one batch's entries to `bytes`. Returns false if an entry is invalid.
+// Adds what the entries of one batch hold; false: one of them is not good.
 bool add_entries(const chunk::AppendOrigin& origin, ByteView entries, std::string& bytes) {
   while (!entries.empty()) {
     const auto header = chunk::peek_entry(entries);

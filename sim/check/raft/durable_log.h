@@ -1,6 +1,6 @@
 #pragma once
-// Parses the durable contents of an append log from its file, by the documented format
-// (core/chunk/README.md). Shares no code with the servers' reader. Pure.
+// What an append log has durably, read from the bytes of its file by the format alone
+// (core/chunk/README.md), with none of the code that servers read logs with. Pure.
 
 #include <cstdint>
 #include <string>
@@ -12,11 +12,11 @@ namespace dogfs::sim {
 
 struct DurableLog {
   Epoch sealed;
-  std::string bytes;  // the block's bytes that the valid batches hold
-  uint64_t end = 0;   // the file offset at which the valid batches end
+  std::string bytes;  // of the block, that its good batches hold
+  uint64_t end = 0;   // of the file, where the good batches end
 };
 
-// Returns kCorrupt if the file lacks the header for `identity`.
+// kCorrupt for a file without the header of that log.
 Result<DurableLog> read_log(const chunk::ShardIdentity& identity, ByteView file);
 
 }  // namespace dogfs::sim

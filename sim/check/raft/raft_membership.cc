@@ -5,7 +5,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Whether `next` may follow `before`, so that all quorums of the two configurations overlap.
+// What makes every quorum of the one meet every quorum of the other.
 bool may_follow(const raft::Configuration& before, const raft::Configuration& next) {
   if (before.empty()) return true;
   if (before.joint()) return next.voters == before.voters && !next.joint();
@@ -22,7 +22,7 @@ void RaftMembership::stepped(const Seen& seen, const raft::Log& log) {
   Before& before = known->second;
   const bool leads = seen.role == raft::Role::kLeader;
   if (leads && !is_new) {
-    // Entries from before this member led have earlier terms, and other leaders appended them.
+    // What it had before it led is of earlier terms and of other leaders.
     for (LogIndex i = log.last().index; i > before.last; i = i.prev()) {
       const raft::Entry* entry = log.at(i);
       if (entry == nullptr || entry->term != seen.term) break;
@@ -33,7 +33,7 @@ void RaftMembership::stepped(const Seen& seen, const raft::Log& log) {
   before = {seen.term, log.last().index, log.commit()};
 }
 
-// The commit index may have advanced in the step that appended the configuration, which counts.
+// The commit index may have moved in the very step that appended it: then that allowed it.
 void RaftMembership::check_appended(const Seen& seen, const raft::Log& log, LogIndex index,
                                     LogIndex commit) {
   ++changes_;

@@ -1,15 +1,15 @@
 #pragma once
-// RaftMembership: checks the rules that keep any two quorums of a group overlapping while its
+// RaftMembership: the rules that keep any two quorums of a group from missing each other while its
 // members change (Raft paper section 6, thesis chapter 4 and its erratum):
 //
-//  1. A member uses the last configuration in its log, committed or not.
-//  2. A leader appends a configuration only after both an entry of its own term and the previous
-//     configuration are committed.
-//  3. A joint configuration keeps the old voters as its outgoing half, and is left before the next
-//     begins. Voters change in no other way.
+//  1. The configuration in force at a member is the last one in its log, committed or not.
+//  2. A leader appends one only after an entry of its own term is committed, and after the last one
+//     is.
+//  3. Each follows from the one before it: a joint one keeps the old voters as its outgoing half
+//     and is left before the next; without one, voters stay.
 //
-// Other oracles notice a broken rule only if it happens to cause damage. Pure; a step scans only
-// the appended entries, and a membership change only the uncommitted entries.
+// The other oracles see what comes of a breach, when chance completes it; this one sees the breach.
+// Pure; a step costs only what it appended, and a change what is not committed.
 
 #include <map>
 
@@ -32,7 +32,7 @@ class RaftMembership {
   void started(const raft::Member& member) { before_.erase(member); }
   void stepped(const Seen& seen, const raft::Log& log);
 
-  // The number of configurations that leaders appended.
+  // Configurations that leaders appended.
   uint64_t changes() const { return changes_; }
 
  private:

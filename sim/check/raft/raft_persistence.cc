@@ -3,7 +3,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Whether `later` lowers the term or changes the vote of `earlier`.
+// `later` takes back what `earlier` promised.
 bool takes_back(const raft::HardState& earlier, const raft::HardState& later) {
   if (later.term != earlier.term) return later.term < earlier.term;
   return earlier.voted_for && later.voted_for != earlier.voted_for;
@@ -51,8 +51,8 @@ void RaftPersistence::check_life(const Seen& seen, const raft::Log& log, const L
                     seen.member, seen.state.term, before.last, log.last().index);
 }
 
-// Entries become durable one by one, even with other writes in flight. An entry that is being
-// overwritten, or replaced by a snapshot, may not survive a crash, so it no longer counts.
+// Entries are confirmed one by one, whatever else is under way; what is being overwritten, or
+// replaced by a snapshot, may still be there after a crash, or not: it counts no more.
 void RaftPersistence::confirm(const Seen& seen, const raft::Log& log) {
   Confirmed& confirmed = confirmed_[seen.member];
   const LogIndex durable = log.durable();

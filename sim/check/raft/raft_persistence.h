@@ -1,12 +1,11 @@
 #pragma once
-// RaftPersistence: checks the state that a member must never roll back (Raft paper, figure 2).
-// Within one run of its process: the term does not fall, a vote once given in a term stays, the
-// commit index does not fall, and a leader's log only grows while it leads. Over a restart: term,
-// vote and entries that its disk had confirmed are there again; a member that lost them must come
-// back as a new member, or not at all.
+// RaftPersistence: what each member may never take back (Raft paper, figure 2). Within one life of
+// its process: the term does not fall, a vote once given in a term stays, the commit index does not
+// fall, and a leader's log only grows while it leads. Over a restart: term, vote and entries that
+// its disk had confirmed are there again; a member that lost them must come back as another one, or
+// not at all.
 //
-// A member is a node with one incarnation of its data directory. Pure; a step takes a few
-// comparisons.
+// A member is a node with one life of its data directory. Pure; a step costs nothing but a look.
 
 #include <cstdint>
 #include <map>
@@ -25,14 +24,14 @@ class RaftPersistence {
     raft::Member member;
     raft::Role role = raft::Role::kFollower;
     raft::HardState state;
-    bool all_durable = false;  // the member has no disk write in flight
+    bool all_durable = false;  // nothing that it asked its disk for is outstanding
   };
-  // Call when a server has loaded the member's state from disk.
+  // A member as its server read it back from disk.
   void started(const Seen& seen, const raft::Log& log);
-  // Call after each Raft step of a member.
+  // A member after a step.
   void stepped(const Seen& seen, const raft::Log& log);
 
-  // The number of restarts that were checked against state known to be durable.
+  // Restarts of members that something had been confirmed to.
   uint64_t restarts_judged() const { return restarts_judged_; }
 
  private:

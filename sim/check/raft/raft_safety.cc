@@ -11,7 +11,7 @@ uint64_t payload_digest(const raft::Entry& entry) {
   return Digest().add(static_cast<uint64_t>(entry.kind)).add(entry.payload.text()).value();
 }
 
-// Limits the ledger of committed entries. A larger index can only come from a bug.
+// A log is refused to grow the ledger beyond this: an index that is that far off is nonsense.
 constexpr uint64_t kLedgerEntriesMax = 10'000'000;
 
 }  // namespace
@@ -73,7 +73,7 @@ void RaftSafety::note_log(const raft::Member& member, const raft::Log& log) {
   while (index < last) mirror.terms.push_back(log.at(LogIndex(++index))->term);
 }
 
-// A snapshot's last entry was committed, so the ledger knows its term.
+// What a snapshot ends with was committed, so the ledger knows its term.
 void RaftSafety::note_snapshot(const raft::Member& member, const raft::LogPosition& last) {
   if (last.index.value == 0 || last.index.value > ledger_.size()) return;
   const auto& known = ledger_[last.index.value - 1];

@@ -1,10 +1,10 @@
 #pragma once
-// RaftSafety: the safety properties of one Raft group (figure 3 of the Raft paper), checked on
-// every step of every member. It remembers the members' state across their crashes, so facts that
-// only crashed members knew still count. Pure; cheap enough to be always on: a step scans only the
-// appended entries.
+// RaftSafety: the promises of one Raft group (figure 3 of the Raft paper), checked on every step of
+// every member. It sees what the members believe and remembers it across their crashes, so a
+// promise that only the dead knew of still counts. Pure; cheap enough to be always on: a step costs
+// only what it appended.
 //
-// A member is a node with one incarnation of its data directory; its restarts are the same member.
+// A member is a node with one life of its data directory; its restarts are the same member.
 
 #include <cstdint>
 #include <deque>
@@ -23,9 +23,9 @@ class RaftSafety {
  public:
   explicit RaftSafety(Violations& violations) : violations_(violations) {}
 
-  // Call when a member restarts: its log may now be shorter than before.
+  // The member restarted: what it holds now may be shorter than what it held.
   void started(const raft::Member& member);
-  // A member's state after a Raft step.
+  // A member after a step.
   struct Seen {
     raft::Member member;
     raft::Role role;
@@ -35,15 +35,15 @@ class RaftSafety {
   void committed(const raft::Member& member, const raft::Entry& entry);
   void applied(const raft::Member& member, LogIndex index, uint64_t digest);
 
-  // Every entry that was ever reported as committed, in log order from index 1.
+  // Everything ever handed out as committed, by index; the first is index 1.
   const std::vector<std::optional<raft::Entry>>& ledger() const { return ledger_; }
   // The digest that the replicas agreed on, 0 where none was reported; indexed as the ledger.
   const std::vector<uint64_t>& digests() const { return digests_; }
-  // The number of leaders seen so far.
+  // Leaders seen so far.
   uint64_t elections() const { return leaders_.size(); }
 
  private:
-  struct Known {  // facts about the entry at (index, term)
+  struct Known {  // about the entry at (index, term)
     uint64_t payload;
     std::optional<Term> before;
     raft::Member first_seen_at;
@@ -65,7 +65,7 @@ class RaftSafety {
   std::map<std::pair<LogIndex, Term>, Known> entries_;
   std::map<raft::Member, Mirror> mirrors_;
   std::vector<std::optional<raft::Entry>> ledger_;
-  std::vector<Term> committed_in_;  // per ledger entry, the term in which it was first committed
+  std::vector<Term> committed_in_;  // beside the ledger: the term of who first committed each
   std::map<raft::Member, Term> terms_;
   std::vector<uint64_t> digests_;
 };

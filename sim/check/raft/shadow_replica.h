@@ -20,22 +20,21 @@ class ShadowReplica {
  public:
   using Decode = std::function<Result<metadata::Command>(const raft::Entry&)>;
 
-  // `raft` and `violations` must outlive this object. A group that was split off begins with
-  // `state`.
+  // `raft` and `violations` outlive it. A group that was split off begins with that `state`.
   ShadowReplica(const RaftSafety& raft, Decode decode, Violations& violations,
                 metadata::StateMachine state = {});
 
-  // Applies the entries that some replica has applied. No later entry can have had an effect.
+  // Applies what some replica has applied by now: all that anything can have come of.
   void follow();
-  // Applies the whole ledger. Reports kStateDigest if a replica differs, and kCommittedLedger for a
-  // gap or an entry that is not a command. Stops at the first violation.
+  // Applies the whole ledger. kStateDigest where a replica differs; kCommittedLedger for a hole or
+  // an entry that is no command. What is behind that is not applied.
   void finish();
-  // Whether every committed entry has been applied.
+  // The whole ledger is applied.
   bool is_whole() const { return !stopped_ && next() >= raft_.ledger().size(); }
 
-  // Whether some real replica has already applied the next entry.
+  // One entry at a time. Some replica has applied the next one.
   bool next_is_applied() const;
-  // Applies one entry. Returns false after reporting a violation, as finish() does.
+  // False at a violation, as of finish().
   bool step();
   std::optional<metadata::Snapshot> take_split() { return state_.take_split(); }
 
@@ -43,7 +42,7 @@ class ShadowReplica {
   const metadata::StateMachine& state() const { return state_; }
 
  private:
-  size_t next() const { return state_.applied().value; }  // index into the ledger and digests
+  size_t next() const { return state_.applied().value; }  // in ledger and digests
   bool take_next();
   bool has_digest_of_replicas();
   bool apply(const raft::Entry& entry);
@@ -53,7 +52,7 @@ class ShadowReplica {
   Violations& violations_;
   metadata::StateMachine state_;
   std::vector<CommittedCommand> commands_;
-  bool stopped_ = false;  // a violation has stopped the replay
+  bool stopped_ = false;  // at a violation
 };
 
 }  // namespace dogfs::sim

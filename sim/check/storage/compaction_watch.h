@@ -1,8 +1,7 @@
 #pragma once
-// CompactionWatch: tracks how long each block of a pack has been sparse: sealed, converted, and
-// with less of it in use than limits::kPackLivePercentMin, by a recount of the rows
-// (space_recount.h). Given time and a healed cluster, no block stays sparse. Owned by the run's
-// disk scan; pure.
+// CompactionWatch: how long each block of a pack has been sparse: sealed, converted, and with less
+// of it in use than limits::kPackLivePercentMin, by a recount of the rows (space_recount.h). Given
+// time and a healed cluster, none stays so. Owned by the run's census; pure.
 
 #include <cstdint>
 #include <map>
@@ -16,9 +15,9 @@ namespace dogfs::sim {
 
 class CompactionWatch {
  public:
-  // Records which blocks are sparse now. More frequent calls give more exact start times.
+  // What the rows say now; the more often, the better it knows since when.
   void look(const SpaceRecount& recount, Instant now);
-  // Reports kSpace for each block that has been sparse since before `since`.
+  // kSpace for each block that is sparse since before `since`.
   void judge(Instant since, Violations& violations) const;
 
  private:

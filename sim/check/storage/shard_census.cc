@@ -21,7 +21,7 @@ std::string path_of(const chunk::ShardName& name) {
   return std::string(kShardsFolder) + chunk::file_name(name);
 }
 
-// The expected properties of a shard file, taken only from its block's row.
+// What the block's row, and it alone, says of a shard's file.
 struct Demand {
   ShardIdentity identity;
   ec::StripeShape shape;
@@ -42,7 +42,7 @@ Demand demand_of(const metadata::StateMachine& state, const BlockRow& row,
           row.shards[name.shard].checksum};
 }
 
-// Whether a cell has several checksum units. The shard file must be intact.
+// Of a sound file.
 bool has_split_cells(const ShardIdentity& identity, ByteView file) {
   const auto facts = chunk::decode_footer(file.last(chunk::kShardFooterBytes), identity);
   return facts && facts->units().per_cell() > 1 && facts->units().count() > 1;
@@ -60,7 +60,7 @@ Result<void> check_cells(const Demand& demand, ByteView shard, ByteView table,
   return {};
 }
 
-// Returns the shard's bytes after verifying all of them against the block's row.
+// The shard's bytes, every one of them proved to be what the row demands.
 Result<ByteView> read_shard(const Demand& demand, ByteView file) {
   if (file.size() < chunk::kShardFooterBytes)
     return fail(Code::kCorrupt, "only {} bytes of it are durable", file.size());
@@ -76,7 +76,7 @@ Result<ByteView> read_shard(const Demand& demand, ByteView file) {
   return shard;
 }
 
-// A server may hold an unreferenced shard of a repaired block until it is told to delete it.
+// Of these some server may hold a copy that no row names, until it is ordered to delete it.
 std::set<BlockId> repaired_blocks(const std::vector<CommittedCommand>& commands) {
   std::set<BlockId> blocks;
   for (const CommittedCommand& committed : commands)
@@ -85,7 +85,7 @@ std::set<BlockId> repaired_blocks(const std::vector<CommittedCommand>& commands)
   return blocks;
 }
 
-// Returns the shards that went to a spare server, but may also have reached their first server.
+// These went to a spare server, and may have reached their first server after all.
 std::set<chunk::ShardName> late_shards(const std::vector<CommittedCommand>& commands) {
   std::set<chunk::ShardName> shards;
   for (const CommittedCommand& committed : commands) {
@@ -119,7 +119,7 @@ std::set<chunk::ShardName> committed_shards(const std::vector<CommittedCommand>&
 // too many former generations for another conversion. Those shards stay until the server's report.
 std::set<chunk::ShardName> written_off_shards(const std::vector<CommittedCommand>& commands) {
   std::set<chunk::ShardName> shards;
-  std::set<NodeId> leaving;  // ever dead or draining: a group may learn late of a return
+  std::set<NodeId> leaving;  // at some time: a group may hear late that the server is back
   std::map<BlockId, size_t> conversions;
   for (const CommittedCommand& committed : commands) {
     if (!committed.response) continue;
@@ -165,7 +165,7 @@ std::vector<BlockId> ShardCensus::blocks() const {
 void ShardCensus::check_blocks() {
   for (const BlockId id : blocks()) {
     const auto row = state_.tables().block(id);
-    // Skips append logs, which are not shard files.
+    // Append logs are no shard files.
     if (row->state == BlockState::kSealed) check_block(id, *row);
   }
 }
@@ -211,7 +211,7 @@ void ShardCensus::check_acknowledged(const metadata::Extent& extent, const Block
     check_packed(extent.block, block, extent.block_offset + extent.length);
   if (block.is_garbage() || block.unsealed() || block.has_log()) return;
   const uint32_t held = check_block(extent.block, block);
-  // Stand-in replicas must tolerate as many losses as the requested storage policy.
+  // Stand-in replicas owe the margin of the storage policy that was asked for.
   const placement::Policy asked = block.stands_in_for.value_or(block.policy);
   const uint32_t needed = block.policy.data_shards() + asked.min_shards() - asked.data_shards();
   if (held >= needed) return;
@@ -253,7 +253,7 @@ std::optional<Result<DurableLog>> ShardCensus::look_at_log(const chunk::ShardNam
   return read_log({state_.settings().cluster, name}, as_bytes(file->bytes));
 }
 
-// Checks that enough replicas hold the packed file's bytes to acknowledge them, or to seal.
+// So many of the logs have what the file refers to as it takes to acknowledge it, or to seal.
 void ShardCensus::check_packed(BlockId id, const BlockRow& row, uint64_t end) {
   size_t held = 0;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
@@ -271,7 +271,7 @@ void ShardCensus::check_packed(BlockId id, const BlockRow& row, uint64_t end) {
                   held, id, replicas, needed);
 }
 
-// The replicas of an append block are identical up to the sealed length.
+// The replicas of an append block are identical up to the length that was fixed.
 uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
   uint32_t excused = 0;
   std::vector<std::string> contents;
@@ -293,7 +293,7 @@ uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
                       chunk::describe(name), shard.node,
                       log ? fmt::format("{} bytes, not {}", log->bytes.size(), row.length)
                           : log.error().message);
-    // A replica needs the seal's epoch to refuse a primary that has not heard of the seal.
+    // Only with that does it refuse a primary that does not know of the end.
     if (log && log->sealed < row.append->epoch)
       violations_.add(Oracle::kPersistence,
                       "the log of {} on node {} is sealed at epoch {}, not {}",
@@ -313,7 +313,7 @@ uint32_t ShardCensus::check_block(BlockId id, const BlockRow& row) {
   uint32_t excused = 0;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const metadata::ShardRow& shard = row.shards[i];
-    excused += shard.lost;  // the shard was durable, and is now recorded as lost
+    excused += shard.lost;  // it was durable, and nobody takes it for that any more
     if (!shard.durable) continue;
     const chunk::ShardName name{id, i, row.generation};
     const DurableDisk* disk = disk_of(shard.node);
@@ -385,7 +385,7 @@ void ShardCensus::check_files(const std::vector<CommittedCommand>& commands) {
       if (!path.starts_with(kShardsFolder)) continue;
       const auto name = chunk::parse_file_name(std::string_view(path).substr(kShardsFolder.size()));
       if (!name) continue;
-      // A rebuilt shard whose repair is not committed yet is marked as rebuilt in its file.
+      // One that was rebuilt, of which the log has not heard, says so in its file.
       const bool may_stay =
           given_up.contains(node) || repaired.contains(name->block) || late.contains(*name);
       if (may_stay || was_rebuilt(*disk, path))
@@ -406,7 +406,7 @@ void ShardCensus::check_file(const DurableDisk& disk, NodeId node, const chunk::
   const auto row = state_.tables().block(name.block);
   const NodeId placed = row ? placed_on(*row, name) : NodeId(0);
   if (placed == node) return;
-  // An append block's conversion may start more than once, each time on other servers.
+  // What becomes of an append block may be begun more than once, each time elsewhere.
   const bool converted = row && (row->append || name.generation != row->generation);
   if (placed && !converted) {
     violations_.add(Oracle::kInvariants, "{} is on {}, node {}; its row names node {}",

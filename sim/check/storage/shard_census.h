@@ -1,17 +1,19 @@
 #pragma once
-// ShardCensus: scans the disks. Every shard that the metadata call durable must be intact and
-// synced on its server's disk, at any time, whichever servers are up. Reads through the cluster
-// cannot check this, since any k shards of a block satisfy them.
+// ShardCensus: looks at the disks. What the metadata call durable must lie there, soundly, on the
+// durable view of the server's disk, at any time, whoever is up: reads through the cluster cannot
+// tell, since they are content with any k shards of a block.
 //
-// Only two cases are exempt: a file whose own bytes a fault corrupted, and a shard of a node whose
-// whole disk was lost. Any other missing, unsynced, stale or wrong shard is a violation.
+// An excuse is as narrow as the damage: a file whose own bytes were spoiled, or a shard of a node
+// whose whole disk was lost. Everything else that is missing, unsynced, stale or wrong is a
+// violation, on whichever server.
 //
-// A shard file that no row names is a violation if its block was never allocated, if its row does
-// not name that server, or if it was recorded as durable and its deletion was confirmed. Shards of
-// uncommitted blocks, and shards that arrived after their block was deleted, are only counted: a
-// run ends before the grace period of such orphans does. orphans.h checks their deletion.
+// In reverse, a shard file that no row names: of a block that was never allocated, on a server that
+// its row does not name, or of a shard that had been recorded as durable and whose deletion was
+// confirmed, it is a violation. What a writer left behind whose block was never committed, or whose
+// copy arrived after the block was gone, is only counted here: a run ends before the grace of such
+// orphans does. orphans.h judges their deletion.
 //
-// Pure. The state must include every log entry that any server has applied.
+// Pure. The state must be of a log that holds everything that any server has applied.
 
 #include <cstdint>
 #include <optional>
@@ -31,13 +33,13 @@
 namespace dogfs::sim {
 
 struct CensusCounts {
-  uint64_t shards = 0;   // shards found intact
-  uint64_t stripes = 0;  // stripes whose intact cells were verified to form one code word
-  uint64_t excused = 0;  // shards that a fault damaged, or that are recorded as lost
+  uint64_t shards = 0;   // found sound
+  uint64_t stripes = 0;  // whose sound cells were seen to be one code word
+  uint64_t excused = 0;  // shards
   uint64_t orphans = 0;
-  uint64_t logs = 0;                     // append logs found intact
-  uint64_t verdicts = 0;                 // reports of lost shards that were checked
-  uint64_t shards_with_split_cells = 0;  // intact shards with a cell of several checksum units
+  uint64_t logs = 0;                     // of append blocks, found sound
+  uint64_t verdicts = 0;                 // of loss, that were judged
+  uint64_t shards_with_split_cells = 0;  // sound ones, of which a cell has several checksum units
 };
 
 // A shard that the metadata call durable on this disk, of a block that is in use.
@@ -50,43 +52,43 @@ class ShardCensus {
  public:
   using Disks = std::vector<const DurableDisk*>;
 
-  // All arguments must outlive this object.
+  // All outlive it.
   ShardCensus(const metadata::StateMachine& state, const Disks& disks, CensusCounts& counts,
               Violations& violations);
 
-  // Checks every sealed block. Reports kDurability for a missing or corrupt shard, and for a block
-  // whose intact shards do not form one code word.
+  // Every sealed block. kDurability for a shard that is not there, soundly, and for a block whose
+  // sound shards are not all of one code word.
   void check_blocks();
-  // Checks an extent like check_blocks() when its write is acknowledged. At least min_shards must
-  // be durable (promise P2). Reads only the state's settings and cluster map.
+  // An extent of a file, at the moment that its writer is told it is done: as check_blocks(),
+  // and at least min_shards must have become durable (P2). Reads only the state's settings and map.
   void check_acknowledged(const metadata::Extent& extent, const metadata::BlockRow& block);
-  // Checks that a block's shards are durable, just after file data was moved into the block.
+  // Files were just given bytes of this block, so its shards must be durable.
   void check_moved(BlockId id);
-  // Checks an append block when it is sealed. Its replicas must store its bytes and the seal's
-  // epoch durably (kDurability, kPersistence), and must agree (kInvariants).
+  // An append block, at the moment that its length is fixed: its holders have its bytes and the
+  // epoch of its seal durably (kDurability, kPersistence) and alike (kInvariants).
   void check_sealed(BlockId id);
-  // Checks committed reports of lost shards. Reports kVerdict if the shard's file had no fault: the
-  // file is intact, or was deleted, or was never stored.
+  // Verdicts that were recorded. kVerdict when a shard is said to be lost whose own file gave no
+  // trouble: either the file is sound, or it was deleted, or never stored.
   void check_verdicts(const metadata::JudgeShards& judge);
   std::vector<HeldShard> held_shards() const;
-  // Whether the shard's file is corrupt and still counts as durable, so a scrub has yet to find it.
+  // Whether a scrub has still to find it: its file is damaged, and it is still held there.
   bool is_damaged(const HeldShard& shard) const;
-  // Reports kInvariants for a shard file that must not exist. `commands` is the state's log.
+  // kInvariants for a shard file that should not be. `commands` is the log that made the state.
   void check_files(const std::vector<CommittedCommand>& commands);
 
  private:
   struct Sound {
     uint32_t shard;
-    ByteView bytes;  // the shard's data, without checksum table and footer
+    ByteView bytes;  // without table and footer
   };
 
   std::vector<BlockId> blocks() const;
   const DurableDisk* holder_of(const metadata::BlockRow& row, uint32_t shard) const;
-  // Returns the number of shards that are intact, or exempt because of a fault.
+  // Shards that are sound or excused.
   uint32_t check_block(BlockId id, const metadata::BlockRow& row);
-  // Reads a replica of an append log. Returns nothing if a fault exempts it from checks.
+  // Nothing when there is an excuse for whatever is there.
   std::optional<Result<DurableLog>> look_at_log(const chunk::ShardName& name, NodeId node) const;
-  // Returns the number of an append log's replicas that are exempt, or are intact and agree.
+  // Holders of an append log that are sound or excused, and hold the same bytes.
   uint32_t check_logs(BlockId id, const metadata::BlockRow& row);
   void check_packed(BlockId id, const metadata::BlockRow& row, uint64_t end);
   void check_code(BlockId id, const ec::StripeShape& shape, const std::vector<Sound>& sound);

@@ -17,7 +17,7 @@ bool was_rebuilt(const DurableDisk& disk, const std::string& path) {
   const auto file = disk.find(path);
   if (!file || file->bytes.size() < chunk::kShardFooterBytes) return false;
   const auto footer = chunk::decode_footer(as_bytes(file->bytes).last(chunk::kShardFooterBytes));
-  // A footer that a fault corrupted may have marked the shard as rebuilt.
+  // What damaged bytes said is not known.
   if (!footer) return file->spoiled;
   return footer->origin.placement > kFirstPlacement;
 }

@@ -1,6 +1,6 @@
 #pragma once
-// Locates shards and append logs: their folders on a chunk server's disk, the node that owns a
-// disk, and the server that a block's row names for each shard. Pure.
+// Where shards and append logs lie: in which folders of a chunk server's disk, whose disk it is,
+// and which server a block's row names for each. Pure.
 
 #include <set>
 #include <string>
@@ -18,18 +18,18 @@ namespace dogfs::sim {
 inline constexpr std::string_view kShardsFolder = "shards/";
 inline constexpr std::string_view kLogsFolder = "appends/";
 
-// Returns the node id that is written on the disk, or 0 for an empty disk.
+// The node that a disk belongs to, as written on it; 0 on a blank one.
 NodeId node_on(const DurableDisk& disk);
 
-// Whether the shard file records that a repair or a move wrote it.
+// A repair or a move put the shard file there, or was about to: it says so itself.
 bool was_rebuilt(const DurableDisk& disk, const std::string& path);
 
-// Returns the servers that were ever declared gone. Deletions do not wait for their confirmation;
-// when they return, their shard reports show what they store.
+// Servers that counted as gone at some time. Nobody waits for their word on deletions; when they
+// come back, their reports tell what they have.
 std::set<NodeId> nodes_given_up(const std::vector<CommittedCommand>& commands);
 
-// Returns the server that the row names for the shard, or 0. The shard's generation may be in use,
-// under construction, or awaiting deletion.
+// The server that the row names for a shard of that generation: of the one in use, of one that is
+// being made, or of one that is still to be deleted. 0: none.
 NodeId placed_on(const metadata::BlockRow& row, const chunk::ShardName& name);
 
 }  // namespace dogfs::sim

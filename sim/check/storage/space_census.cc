@@ -30,7 +30,7 @@ uint64_t shard_file_bytes(const ec::StripeShape& shape, uint64_t block_length) {
 
 }  // namespace
 
-// Collects from each command the shards that it placed, and those that it recorded as durable.
+// Takes from each command what it placed, and what it called durable.
 struct SpaceCensus::Reader {
   explicit Reader(Places& to) : places(to) {}
 
@@ -77,7 +77,7 @@ struct SpaceCensus::Reader {
   void done(const metadata::CommitConversion& operation) {
     durable(operation.block, operation.generation, operation.shards);
   }
-  // Once an append block is activated, all its replicas have a log.
+  // From here on all replicas have a log.
   void done(const metadata::ActivateAppend& operation) {
     const chunk::ShardName first{operation.block, 0, metadata::kLogGeneration};
     if (!operation.begun) return;
@@ -100,8 +100,8 @@ struct SpaceCensus::Reader {
   }
 
   Places& places;
-  std::map<metadata::FileHandle, uint32_t> cells;  // the cell size of each upload
-  metadata::BlocksAllocated allocated;             // the most recent allocation
+  std::map<metadata::FileHandle, uint32_t> cells;  // of uploads
+  metadata::BlocksAllocated allocated;             // the last
 };
 
 SpaceCensus::SpaceCensus(const metadata::StateMachine& state,
@@ -126,7 +126,7 @@ void SpaceCensus::check_files() {
   }
 }
 
-// An unfinished file has its final name plus a suffix.
+// What is unfinished has the name that it is to have, and something behind it.
 std::optional<SpaceCensus::Named> SpaceCensus::parse(std::string_view path) {
   Named named;
   std::optional<chunk::ShardName> name;
@@ -146,8 +146,8 @@ std::optional<SpaceCensus::Named> SpaceCensus::parse(std::string_view path) {
   return named;
 }
 
-// A repair's target server is not in the log until the repair commits, even for a shard that was
-// never placed. Such a shard is as long as the other shards of its block.
+// Repairs choose a server without a word in the log, until they commit; also for a shard that had
+// no place at first. It is as long as any other of its block.
 const SpaceCensus::Place* SpaceCensus::place_of(const DurableDisk& disk, NodeId node,
                                                 const std::string& path, const Named& named) const {
   const auto placed = places_.find(named.name);
@@ -183,8 +183,8 @@ void SpaceCensus::check_file(const DurableDisk& disk, NodeId node, const std::st
   share.bytes += file->bytes.size();
 }
 
-// Besides the block's bytes, an append log holds entry headers, and may end with one unacknowledged
-// batch.
+// Beside the block's bytes, a log has what tells its entries apart, and at its end, perhaps, one
+// batch that nobody was told of.
 void SpaceCensus::check_length(const DurableDisk& disk, const std::string& path, const Named& named,
                                const Place& place, const DurableDisk::File& file) {
   if (file.spoiled) return;

@@ -1,17 +1,17 @@
 #pragma once
-// SpaceCensus: scans the disks for wasted space. Every shard file and append log must be on a
-// server that the Raft log once chose for it, must not exceed its planned size, and must be in one
-// of these classes. Each class is bounded, because the set of file names is.
+// SpaceCensus: looks for what lies on disks and is of no use to anybody. Every file of a shard or
+// of an append log must be where the log, once, placed it, no longer than what was to be stored
+// there, and of one of these classes, each bounded because each name is:
 //
-//   used         the block's row names the file
-//   garbage      the row names it as garbage, or as an old generation that awaits deletion
-//   uncommitted  no row names it: a failed or late writer, or a repair, left it behind. The
-//                cluster deletes such files once a shard report lists them
-//   seals        an empty append log, created only to be sealed against late writers
+//   used         the block's row names it
+//   garbage      likewise, as garbage or as a former generation that waits for its deletion
+//   uncommitted  no row names it any more: of a writer that failed or came too late, or of before a
+//                repair. The cluster orders those deleted that it hears of in reports
+//   seals        an append log without entries that was made only to be sealed, by whom comes late
 //   unfinished   still being written, or left by a process that died; gone at its next start
 //
-// A file that still exists after the metadata recorded its deletion is a violation. ShardCensus
-// reports such shards, and this class such append logs. Pure.
+// What rows forgot as deleted, and lies there still, is a violation: of shards by the ShardCensus,
+// of append logs here. Pure.
 
 #include <cstdint>
 #include <map>
@@ -40,24 +40,24 @@ class SpaceCensus {
  public:
   using Disks = std::vector<const DurableDisk*>;
 
-  // All arguments must outlive this object. `commands` is the log that produced `state`.
+  // All outlive it. `commands` is the log that made the state.
   SpaceCensus(const metadata::StateMachine& state, const std::vector<CommittedCommand>& commands,
               const Disks& disks, SpaceCounts& counts, Violations& violations);
 
-  // Reports kSpace, with server, file and class, for each file that is unexpected or too long.
+  // kSpace, naming server, file and class, for each file that should not be, or not so long.
   void check_files();
 
  private:
-  // Where the Raft log placed a shard or an append log.
+  // Where the log put a shard or a log.
   struct Place {
     NodeId node;
-    uint64_t bytes_max = 0;  // limits a shard's file, or the block's bytes in an append log
+    uint64_t bytes_max = 0;  // of a shard's file; of the block's bytes in an append log
     bool log = false;
-    bool durable = false;        // the Raft log once recorded the file as durable
+    bool durable = false;        // so the log said, once
     std::vector<NodeId> late{};  // servers that had the shard before a spare got it
   };
   using Places = std::map<chunk::ShardName, Place>;
-  struct Reader;  // collects the placements from the Raft log
+  struct Reader;  // of the log
 
   struct Named {
     chunk::ShardName name;

@@ -50,7 +50,7 @@ uint64_t length_of(const FileRow& file) {
   return bytes;
 }
 
-// Sums the lengths of all files that are reachable from the root.
+// Of everything that has a path.
 uint64_t bytes_below_root(const Rows& rows) {
   uint64_t bytes = 0;
   std::vector<InodeId> open{metadata::kRootDirectory};
@@ -71,7 +71,7 @@ uint64_t bytes_below_root(const Rows& rows) {
   return bytes;
 }
 
-// Returns the bytes that these shards occupy, for a block of `length` with `k` data shards.
+// Shards of so many bytes of a block, k of them for all of it.
 uint64_t bytes_on_servers(const std::vector<metadata::ShardRow>& shards, uint64_t length,
                           uint64_t k) {
   uint64_t bytes = 0;
@@ -102,7 +102,7 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   SpaceRecount recount;
   recount.file_bytes = bytes_below_root(rows);
   const bool rewrites = tables.settings().settings.cluster_version >= metadata::kAgingVersion;
-  std::map<BlockId, uint64_t> in_use;  // each block's bytes that files refer to
+  std::map<BlockId, uint64_t> in_use;  // bytes that files have
   for (const auto& [name, file] : rows.files)
     for (const auto& extent : file.extents) {
       in_use[extent.block] += extent.length;
@@ -124,7 +124,7 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     recount.placed_bytes += bytes;
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
-    // Overwritten and truncated bytes must be reclaimed, too.
+    // Bytes that were overwritten or cut off must come back, too.
     const bool may_be_held = tables.local().snapshots().any() &&
                              used->second * 100 >= block.length * limits::kHeldLivePercentMin;
     if (sealed && !block.append && rewrites && !may_be_held)

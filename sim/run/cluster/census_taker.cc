@@ -31,7 +31,7 @@ CensusTaker::CensusTaker(const Cluster& cluster, RaftWatch& watch, Violations& v
 
 CensusTaker::~CensusTaker() = default;
 
-// Counts the deduplicated blocks, and the blocks that were committed with digests.
+// Blocks that files share because of their content, and those that were committed with digests.
 void CensusTaker::count_known(Tally& tally) const {
   uint64_t& used = tally["blocks_deduplicated"];
   uint64_t& digests = tally["block_digests"];
@@ -83,7 +83,7 @@ void CensusTaker::acknowledged(const Operation& operation) {
     return;
   }
   const auto* publish = std::get_if<metadata::Publish>(&entry->command.operation);
-  if (publish == nullptr) return;  // an inline put, or a bug that check_linearizability reports
+  if (publish == nullptr) return;  // inline, or for check_linearizability to say
   ++puts_;
   const auto file = shadow_.state_of_slot(slot_of(publish->file.file)).tables().file(publish->file);
   if (!file) return;  // removed, or replaced, before the answer arrived
@@ -144,7 +144,7 @@ void CensusTaker::follow() {
   }
 }
 
-// Ignores later changes to a block, since the shadow replica is only slightly ahead.
+// What became of a block since is not asked: the shadow is ahead by little.
 void CensusTaker::count_lost_logs(const metadata::JudgeShards& judge) {
   for (const metadata::ShardVerdict& verdict : judge.shards) {
     const auto row = shadow_.state().tables().block(verdict.block);
@@ -179,7 +179,7 @@ const MergedLog& CensusTaker::finish() {
   shadow_.finish();
   check_invariants();
   (void)check_space();
-  // An outdated state would expect shards that have since been deleted.
+  // A state of the past would demand shards that have been deleted since.
   if (!shadow_.is_whole()) return shadow_;
   ShardCensus census(shadow_.state(), disks_, counts_, violations_);
   census.check_blocks();

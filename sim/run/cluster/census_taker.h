@@ -1,9 +1,10 @@
 #pragma once
-// CensusTaker: runs the ShardCensus during a simulation. It replays the committed log and scans the
-// chunk servers' disks, without events or simulated time. It checks a put's blocks when the put is
-// acknowledged, an append block's logs soon after its seal, and everything at the end. On request
-// it checks the metadata's invariants and space counters. Owned by the run; the cluster and the
-// RaftWatch outlive it.
+// CensusTaker: brings the ShardCensus into a run. It follows the committed log beside the cluster
+// and looks at the disks of the chunk servers, with no event and no time of its own: each time a
+// client is told that its put is done, at the blocks of that put; soon after an append block was
+// sealed, at its logs; at the end at everything; and, when told to, at what must hold within the
+// metadata, and at what they say of space. Owned by the run, which it judges; cluster
+// and watch outlive it.
 
 #include <memory>
 #include <set>
@@ -28,15 +29,15 @@ class CensusTaker {
   CensusTaker(const Cluster& cluster, RaftWatch& watch, Violations& violations);
   ~CensusTaker();
 
-  // Call at the moment when a client is told that this operation succeeded.
+  // A client was told, just now, that this operation is done.
   void acknowledged(const Operation& operation);
-  // Applies the newly committed entries. Checks the append blocks that they sealed, and the blocks
-  // that they moved packed files to.
+  // Applies what was committed since, and looks at append blocks that were sealed with it, and at
+  // those that bytes of packs were moved to.
   void follow();
-  // Checks the invariants and the space counters of the committed metadata.
+  // Checks the invariants of the state that the log leads to by now, and what it says of space.
   void look(Instant now);
-  // Describes the first block with missing or misplaced shards in the committed metadata, or
-  // returns "".
+  // The first block that lacks shards, or has them where they should not be, by that state; empty:
+  // none.
   std::string lack();
   // The metadata as far as any server has committed them.
   const metadata::StateMachine& state() {
@@ -47,18 +48,18 @@ class CensusTaker {
     follow();
     return shadow_;
   }
-  // Returns the servers whose disks really store each block's shards.
+  // Where the shards of that state lie.
   StoredShards holdings() { return scan_stored_shards(state(), disks_); }
   // The trash clock of the group that is furthest behind; UINT64_MAX if entries are unknown.
   uint64_t earliest_trash_clock();
-  // Whether no pack block in the committed metadata needs compaction.
+  // No block of a pack is to be compacted, by that state.
   bool compacted();
-  // These call the ShardCensus methods of the same names on the committed metadata.
+  // As ShardCensus, by that state.
   std::vector<HeldShard> held_shards();
   bool is_damaged(const HeldShard& shard);
-  // Call when the run ends. Returns the merged log, fully applied unless it has a violation.
+  // At the end. The shadow then has applied all ledgers, if they are in order.
   const MergedLog& finish();
-  // Call after finish(). Reports pack blocks that have been sparse for longer than `within`.
+  // Behind finish(): no block of a pack may have been sparse for so long.
   void judge_compaction(Instant now, Duration within);
   void count(Tally& tally) const;
 
@@ -73,18 +74,18 @@ class CensusTaker {
   std::vector<std::unique_ptr<DurableDisk>> chunk_disks_;
   ShardCensus::Disks disks_;
   MergedLog shadow_;
-  CensusCounts counts_;       // from the final scan
-  CensusCounts counts_puts_;  // from the checks of acknowledged puts
+  CensusCounts counts_;       // of the end
+  CensusCounts counts_puts_;  // of acknowledged puts
   CensusCounts counts_seals_;
   SpaceCounts space_;
   CompactionWatch compaction_;
   ReplacementWatch replacements_;
-  size_t seen_ = 0;    // committed commands processed so far
-  uint64_t puts_ = 0;  // puts that created shards
+  size_t seen_ = 0;    // commands
+  uint64_t puts_ = 0;  // that made shards
   uint64_t inline_puts_ = 0;
   uint64_t packed_puts_ = 0;
-  uint64_t moves_ = 0;           // moves of packed file data
-  std::set<BlockId> compacted_;  // blocks that packed file data was moved out of
+  uint64_t moves_ = 0;           // of bytes in packs
+  std::set<BlockId> compacted_;  // blocks that some were moved from
   uint64_t logs_lost_ = 0;       // replicas of append blocks that were found damaged
   uint64_t looks_ = 0;
 };

@@ -21,7 +21,7 @@ constexpr uint16_t kChunkPort = 7002;
 constexpr uint16_t kGatewayPort = 9000;
 constexpr Duration kSuperviseEvery = 250ms;
 constexpr Duration kRestartAfter = 1s;
-// A chunk server abandons a disk that is unresponsive for this long (core/chunk/disks.h).
+// A chunk server gives a disk up that has not answered for so long (core/chunk/disks.h).
 constexpr Duration kHungAfter = 25s;
 constexpr int64_t kPpmInOne = 1'000'000;
 constexpr uint64_t kUnevenDisksFrom = uint64_t{256} << 20;
@@ -54,7 +54,7 @@ void make_founder(uint32_t number, uint32_t founders, nodes::RaftServerOptions& 
   options.bootstrap = std::move(bootstrap);
 }
 
-// Counts the host's disk faults that may make a server exit. Data lost to power cuts is excluded.
+// How often the host's disk did to it what may end a server. What power loss takes is none of it.
 uint64_t disk_trouble(Host& host) {
   const auto& counts = host.disk_image().counts();
   uint64_t sum = 0;
@@ -87,7 +87,8 @@ Host& Cluster::add_host(const std::string& name, HostOptions options) {
   return world_.add_host(name, options);
 }
 
-// Only the first boot bootstraps the group: a server that lost its disk has forgotten its votes.
+// Only the first boot founds the group: a server that lost its disk must not vote with what it
+// forgot.
 void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   nodes::MetadataNodeOptions options = metadata_settings(shape_);
   options.listen = {metadata_name(number), kMetadataPort};
@@ -128,8 +129,8 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   if (number > shape_.metadata) out_of_service_.insert(host.name());
 }
 
-// Acts like --advertise and --join at each start. The other initial members keep their first
-// addresses in the list of peers: the server has to find out who is where now.
+// As --advertise and --join at each start. The other founders keep their first addresses in the
+// list of peers: the server has to find out who is where now.
 void Cluster::give_addresses(const Host& host, nodes::MetadataNodeOptions& options) const {
   auto& peers = options.raft.peers;
   if (!shape_.numeric_addresses && !peers.empty()) return;
@@ -160,7 +161,7 @@ void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
   if (tuning.chunk) tuning.chunk(number, options, machine);
   Host& host = add_host(options.name, machine);
   keyring_.add_server(host, trust::Role::kChunk, data_directories());
-  // An operator confirms a replacement only for a lost disk, not for an unmounted disk.
+  // An operator says so when a disk was lost, not when it is merely not there.
   host.set_main([this, options, &host](Env& env) mutable {
     const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
     options.replace_lost = lost && host.mounted();
@@ -333,7 +334,7 @@ void Cluster::supervise() {
 void Cluster::restart_if_ended(Host& host) {
   Process* process = host.process();
   if (process == nullptr || !process->ended() || !restarting_.insert(host.name()).second) return;
-  // A metadata server that lost its data may have lost its votes, so it stays down until replaced.
+  // What it had promised may be lost with what it held: it stays away until somebody replaces it.
   const bool stays_away = blank_.contains(host.name()) && std::ranges::count(metadata_, &host) > 0;
   if (stays_away) return;
   ++ends_;

@@ -3,8 +3,8 @@
 // clients, made of the very node classes that the real servers are made of. Hosts are called
 // "meta-1", "chunk-3", "client-2". Owned by the run; its world outlives it.
 //
-// A server that exits by itself (a failed disk, say) is started again after a while, as the service
-// manager of a real machine would; a chunk server that was given up restarts with a new disk.
+// A server that ends by itself (a failed disk, say) is started again after a while, as the service
+// manager of a real machine would; a chunk server that was given up, with a new disk.
 
 #include <cstdint>
 #include <functional>
@@ -40,7 +40,7 @@ class World;
 
 class Cluster final : public Machines {
  public:
-  // Callbacks that adjust the options of each server, and of its machine, before it is created.
+  // May change the options of each server, and of its machine, before it is made.
   struct Tuning {
     std::function<void(nodes::MetadataNodeOptions&)> metadata;
     std::function<void(uint32_t number, nodes::ChunkNodeOptions&, HostOptions&)> chunk;
@@ -52,19 +52,19 @@ class Cluster final : public Machines {
 
   // Boots all servers and keeps them running.
   void start();
-  // Adds a machine for a client, without booting it.
+  // A machine for a client, not yet booted.
   Host& add_client();
-  // Like add_client(), for a gateway. The gateway counts as a client of the cluster.
+  // The same for a gateway, which is a client of the cluster.
   Host& add_gateway();
-  // Adds the machine "gateway-1" for a gateway that serves programs outside the simulator. It does
-  // not count as a client.
+  // The same for a gateway that serves programs outside the simulator. It is "gateway-1", and no
+  // client.
   Host& add_outside_gateway();
-  // Like add_client(), for a client that needs only an ordinary user's rights.
+  // The same for a client that needs no more than a user's rights.
   Host& add_user();
-  // Like add_client(), for a mount. The machine has a name like "mount-1".
+  // The same for a mount, which is "mount-1".
   Host& add_mount();
 
-  // The implementation of the Machines interface.
+  // Machines
   Instant now() const override { return world_.now(); }
   Random random(std::string_view domain, uint64_t number) const override {
     return world_.random(domain, number);
@@ -97,57 +97,57 @@ class Cluster final : public Machines {
   const std::vector<Host*>& mounts() const { return mounts_; }
   // The name of a mount for each program that has just written under a lock, and holds that lock.
   std::multiset<std::string>& writing_mounts() { return writing_mounts_; }
-  // Returns the root group's latest leader, or null before the first election.
+  // Null while nobody was ever seen leading.
   Host* leader() const;
-  // Whether the metadata are split, or are being split, into several groups.
+  // The metadata are split, or are being split.
   bool partitioned() const { return watch_.groups().size() > 1; }
-  // True until the upgrade at `Partitioning::upgrade_at` is confirmed for all groups.
+  // Until the operator of `Partitioning::upgrade_at` has been told that all groups are upgraded.
   bool& groups_await_upgrade() { return groups_await_upgrade_; }
   // Null for a member that is none of the metadata servers.
   Host* host_of(const raft::Member& member) const;
   Host* find(const std::string& name) const;
-  // The data directories that each chunk server has. Each directory models a separate disk.
+  // Of each chunk server, on the disk of its host; each stands for a disk of its own.
   std::vector<std::string> data_directories() const;
   // The names and ports of the metadata servers in service, in the order of metadata().
   std::vector<Address> metadata_addresses() const;
   Address address_of(const Host& server) const;
-  // The address at which other servers now reach this server: its name, or its IP address.
+  // How other servers call it now: by that name, or by its IP address.
   Address advertised_address(const Host& server) const;
 
-  // A replacement server is in service from its start, and an original server until it is retired.
-  // A server that is out of service has no power, and nobody waits for it or is told of it.
+  // A successor is in service from its start, a founder until it is retired. A server that is out
+  // of service has no power, and nobody waits for it or is told of it.
   bool is_in_service(const Host& host) const { return !out_of_service_.contains(host.name()); }
   std::vector<Host*> metadata_in_service() const;
-  // These two methods may be called from within a simulated process.
+  // Both may be called from within a process.
   void put_in_service(Host& successor);
   void retire(Host& replaced);
 
-  // The contents of a master key file that can decrypt the key ring.
+  // A text of master keys that opens the ring.
   std::string& master_keys() { return master_key_files_.right_text(); }
   MasterKeyFiles& master_key_files() { return master_key_files_; }
 
-  // The requests that all metadata servers have relayed, across restarts.
+  // By all metadata servers, in all their lives.
   uint64_t requests_relayed() const { return requests_relayed_; }
-  // The metadata server that most recently relayed a request; null if none has.
+  // The metadata server that relayed the last of these requests; null before the first.
   Host* relay() const { return relay_; }
-  // The number of requests that all servers together refused because of overload.
+  // Requests, by all servers.
   uint64_t refused_for_overload() const { return refused_for_overload_; }
-  // The number of times that a server exited by itself.
+  // Servers that ended by themselves.
   uint64_t ends() const { return ends_; }
-  // The number of times that a chunk server exited because it found no disk.
+  // Of those, chunk servers that found no disk.
   uint64_t without_disk() const { return without_disk_; }
-  // The servers that exited without cause: their disks had no fault since their previous exit.
+  // Of those, each whose disk had given it no trouble since it last ended: it had no reason to.
   const std::vector<std::string>& unexplained_ends() const { return unexplained_ends_; }
-  // Writes the server off: its data counts as lost, and nothing more is expected of it.
+  // Nothing is expected of this server any more: what it held is lost.
   void give_up(const Host& host);
-  // Called when a server exits by itself, and when it is started again.
+  // Called when a server ended by itself, and when it is started again.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
-  // Marks the server as broken for the rest of the run, so that nothing waits for it.
+  // This server stays broken to the end: nobody waits for it.
   void excuse(const Host& host);
   bool is_excused(const Host& host) const;
   bool is_given_up(const Host& host) const;
-  // Whether all servers are running, except those marked by excuse(), and each replica has applied
-  // as much as any other replica of its group.
+  // All servers that are not excused run, and each of their replicas has applied what any has, in
+  // each group that they belong to.
   bool caught_up() const;
 
  private:
@@ -172,7 +172,7 @@ class Cluster final : public Machines {
   std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;
   std::set<std::string> restarting_;
   std::multiset<std::string> writing_mounts_;
-  std::set<std::string> blank_;  // servers passed to give_up()
+  std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
   std::set<std::string> out_of_service_;
   std::map<Instant, Duration> skips_;
@@ -183,10 +183,9 @@ class Cluster final : public Machines {
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   uint64_t refused_for_overload_ = 0;
-  std::map<std::string, uint64_t> trouble_seen_;  // each host's disk fault count at its last exit
-  // When each chunk server's current disk stall began.
-  std::map<std::string, Instant> stalled_since_;
-  std::set<std::string> hung_;  // servers whose disks stalled long enough to justify the next exit
+  std::map<std::string, uint64_t> trouble_seen_;  // by host, when it last ended
+  std::map<std::string, Instant> stalled_since_;  // of chunk servers whose disks hang now
+  std::set<std::string> hung_;  // for so long that they may end, since they last did
   std::vector<std::string> unexplained_ends_;
 };
 

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The number of failed reads after which a chunk server declares a file lost.
+// So often a chunk server reads a file that gives errors, before it calls the file lost.
 constexpr uint32_t kErrorsThatExcuse = 4;
 
 uint32_t passing_errors_of(const DiskImage& image, const std::string& path) {
@@ -34,8 +34,8 @@ std::string without_batch(std::string path) {
   return path;
 }
 
-// A disk that gives errors is unused until its server restarts. A disk whose identity files are
-// corrupt is unused forever.
+// A disk that gives errors is given up, until its server is started again; one that does not say
+// any more whose it is, for good.
 bool ImageDisk::was_away() const {
   if (directories_.size() < 2) return false;
   const auto is_spoiled = [&](const std::string& path) {
@@ -62,9 +62,8 @@ bool ImageDisk::gave_trouble(const std::string& path) const {
   });
 }
 
-// A server declares a directory failed based on the directory's own files, not by shards and logs;
-// one of the two copies of its identity is enough. Without its only directory a server does not
-// run.
+// A server judges a directory by the directory's own files, not by shards and logs; one of the two
+// copies of its identity is enough. Without its only directory a server does not run.
 bool ImageDisk::may_have_failed(const std::string& directory) const {
   if (directories_.size() < 2) return false;
   const std::string begins = prefix(directory);
@@ -84,7 +83,7 @@ bool ImageDisk::may_have_failed(const std::string& directory) const {
          std::ranges::any_of(image_.passing_errors() | std::views::keys, is_own);
 }
 
-// If several directories have the file, prefers an intact copy.
+// Of several, one that was not spoiled.
 std::optional<DurableDisk::File> ImageDisk::find(const std::string& path) const {
   std::optional<File> found;
   for (const auto& directory : directories_) {

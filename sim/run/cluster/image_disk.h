@@ -1,9 +1,9 @@
 #pragma once
-// ImageDisk: shows the oracles all disks of one chunk server as a single disk, whether or not the
-// server runs. It caches nothing: every call reads the image, which must outlive it. Results stay
-// valid until the image changes. Files on a permanently dead disk cannot be deleted, so find()
-// returns them but files() omits them. Shards appear directly in `shards`, whichever batch holds
-// them.
+// ImageDisk: the disks of one chunk server as the oracles see them, as one, whichever process runs
+// there, or none. It keeps nothing: every question looks at the image, which outlives it. What it
+// shows stays valid until the image changes. What lies on a disk that is dead for good is there,
+// but nobody can be asked to remove it: it is found, and not listed. Shards are shown
+// directly in `shards`, whichever batch holds them.
 
 #include <optional>
 #include <string>
@@ -17,12 +17,12 @@ namespace dogfs::sim {
 
 class DiskModel;
 
-// Maps "shards/batch-000001/x" to "shards/x", and a batch or its index to "shards".
+// "shards/x" for "shards/batch-000001/x", and "shards" for a batch and for its index.
 std::string without_batch(std::string path);
 
 class ImageDisk final : public DurableDisk {
  public:
-  // `directories` are the data directories ("" for the root). `model` tells which are dead.
+  // `directories`: of its data, "" for the root. `model` knows which of them are dead, if any.
   ImageDisk(std::string name, const DiskImage& image, std::vector<std::string> directories = {""},
             const DiskModel* model = nullptr)
       : name_(std::move(name)),

@@ -50,7 +50,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
   }
   void committed(GroupId id, const raft::Member& member, const raft::Entry& entry) override {
     Group& group = watch_.group(id);
-    // The log of a new group begins after the split's entry.
+    // The log of a new group begins behind the split.
     const bool first = id != kRootGroup && !group.committed();
     const LogIndex before = first ? entry.index.prev() : group.committed();
     group.safety.committed(member, entry);
@@ -84,9 +84,9 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
   static constexpr Duration kLeaderlessKeptMin = 1s;
 
   struct Ticks {
-    uint64_t left = 0;  // the lease's remaining ticks after the previous step
+    uint64_t left = 0;  // of the lease, after the step before
     Instant last;
-    Instant next;  // the earliest time of the next tick
+    Instant next;  // at the earliest
   };
 
   Group& group_of(const raft::Core& core) { return watch_.group(core.options().group); }
@@ -96,8 +96,8 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
             .state = core.hard_state(),
             .all_durable = core.persist_done() == core.persist_issued()};
   }
-  // A Raft step that shortens the lease by one tick was a timer tick. It was on time if it came one
-  // period after the previous tick; a pause makes ticks late.
+  // A step that takes one tick off the lease is a tick. It was on time if it came one period after
+  // the one before; a pause makes ticks late.
   void note_tick(const raft::Core& core) {
     const uint64_t left = core.lease_ticks_left();
     Ticks& ticks = ticks_[core.options().group];
@@ -107,7 +107,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
     ticks.last = now;
     ticks.next = on_time ? now + tick_ - kTickRounding : now;
   }
-  // If the next tick's time is unknown, assume that it shortens the lease immediately.
+  // Unless its time is known, the first of the ticks that end a lease may come at once.
   RaftLeadership::Seen standing(const raft::Core& core) {
     const auto ticks = static_cast<int64_t>(core.lease_ticks_left());
     const Instant next_tick = ticks_[core.options().group].next;
@@ -144,7 +144,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
     if (core.options().group != kRootGroup) judge_move(core);
     if (watch_.reconfigured_) watch_.reconfigured_(core.options().group);
   }
-  // A group that still waits for a new member must not drop below three voters.
+  // A group that still waits for a new member must not give up the margin of three voters.
   void judge_move(const raft::Core& core) {
     const raft::Configuration& now = core.configuration();
     if (now.voters.size() >= std::min({now.outgoing.size(), now.target.size(), size_t{3}})) return;
@@ -169,7 +169,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
   const std::string host_;
   const Duration tick_;
   std::map<GroupId, Ticks> ticks_;
-  std::set<std::pair<GroupId, Term>> led_;  // the terms that this host has led, across restarts
+  std::set<std::pair<GroupId, Term>> led_;  // by this host, in all its lives
 };
 
 RaftWatch::RaftWatch(const Scheduler& world, Violations& violations)

@@ -1,7 +1,7 @@
 #pragma once
 // RaftWatch: listens to the Raft hosts of each metadata server and feeds the oracles of Raft and of
-// expiry, one set for each group. Also tells the fault injector who leads now. Owned by the run;
-// outlives the world's processes.
+// expiry, which each group has for itself. Also knows what the injector asks: who leads now. Owned
+// by the run; outlives the world's processes.
 
 #include <functional>
 #include <map>
@@ -40,60 +40,60 @@ class RaftWatch {
     // The host whose member leads the highest term anybody led; none before the first election.
     std::optional<std::string> leader;
     Term leader_term;
-    std::optional<Instant> led_at;      // when any leader last took a Raft step
-    raft::Configuration configuration;  // the leader's configuration; empty before any election
-    std::map<raft::Member, LogIndex> applied;  // each member's applied index since its last start
+    std::optional<Instant> led_at;             // the last step of any leader
+    raft::Configuration configuration;         // that its leader goes by; empty before the first
+    std::map<raft::Member, LogIndex> applied;  // in the present life of each server
   };
 
   RaftWatch(const Scheduler& world, Violations& violations);
   ~RaftWatch();
 
-  // The observer to give to the server on this host; it lives as long as this object. `tick` is the
-  // true time between two ticks of that server, whose clock may drift.
+  // The observer to give to the server on this host; it lives as long as this. `tick` is the true
+  // time between two ticks of that server, whose clock may drift.
   metadata::RaftObserver* observer(const std::string& host, Duration tick);
 
-  // Returns the group's record, creating it if needed. The reference stays valid.
+  // It lives as long as this.
   Group& group(GroupId id) { return groups_.try_emplace(id, violations_).first->second; }
   const std::map<GroupId, Group>& groups() const { return groups_; }
   // The entries of all groups, in the order in which they were first seen committed.
   const std::vector<FirstCommit>& order() const { return order_; }
 
-  // Returns the longer periods without a leader, from each group's first election until now.
+  // The longer times without a leader, from the first election of each group until now.
   std::vector<LeaderlessPeriod> leaderless() const;
 
-  // The following callbacks run inside a simulated server.
-  // `elected` is called when a member of any group is first seen to lead a term.
+  // --- Each is called from inside a server ---
+  // Somebody is first seen to lead a term of any group.
   void on_election(std::function<void(const raft::Core&)> elected) {
     elected_ = std::move(elected);
   }
-  // `changed` is called when a group's leader adopts another configuration.
+  // The leader of a group goes by another configuration than before.
   void on_reconfiguration(std::function<void(GroupId)> changed) {
     reconfigured_ = std::move(changed);
   }
   using EntrySeen = std::function<void(GroupId, const raft::Entry&)>;
-  // `appended` is called when a leader of any group has appended an entry.
+  // A leader of any group has appended an entry.
   void on_append(EntrySeen appended) { appended_ = std::move(appended); }
-  // `committed` is called when an entry of any group is first seen committed.
+  // An entry of any group is first seen committed.
   void on_commit(EntrySeen committed) { committed_ = std::move(committed); }
 
-  // Called after each Raft step of a member on `host`.
+  // A member on that host has taken a step.
   using Stepped = std::function<void(const std::string& host, const raft::Core&)>;
   void on_step(Stepped stepped) { stepped_ = std::move(stepped); }
 
-  // The following accessors refer to the root group.
+  // --- Of the root group ---
   const RaftSafety& safety() const { return root().safety; }
   const ExpiryJudge& expiry() const { return root().expiry; }
   const std::optional<std::string>& leader() const { return root().leader; }
   const raft::Configuration& configuration() const { return root().configuration; }
-  // The last index that the host's server has applied since it last started.
+  // How far the state machine of the host's server got, in its present life.
   LogIndex applied(const std::string& host) const;
   LogIndex committed() const { return root().committed(); }
-  // The number of restarts that recovered Raft state from disk.
+  // Restarts that found something on disk.
   uint64_t recoveries() const { return recoveries_; }
   uint64_t slow_handovers() const { return slow_handovers_; }
-  // The number of snapshots that state machines restored, from a peer or from disk.
+  // State machines that were set forward by a snapshot from elsewhere or from disk.
   uint64_t snapshots_restored() const { return snapshots_restored_; }
-  // The number of restored snapshots that a running server received from a peer.
+  // Of those, by a server that was running: another had sent them.
   uint64_t snapshots_received() const { return snapshots_received_; }
 
  private:
@@ -109,7 +109,7 @@ class RaftWatch {
   Violations& violations_;
   std::map<GroupId, Group> groups_;
   std::vector<FirstCommit> order_;
-  std::vector<LeaderlessPeriod> leaderless_;  // only the periods that have ended
+  std::vector<LeaderlessPeriod> leaderless_;  // that have ended
   std::map<std::string, Seen> hosts_;
   std::function<void(const raft::Core&)> elected_;
   std::function<void(GroupId)> reconfigured_;

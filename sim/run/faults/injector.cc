@@ -15,7 +15,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A few syncs this slow in a row make a leader treat its disk as hung (core/raft/README.md).
+// A few such syncs in a row make a leader take its disk for hung (core/raft/README.md).
 constexpr Duration kCrawlingSync = 200ms;
 
 bool spoils_bytes(FaultKind kind) {
@@ -33,7 +33,7 @@ bool impairs(FaultKind kind) {
 
 bool goes_down(FaultKind kind) { return kind == FaultKind::kKill || kind == FaultKind::kPowerLoss; }
 
-// Whether the fault makes a leader step down as slow. It notices only when its group has work.
+// A leader gives way for these, but notices them only when its group has work.
 bool makes_crawl(const Fault& fault, Host& host) {
   if (fault.kind == FaultKind::kDiskSlow)
     return static_cast<int64_t>(fault.amount) * host.disk_model().timing().sync >= kCrawlingSync;
@@ -41,7 +41,7 @@ bool makes_crawl(const Fault& fault, Host& host) {
   return fault.kind == FaultKind::kDiskStall || fault.kind == FaultKind::kSlowProcessor;
 }
 
-// How long a fault that crashes a machine at a disk operation waits for that operation.
+// How long a machine that is to go down at a disk operation is waited for.
 constexpr Duration kTrapPatience = 8s;
 
 constexpr std::string_view kDrainingServer = "chunk:draining";
@@ -86,7 +86,7 @@ void Injector::start() {
   for (const Fault& fault : scenario_.faults) {
     for (const Duration at : times_of(fault, scenario_.faults_until)) {
       const Duration wait = Instant(at) - world_.now();
-      // Skips the repetitions that a slow start has missed, since they would all come at once.
+      // The repetitions that a slow start has missed would all come at once.
       if (at > fault.at && wait <= 0s) continue;
       world_.after(std::max(Duration{}, wait), [this, &fault] { arm_or_inject(fault); });
     }
@@ -108,7 +108,7 @@ void Injector::await_role(const Fault& fault) {
   world_.after(kLookForRole, [this, &fault] { await_role(fault); });
 }
 
-// Counts the shards on the host's disks that are being drained.
+// On those of its disks that are being emptied.
 uint64_t Injector::shards_to_move(Host& host) const {
   uint64_t shards = 0;
   for (const std::string& directory : cluster_.data_directories()) {
@@ -121,7 +121,7 @@ uint64_t Injector::shards_to_move(Host& host) const {
   return shards;
 }
 
-// Runs inside the node that takes the step, so the fault is scheduled as a separate event.
+// From inside the node that takes the step: the fault comes as an event of the world.
 void Injector::release(const Fault& fault, FaultStep step, std::string victim) {
   world_.after(fault.after.at(step),
                [this, &fault, step, victim = std::move(victim)] { inject(fault, victim, step); });
@@ -251,14 +251,14 @@ bool Injector::is_well(Host& host) const {
   if (!host.up() || host.process()->ended() || &host == blank_) return false;
   return std::ranges::none_of(active_, [&host](const auto& entry) {
     const Active& active = entry.second;
-    // With a full disk, a server keeps working in its reserved space.
+    // With a full disk a server goes on in its reserve.
     if (active.host != &host || active.kind == FaultKind::kDiskFull) return false;
     if (active.kind == FaultKind::kFailedSync) return host.disk_model().syncs_to_fail() > 0;
     return active.impairs || active.kind == FaultKind::kClog;
   });
 }
 
-// Whether every group has a healthy majority of voters, in both halves of a joint configuration.
+// Of those that vote now; of both halves, while members change; in every group.
 bool Injector::majority_is_well() const {
   const auto majority = [this](const std::vector<raft::Member>& voters) {
     const auto well = std::ranges::count_if(voters, [this](const raft::Member& voter) {
@@ -368,9 +368,9 @@ Host* Injector::role(const std::string& name) {
   return any(followers);
 }
 
-// The fault budget: a minority of the metadata servers may be down at once, and as many chunk
-// servers as a read tolerates. Data is corrupted on only one chunk server. A power loss of all
-// servers is always allowed, since durable data survives it.
+// A minority of the metadata servers may be away at once; chunk servers as many as a read can
+// spare; bytes are spoiled on one chunk server alone. Losing power all together is always allowed:
+// what is durable survives it.
 bool Injector::within_budget(const Fault& fault, Host& host) const {
   const bool metadata = has(cluster_.metadata(), host);
   const bool blank = spoils_bytes(fault.kind) || fault.kind == FaultKind::kMissingMount;
@@ -380,7 +380,7 @@ bool Injector::within_budget(const Fault& fault, Host& host) const {
   const bool all = fault.victim.ends_with("all") && !is_node_set(fault.victim);
   if (fault.exempt || all || !impairs(fault.kind)) return true;
   const auto& kin = metadata ? cluster_.metadata() : cluster_.chunk();
-  if (!has(kin, host)) return true;  // the budget does not limit faults of clients
+  if (!has(kin, host)) return true;  // a client
   std::vector<const Host*> away;
   if (metadata && blank_ != nullptr) away.push_back(blank_);
   for (const auto& [number, active] : active_)
@@ -388,7 +388,7 @@ bool Injector::within_budget(const Fault& fault, Host& host) const {
         std::ranges::count(away, active.host) == 0)
       away.push_back(active.host);
   std::erase(away, &host);
-  // An operator may have removed servers from the group, or be about to.
+  // An operator may have taken some out of the group, or be about to.
   const bool for_good = !fault.duration && scenario_.operator_every > 0s;
   const bool two_decide = fewest_voters(true) < kVotersKept;
   if (metadata && for_good && two_decide) return false;
@@ -397,7 +397,7 @@ bool Injector::within_budget(const Fault& fault, Host& host) const {
   return away.size() + 1 <= allowed;
 }
 
-// Returns the voter count of the smallest group. A group may shrink while a fault lasts.
+// Of any group. A partitioned cluster may shrink a group while a fault lasts.
 size_t Injector::fewest_voters(bool also_outgoing) const {
   size_t fewest = scenario_.cluster.groups.count > 1 ? kVotersKept : SIZE_MAX;
   for (const auto& [id, group] : watch_.groups()) {
@@ -409,7 +409,7 @@ size_t Injector::fewest_voters(bool also_outgoing) const {
   return fewest;
 }
 
-// Only one metadata server may ever lose its disk, and only if there are three or more.
+// For good: one of three or more.
 bool Injector::may_lose_disk(const Host& host) const {
   return cluster_.shape().metadata >= 3 && (blank_ == nullptr || blank_ == &host);
 }
@@ -500,7 +500,7 @@ Injector::End Injector::begin_slow_names(const Fault& fault, Host& host) {
   return [this, &host] { world_.fabric().set_name_service(host, {}); };
 }
 
-// Crashes the machine in the middle of a disk operation.
+// The machine goes down in the middle of what its disk is asked to do.
 Injector::End Injector::begin_trap(const Fault& fault, Host& host, uint64_t number) {
   const bool power = fault.kind == FaultKind::kPowerLoss;
   const Duration down = fault.duration.value_or(1s);
@@ -518,7 +518,7 @@ Injector::End Injector::begin_trap(const Fault& fault, Host& host, uint64_t numb
   };
 }
 
-// A second fault of the same kind on a host is skipped: ending the first would end both.
+// A second fault of a kind is left out: the end of the first would be that of both.
 bool Injector::under_way(FaultKind kind, const Host& host) const {
   return std::ranges::any_of(active_, [&](const auto& entry) {
     return entry.second.kind == kind && entry.second.host == &host;
@@ -593,7 +593,7 @@ void Injector::count(Tally& tally) const {
         const auto kind = static_cast<DiskFault>(i);
         const auto& counted = host->disk_image().counts()[kind];
         const std::string name = fmt::format("disk.{}", disk_fault_name(kind));
-        // The injector counts its own stalls and slowdowns separately.
+        // How often the injector began a stall or slowness is counted by itself.
         if (kind != DiskFault::kStall && kind != DiskFault::kSlow)
           add(tally, name, counted.injected);
         add(tally, name + ".effect", counted.took_effect);

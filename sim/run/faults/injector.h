@@ -1,7 +1,7 @@
 #pragma once
-// Injector: starts and ends the faults of a scenario in a simulation, and resolves roles to hosts
-// when a fault starts. If the scenario has a fault budget (README.md), it skips and counts the
-// faults that would exceed it. Owned by the run.
+// Injector: makes the faults of a scenario happen in a world, when their time has come, and ends
+// them. Looks roles up at that moment. Within the budget it leaves out what would exceed it, and
+// counts that; README.md says what the budget is. Owned by the run.
 
 #include <cstdint>
 #include <functional>
@@ -33,30 +33,30 @@ class Injector {
 
   // Schedules every fault.
   void start();
-  // Injects an additional fault now. `fault` must outlive this object.
+  // Makes one more fault happen now. It outlives this.
   void inject_now(const Fault& fault) { arm_or_inject(fault); }
-  // Cancels all faults that have not begun, including those of Scenario::lasting.
+  // Faults that have not begun do not come any more; those of Scenario::lasting neither.
   void withhold() { withheld_ = true; }
   void reseed(Random random) { random_ = random; }
-  // Called for each injected fault, with its victim if it has one. The returned function is called
-  // at the end of a fault that `lasts`.
+  // Told of each fault that takes hold, with its victim if it has one. The result is called at the
+  // end of a fault that `lasts`.
   using Begun = std::function<std::function<void()>(const Fault&, const Host* victim, bool lasts)>;
-  // Adds a fault listener. Earlier listeners stay registered.
+  // Those who were given before are still told.
   void on_fault(Begun begun);
-  // Notifies the listeners of a fault injected elsewhere. Call the result when the fault ends.
+  // Tells them of a fault that somebody else makes happen. Call the result at the fault's end.
   std::function<void()> tell_of(const Fault& fault, const Host& victim) const {
     return begun_ ? begun_(fault, &victim, true) : [] {};
   }
-  // Ends all active faults and cancels future ones. Then injects the permanent faults of
-  // Scenario::lasting. All other machines are powered on and running.
+  // Ends every fault under way; none comes any more but those of Scenario::lasting, which come now
+  // and stay. All other machines have power and run.
   void heal();
-  // Records a disturbance when an operator sends a request or receives its reply.
+  // An operator asks for something, or was answered.
   void note_by_hand();
-  // The moments at which the health of the metadata servers changed.
+  // Each time that the metadata servers were less or more well than before.
   const std::vector<Disturbance>& disturbances() const { return disturbances_; }
-  // Whether a metadata server's disk was full in that interval, or just before it.
+  // Whether a metadata server's disk was full then, or had been a moment before.
   bool metadata_disk_was_full(Instant from, Instant until) const;
-  // The only chunk server whose durable data the fault budget allows to be damaged.
+  // The one chunk server whose durable bytes may suffer within the budget.
   Host& damaged() const { return *damaged_; }
   const UpgradeOperator& upgrades() const { return upgrades_; }
   // Adds how often each kind was injected, and how often it took effect.
@@ -67,9 +67,9 @@ class Injector {
   struct Active {
     Host* host;
     FaultKind kind;
-    bool impairs;  // counts against the fault budget
+    bool impairs;  // counts against the budget
     End end;
-    bool crawls = false;  // a leader with this fault may step down at any time
+    bool crawls = false;  // a leader with this fault may give way at any time
   };
 
   void arm_or_inject(const Fault& fault);
@@ -77,13 +77,13 @@ class Injector {
   void reconfigured(GroupId group);
   void await_role(const Fault& fault);
   void inject(const Fault& fault) { inject(fault, fault.victim, std::nullopt); }
-  // `step` is the protocol step that triggered the fault, if any.
+  // `step`: that which released the fault.
   void inject(const Fault& fault, const std::string& victim, std::optional<FaultStep> step);
   void note_disturbance();
   bool is_well(Host& host) const;
   bool majority_is_well() const;
   bool metadata_links_are_flaky() const;
-  // `far_side` is the other side of a partition whose victim is a set of nodes; otherwise null.
+  // `far_side`: of a partition whose victim is a set of nodes; otherwise null.
   void inject_into(const Fault& fault, Host& host, std::optional<FaultStep> step,
                    const std::vector<Host*>* far_side);
   std::vector<Host*> victims(const std::string& victim);
@@ -94,7 +94,7 @@ class Injector {
   Host* role(const std::string& name);
   bool within_budget(const Fault& fault, Host& host) const;
   bool may_lose_disk(const Host& host) const;
-  // Applies the fault. Returns a function that undoes it, or an empty function if nothing happened.
+  // What the fault does. The end undoes it; empty when nothing happened.
   End begin(const Fault& fault, Host& host, uint64_t number, const std::vector<Host*>* far_side);
   End begin_down(const Fault& fault, Host& host, uint64_t number);
   End begin_pause(Host& host);
@@ -122,11 +122,11 @@ class Injector {
   const RaftWatch& watch_;
   const Scenario& scenario_;
   Random random_;
-  Host* damaged_;  // the only chunk server whose durable data may be damaged
+  Host* damaged_;  // the one chunk server whose durable bytes may suffer
   TargetedFaults aimed_;
   LinkFaults links_{world_};
   UpgradeOperator upgrades_{cluster_, watch_, scenario_};
-  Host* blank_ = nullptr;  // once chosen, the only metadata server whose disk may be damaged
+  Host* blank_ = nullptr;  // the one metadata server whose disk may be lost or spoiled, once it is
   std::map<uint64_t, Active> active_;
   std::map<std::pair<Host*, Host*>, int> blocks_;
   uint64_t next_number_ = 0;
@@ -134,8 +134,7 @@ class Injector {
   bool withheld_ = false;
   Begun begun_;
   std::vector<Disturbance> disturbances_;
-  // Periods in which a metadata server's disk was full.
-  std::vector<std::pair<Instant, Instant>> full_;
+  std::vector<std::pair<Instant, Instant>> full_;  // when metadata servers' disks were
   Tally injected_;
 };
 

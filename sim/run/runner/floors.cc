@@ -11,11 +11,11 @@ namespace dogfs::sim {
 
 namespace {
 
-// Among hundreds of seed ranges, some range will miss a rare situation by chance. So each floor may
-// be missed once per this many ranges.
+// Among hundreds of stretches chance alone lets one miss a rare situation. So each floor is excused
+// once for so many stretches.
 constexpr uint64_t kStretchesPerExcuse = 25;
 
-// A counter that ends in ".effect" counts only the faults that had an observable effect.
+// ".effect" counts the faults that changed something that somebody saw.
 constexpr Floor kFloors[] = {
     {"elections", 431, 6},
     {"requests_relayed", 271, 100},

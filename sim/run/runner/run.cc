@@ -22,7 +22,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr Duration kLook = 50ms;  // the polling interval for the end of a phase
+constexpr Duration kLook = 50ms;  // how often a phase looks whether it is over
 
 // Oracles know chunk servers by their ids, and scenarios by their names.
 void name_servers(std::string& text, const placement::ClusterMap& map) {
@@ -83,8 +83,7 @@ class Run {
     mark_before(kNever);
     witness_.finish();
     result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());
-    // Coroutine frames refer to the workloads and the cluster, which are destroyed before the
-    // world.
+    // Frames refer to the load and the cluster, which die before the world.
     for (const auto& host : world_.hosts()) host->destroy();
     return result;
   }
@@ -106,7 +105,7 @@ class Run {
       options_.trace(">>>> FAILED HERE: " + describe(marks_.front()));
   }
 
-  // Runs the simulation until `condition` holds. Returns false if `limit` passes first.
+  // True when it holds within the time.
   template <class Condition>
   bool await(Duration limit, const Condition& condition) {
     const Instant deadline = world_.now() + limit;
@@ -114,14 +113,14 @@ class Run {
       if (world_.now() >= deadline || !advance_to(world_.now() + kLook)) return false;
     return true;
   }
-  // Returns false if the event limit is reached, which indicates a livelock.
+  // False when the bound on events is reached: something spins.
   bool advance_to(Instant until) {
     while (world_.now() < until && world_.events() < options_.events_max)
       if (!world_.step()) world_.run_until(until);
     return world_.events() < options_.events_max;
   }
 
-  // Each of the following phases reports a violation and returns false if the run hangs.
+  // Each of these returns false when the run has hung, and says so.
   bool perform() {
     cluster_.start();
     if (!take(workloads_.starting())) return false;
@@ -153,8 +152,7 @@ class Run {
     return false;
   }
 
-  // Within the fault budget the cluster has healed, so other clients cannot make up for those that
-  // lag.
+  // Within the budget the cluster has healed, so other clients cannot make up for those that lag.
   bool await_operations() {
     const Duration limit =
         std::max(scenario_.until - scenario_.faults_until, 2 * scenario_.expect.heals_within);
@@ -187,7 +185,7 @@ class Run {
       violations_.add(Oracle::kCanary, "the canary sings");
   }
 
-  // Checks that no leader was wrongly found slow. SlowWatch checks the chunk servers.
+  // SlowWatch does the same for chunk servers.
   void judge_alarms() { check_no_alarms(watch_.slow_handovers(), violations_); }
 
   void judge_service(RunResult& result) {
@@ -219,7 +217,7 @@ class Run {
   Workloads workloads_;
   FaultWatch faults_;
   RunObserver witness_;
-  std::deque<Violation> marks_;  // violations that the trace has yet to mark
+  std::deque<Violation> marks_;  // still to come in the trace
 };
 
 }  // namespace

@@ -2,9 +2,9 @@
 // run_scenario: one run from its first event to the verdict. A function of the scenario and the
 // seed: the result of two calls is equal, trace hash included, in every build and process.
 //
-// Phases: the cluster forms; clients load it while faults are injected; the faults end and the load
-// goes on; the load ends and everything must settle within a bound; every acknowledged file is
-// read; the oracles check the result. A run that stops making progress ends by its bound on events.
+// Phases: the cluster forms; clients load it while faults come; the faults end and the load goes
+// on; the load ends and everything must settle within a bound; every acknowledged file is read;
+// the oracles judge. A run that stops making progress ends by its bound on events.
 
 #include <cstdint>
 #include <functional>
@@ -24,24 +24,24 @@ namespace dogfs::sim {
 class Recording;
 class World;
 
-// From the time `at`, a run makes different random choices than its seed would.
+// From this moment on a run makes other random choices than its seed would.
 struct Divergence {
   Instant at;
-  uint64_t variant = 1;  // selects the alternative random stream; must not be 0
-  bool calm = false;     // if set, no further fault begins, and clients and operators stop
+  uint64_t variant = 1;  // not 0
+  bool calm = false;     // also: no further fault begins, and clients and operators stop
 };
 
 struct RunOptions {
   Trace::Sink trace;  // gets every line of the run, if given
   LogLevel trace_level = LogLevel::kInfo;
-  // Violations from an earlier run of the same scenario and seed. The trace marks their times.
+  // Of an earlier run of the same scenario and seed: the trace marks the moment of each.
   std::vector<Violation> marks = {};
   uint64_t events_max = 60'000'000;
-  bool service_table = false;  // fills RunResult::service even without service limits
+  bool service_table = false;  // also without limits of service, the result gets the table
   // Only the scenario's drill is run, and the options below apply to it instead of the run.
   bool drill_alone = false;
   std::optional<Divergence> divergence = {};
-  // Receives the recording when the run ends, or at `recorded_until` if that is sooner.
+  // Gets what happened: when the run has ended, or at `recorded_until` if that is sooner.
   std::function<void(Recording&)> recorded = {};
   Instant recorded_until = kNever;
   // Called before the first event of each world, and with null when that world ends.
@@ -53,16 +53,16 @@ struct RunResult {
   uint64_t trace_hash = 0;
   uint64_t events = 0;
   Duration simulated{};
-  uint64_t operations = 0;  // the number of completed operations
+  uint64_t operations = 0;  // that were done
   std::vector<Violation> violations;
-  Tally tally;                          // counters of faults, their effects, and cluster events
-  std::vector<std::string> last_lines;  // the end of the trace
+  Tally tally;                          // faults, their effects, and what the cluster went through
+  std::vector<std::string> last_lines;  // of the trace
   ServiceTable service = {};
 
   bool ok() const { return violations.empty(); }
 };
 
-// Whether the violation comes from the drill, which has its own simulation and clock.
+// The drill has a world and a time of its own.
 bool is_of_drill(const Violation& violation);
 Violation of_drill(Violation violation);
 

@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Returns text like "slow links (200 ms, to chunk-2)".
+// "slow links (200 ms, to chunk-2)"
 std::string link_words(std::string_view what, const std::string& measure, const Fault& fault) {
   const auto way = static_cast<size_t>(fault.direction);
   constexpr std::string_view kAlone[] = {"", ", in", ", out"};

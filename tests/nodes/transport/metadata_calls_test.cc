@@ -17,14 +17,14 @@ constexpr int kServers = 3;
 
 Address address_of(int server) { return {fmt::format("meta-{}", server), 7000}; }
 
-// The scripted behaviour of one fake metadata server.
+// What one of the servers answers, as a test has it.
 struct Behaviour {
   bool leads = false;
-  int names = 0;        // the server that it names as leader; 0: none
-  bool answers = true;  // if false, the server never answers
+  int names = 0;        // as the leader; 0: knows of none
+  bool answers = true;  // false: never
   bool is_metadata = true;
   std::optional<Code> error;
-  bool unknown_first = false;  // the first reply is "unknown" instead of the error
+  bool unknown_first = false;  // instead of the error, once
   ClusterId cluster{1};
   int asked = 0;
 };
@@ -53,7 +53,7 @@ class Three {
   int questions = 1;
   Duration refused_limit = 1h;
   std::function<bool()> outdated;
-  Duration took{};  // the duration of the last request
+  Duration took{};  // the last question
   std::vector<Address> strangers;
 
   sim::World world{5};
@@ -221,7 +221,7 @@ TEST_CASE("refused connections everywhere are told of soon, and a single server 
   };
   for (int i = 1; i <= kServers; ++i) host(i).crash();
   CHECK_EQ(three.outcome(), "unavailable");
-  CHECK(three.took >= 1s);  // the servers may be about to start
+  CHECK(three.took >= 1s);  // they may be about to start
   CHECK(three.took < 1500ms);
   host(2).boot();
   CHECK_EQ(three.outcome(), "unavailable");
@@ -237,7 +237,7 @@ TEST_CASE("an error of the leader is passed on, unless an attempt before it is i
   Three three;
   for (int i = 1; i <= kServers; ++i) three.server(i).error = Code::kDenied;
   CHECK_EQ(three.outcome(), "denied");
-  // The first server asked reports an unknown outcome, and then refuses.
+  // Whoever is asked first leaves the request in doubt and then refuses.
   for (int i = 1; i <= kServers; ++i) three.server(i).unknown_first = true;
   CHECK_EQ(three.outcome(), "unknown");
 }

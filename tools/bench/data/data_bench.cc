@@ -30,8 +30,8 @@ Result<void> check(const DataBenchOptions& options) {
 
 Result<void> run_data_bench(Output& output, const DataBenchOptions& options, int& signal) {
   TRY_VOID(check(options));
-  HeldSignals signals;         // holds signals until all cleanup is done
-  ::signal(SIGPIPE, SIG_IGN);  // a closed sink or output pipe gives an error instead
+  HeldSignals signals;         // outlives all that has to be cleaned up
+  ::signal(SIGPIPE, SIG_IGN);  // a sink, or whoever reads the output, that ended is an error
   TRY(place, Workplace::make(options.directory));
   TRY(null_system, NullSystem::start(place.path(), kShards));
   TRY(cluster, LocalCluster::create(

@@ -1,7 +1,7 @@
 #pragma once
 // The parts of `dogfs bench data`, each of which can be run alone: a function that works on a
 // DataScene, reports a line for every measurement there, and may end with a summary of its own.
-// Each part stores the files that it needs.
+// What a part needs to be there it stores itself.
 
 #include <span>
 #include <string_view>
@@ -18,7 +18,7 @@ struct DataPart {
   Result<void> (*run)(DataScene& scene);
 };
 
-// All parts of the benchmark, in the order in which they run.
+// In the order in which they run.
 std::span<const DataPart> data_parts();
 
 Result<void> run_large_part(DataScene& scene);

@@ -20,7 +20,7 @@ using nlohmann::json;
 // Operations below this are counted one by one, larger ones by their MiB.
 constexpr uint64_t kSmallBytes = limits::kMiB;
 
-// Adds the servers' usage between two samples. A restarted server counts from its restart.
+// Adds what servers used between two looks. One that was started anew meanwhile counts from then.
 void add_used(Measured& measured, const std::vector<NodeFigures>& before,
               const std::vector<NodeFigures>& after) {
   for (const NodeFigures& now : after) {

@@ -1,7 +1,7 @@
 #pragma once
-// DataScene: the fixture of every part of `dogfs bench data`: a running local cluster, the baseline
-// store, the test data, and the one place where work is measured and reported. Owned by the
-// benchmark; one thread; blocks.
+// DataScene: what every part of `dogfs bench data` works on: a running local cluster, the null
+// system beside it, the pattern of bytes, and the one place where work is measured and reported.
+// Owned by the benchmark; one thread; blocks.
 
 #include <cstdint>
 #include <functional>
@@ -22,17 +22,17 @@ namespace dogfs::tool {
 class HeldSignals;
 class Output;
 
-inline constexpr uint32_t kDataShards = 4;  // per block, under the cluster's storage policy
+inline constexpr uint32_t kDataShards = 4;  // of a block, by the cluster's policy
 
-// The duration of a workload, and its cost to clients and servers.
+// What some work took, and what it cost whom.
 struct Measured {
   Timed timed;
   double client_cpu_us = 0;
-  double chunk_cpu_us = 0;  // in a baseline run: the CPU time of its storage processes
+  double chunk_cpu_us = 0;  // of the null system: all of its sinks
   double metadata_cpu_us = 0;
-  double syncs = 0;                // disk syncs by all servers
-  uint64_t copied_bytes = 0;       // memory-to-memory copies by the clients and the chunk servers
-  uint64_t client_peak_bytes = 0;  // peak resident memory; for servers, of the largest of each kind
+  double syncs = 0;                // by all servers
+  uint64_t copied_bytes = 0;       // by the clients and the chunk servers
+  uint64_t client_peak_bytes = 0;  // resident, of the process; of the largest server of its kind
   uint64_t chunk_peak_bytes = 0;
   uint64_t metadata_peak_bytes = 0;
 };
@@ -41,8 +41,8 @@ struct Measured {
 struct Label {
   std::string_view part;
   std::string_view operation;  // "put", "get", "read", "append"
-  std::string_view condition;  // the injected fault, such as "1 dead"; empty if none
-  uint64_t bytes = 0;          // bytes per operation
+  std::string_view condition;  // "", "1 dead"
+  uint64_t bytes = 0;          // of one operation
   uint32_t clients = 1;
   uint32_t round = 1;
 };
@@ -60,19 +60,19 @@ class DataScene {
 
   // kUnavailable when the benchmark was interrupted.
   Result<void> go_on();
-  // Runs and measures a workload, with client and server costs. Fails if a signal interrupts it.
+  // The same, before and after work that measure() runs; with the clients' costs and the servers'.
   Result<Measured> run(const Effort& effort, const Operation& operation);
-  // Measures a workload on the baseline store. `syncs` is the number of syncs per operation.
+  // Work through the null system; `syncs` are those of one operation.
   Result<Measured> run_null(const std::function<Result<Timed>()>& work, double syncs);
 
-  // Reports one line for a measurement. If the baseline `null` is given, returns the ratio of the
-  // measured throughput to the baseline's.
+  // A line for each. `null`, if given, is what the ratio is taken to; the ratio comes out, of bytes
+  // per second or of operations per second, which is the same.
   double report(const Label& label, const Measured& measured, const Measured* null);
   void report_null(const Label& label, const Measured& measured);
 
-  // Writes a file with `bytes` of test data. Can be passed to run() as the operation.
+  // Stores `bytes` of the pattern at a path. An operation for run().
   Task<Result<uint64_t>> put(nodes::Client& client, std::string path, uint64_t bytes);
-  // Reads a range of a file that put() stored, and checks it.
+  // Reads a range of what put() stored, and checks it.
   Task<Result<uint64_t>> get(nodes::Client& client, std::string path, uint64_t offset,
                              uint64_t bytes);
 
@@ -85,7 +85,7 @@ class DataScene {
   LocalCluster& cluster_;
   NullSystem& null_system_;
   HeldSignals& signals_;
-  int& signal_;  // the signal that interrupted the benchmark
+  int& signal_;  // that interrupted it
   const Pattern pattern_;
 };
 

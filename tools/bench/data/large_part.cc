@@ -14,7 +14,7 @@ namespace {
 
 constexpr double kShards = 6;
 
-// The results of all rounds of one operation at one client count.
+// Of all rounds of one operation with so many clients.
 struct Summary {
   std::vector<double> ratios;
   std::vector<double> sendfile_ratios;  // of the plain program to the baseline

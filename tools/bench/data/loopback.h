@@ -1,12 +1,12 @@
 #pragma once
-// Plain loopback sockets for the baseline (null) systems, without any DogFS layer. The caller
-// closes the returned sockets.
+// Sockets of the null systems: plain ones of loopback, without a layer of ours between. The caller
+// closes what it gets.
 
 #include <cstdint>
 
 namespace dogfs::tool {
 
-// Returns a socket that listens on a free TCP port, and sets `port`. On failure: -1, with errno.
+// A listening TCP socket on a free port, which is put into `port`; -1 and errno when there is none.
 int listen_on_loopback(uint16_t& port);
 // A connected TCP socket; -1 and errno on failure.
 int connect_on_loopback(uint16_t port);

@@ -103,7 +103,7 @@ class Server {
   Server(int socket, std::string file, std::string name)
       : socket_(socket), stored_(std::move(file)), name_(std::move(name)) {}
 
-  // Serves requests until the peer closes the connection.
+  // Until the other side has ended.
   void run() {
     Order order{};
     while (read_all(socket_, reinterpret_cast<char*>(&order), sizeof order) && obey(order)) {
@@ -198,7 +198,7 @@ Result<NullSystem> NullSystem::start(const std::filesystem::path& directory, uin
     if (listener < 0) return fail(Code::kIo, "baseline: {}", std::strerror(errno));
     const pid_t pid = ::fork();
     if (pid < 0) return fail(Code::kIo, "baseline: fork: {}", std::strerror(errno));
-    if (pid == 0) ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // the sink dies with its parent
+    if (pid == 0) ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // whatever ends this process
     if (pid == 0) serve(listener, (directory / fmt::format("null.{}", i)).string());
     ::close(listener);
     system.pids_.push_back(pid);

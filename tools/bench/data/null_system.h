@@ -1,14 +1,14 @@
 #pragma once
-// NullSystem: the baseline of `dogfs bench data`. The least that any networked store must do: n
+// NullSystem: the yardstick of `dogfs bench data`. The least that any networked store must do: n
 // sink processes take their share of the bytes over loopback TCP, write them to a file and
-// fdatasync it; then k of them send it back. No protocol, checks or metadata. DogFS's throughput is
+// fdatasync it; then k of them send it back. No protocol, checks or metadata. What DogFS reaches is
 // reported as a ratio to this, taken in the same run on the same disk.
 //
-// Small operations go over persistent connections, one for each client and sink, with a thread at
+// Small operations go over connections that stay, one for each client and sink, with a thread at
 // each end: a request, the bytes, the answer.
 //
-// Every put writes new files and keeps the old ones, as a store does: overwriting cached pages is
-// several times cheaper, and would measure another thing.
+// Every put writes new files and keeps the old ones, as a store does: to write over pages that the
+// kernel has at hand is several times cheaper, and would measure another thing.
 
 #include <cstdint>
 #include <filesystem>
@@ -28,33 +28,33 @@ class NullSystem {
   static Result<NullSystem> start(const std::filesystem::path& directory, uint32_t count);
   NullSystem(NullSystem&& other) noexcept;
   NullSystem& operator=(NullSystem&&) = delete;
-  ~NullSystem();  // stops the storage processes, but keeps their files
+  ~NullSystem();  // ends the sinks; their files stay
 
-  // put() stores `bytes_each` durably on all sink processes in parallel. get() reads the latest put
-  // back from the first `readers` sinks. Both return the elapsed seconds.
+  // Seconds to store `bytes_each` on every sink at once, durably, and to read what was stored last
+  // from the first `readers` of them.
   Result<double> put(uint64_t bytes_each);
   enum class Get : char {
     kCopied = 'G',    // by read() and write(), unchecked: the baseline
-    kSendfile = 'Z',  // by sendfile(), with a CRC32C at the reader: the cheapest verified read
+    kSendfile = 'Z',  // by sendfile(), with a CRC32C at the reader: the floor of a verified get
   };
   Result<double> get(uint64_t bytes_each, uint32_t readers, Get how = Get::kCopied);
 
   enum class Request : char {
-    kFile = 'F',    // writes the bytes to a new file, and syncs it
-    kAppend = 'A',  // appends the bytes to one shared file, and syncs it
-    kRead = 'R',    // reads at a random offset of the most recently stored file
+    kFile = 'F',    // a new file with these bytes, synced
+    kAppend = 'A',  // the bytes behind those of before, in one file for all, synced
+    kRead = 'R',    // that many bytes from anywhere of what was put last
   };
   struct Work {
     Request request = Request::kFile;
-    uint32_t bytes_each = 0;  // bytes per operation, at each sink
-    uint32_t sinks = 1;       // how many sinks to use, from the first on
+    uint32_t bytes_each = 0;  // of one operation, at each sink
+    uint32_t sinks = 1;       // the first of them
     uint32_t clients = 1;
     double seconds = 1;
-    uint64_t turns = 0;       // operations per client; 0: as many as end within `seconds`
-    uint64_t file_bytes = 0;  // logical bytes per operation, without redundancy
-    uint64_t range = 0;       // for kRead: the upper bound of the random offsets
+    uint64_t turns = 0;       // of each client; 0: as many as end within `seconds`
+    uint64_t file_bytes = 0;  // of an operation, as the user counts them
+    uint64_t range = 0;       // kRead: below this offset
   };
-  // Runs concurrent clients that each repeat the request in `work`, and returns the timings.
+  // Repeats an operation, as run_clients() does.
   Result<Timed> repeat(const Work& work);
   const std::vector<pid_t>& processes() const { return pids_; }
 

@@ -11,10 +11,10 @@ namespace {
 
 // No multiple of a cell, so that no two stripes of a file are the same.
 constexpr size_t kNoiseBytes = 8 * limits::kMiB + 4096;
-// Any range of up to this size is contiguous in memory.
+// Any range of so many bytes lies in one piece.
 constexpr size_t kPieceBytes = 4 * limits::kMiB;
-// Only the head of each returned page is compared. The client has verified all checksums, so this
-// check only needs to find misplaced bytes.
+// Of what comes back the head of every page is looked at: the client has checked all of it, and
+// what is to be found here is bytes of another place.
 constexpr size_t kPageBytes = 4 * limits::kKiB;
 constexpr size_t kHeadBytes = 32;
 
@@ -36,7 +36,7 @@ Buffer Pattern::at(uint64_t offset, size_t max) const {
 }
 
 Task<Result<Buffer>> PatternSource::read(size_t max) {
-  // Copy into a new buffer, as a read from a file would, so that the peak memory is realistic.
+  // In memory of its own, as what is read from a file would be: so the peak memory is a real one.
   const Buffer bytes =
       Buffer::copy(pattern_.at(offset_, std::min<uint64_t>(max, size_ - offset_)).view());
   offset_ += bytes.size();

@@ -6,11 +6,11 @@
 
 namespace dogfs::tool {
 
-// Test data: a few MiB of random bytes, repeated endlessly.
+// A few MiB of noise, repeated without end.
 class Pattern {
  public:
   Pattern();
-  // Returns up to `max` bytes of the test data, starting at `offset`.
+  // The next up to `max` bytes from `offset`.
   Buffer at(uint64_t offset, size_t max) const;
 
  private:
@@ -30,10 +30,10 @@ class PatternSource final : public nodes::ByteSource {
 
 class PatternSink final : public nodes::ByteSink {
  public:
-  // Expects the pattern from offset `begin` on.
+  // The first byte that comes is that at `begin`.
   PatternSink(const Pattern& pattern, uint64_t begin)
       : pattern_(pattern), begin_(begin), offset_(begin) {}
-  // Fails with kCorrupt if the bytes differ from the pattern. Checks a sample of every page.
+  // kCorrupt when other bytes come than the source gave; looks at some of every page.
   Task<Result<void>> write(Buffer bytes) override;
   uint64_t size() const { return offset_ - begin_; }
 

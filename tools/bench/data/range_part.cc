@@ -25,7 +25,7 @@ constexpr uint64_t kShortRange = 64 * limits::kKiB;
 struct RangeShape {
   uint64_t bytes = kShortRange;
   uint32_t clients = 1;
-  uint64_t turns = 0;  // reads per client; 0: as many as end in time
+  uint64_t turns = 0;  // of each client; 0: as many as end in time
 
   uint32_t servers() const { return bytes > limits::kCellBytesDefault ? kDataShards : 1; }
 };
@@ -106,7 +106,7 @@ Result<void> store_ranges(DataScene& scene) {
   return {};
 }
 
-// Drops the cached pages of DogFS's and the null system's files. All are synced, so none stays.
+// Of the files of DogFS and of the null system alike. All are synced, so none of their pages stays.
 void forget_pages(DataScene& scene) {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -165,7 +165,7 @@ Result<void> run_once_part(DataScene& scene) {
   return {};
 }
 
-// Makes so few reads that hardly any hits pages cached by an earlier read.
+// So few reads that hardly any meets the pages of an earlier read.
 Result<void> run_cold_part(DataScene& scene) {
   TRY_VOID(store_ranges(scene));
   const uint64_t reads = scene.options().bytes / kDataShards / kShortRange / 8;

@@ -1,6 +1,6 @@
-// Small files, many clients. Files of 4 KiB are inline in the metadata; their baseline is 3 sinks
-// that append and sync each file. Files of 64 KiB are shards on 6 chunk servers; their baseline is
-// 6 sinks with a synced file each.
+// Small files, many clients. Files of 4 KiB lie inline with the metadata: beside them stand 3 sinks
+// that append each and sync it. Those of 64 KiB are shards on 6 chunk servers: beside them stand 6
+// sinks with a synced file each.
 
 #include <vector>
 
@@ -15,13 +15,13 @@ using Request = NullSystem::Request;
 
 constexpr uint32_t kClients = 16;
 constexpr uint32_t kShards = 6;
-constexpr uint32_t kReplicas = 3;  // metadata replicas
+constexpr uint32_t kReplicas = 3;  // of metadata
 
 std::string path_of(uint64_t bytes, uint32_t worker, uint64_t file) {
   return fmt::format("/small-{}-{}-{}", bytes, worker, file);
 }
 
-// A file size, and the null system's equivalent put and get.
+// Beside a size of files: what the null system does for it.
 struct Size {
   uint64_t bytes;
   NullSystem::Work put;
@@ -78,7 +78,7 @@ Result<void> get(DataScene& scene, Label label, const Size& size,
 }  // namespace
 
 Result<void> run_small_part(DataScene& scene) {
-  TRY_VOID(scene.null_system().put(limits::kMiB));  // the data for the baseline's reads
+  TRY_VOID(scene.null_system().put(limits::kMiB));  // what is read
   for (const Size& size : sizes(scene.options().seconds)) {
     std::vector<uint64_t> stored(kClients);  // the last file of each client
     Label label{.part = "small",

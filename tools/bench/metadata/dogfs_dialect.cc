@@ -12,9 +12,9 @@ namespace {
 using rpc::FrameHeader;
 using rpc::FrameType;
 
-constexpr uint64_t kQuerySample = 16;  // only one in this many answers is decoded
+constexpr uint64_t kQuerySample = 16;  // one answer of so many is looked into
 constexpr uint32_t kDeadlineMs = 10'000;
-// A call id has the slot in its low bits and a counter above. Registrations use the upper slots.
+// Call ids: a slot in the low half, what makes it unique above. Registrations stand behind them.
 constexpr uint64_t kSlotBits = 20;
 constexpr uint64_t kRegistration = uint64_t{1} << (kSlotBits - 1);
 constexpr uint64_t kSlotMask = (uint64_t{1} << kSlotBits) - 1;

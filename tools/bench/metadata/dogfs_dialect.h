@@ -1,7 +1,7 @@
 #pragma once
 // DogfsDialect: a metadata client on one connection: handshake, sessions, numbered requests,
-// credit. It uses the codecs of core/rpc and core/proto, and sends the same messages as
-// nodes/client; it omits the search for the leader and everything that waits.
+// credit. It speaks with the codecs of core/rpc and core/proto, and says all that nodes/client
+// says; what it leaves out is the search for the leader and everything that waits.
 //
 // A session carries at most limits::kClientRequestsMax slots, as a client's does.
 
@@ -19,8 +19,8 @@
 
 namespace dogfs::tool {
 
-// The workload of one connection, slot by slot. An operation is one or more calls, each made from
-// the answer to the one before.
+// What the clients of one connection do, slot by slot. An operation is one or more calls, each made
+// from the answer to the one before.
 class MetadataScript {
  public:
   // A change or a query.
@@ -45,7 +45,7 @@ class DogfsDialect final : public Dialect {
   struct Session {
     ClientId client;
     RequestId last;
-    // The lowest request id in flight, and for each id from there on whether it was answered.
+    // From the lowest request under way up: whether each is answered.
     RequestId lowest{1};
     std::deque<bool> answered;
   };
@@ -68,7 +68,7 @@ class DogfsDialect final : public Dialect {
   size_t registered_ = 0;
   bool greeted_ = false;
   uint64_t calls_ = 0;
-  uint64_t owed_ = 0;  // flow-control credit not yet returned to the server
+  uint64_t owed_ = 0;  // credit to give back
 };
 
 }  // namespace dogfs::tool

@@ -25,7 +25,7 @@ constexpr auto kLook = std::chrono::milliseconds(200);
 
 std::string url(uint16_t port) { return fmt::format("http://127.0.0.1:{}", port); }
 
-// Runs a command and returns its standard output.
+// What a command writes to its output.
 std::string output_of(const std::string& command) {
   std::string output;
   std::FILE* pipe = ::popen(command.c_str(), "r");

@@ -1,6 +1,6 @@
 #pragma once
-// EtcdCluster: three members of etcd on loopback, as Debian packages it, as a point of comparison.
-// Default timers and limits, data on the disk of the given directory. For benchmarks only.
+// EtcdCluster: three members of etcd on loopback, as Debian packages it, to measure beside. Default
+// timers and limits, data on the disk of the given directory. For benchmarks only.
 
 #include <filesystem>
 #include <vector>
@@ -15,13 +15,13 @@ namespace dogfs::tool {
 
 class EtcdCluster {
  public:
-  // Waits until a leader is elected. kNotFound, naming the packages, if etcd is not installed.
+  // Waits until a leader stands. kNotFound, naming the packages, when there is no etcd here.
   static Result<EtcdCluster> start(const std::filesystem::path& directory);
   EtcdCluster(EtcdCluster&&) = default;
   EtcdCluster& operator=(EtcdCluster&&) = delete;
   ~EtcdCluster();  // kills the members; their files stay
 
-  // The leader's client address. kUnavailable if there is no leader.
+  // Where the leader takes calls. kUnavailable when none stands.
   Result<Address> leader() const;
   std::vector<pid_t> processes() const;
 

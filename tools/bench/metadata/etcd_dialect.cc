@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr size_t kFrameHeaderBytes = 9;
-constexpr uint64_t kKeys = 1000;  // the number of keys that are read
+constexpr uint64_t kKeys = 1000;  // that are read
 constexpr uint32_t kReceiveWindow = 1U << 30;
 constexpr uint32_t kOwedMax = 1U << 22;
 
@@ -19,8 +19,8 @@ enum FrameType : uint8_t {
   kGoAway = 7,
   kWindowUpdate = 8,
 };
-constexpr uint8_t kEndStream = 1;  // a flag of DATA and HEADERS frames
-constexpr uint8_t kAck = 1;        // a flag of SETTINGS and PING frames
+constexpr uint8_t kEndStream = 1;  // of data and headers
+constexpr uint8_t kAck = 1;        // of settings and pings
 constexpr uint8_t kEndHeaders = 4;
 
 void put_big_endian(std::string& out, uint32_t value, size_t bytes) {

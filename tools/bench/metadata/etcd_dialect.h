@@ -15,7 +15,7 @@ namespace dogfs::tool {
 class EtcdDialect final : public Dialect {
  public:
   enum class Call { kPut, kGet };
-  // Keys begin with `tag`. A put carries `value_bytes` bytes.
+  // Keys begin with `tag`. A put carries so many bytes.
   EtcdDialect(Call call, std::string tag, size_t value_bytes);
 
   void greet(std::string& out) override;
@@ -24,10 +24,10 @@ class EtcdDialect final : public Dialect {
   Result<size_t> take(std::string_view in, std::string& out, std::vector<uint32_t>& ended) override;
 
  private:
-  // A call in flight. Stream ids count up by two from 1, so calls are stored in id order.
+  // A call under way. Stream ids count up by two from 1, so calls stand in their order.
   struct Stream {
     uint32_t slot = 0;
-    bool answered = false;  // a gRPC response message has arrived
+    bool answered = false;  // a message came
     bool ended = false;
   };
   struct Frame;
@@ -43,11 +43,11 @@ class EtcdDialect final : public Dialect {
   std::string headers_;
   uint64_t made_ = 0;
   bool greeted_ = false;
-  uint32_t first_id_ = 1;  // the HTTP/2 stream id of streams_.front()
+  uint32_t first_id_ = 1;  // of streams_.front()
   std::deque<Stream> streams_;
-  std::deque<uint32_t> waiting_;  // slots that wait for flow-control window
-  int64_t window_ = 65'535;       // the connection's HTTP/2 send window
-  uint32_t owed_ = 0;  // received bytes not yet returned to the peer's flow-control window
+  std::deque<uint32_t> waiting_;  // slots, for window to send in
+  int64_t window_ = 65'535;       // to send, of the connection
+  uint32_t owed_ = 0;             // window to give back
 };
 
 }  // namespace dogfs::tool

@@ -17,7 +17,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint32_t kWritesBefore = 50;  // warm-up writes per round, to find the leader
+constexpr uint32_t kWritesBefore = 50;  // of each round: the client knows its leader
 constexpr Duration kGiveUp = 30s;
 
 // Writes; kills the leader; writes until one succeeds.
@@ -46,7 +46,7 @@ double milliseconds(Duration duration) {
 }  // namespace
 
 Result<void> run_failover_bench(Output& output, const FailoverBenchOptions& options, int& signal) {
-  HeldSignals signals;  // holds signals until all cleanup is done
+  HeldSignals signals;  // outlives all that has to be cleaned up
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(bench, BenchCluster::start(place.path() / "cluster", signal));

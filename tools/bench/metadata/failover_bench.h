@@ -13,11 +13,11 @@ namespace dogfs::tool {
 class Output;
 
 struct FailoverBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary directory
+  std::filesystem::path directory;  // empty: a temporary one
   uint32_t rounds = 10;
 };
 
-// Runs the benchmark, prints each round and a summary, and removes its files and processes.
+// Reports a line for every round and a summary; leaves nothing behind, as run_meta_bench.
 Result<void> run_failover_bench(Output& output, const FailoverBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

@@ -22,12 +22,12 @@ namespace {
 using nlohmann::json;
 
 constexpr double kWarmUpShare = 0.5;
-// The value size of an etcd put: about the size of a small DogFS command in the log.
+// Of an etcd put: about what one of our small commands has in the log.
 constexpr size_t kEtcdValueBytes = 32;
 constexpr MetadataWork kWorks[] = {MetadataWork::kRenew, MetadataWork::kCreate, MetadataWork::kStat,
                                    MetadataWork::kList, MetadataWork::kRename};
 
-// The result of one measurement.
+// What one measurement gave.
 struct Measure {
   std::string system;
   std::string operation;
@@ -66,13 +66,13 @@ class MetaBench {
   Output& output_;
   const MetaBenchOptions& options_;
   int& signal_;
-  HeldSignals signals_;  // holds signals until all cleanup is done
+  HeldSignals signals_;  // outlives all that has to be cleaned up
   std::optional<Workplace> place_;
   std::optional<NullLog> null_;
   std::optional<NullGroup> null_group_;
   std::unique_ptr<BenchCluster> dogfs_;
   std::optional<EtcdCluster> etcd_;
-  // Rate and median latency of each round, by system and operation, then by concurrency.
+  // By system and operation, then by operations under way: per second, and p50, of each round.
   struct Series {
     std::vector<double> per_second;
     std::vector<double> p50_us;

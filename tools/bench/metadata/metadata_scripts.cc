@@ -11,14 +11,14 @@ using metadata::Query;
 using Call = MetadataScript::Call;
 using Next = Result<std::optional<Call>>;
 
-// A name of 24 bytes. Names ascend, like the numbered files that programs create.
+// A name of 24 bytes, as the files have; ascending, as programs number theirs.
 std::string file_name(std::string_view directory, std::string_view tag, uint64_t number) {
   std::string name = fmt::format("f-{}-", tag);
   name += fmt::format("{:0{}}", number, 24 - std::min<size_t>(name.size(), 23));
   return fmt::format("{}/{}", directory, name);
 }
 
-// Creates empty files. A derived script decides what follows each creation.
+// Makes empty files; what comes after one is made is the derived script's.
 class Creates : public MetadataScript {
  public:
   Creates(std::string_view directory, std::string tag)

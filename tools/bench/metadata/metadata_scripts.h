@@ -7,7 +7,7 @@
 //   list    a page of kListPage of their directory, with attributes
 //   rename  of an own file, forth and back
 //
-// Everything is below kBenchDirectory; kMakeListed creates the files for stat and list.
+// Everything lies below kBenchDirectory; prepare what is listed with the listed script.
 
 #include <cstdint>
 #include <memory>
@@ -26,7 +26,7 @@ inline constexpr std::string_view kListedDirectory = "/bench/listed";
 inline constexpr uint32_t kListedFiles = 1000;
 inline constexpr uint32_t kListPage = 100;
 
-// Creates the workload script. `tag` goes into its file names, and must be unique within a run.
+// `tag` is part of all names made, unique for each script of a run.
 std::unique_ptr<MetadataScript> make_script(MetadataWork work, std::string tag);
 
 }  // namespace dogfs::tool

@@ -34,7 +34,7 @@ double seconds_since(Clock::time_point begin) {
   return std::chrono::duration<double>(Clock::now() - begin).count();
 }
 
-// The operation count and duration of one kind of work.
+// What one kind of work came to.
 struct Work {
   uint64_t count = 0;
   double seconds = 0;
@@ -54,7 +54,7 @@ class Bench {
     for (uint32_t i = 0; i < options.directories; ++i) ask(MakeDirectory{.path = directory(i)});
   }
 
-  // The next file's path. Names are random, so they are not created in sorted order.
+  // Names in the order in which they are made; those of one directory sort anyhow.
   std::string next_path() {
     const std::string name = fmt::format("{:016x}{:08}", random_.next(), made_);
     return directory(made_++ % options_.directories) + "/" + name;
@@ -148,7 +148,7 @@ Work measure(uint64_t count, Act act) {
   return work;
 }
 
-// The baseline: inserts the same rows into a std::map, one at a time.
+// The same rows, put one after the other into a std::map.
 Work fill_map(const StateMachine& machine) {
   std::map<std::string, std::string> rows;
   Work work;

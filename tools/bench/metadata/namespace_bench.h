@@ -1,8 +1,8 @@
 #pragma once
 // The benchmark of the metadata state machine alone, without log, disk or network: what a million
-// files cost in memory, and how fast commands are applied. Files have names of 24 bytes in random
-// order and one rs-4-2 block, and are made as clients make them: four commands each. The baseline,
-// in the same run, is a std::map that is given the same rows.
+// files cost in memory, and how fast commands are applied. Files have names of 24 bytes that sort
+// anyhow and one rs-4-2 block, and are made as clients make them: four commands each. The
+// yardstick, in the same run, is a std::map that is given the same rows.
 
 #include <cstdint>
 

@@ -24,10 +24,10 @@ constexpr size_t kReadBytes = 256 * 1024;
 
 struct Guest {
   int socket;
-  std::string bytes;  // received in this turn
+  std::string bytes;  // that came in this turn
 };
 
-// Returns false if the client has disconnected.
+// False when the guest has left.
 bool read_from(Guest& guest) {
   guest.bytes.resize(kReadBytes);
   const ssize_t count = ::recv(guest.socket, guest.bytes.data(), kReadBytes, MSG_DONTWAIT);
@@ -35,7 +35,7 @@ bool read_from(Guest& guest) {
   return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
 }
 
-// Writes and syncs the input of all clients in this turn as one batch.
+// What came from all in one turn is one batch.
 bool make_durable(int file, const std::vector<Guest>& guests) {
   std::string batch;
   for (const Guest& guest : guests) batch += guest.bytes;
@@ -88,7 +88,7 @@ Result<NullLog> NullLog::start(const std::filesystem::path& file) {
   log.pid_ = ::fork();
   if (log.pid_ < 0) return fail(Code::kIo, "baseline log: fork: {}", std::strerror(errno));
   if (log.pid_ == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // die with the benchmark, however it ends
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // whatever ends the benchmark
     serve(listener, fd);
   }
   ::close(listener);

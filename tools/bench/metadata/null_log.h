@@ -1,5 +1,5 @@
 #pragma once
-// NullLog: the baseline of `dogfs bench meta`. One process that appends its input, 64 bytes an
+// NullLog: the yardstick of `dogfs bench meta`. One process that appends what came, 64 bytes an
 // operation, to a file, syncs it with fdatasync, and sends it back: the least that a durable log
 // costs, without replication, order, checks or state. NullDialect is how Load talks to it.
 
@@ -16,7 +16,7 @@ namespace dogfs::tool {
 
 class NullLog {
  public:
-  // Forks the log's process, so call it before any thread starts.
+  // Forks: start it before any thread.
   static Result<NullLog> start(const std::filesystem::path& file);
   NullLog(NullLog&& other) noexcept;
   NullLog& operator=(NullLog&&) = delete;

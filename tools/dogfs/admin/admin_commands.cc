@@ -46,7 +46,7 @@ struct AdminRequest {
   bool force = false;
 };
 
-// The objects that a command works with, which all outlive the command.
+// What a command works with; all of it outlives the command.
 struct Session {
   Env& env;
   nodes::Client& client;
@@ -147,7 +147,7 @@ bool groups_have_left(const nodes::GroupView& view, const nodes::GroupChange& ch
   });
 }
 
-// Waits only for this change: another may stay pending while a new member is unresponsive.
+// For this change alone: another may be under way, for as long as a newcomer is silent.
 Task<Result<void>> wait_until_done(Env& env, GroupAdmin& admin, Output& output,
                                    nodes::GroupChange change) {
   const Instant end = env.now() + kWaitLimit;
@@ -215,9 +215,9 @@ Task<Result<std::vector<std::string>>> begin(Env& env, GroupAdmin& admin,
   }
 }
 
-// Refuses a change that is surely a mistake, or that the group would refuse with a vaguer message.
-// If a server has just joined by itself and made the number of voters even, another may leave in
-// its place. With an odd number, the group would lose a vote.
+// What the group would do, and nobody can have meant, or would refuse with less of a name. A server
+// that joined by itself a moment ago made the number of voters even; then one may go for it. Of an
+// odd number, a vote would be lost.
 Result<void> check_meant(const GroupView& view, const nodes::GroupChange& meant) {
   const auto& [add, remove] = meant;
   if (!remove.node) return {};

@@ -1,6 +1,7 @@
 #pragma once
-// The `dogfs admin` commands for the metadata servers' Raft group: show it, add, remove and replace
-// members, move leadership. Every change prints its plan; --dry-run prints it and does nothing.
+// Of `dogfs admin`: the metadata servers' Raft group, for an operator: show it, add, remove and
+// replace members, move leadership. Every change prints its plan; --dry-run prints it and does
+// nothing.
 
 namespace CLI {
 class App;
@@ -10,7 +11,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Adds the commands as subcommands of `admin`.
+// `admin` is the command that they are part of.
 void add_admin_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

@@ -1,7 +1,7 @@
 #pragma once
-// The program's exit codes, which are part of its interface: scripts act on them. Each Error code
-// maps to an exit code, and errors that need the same reaction share one. Signals add 128, as in a
-// shell.
+// What the program tells the shell. The numbers are part of its interface: scripts act on them.
+// Each code of an Error has one; what a caller would do is the same for codes that share one.
+// Signals add 128, as a shell does.
 
 #include "core/base/error.h"
 
@@ -12,11 +12,11 @@ enum ExitCode : int {
   kFailed = 1,
   kUsage = 2,
   kNotFound = 3,
-  kExists = 4,  // also used for a failed precondition
+  kExists = 4,  // or a precondition did not hold
   kDenied = 5,
   kUnavailable = 6,  // refused, nothing happened: retry
   kCorrupt = 7,
-  kUnknown = 8,      // the change may have been applied: check before retrying
+  kUnknown = 8,      // it may have happened: look before you retry
   kSignalled = 128,  // plus the signal
 };
 

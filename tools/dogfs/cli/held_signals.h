@@ -1,21 +1,22 @@
 #pragma once
-// HeldSignals: blocks SIGINT, SIGTERM and SIGHUP, for a program that must clean up and polls for
-// them. Create it before any thread; threads and forks inherit the mask, spawned processes need
-// not. Only one may exist at a time. signal() consumes a pending signal.
+// HeldSignals: makes SIGINT, SIGTERM and SIGHUP wait, for a program that must clean up behind
+// itself and looks from time to time whether one came. Made before any thread; threads and forks
+// inherit it, processes that are spawned need not. One at a time; the one that came is taken by
+// signal().
 
 namespace dogfs::tool {
 
 class HeldSignals {
  public:
   HeldSignals();
-  ~HeldSignals();  // unblocks the signals, so any pending signal is delivered now
+  ~HeldSignals();  // signals that came meanwhile, and were not taken, take effect now
   HeldSignals(const HeldSignals&) = delete;
   HeldSignals& operator=(const HeldSignals&) = delete;
 
-  // The first signal that arrived since construction, or 0.
+  // The first that came since it was made, or 0.
   int signal();
 
-  // Unblocks the signals during its lifetime, for code that handles them itself.
+  // Lets them through for its own lifetime, to code that handles them.
   class Released {
    public:
     Released();

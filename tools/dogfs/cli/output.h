@@ -1,8 +1,8 @@
 #pragma once
 // Output: how a command answers. For a person, plain text on stdout and errors on stderr; with
 // --json, one JSON object a line on stdout, errors included. Carries the exit code of the worst
-// error, the highest, to the end of main(); an answer that cannot be written counts as an error.
-// Lives in main(); one thread.
+// error, the highest, to the end of main(); an answer that cannot be written is one. Lives in
+// main(); one thread.
 //
 // No control character reaches a terminal from here (terminal_text.h). A pipe or a file gets lines
 // unchanged, so that scripts can read names; errors and notes are escaped wherever they go.
@@ -30,13 +30,13 @@ class Output {
   // The command writes file bytes to stdout: JSON goes to stderr instead.
   void give_up_stdout() { stdout_taken_ = true; }
 
-  // Prints one JSON object, but only with --json.
+  // One object, only with --json.
   void object(const nlohmann::json& value);
-  // Prints one human-readable line, except with --json.
+  // One line for a person, not with --json.
   void line(std::string_view text);
-  // Prints "dogfs: message" on stderr, or with --json {"error": {"code", "message", "exit_code"}}.
+  // {"error": {"code", "message", "exit_code"}}, or "dogfs: message" on stderr.
   void error(const Error& error);
-  // Prints "dogfs: text" on stderr, except with --json. Does not change the exit code.
+  // "dogfs: text" on stderr, not with --json. The exit code stays as it is.
   void note(std::string_view text);
 
   // Draws over the last line of stderr, which is a terminal. Any other output wipes that line.

@@ -1,8 +1,8 @@
 #pragma once
-// The options --policy, --block and --cell of put, mkdir and admin policy, and --content of admin
-// policy. They apply to a directory or a single file. An absent option is inherited from the
-// directory, or else the cluster. Only the cluster can check that it has enough servers for a
-// policy.
+// --policy, --block and --cell as put, mkdir and admin policy take them, and --content as the last
+// of them does: text of a person, for a directory or a single file. Nothing given means that the
+// directory decides, and above all the cluster. Whether the cluster is large enough for it, only
+// the cluster can tell.
 
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,7 @@ class App;
 namespace dogfs::tool {
 
 void add_policy_option(CLI::App& command, std::string& text, const std::string& what);
-// Returns nothing for empty text, and kInvalid for text that is not a storage policy.
+// Nothing for empty text; kInvalid for text that is no policy.
 Result<std::optional<placement::Policy>> parse_policy(const std::string& text);
 
 struct LayoutText {

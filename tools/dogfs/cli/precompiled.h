@@ -1,6 +1,6 @@
 #pragma once
-// Precompiled for the programs, never included: the headers of the command line and of JSON in
-// addition to the precompiled headers of the nodes.
+// Precompiled for the programs, never included: the headers of the command line and of JSON beside
+// what the nodes have.
 
 #include <filesystem>
 #include <thread>

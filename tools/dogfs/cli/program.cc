@@ -24,13 +24,13 @@ namespace dogfs::tool {
 namespace {
 
 // A standard stream that the program was started without would be the next file or connection that
-// it opens. So open /dev/null there with the wrong access mode, which makes every use fail.
+// it opens. Opened the wrong way round instead, every use of it fails.
 void occupy_standard_streams() {
   for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
     if (::fcntl(fd, F_GETFD) == -1) (void)::open("/dev/null", fd == 0 ? O_WRONLY : O_RDONLY);
 }
 
-// CLI11 would read -1 as the largest unsigned number.
+// CLI11 takes -1 for the largest number there is.
 void refuse_negative_numbers(CLI::App& app) {
   const CLI::Validator not_negative(
       [](std::string& text) { return text.starts_with('-') ? text + " is negative" : ""; }, "");
@@ -43,7 +43,7 @@ void refuse_negative_numbers(CLI::App& app) {
 bool wants_json(int argc, char** argv) {
   const auto is_json = [](const char* argument) { return std::strcmp(argument, "--json") == 0; };
   const char* variable = std::getenv("DOGFS_JSON");
-  bool wanted = false;  // an invalid value is itself the error to report
+  bool wanted = false;  // what is neither true nor false is the mistake to be told
   return std::any_of(argv, argv + argc, is_json) ||
          (variable != nullptr && CLI::detail::lexical_cast(std::string(variable), wanted) &&
           wanted);
@@ -57,7 +57,7 @@ int wrong_usage(const CLI::App& app, const CLI::ParseError& wrong, Output& outpu
   return output.exit_code();
 }
 
-// Puts the words in the order that `app` expects, unless they are for a companion program.
+// In the order that `app` reads, unless they are for a program of their own.
 Result<std::vector<std::string>> read_words(const Program& program, CLI::App& app,
                                             std::vector<std::string> words) {
   TRY(arranged, reorder_arguments(app, std::move(words)));
@@ -96,12 +96,12 @@ int run_program(const Program& program, int argc, char** argv) {
     output.error(words.error());
     return output.exit_code();
   }
-  std::ranges::reverse(*words);  // parse() expects reversed words
+  std::ranges::reverse(*words);  // as parse() takes them
   try {
     app.parse(*std::move(words));
   } catch (const CLI::ParseError& wrong) {
     return wrong_usage(app, wrong, output, argc, argv);
-  } catch (const std::exception& wrong) {  // from a library; DogFS returns Results
+  } catch (const std::exception& wrong) {  // of a third party; ours are results
     output.error({Code::kIo, wrong.what()});
   }
   return output.exit_code();

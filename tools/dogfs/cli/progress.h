@@ -18,13 +18,13 @@ class Output;
 
 class Progress {
  public:
-  // `files` is the total number of files, or 0 for a single-file transfer.
+  // `files`: of how many; 0 when it is about one.
   Progress(Env& env, Output& output, std::optional<uint64_t> total_bytes, uint64_t files = 0);
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  // Returns a callback that takes one file's bytes so far. It is empty if the bar is not shown.
+  // For one file: to be called with its bytes so far. Empty when there is nobody to see it.
   std::function<void(uint64_t bytes)> callback();
   void file_done();
 

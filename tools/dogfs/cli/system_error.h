@@ -1,7 +1,7 @@
 #pragma once
-// Converts an errno to an Error: the one place where an errno becomes a Code, and so an exit code.
-// Save errno at once, before another call replaces it. The message is the subject, followed by the
-// system's own text.
+// What the operating system said, as an Error: the one place where an errno becomes a code and so
+// an exit code. Take the errno at once, before another call replaces it. Text is the system's own,
+// behind what it was about.
 
 #include <string_view>
 
@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// Returns an error such as "WHAT: No such file or directory", with the Code for this errno.
+// "what: No such file or directory", with the code that the errno stands for.
 std::unexpected<Error> fail_errno(int error, std::string_view what);
 
 }  // namespace dogfs::tool

@@ -74,7 +74,7 @@ Result<LocalCluster> open_cluster(const ClusterRequest& request) {
   return open_and_warn(directory);
 }
 
-// `up` never changes the shape of an existing cluster, so conflicting options are an error.
+// A cluster never changes its shape by `up`: to be told otherwise is a mistake.
 Result<void> check_same(const ClusterRequest& request, const LocalCluster& cluster) {
   uint32_t metadata = 0;
   uint32_t chunk = 0;
@@ -137,7 +137,7 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
   return LocalCluster::create(directory, shape);
 }
 
-// Prints the gateway's URL and key as the shell variables that AWS clients read.
+// As clients of AWS take it from a shell.
 void show_gateway(Output& output, const LocalGateway& gateway) {
   const std::string url = "http://" + gateway.address.to_string();
   output.object({{"gateway", url},
@@ -151,7 +151,7 @@ void show_gateway(Output& output, const LocalGateway& gateway) {
                           gateway.key.secret));
 }
 
-// Omits the key, because the output goes to a log that others may collect.
+// For a log that others may collect.
 void show_gateway_without_key(Output& output, const LocalGateway& gateway) {
   const std::string url = "http://" + gateway.address.to_string();
   output.object({{"gateway", url}, {"console", url + "/"}});
@@ -317,7 +317,7 @@ void add_given_master_key(const Command& command) {
   MasterKeyLocation& place = command.request->master_key;
   command.app->add_option("--master-key-file", place.file,
                           "Your own master key; master.key in the directory becomes a link to it");
-  // This option is hidden, and exists so that its variable is refused and not ignored.
+  // It is hidden, and exists so that its variable is refused and not ignored.
   command.app->add_option("--master-key-command", place.command)->group("");
 }
 

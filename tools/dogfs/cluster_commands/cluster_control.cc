@@ -36,7 +36,7 @@ std::string log_of(const LocalCluster& cluster, const LocalNode& node) {
   return (cluster.directory() / node.name / "server.log").string();
 }
 
-// The error for a server that has exited: its own error message, if it logged one.
+// In its own words, if it had time for them.
 std::unexpected<Error> ended(const LocalCluster& cluster, const LocalNode& node) {
   const ServerProcess process = cluster.process(node);
   if (const auto reason = exit_reason(process))
@@ -70,10 +70,10 @@ Error process_not_known(const LocalCluster& cluster, const LocalNode& node) {
                       directory, node.name, directory)};
 }
 
-// Waits for a stopping server, and kills it after `left`. Returns how the server ended.
+// Waits for one that was asked to stop, and kills it when `left` is over; tells how it ended.
 Result<std::string> stop(ServerProcess process, Duration left) {
   if (process.wait_until_gone(std::max(left, Duration(0)))) return "stopped";
-  // The process may be gone already, so only the wait below decides.
+  // It may be gone by now; whether it is, the wait tells.
   (void)process.signal(SIGKILL);
   TRY_VOID(process.wait_until_gone(kStopLimit));
   return "killed: it did not stop when asked";
@@ -95,7 +95,7 @@ std::string has_not_joined(const LocalCluster& cluster, const ClusterJoining& jo
                      why.empty() ? "" : ": ", why);
 }
 
-// Until a server has joined, the cluster's state for it stems from its previous run.
+// What the cluster knows of a server that has not joined is of its life before.
 Task<Result<void>> wait_until_settled(Env& env, nodes::Client& client, ClusterJoining& joining,
                                       LocalCluster cluster, Report report) {
   const Instant end = env.now() + kWholeLimit;
@@ -104,7 +104,7 @@ Task<Result<void>> wait_until_settled(Env& env, nodes::Client& client, ClusterJo
     const bool all_joined = co_await joining.done();
     const ClusterView view = co_await observe(env, client, cluster);
     if (all_joined && view.whole()) co_return Result<void>();
-    // A server that lost its directory rejoins by itself; a server that was removed does not.
+    // Who lost its directory joins by itself; who was removed from the group does not.
     if (all_joined && view.settled() && env.now() >= joined) {
       for (const auto& node : view.nodes)
         if (node.state() == "blank") report(node.node, "has no vote: dogfs admin add");
@@ -211,7 +211,7 @@ Result<void> wait_for(const LocalCluster& cluster, const std::vector<LocalNode>&
   return {};
 }
 
-// Starts the servers, and returns when all of them listen.
+// Returns when all of them listen.
 Result<void> start_all(LocalCluster& cluster, const std::vector<LocalNode>& nodes,
                        const Report& report, bool replace_lost) {
   const auto start = [&](const LocalNode& node) -> Result<void> {
@@ -230,7 +230,7 @@ Result<void> start_all(LocalCluster& cluster, const std::vector<LocalNode>& node
   }
   for (const auto& node : nodes) {
     auto listens = wait_until_listening(cluster, node);
-    // The server only seemed to run: it had just been killed. Start it again.
+    // It was killed a moment ago, and only not gone yet.
     if (!listens && ran.contains(node.name) && !cluster.process(node).running()) {
       TRY_VOID(start(node));
       listens = wait_until_listening(cluster, node);

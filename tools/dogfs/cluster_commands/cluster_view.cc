@@ -36,7 +36,7 @@ std::optional<double> amplification(const nodes::ClusterStatus& status) {
   return static_cast<double>(stored) / static_cast<double>(status.file_bytes);
 }
 
-// The part of the sealed blocks of packs that no file refers to; open blocks make it inexact.
+// The part of the sealed blocks of packs that no file refers to; what open ones hold blurs it.
 std::optional<double> pack_garbage(const metadata::Counters& count) {
   if (count.pack_bytes == 0) return std::nullopt;
   const uint64_t live = std::min(count.packed_bytes, count.pack_bytes);
@@ -60,7 +60,7 @@ void add_contents(Table& summary, const nodes::ClusterStatus& status) {
                    garbage ? fmt::format("; {:.0f}% of packs is garbage", 100 * *garbage) : "")});
 }
 
-// Adds rows for the space that garbage collection will free.
+// Space that comes back by itself.
 void add_freeing(Table& summary, const nodes::MetadataServerStatus& status) {
   if (status.waiting_bytes > 0)
     summary.add(
@@ -218,9 +218,9 @@ std::string NodeView::state() const {
   if (node.metadata() && !metadata) return "silent";
   if (node.metadata() && known && known->state == placement::NodeState::kDraining) return "removed";
   if (node.metadata() && !metadata->voter) return "blank";
-  // Clients use the address in the cluster map, so the server has not joined until that matches.
+  // Others are sent to where the cluster map says.
   if (known && known->address != node.address.to_string()) return "joining";
-  // A metadata server that hears no leader does not count, even if it believes it is a voter.
+  // It may vote as far as it knows: with a leader that it does not hear it counts for nothing.
   if (node.metadata()) return metadata->leader ? "live" : "silent";
   if (!known) return led ? "joining" : "unknown";
   return std::string(placement::state_name(known->state));
@@ -247,7 +247,7 @@ std::string NodeView::advice() const {
 }
 
 const NodeView* ClusterView::leader() const {
-  const NodeView* newest = nullptr;  // a deposed leader may still claim to lead
+  const NodeView* newest = nullptr;  // one that was deposed may not know it yet
   for (const auto& node : nodes)
     if (node.metadata && node.metadata->role == "leader" &&
         (newest == nullptr || newest->metadata->term < node.metadata->term))

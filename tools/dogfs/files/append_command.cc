@@ -26,7 +26,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr size_t kRecordBytes = limits::kAppendRecordBytesMax;
-constexpr size_t kLineBytesMax = kRecordBytes - 1;  // without the line feed
+constexpr size_t kLineBytesMax = kRecordBytes - 1;  // without its end
 
 struct AppendRequest {
   std::string cluster;
@@ -37,12 +37,12 @@ struct AppendRequest {
   bool existing = false;
 };
 
-// Splits a source into records: pieces as they arrive, or batches of whole lines.
+// What a source gives, record by record: pieces as they come, or as many whole lines as are there.
 class Records {
  public:
   Records(LocalSource& source, bool lines) : source_(source), lines_(lines) {}
 
-  // Returns an empty buffer only at the end. kTooLarge: a line is longer than a record.
+  // Empty at the end, and only there. kTooLarge: a line that fits no record.
   Task<Result<Buffer>> next() {
     if (!lines_) co_return co_await source_.read(kRecordBytes);
     for (;;) {
@@ -76,13 +76,13 @@ class Records {
 
   LocalSource& source_;
   const bool lines_;
-  std::string rest_;  // the start of an unfinished line
+  std::string rest_;  // of a line that is not over
 };
 
 struct Appended {
   uint64_t bytes = 0;
   uint64_t records = 0;
-  std::optional<uint64_t> offset;  // file offset of the first record
+  std::optional<uint64_t> offset;  // of the first
 };
 
 Task<Result<void>> append_all(nodes::Appender& file, Records& records, Progress& progress,
@@ -122,7 +122,7 @@ Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, Appen
   Appended appended;
   auto done = co_await append_all(*file, records, progress, appended);
   if (!done) {
-    // After a partial append, an error that invites a retry would get bytes appended twice.
+    // "Nothing happened, try again" would have the stored bytes appended twice.
     const bool partly = appended.bytes > 0 && exit_code(done.error().code) == kUnavailable;
     co_return fail(partly ? Code::kUnknown : done.error().code,
                    "{}: stopped after {} bytes were appended: {}", request.path, appended.bytes,

@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs append`: appends a local file or a pipe to a file, which others may append to at the same
-// time. No piece of up to 1 MiB is split or interleaved with their data.
+// `dogfs append`: what a local file or a pipe gives goes behind the end of a file, which others may
+// append to at the same time. No piece of up to 1 MiB is cut or mixed with theirs.
 
 namespace CLI {
 class App;

@@ -47,7 +47,7 @@ namespace {
 
 using nlohmann::json;
 
-// The parsed command line. Each command uses only some of the fields.
+// What the command line said; which fields count depends on the command.
 struct FileRequest {
   std::string cluster;
   std::vector<std::string> paths;
@@ -116,7 +116,7 @@ Task<> add_holes_and_device(nodes::Client& client, std::string path,
   if (status.data_bytes < status.length) row["hole_bytes"] = status.length - status.data_bytes;
 }
 
-// Only administrators may list conversions, so this is false for other users.
+// Only administrators are told.
 Task<bool> is_being_converted(nodes::Client& client, std::string path) {
   const auto all = co_await procedures::list_conversions(client);
   co_return all&& std::ranges::any_of(all->conversions, [&](const auto& tree) {
@@ -124,7 +124,7 @@ Task<bool> is_being_converted(nodes::Client& client, std::string path) {
   });
 }
 
-// The blocks may be in a metadata group that is down, and the attributes are still of use.
+// The blocks may lie in a metadata group that is down, and the attributes are still of use.
 Task<> add_stored_policy(nodes::Client& client, std::string path, metadata::Attributes attributes,
                          json& row) {
   const auto stored = co_await nodes::find_stored_policy(client, path, std::move(attributes));
@@ -185,7 +185,7 @@ Task<Result<void>> make_directories(Context context, FileRequest request) {
 
 // --- mv and cp ---
 
-// The destination of mv or cp: an exact path, or a directory in which each source keeps its name.
+// Where things go: to a path of that name, or each by its own name into a directory.
 struct Target {
   std::string path;
   bool into = false;
@@ -198,7 +198,7 @@ struct Target {
   }
 };
 
-// The parser puts all paths into FROM, so the last path is taken as TO.
+// What reads the command line gives all paths to FROM: the last one is TO.
 Result<void> take_target(FileRequest& request) {
   if (request.paths.size() < 2)
     return fail(Code::kInvalid, "TO is required: name the place where {} shall go",
@@ -209,7 +209,7 @@ Result<void> take_target(FileRequest& request) {
   return {};
 }
 
-// With `several` sources, the target must be a directory.
+// `several`: only a directory will do.
 Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool several) {
   CO_TRY(path, created_remote_path(typed));
   Target target{.path = path, .into = names_directory(typed)};
@@ -242,8 +242,8 @@ Result<void> check_not_below(const std::string& from, const std::string& to) {
   return fail(Code::kInvalid, "{} cannot go into itself: {}", from, to);
 }
 
-// An existing target keeps owner, mode and labels, from cluster version 8 on, unless the copy is
-// `as_new`.
+// The file that is there keeps owner, mode and labels, from cluster version 8 on, unless the copy
+// is `as_new`.
 Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to,
                                        bool as_new) {
   metadata::Copy copy{.from = from, .to = to, .version = {}};
@@ -263,7 +263,7 @@ Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, 
   co_return co_await client.copy(std::move(from), std::move(to), true);
 }
 
-// `places` holds the destinations of the whole command, here and in the functions below.
+// `places` is that of the whole command, here and below.
 Task<Result<void>> copy_file(Context context, FileRequest request, UsedDestinations& places,
                              std::string from, std::string to) {
   CO_TRY_VOID(places.check(to, from));
@@ -300,7 +300,7 @@ Task<Result<void>> move_path(Context context, Target target, UsedDestinations& p
   co_return Result<void>();
 }
 
-// Whether the directory has its own quota or layout, as opposed to an inherited one.
+// What a directory says of itself, and not one above it.
 Task<Result<bool>> has_quota_or_layout(nodes::Client& client, std::string path) {
   CO_TRY(found, co_await client.stat(path));
   const auto own = static_cast<uint32_t>(1 + std::ranges::count(path, '/'));
@@ -313,8 +313,8 @@ Task<Result<bool>> has_quota_or_layout(nodes::Client& client, std::string path) 
   co_return used && used->use.quota != metadata::Quota();
 }
 
-// Moves a directory onto a directory that was named without a trailing slash. An empty target is
-// replaced, as by rename().
+// Of one directory moved to another without a slash behind it: it takes the other's place if that
+// is empty, as rename() does.
 Task<Result<void>> move_directory(Context context, std::string from, std::string to) {
   CO_TRY(would_lose, co_await has_quota_or_layout(context.client, to));
   if (would_lose && from != to)
@@ -376,7 +376,7 @@ Task<Result<void>> count_file(Progress& progress, Task<Result<void>> work) {
   co_return done;
 }
 
-// Copies a whole tree: directories first, so that the files have their parents.
+// What lies below a directory, too: directories first, so that the files have a place.
 Task<Result<void>> copy_tree(Context context, FileRequest request, UsedDestinations& places,
                              std::string from, std::string to, PathFilter filter,
                              metadata::InodeAttributes top) {

@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-// The parsed command line. Each command uses only some of the fields.
+// What the command line said; which fields count depends on the command.
 struct InodeRequest {
   std::string cluster;
   std::string path;
@@ -34,7 +34,7 @@ Task<Result<void>> change_path(Context context, metadata::SetAttributes changes)
   co_return Result<void>();
 }
 
-// Applies the same attribute changes to each path.
+// The same for each path.
 Task<Result<void>> change(Context context, std::vector<std::string> paths,
                           metadata::SetAttributes changes) {
   return for_each_path(context.client, context.output, std::move(paths),

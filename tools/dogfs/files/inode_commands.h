@@ -1,6 +1,6 @@
 #pragma once
-// The commands that change the attributes of a file or directory, or the length of a file: chmod,
-// chown, label, truncate, concat.
+// The commands that change what a file or directory carries, and how long it is: chmod, chown,
+// label, truncate, concat.
 
 #include "tools/dogfs/cli/output.h"
 

@@ -42,7 +42,7 @@ std::string size_text(uint64_t bytes) {
   return fmt::format("{} bytes", bytes);
 }
 
-// Returns nothing if the request has no encryption option.
+// Nothing: the request does not speak of encryption.
 Task<Result<std::optional<std::string>>> key_to_set(Context context, PolicyRequest request) {
   if (request.no_encrypt && (request.encrypt || request.key))
     co_return fail(Code::kInvalid, "--no-encrypt does not go with --encrypt or --key-name");
@@ -90,7 +90,7 @@ struct ExistingWork {
   bool encrypts = false;
 };
 
-// Alone, --existing is the way to renew keys, which must not convert the whole cluster.
+// Alone, the flag is the way to renew keys, which must not convert the whole cluster.
 Task<Result<ExistingWork>> existing_work(Context context, PolicyRequest request, bool sets_policy) {
   const bool tuned = request.dry_run || request.rate;
   if (!request.existing && tuned)
@@ -161,7 +161,7 @@ Task<Result<void>> choose_strategy(Context context, StrategyRequest request) {
 
 struct InlineRequest {
   std::string cluster;
-  std::string size;  // empty: only show the setting
+  std::string size;  // empty: it is only shown
 };
 
 Task<Result<void>> choose_inline_size(Context context, InlineRequest request) {

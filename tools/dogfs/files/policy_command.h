@@ -1,7 +1,7 @@
 #pragma once
-// `dogfs admin policy PATH`: the storage policy, block size, cell size and content mode of new
-// files in a directory tree. It shows the effective settings and their sources, or changes the
-// directory's own settings. `stat` shows the same for any path.
+// `dogfs admin policy PATH`: in which policy, blocks and cells files are stored that are made in a
+// directory and below, and what is known of their content; shows what is in force and what says so,
+// or changes what the directory says. `stat` shows the same of any path.
 
 #include <string>
 
@@ -21,12 +21,12 @@ void add_policy_command(CLI::App& admin, Output& output);
 void add_placement_command(CLI::App& admin, Output& output);
 void add_inline_command(CLI::App& admin, Output& output);
 
-// The source of a path's setting: "cluster", a directory above the path, or the path itself.
+// What says so, of a path: "cluster", a directory above it, or the path itself.
 std::string layout_source(const std::string& path, uint32_t level);
 // Adds block and cell sizes and the mode of content, and where they and the policy come from.
 void add_layout(const std::string& path, const metadata::Attributes& attributes,
                 nlohmann::json& row);
-// A human-readable table of the path and layout in a JSON row from add_layout().
+// The path and the layout of such a row, for people.
 Table layout_table(const nlohmann::json& row);
 
 }  // namespace dogfs::tool

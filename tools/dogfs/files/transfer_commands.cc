@@ -37,7 +37,7 @@
 namespace dogfs::tool {
 namespace {
 
-// The parsed options of a put or a get.
+// What the options of a put or a get come to.
 struct TransferRules {
   SourceFilter filter;
   TransferOptions transfers;
@@ -62,7 +62,7 @@ Result<void> note_excluded(Output& output, const std::string& source) {
 struct Put {
   std::string cluster;
   std::string local;
-  std::vector<std::string> others;  // further sources, followed by the destination
+  std::vector<std::string> others;  // further files, and behind them where to
   LayoutText layout;
   TreeOptions tree;
   bool recursive = false;
@@ -70,7 +70,7 @@ struct Put {
   bool as_new = false;
   bool no_pack = false;
   bool continues = false;
-  std::optional<std::string> if_version;  // "" is an error, not "no condition"
+  std::optional<std::string> if_version;  // "" is a mistake, not a wish for none
   uint64_t piece_bytes = 256 * limits::kMiB;
 
   static bool prints_bytes() { return false; }
@@ -102,14 +102,14 @@ Result<nodes::PutOptions> put_options(const Put& request) {
   return options;
 }
 
-// The destination of a put: a directory to copy into, or the exact path for a single source.
+// Where things go: into the directory that was named, or, of a single one, to become that.
 struct Place {
   std::string path;
   bool into = false;
   bool is_free = false;  // nothing has this path
   Result<std::string> of(const std::string& local) const {
     const std::string name = last_name(local);
-    const bool nameless = name.empty() || name == "." || name == "..";  // means its contents
+    const bool nameless = name.empty() || name == "." || name == "..";  // all that is in it
     if (!into || nameless) return path;
     TRY_VOID(check_not_bookkeeping(local, path_below(path, name)));
     return path_below(path, name);
@@ -124,7 +124,7 @@ Task<Result<Place>> find_place(nodes::Client& client, std::string typed) {
   co_return Place{path, found && found->kind == metadata::EntryKind::kDirectory, !found};
 }
 
-// Like find_place(), for several sources or a directory.
+// The same for several things, or a directory.
 Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, bool several) {
   CO_TRY(place, co_await find_place(client, typed));
   if (place.into) co_return place;
@@ -153,7 +153,8 @@ void tell_place(Output& output, const Put& request, const std::string& local,
                   path, typed, local, typed));
 }
 
-// Tells the user that an unfinished resumable put can be continued, also if it was cancelled.
+// Tells, when a put that can go on ends without its file, that it need not begin anew. Also when it
+// is cancelled.
 class KeptPieces {
  public:
   KeptPieces(Output& output, std::string path) : output_(output), path_(std::move(path)) {}
@@ -287,7 +288,7 @@ Task<Result<void>> put_sources(Context context, Put request) {
   co_return co_await put_one(context, request, std::move(rules), locals[0], std::move(options));
 }
 
-// Errors are ignored here: the first change reports them.
+// The first change reports it if there is no session.
 Task<> open_session_early(nodes::Client& client) {
   (void)co_await client.put_parts().session.inline_bytes();
 }
@@ -303,7 +304,7 @@ Task<Result<void>> put(Context context, Put request) {
 struct Get {
   std::string cluster;
   std::string path;
-  std::vector<std::string> others;  // further sources, followed by the destination
+  std::vector<std::string> others;  // further paths, and behind them where to
   TreeOptions tree;
   bool recursive = false;
   std::optional<uint64_t> offset;
@@ -341,7 +342,7 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
     tell_fetched(context.output, request, path);
     co_return Result<void>();
   }
-  // Open the sink only now, so that the checks above fail before a local file is created.
+  // What surely fails, fails before a local file is made.
   CO_TRY(sink, LocalSink::open(context.env, request.local(), last_name(path)));
   sink->limit(throttle);
   nodes::GetOptions options;
@@ -362,8 +363,8 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   co_return Result<void>();
 }
 
-// Several sources go into a local directory; a single source may get the given name. `single` is
-// the answer for the only path, if the caller has asked already.
+// Several things go into a local directory; a single one may become what is named. `single`
+// is the answer for the only path, if the caller has asked already.
 Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
                             std::vector<std::string> paths,
                             std::optional<nodes::StatResult> single = {}) {

@@ -1,7 +1,7 @@
 #pragma once
-// DirectoryLock: an exclusive lock on a directory. A program that starts servers locks their
-// cluster's directory. (A server's data directory is locked by net.) The kernel releases the lock
-// when the process ends, however that happens.
+// DirectoryLock: keeps a directory for one process: whoever starts servers holds that of their
+// cluster. (A server's data directory is locked by net.) The kernel gives it up when the process
+// ends, however that happens.
 
 #include <filesystem>
 
@@ -20,7 +20,7 @@ class DirectoryLock {
  private:
   explicit DirectoryLock(int fd) : fd_(fd) {}
 
-  int fd_;  // -1 after a move
+  int fd_;  // -1: moved away
 };
 
 }  // namespace dogfs::tool

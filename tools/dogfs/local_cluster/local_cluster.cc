@@ -31,10 +31,10 @@ using nlohmann::json;
 
 namespace {
 
-constexpr uint32_t kServersMax = 99;  // servers of each kind
-constexpr uint32_t kDisksMax = 8;     // per chunk server
-// Below this count an even number of metadata servers gains nothing for the quorum. From here on,
-// the servers exist to hold groups.
+constexpr uint32_t kServersMax = 99;  // of each kind
+constexpr uint32_t kDisksMax = 8;     // of a chunk server
+// Fewer metadata servers are there for the vote, where an even number gains nothing. So many are
+// there to hold groups.
 constexpr uint32_t kEvenMetadataMin = 6;
 constexpr int kFormat = 1;
 constexpr std::chrono::milliseconds kPartLimit{5000};
@@ -111,7 +111,7 @@ Result<std::string> check_node_name(const std::string& name, const std::vector<L
   return name;
 }
 
-// Tolerates the entries that the root of a new file system has.
+// The root of a new file system is not quite empty.
 bool holds_other_files(const fs::path& directory) {
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
@@ -120,7 +120,7 @@ bool holds_other_files(const fs::path& directory) {
   return static_cast<bool>(error);
 }
 
-// Creates the cluster's directory if it is missing.
+// Makes it if it is missing.
 Result<void> prepare_directory(const fs::path& directory) {
   if (!is_utf8(directory.string()))  // JSON files have to name it
     return fail(Code::kInvalid, "the directory {} is not UTF-8",
@@ -153,7 +153,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
                 "dogfs cluster up",
                 directory.string());
   std::error_code error;
-  fs::remove(cluster.directory_ / "cluster.json.new", error);  // left by a killed program
+  fs::remove(cluster.directory_ / "cluster.json.new", error);  // of one who was killed
   if (holds_other_files(cluster.directory_))
     return fail(Code::kPrecondition, "{} holds other files and no cluster; give an empty directory",
                 directory.string());
@@ -272,14 +272,14 @@ void LocalCluster::read_keys(const Settings& settings) {
                       .address = row.address("address")});
 }
 
-// Whether this directory's files were written for another directory, which may be in use.
+// What is written here is another directory's, which may be in use.
 bool LocalCluster::is_copy() const {
   const auto here = OriginDirectory::of(directory_);
   if (!here) return false;
   if (home_ && !home_->same_directory(*here)) return true;
   if (home_ && home_->device == here->device) return false;
-  // The device may be renumbered, the directory may be a disk snapshot, or its OriginDirectory may
-  // not be recorded yet. Decide by looking at the directory's previous path.
+  // A disk that has another number now, a snapshot of it beside the original, or a directory that
+  // does not know its home yet: the place where it was tells.
   const fs::path before = home_ ? fs::path(home_->path) : started_last_at();
   std::error_code error;
   if (before.empty() || fs::equivalent(before, directory_, error) || error) return false;
@@ -297,7 +297,7 @@ fs::path LocalCluster::started_last_at() const {
   return {};
 }
 
-// The order of steps matters: after an interruption anywhere, the directory is still a copy.
+// In this order: interrupted anywhere, it still is a copy.
 Result<void> LocalCluster::part_from_original() {
   std::set<uint16_t> others;
   for (const auto& node : nodes_) others.insert(node.address.port);
@@ -420,7 +420,7 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
 Result<void> LocalCluster::start(const LocalNode& node, bool replace_lost,
                                  const std::string& other_program) {
   TRY(home, OriginDirectory::of(directory_));
-  if (home_ != home) {  // the directory was moved, or has no recorded OriginDirectory
+  if (home_ != home) {  // it was moved, or does not know yet
     home_ = home;
     TRY_VOID(save());
   }

@@ -5,14 +5,14 @@
 //   DIR/meta-1/, chunk-3/    one directory a server: server.json (its configuration), data/ (what
 //                            the server owns; with several disks data-2/ ... too), server.log, pid,
 //                            usage.json
-//   DIR/founded/meta-1       marks that this initial member has already bootstrapped
+//   DIR/founded/meta-1       the data directory of this first member was its own once
 //
 // For trying DogFS, for tests and for benchmarks. All addresses are on loopback. Two programs may
 // hold one open; those that start servers take the lock first.
 //
 // A copy of the directory is a cluster of its own: whoever opens it first gives its servers new
-// addresses, and drops the original's pid files. Old addresses in its log and its map are
-// redirected to its own servers (`moved`). A directory that was moved keeps its identity.
+// addresses, and lets go of the original's processes. What it recorded of old addresses, in its log
+// and its map, leads to its own servers (`moved`). A directory that was moved stays what it is.
 
 #include <filesystem>
 #include <map>
@@ -31,8 +31,8 @@ namespace dogfs::tool {
 
 struct LocalNode {
   std::string name;     // "meta-1", "chunk-3"
-  NodeId id;            // metadata servers only; a chunk server is given its id by the cluster
-  StoreId first_store;  // metadata servers only: the store id used for the bootstrap
+  NodeId id;            // of a metadata server; a chunk server is given its id by the cluster
+  StoreId first_store;  // of a metadata server: the store id of its bootstrap
   Address address;
   bool metadata() const { return name.starts_with("meta-"); }
 };
@@ -44,26 +44,26 @@ struct LocalClusterShape {
   uint32_t zones = 0;  // 0: each chunk server is a zone of its own
   std::string policy = "rs-4-2";
   uint64_t block_bytes = 0;                       // 0: the default
-  std::optional<uint32_t> inline_bytes;           // files up to this size are stored in their inode
-  std::optional<uint64_t> rebuild_after_seconds;  // how long repair waits for a dead chunk server
+  std::optional<uint32_t> inline_bytes;           // files up to here live in their inode
+  std::optional<uint64_t> rebuild_after_seconds;  // that a chunk server is dead
   bool secure = false;
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
-  std::optional<uint64_t> lease_drift_percent;        // clock drift bound; absent: no leader leases
+  std::optional<uint64_t> lease_drift_percent;        // absent: the leader has no lease
   std::optional<uint64_t> delete_after_seconds = {};  // for benchmarks; not kept in cluster.json
 };
 
 class LocalCluster {
  public:
-  // Creates the files of a new cluster; starts nothing. kInvalid for an impossible shape or policy,
-  // kExists when the directory has a cluster or is a file, kPrecondition when the directory holds
-  // something else, kUnavailable while another program creates or starts a cluster there,
-  // kNotFound, kDenied, kNoSpace, kIo.
+  // Lays out a new one; starts nothing. kInvalid for an impossible shape or policy, kExists when
+  // there is one in the directory or a file in its place, kPrecondition when the directory holds
+  // something else, kUnavailable while another program lays one out or starts it, kNotFound,
+  // kDenied, kNoSpace, kIo.
   static Result<LocalCluster> create(const std::filesystem::path& directory,
                                      const LocalClusterShape& shape);
-  // kNotFound if the directory holds no cluster, kCorrupt if its cluster.json is unreadable. A
-  // copied directory is first made independent of the original, which may fail with kUnavailable
-  // (another program is doing so), kDenied, kNoSpace or kIo.
+  // kNotFound when the directory holds none, kCorrupt when its cluster.json is not readable. Of a
+  // copy also kUnavailable while another program is at it, kDenied, kNoSpace, kIo: it could not
+  // be made a cluster of its own.
   static Result<LocalCluster> open(const std::filesystem::path& directory);
 
   const std::filesystem::path& directory() const { return directory_; }
@@ -75,26 +75,26 @@ class LocalCluster {
   std::optional<uint32_t> inline_bytes() const { return inline_bytes_; }
   std::optional<uint64_t> rebuild_after_seconds() const { return rebuild_after_seconds_; }
   std::optional<uint64_t> lease_drift_percent() const { return lease_drift_percent_; }
-  // Whether the cluster was secure from its first start (local_secrets.h), not secured later.
+  // From its first start (local_secrets.h). Another cluster may have been made secure later.
   bool created_secure() const { return secure_; }
-  // Whether the node is an initial metadata server of a secure cluster, and was never a member.
+  // A first metadata server of such a cluster, until it has been a member.
   bool certifies_itself(const LocalNode& node) const;
   const std::vector<LocalNode>& nodes() const { return nodes_; }
-  // A copy without the named servers, for status checks only: start() would save the shorter list.
+  // A view for watching the other servers. It must not start any: that would save the shorter list.
   LocalCluster without(const std::set<std::string>& names) const;
   std::vector<Address> metadata_addresses() const;
-  // For a copied cluster: maps the original's server addresses to this cluster's addresses.
+  // Where its servers were while it was another's directory, and where they are.
   const std::map<Address, Address>& moved() const { return moved_; }
-  // Warnings about unknown keys in cluster.json.
+  // About unknown keys in cluster.json.
   const std::vector<std::string>& warnings() const { return warnings_; }
-  // Finds a server by name. A kNotFound error lists the existing names.
+  // kNotFound, naming those there are.
   Result<LocalNode> find(std::string_view name) const;
   ServerProcess process(const LocalNode& node) const;
-  // Whether any process has the server's data directory open. If process() does not know that
-  // process, it was started by hand, or its pid file was lost.
+  // Some process has its data directory open; one that process() does not know was started by
+  // hand, or its pid file was lost.
   bool data_in_use(const LocalNode& node) const;
-  // {"report", "syncs", "longest_turn_us"}: the server's resource usage at its last SIGUSR1 or
-  // clean exit.
+  // {"report", "syncs", "longest_turn_us"}: what the server had used when it was asked last
+  // (SIGUSR1), or ended in order.
   std::filesystem::path usage_file(const LocalNode& node) const;
 
   // Starts one server. The first start of a metadata server bootstraps it. `replace_lost`: a blank
@@ -112,8 +112,8 @@ class LocalCluster {
   Result<void> part_from_original();
   std::vector<std::string> more_directories(const LocalNode& node) const;
   Result<void> write_server_config(const LocalNode& node, bool replace_lost = false) const;
-  // An initial member writes this file before it joins the Raft group. From then on it never
-  // bootstraps a data directory again, or it would vote without the state that it lost.
+  // A first member writes this file before it takes part in the group; from then on no directory
+  // of its is made a voter again, or it would vote with what was lost.
   std::filesystem::path founded_file(const LocalNode& node) const;
 
   std::filesystem::path directory_;
@@ -128,7 +128,7 @@ class LocalCluster {
   std::optional<uint64_t> delete_after_seconds_;
   std::optional<uint64_t> lease_drift_percent_;
   std::vector<LocalNode> nodes_;
-  std::optional<OriginDirectory> home_;  // where cluster.json was written; absent in older files
+  std::optional<OriginDirectory> home_;  // where cluster.json was written; older ones do not say
   std::map<Address, Address> moved_;
   std::vector<std::string> warnings_;
 };

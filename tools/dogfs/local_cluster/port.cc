@@ -59,7 +59,7 @@ bool wait_for_lock(int fd) {
   return false;
 }
 
-// Everybody may write to /var/tmp, so only a plain file of this user with one name counts.
+// Everybody may write to its directory, so only a plain file of this user with one name counts.
 int open_record() {
   const std::string path = "/var/tmp/dogfs-next-port-" + std::to_string(::geteuid());
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);

@@ -1,6 +1,6 @@
 #pragma once
-// Ports of loopback, for servers of a local cluster. A port's state may change right after a check,
-// so a server that cannot listen also reports that.
+// Ports of loopback, for servers of a local cluster. What is true of a port may be over a moment
+// later: the server that cannot listen says so, too.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,17 +13,17 @@
 
 namespace dogfs::tool {
 
-// Whether a server could listen on this port now.
+// Whether a server could listen there now.
 bool port_is_free(uint16_t port);
-// Whether any process accepts connections on this port.
+// Whether somebody takes connections there.
 bool port_answers(uint16_t port);
-// Waits for a server's port to become free before a start, because a process that was just killed
-// may still hold it. kExists if the port stays taken.
+// For a server that is about to start: one that was killed a moment ago may still be about to
+// leave its port. kExists if it stays taken.
 Result<void> wait_until_vacated(std::string_view server, const Address& address);
 
-// Allocates ports sequentially across a user's clusters, since a stopped server's port looks free.
-// /var/tmp/dogfs-next-port-UID holds the next port. While an allocator exists, the user's other
-// allocators wait. If that file cannot be used, ports start at a random place.
+// The port of a stopped server looks free. So a user's clusters get their ports in turn, and
+// /var/tmp/dogfs-next-port-UID says where to go on. While an allocator exists, the user's other
+// ones wait. If that file cannot be used, ports start at a random place.
 class PortAllocator {
  public:
   PortAllocator();
@@ -31,13 +31,13 @@ class PortAllocator {
   PortAllocator(const PortAllocator&) = delete;
   PortAllocator& operator=(const PortAllocator&) = delete;
 
-  // Returns `count` free ports, none of `avoided`. They are below the range from which outgoing
-  // connections take theirs (32768 and up on Linux), or a restarted server could find its port
-  // taken. kUnavailable.
+  // `count` free ones, none of `avoided`. They are below the range from which outgoing connections
+  // take theirs (32768 and up on Linux), or a restarted server could find its port taken.
+  // kUnavailable.
   Result<std::vector<uint16_t>> take(size_t count, const std::set<uint16_t>& avoided = {});
 
  private:
-  int record_;  // descriptor of the locked next-port file, or -1
+  int record_;  // locked; -1: there is none
 };
 
 }  // namespace dogfs::tool

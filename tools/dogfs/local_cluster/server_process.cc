@@ -20,9 +20,9 @@ namespace dogfs::tool {
 namespace {
 
 // Field 22 of /proc/PID/stat (proc(5)): when the process started, in clock ticks since boot. The
-// name in field 2 may hold anything, so fields are counted from the last ')'. Returns nothing for a
-// zombie without other threads (field 20), since remaining threads would still hold its files and
-// ports.
+// name in field 2 may hold anything, so fields are counted from the last ')'. Nothing for one that
+// is dead and only not collected yet: a zombie without other threads (field 20), for while there
+// are any, they hold its files and ports.
 std::optional<uint64_t> start_time(int pid) {
   std::ifstream file(fmt::format("/proc/{}/stat", pid));
   std::string text;
@@ -52,7 +52,7 @@ std::string owner(int pid) {
 struct Started {
   int pid = 0;
   uint64_t time = 0;
-  std::streamoff log_size = 0;  // the log's size when the server was started
+  std::streamoff log_size = 0;  // when it was started
 };
 
 std::optional<Started> read_pid_file(const std::filesystem::path& path) {
@@ -120,11 +120,11 @@ std::string ServerProcess::log_tail() const {
   std::ifstream file(log_file(), std::ios::ate);
   const std::streamoff size = file.tellg();
   std::streamoff from = started ? started->log_size : 0;
-  if (size < from) from = 0;  // the log has been rotated since
+  if (size < from) from = 0;  // another log was begun since
   if (size <= from) return "";
   file.seekg(std::max(from, size - kTailBytes));
   std::string cut;
-  if (size - from > kTailBytes) std::getline(file, cut);  // skips a partial line
+  if (size - from > kTailBytes) std::getline(file, cut);  // the rest of a line
   std::ostringstream tail;
   tail << file.rdbuf();
   return tail.str();

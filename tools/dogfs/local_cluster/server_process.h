@@ -21,18 +21,18 @@ class ServerProcess {
 
   // The pid, if the server that was started last still runs.
   std::optional<int> running() const;
-  // Starts the server. kExists when it runs; kIo when it cannot be started, or as replace_file when
-  // its pid cannot be written down: then it does not run either.
+  // Starts it. kExists when it runs; kIo when it cannot be started, or as replace_file when its pid
+  // cannot be written down: then it does not run either.
   Result<void> start(const std::filesystem::path& program,
                      const std::vector<std::string>& arguments);
-  // Discards the pid file, because it names a process of another cluster.
+  // What the pid file says is another's.
   Result<void> forget() const;
-  // Signals the server. kNotFound if it is not running; kDenied if it runs as a user whose
-  // processes this process may not signal.
+  // kNotFound when it does not run; kDenied when it runs as a user whose processes this one may
+  // not signal.
   Result<void> signal(int signal);
   // kDeadline when the process is still there after `limit`.
   Result<void> wait_until_gone(Duration limit) const;
-  // The end of the server's log since its last start, for error messages.
+  // What it wrote since it was started last, at most the end of it; for error messages.
   std::string log_tail() const;
 
  private:

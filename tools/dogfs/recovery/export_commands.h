@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Adds the commands as subcommands of `admin`.
+// Below the command `admin`.
 void add_export_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 struct Inspected {
   chunk::Footer footer;
   std::vector<uint64_t> damaged;  // numbers of cells whose bytes are wrong
-  bool misplaced = false;         // the file has the name of another shard
+  bool misplaced = false;         // its name is another shard's
 
   std::string verdict() const {
     if (misplaced) return "misplaced";
@@ -114,7 +114,7 @@ bool show_log(Output& output, const std::string& file, const procedures::Inspect
   return found.rest == 0 && !found.misplaced;
 }
 
-// Returns false if the file is damaged or misplaced.
+// False when it is not what it should be.
 bool inspect_file(Output& output, const std::string& file) {
   const auto stored = open_stored_file(file);
   const auto log = stored ? procedures::inspect_log(*stored) : fail(stored.error());
@@ -159,7 +159,7 @@ void show_identity(Output& output, const fs::path& directory) {
                           std::max<size_t>(all.size(), 1)));
 }
 
-// Inspects the data directory of a chunk server, which need not run.
+// The data directory of a chunk server, which need not run.
 void inspect_directory(Output& output, const fs::path& directory) {
   std::error_code error;
   std::vector<std::string> files;

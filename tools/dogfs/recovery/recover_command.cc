@@ -61,7 +61,7 @@ void recover(Output& output, const RecoverRequest& request) {
   std::vector<nodes::SurvivingDirectory> directories;
   for (const std::string& directory : request.directories)
     directories.push_back({directory, std::bind_front(work_in, directory)});
-  // Print the changes early, because after an interruption the next run no longer finds them.
+  // A run that is cut off has told its changes; the next run no longer finds them.
   bool told = false;
   const auto tell = [&](const std::vector<std::string>& lines) {
     if (std::exchange(told, true)) return;

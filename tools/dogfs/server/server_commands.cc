@@ -26,7 +26,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Writes the server's resource usage to a file, when it is asked and when it ends.
+// Writes what the server has used so far to a file, when it is asked and when it ends.
 class UsageFile {
  public:
   explicit UsageFile(std::string path) : path_(std::move(path)) {}
@@ -42,7 +42,7 @@ class UsageFile {
       process.env().log().warning("{}", written.error());
   }
 
-  // Registers the chunk node whose copied bytes are reported, for this object's lifetime.
+  // The node that counts copies, for as long as this lives.
   class Watch {
    public:
     Watch(UsageFile& file, const nodes::ChunkNode& node) : file_(file) { file_.node_ = &node; }
@@ -110,7 +110,7 @@ void warn_of_network_file_systems(const ServerConfig& config, Log& log) {
 
 // 0 when it ended because it was asked to. An error when it failed by itself.
 Result<int> serve(const ServerConfig& config, RunServer run) {
-  (void)std::signal(SIGPIPE, SIG_IGN);  // the server outlives the reader of its output
+  (void)std::signal(SIGPIPE, SIG_IGN);  // it outlives whoever reads what it says
   net::Runtime::Options options;
   options.process.name = config.name;
   options.process.log.level = config.log_level;

@@ -1,6 +1,7 @@
 #pragma once
 // ServerConfig: the server.json of one server, validated. Written by LocalCluster at every start,
-// or by a person. A value; it is converted to the options of a metadata node or a chunk node.
+// or by a person. A value; what it says of metadata servers and of chunk servers comes out as the
+// options of the node.
 
 #include <filesystem>
 #include <map>
@@ -17,38 +18,36 @@
 namespace dogfs::tool {
 
 struct ServerConfig {
-  NodeId id;  // metadata servers only
+  NodeId id;  // of a metadata server
   std::string name;
   ClusterId cluster;
   Address listen;
   std::string data_directory;
-  std::vector<std::string> more_directories;       // the further disks of a chunk server
-  std::optional<uint64_t> scrub_bytes_per_second;  // the scrub rate per disk; 0 disables scrubbing
+  std::vector<std::string> more_directories;       // of a chunk server with several disks
+  std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
   LogLevel log_level = LogLevel::kInfo;
   std::string audit_log;   // path; empty: there is none
-  std::string usage_file;  // receives the server's resource usage on a clean exit; may be empty
+  std::string usage_file;  // gets what the server used, when it ends in order; may be empty
   std::string zone;
-  Address advertise;  // the address that peers use; defaults to `listen` if its host is empty
+  Address advertise;  // empty host: `listen`
   std::vector<nodes::MetadataPeer> metadata;
   std::vector<Address> seeds;        // further metadata servers, by address alone
-  std::map<Address, Address> moved;  // in a copied cluster: old server addresses to new addresses
-  bool bootstraps = false;  // creates a cluster, unless the server is part of or known to one
-  ClusterId founds;         // the id of the cluster to create; 0: any
+  std::map<Address, Address> moved;  // servers of a copied cluster: where they were, where they are
+  bool bootstraps = false;           // founds a cluster, unless it belongs to one or one knows it
+  ClusterId founds;                  // what it founds when it belongs to none; 0: any
   std::optional<nodes::Bootstrap> bootstrap;
-  // An optional marker, written once the server must never bootstrap again.
-  std::string founded_file;
-  std::string spent_file;  // an optional file to delete after the bootstrap
+  std::string founded_file;  // written when the bootstrap has been used for good; may be empty
+  std::string spent_file;    // removed at that moment; may be empty
   nodes::TrustOptions trust;
-  std::string recovery_file;  // the file that the bootstrap secrets were read from
+  std::string recovery_file;  // that trust.foundation was read from
   MasterKeyLocation master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
-  // The node options that ServerSettings fills in. The two functions below add the remaining
-  // fields.
+  // The options that rows of ServerSettings set. The two functions below complete them.
   nodes::MetadataNodeOptions metadata_node;
   nodes::ChunkNodeOptions chunk_node;
 
   nodes::MetadataNodeOptions metadata_options() const;
-  // `disks` has one Disk for each data directory, in the same order.
+  // `disks`: of the data directories, in order.
   nodes::ChunkNodeOptions chunk_options(const std::vector<Disk*>& disks) const;
 };
 

@@ -54,7 +54,7 @@ Result<void> check(const ServerFlags& flags, bool metadata) {
   return {};
 }
 
-// Other machines will dial the advertised address, and a wildcard would lead them to themselves.
+// It is written down for all others, who would reach themselves.
 Result<void> check_reachable(const Address& advertise) {
   in_addr address{};
   const bool zero = ::inet_aton(advertise.host.c_str(), &address) != 0 && address.s_addr == 0;
@@ -146,7 +146,7 @@ Result<ServerConfig> config_of(ServerSettings& settings, bool metadata) {
 
 Task<Result<void>> find_identity(Env& env, ServerConfig& config) {
   if (config.cluster) co_return Result<void>();
-  // A server cannot recover its state by asking itself.
+  // Nobody is healed by asking himself.
   std::erase(config.seeds, config.advertise);
   CO_TRY_VOID(co_await nodes::check_complete(env, config.data_directory));
   CO_TRY(known, co_await nodes::known_identity(env));

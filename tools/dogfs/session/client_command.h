@@ -1,7 +1,7 @@
 #pragma once
-// A subcommand that uses a cluster: it has --json and --cluster, and an action that runs with a
-// client once the command line is parsed. `Request` holds the parsed arguments, has a member
-// `cluster`, and lives as long as the command. It defines kPrintsBytes if file bytes are printed.
+// A subcommand that asks a cluster something: --json, --cluster, and what it performs with a client
+// once the command line is read. `Request` is what the command line says; it has a member `cluster`
+// and lives as long as the command; one whose command prints the bytes of files has kPrintsBytes.
 
 #include <memory>
 #include <string>

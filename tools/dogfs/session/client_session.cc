@@ -18,10 +18,10 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 
 namespace {
 
-bool reads_stale = false;  // set by --stale, for the single command that runs
-std::optional<metadata::TreeSnapshot> snapshot_to_read;  // from --snapshot; only name and path
+bool reads_stale = false;  // as the command line says of the one command that runs
+std::optional<metadata::TreeSnapshot> snapshot_to_read;  // likewise; only its name and a path
 
-// A server that lacks the method is not a metadata server, or is too old. Report that cause.
+// Who has no such method is of another kind, or older: then that is the mistake to be told.
 Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody body) {
   if (snapshot_to_read) {
     CO_TRY(found, co_await nodes::find_tree_snapshot(client, snapshot_to_read->path,

@@ -1,6 +1,6 @@
 #pragma once
-// run_command: runs a command that uses a cluster. It blocks until the command has ended; on SIGINT
-// or SIGTERM it gives up, and the program ends as after the signal.
+// run_command: what every command does that asks a cluster. It blocks until that is answered; on
+// SIGINT or SIGTERM it gives up, and the program ends as after the signal.
 
 #include "tools/client/client_program.h"
 #include "tools/client/profile.h"
@@ -14,18 +14,18 @@ namespace dogfs::tool {
 class Output;
 struct ClusterTarget;
 
-// Adds the options --json and --cluster.
+// --json and --cluster.
 void add_session_options(CLI::App& command, Output& output, std::string& cluster);
 
-// Adds --stale, which lets the command's queries be answered without a leader.
+// --stale: what the command asks is answered without a leader, too.
 void add_stale_option(CLI::App& command);
 
-// Implements --snapshot: makes the command read the named snapshot that contains `path`.
+// --snapshot: the command reads the tree snapshot of this name that has the path.
 void read_at_snapshot(std::string path, std::string name);
 
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.
 void run_command(Output& output, const std::string& cluster, const ClientBody& body);
-// An overload that uses this profile instead of the user's.
+// The same with this profile, in place of the user's.
 void run_command(Output& output, const ClusterTarget& target, const std::optional<Profile>& profile,
                  const ClientBody& body);
 

@@ -112,7 +112,7 @@ Result<std::filesystem::path> find_cluster_directory(const std::string& text) {
   const char* value = std::getenv("DOGFS_CLUSTER");
   const std::string variable = value == nullptr ? "" : value;
   if (!variable.empty()) {
-    // Never fall back to a cluster other than the one that the variable names.
+    // Never another cluster than the one that was meant.
     if (is_directory(variable)) return variable;
     return fail(Code::kInvalid,
                 "DOGFS_CLUSTER={} is no directory of a local cluster; name one with --dir. Servers "

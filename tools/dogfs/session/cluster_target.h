@@ -1,7 +1,7 @@
 #pragma once
-// Which cluster a command means, and which servers to contact. A cluster is named by addresses of
-// its metadata servers or, on this machine, by its directory; then an error can also tell which of
-// its servers do not run.
+// Which cluster a command means, and who can be asked there. A cluster is named by addresses of its
+// metadata servers or, on this machine, by its directory; then an error can also tell which of its
+// servers do not run.
 
 #include <filesystem>
 #include <map>
@@ -26,16 +26,16 @@ struct ClusterTarget {
   std::optional<LocalCluster> local;
 
   static ClusterTarget of(const LocalCluster& cluster);
-  // The user's profile for this cluster, as find_profile() gives it.
+  // That of the user for this cluster, as find_profile() gives it.
   Result<std::optional<Profile>> profile() const;
   nodes::ClientOptions client_options() const;
-  std::map<Address, Address> moved() const;  // a copied local cluster's old to new addresses
-  // Returns the error with advice added, where a remedy is known.
+  std::map<Address, Address> moved() const;  // for run_with_client
+  // The same error, with what to do about it where that is known.
   Error explain(Error error) const;
 };
 
-// Runs `body` with the admin credentials in the local cluster's directory, ignoring the user's
-// environment variables and logins.
+// As run_with_client(), for whoever starts and stops this cluster: with the profile in its
+// directory, whatever the user's variables and logins say.
 Result<void> run_as_owner(const LocalCluster& cluster, const ClientBody& body, int* signal);
 
 void add_cluster_option(CLI::App& command, std::string& text);

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr int64_t kNanoseconds = 1'000'000'000;  // per second
+constexpr int64_t kNanoseconds = 1'000'000'000;  // of a second
 
 // The inherited descriptor that a path stands for: "-", /dev/stdout, /dev/fd/3, or a link to such a
 // one, if a regular file is behind it. That must not be replaced, since others write to it, too.
@@ -46,7 +46,7 @@ std::optional<int> output_descriptor(const std::string& path) {
 
 }  // namespace
 
-// An open file, which is closed when its last user releases it.
+// An open file, closed by the last of those who use it.
 class LocalDescriptor {
  public:
   LocalDescriptor(int fd, bool owned) : fd_(fd), owned_(owned) {
@@ -58,8 +58,8 @@ class LocalDescriptor {
   ~LocalDescriptor() {
     if (owned_) ::close(fd_);
   }
-  // For writing. A pipe is reopened if possible, so that its non-blocking mode is private: the
-  // inherited descriptor shares that mode with other programs.
+  // For writing. A pipe is opened anew where that can be, so that not blocking is its own: how the
+  // descriptor itself blocks is shared with other programs.
   static std::shared_ptr<const LocalDescriptor> for_stream(int fd, bool owned) {
     auto given = std::make_shared<const LocalDescriptor>(fd, owned);
     struct stat status{};
@@ -84,13 +84,13 @@ class LocalDescriptor {
     if (!regular_ || ::fstat(fd_, &status) != 0) return {};
     return preserved_attributes(status, fd_);
   }
-  // Whether the file's content changed since it was opened. A new name or mode does not count.
+  // Since it was opened. A new name or mode is no change of its bytes.
   bool was_written() const {
     struct stat status{};
     return ::fstat(fd_, &status) != 0 || static_cast<uint64_t>(status.st_size) != size_ ||
            to_wall_time(status.st_mtim) != modified_;
   }
-  // Virtual files, as in /proc, have no blocks and report wrong sizes.
+  // Files that the kernel makes up have no blocks, and other sizes than they say.
   bool has_blocks() const {
     struct stat status{};
     return ::fstat(fd_, &status) == 0 && status.st_blocks > 0;
@@ -112,13 +112,13 @@ class LocalDescriptor {
   WallTime modified_;
 };
 
-// How many bytes of a partial download are durable: a number in a small file of one sector, written
-// in place, so that a power cut leaves the new or the old number.
+// How many bytes of a part are surely on the disk: a number in a small file of one sector, written
+// in place, so that a power cut leaves this one or the one before.
 class PartRecord {
  public:
   explicit PartRecord(int fd) : file_(fd, true) {}
 
-  // Returns 0 if the record is missing or unreadable.
+  // 0 when there is none, or none that can be read.
   uint64_t read() const {
     std::array<char, kDigits> text{};
     uint64_t bytes = 0;
@@ -126,7 +126,7 @@ class PartRecord {
     const auto read = std::from_chars(text.data(), text.data() + kDigits, bytes);
     return read.ptr == text.data() + kDigits ? bytes : 0;
   }
-  // Returns 0 once the record is durable, or else an errno.
+  // An errno, or 0: it is on the disk.
   int write(uint64_t bytes) const {
     const std::string text = fmt::format("{:020}", bytes);
     const bool written = ::pwrite(file_.fd(), text.data(), kDigits, 0) == kDigits;
@@ -144,7 +144,7 @@ namespace {
 constexpr int kPatienceMs = 50;
 constexpr size_t kReadBytesMax = 4 * limits::kMiB;
 constexpr std::string_view kRecordSuffix = ".durable";
-// The most progress that a resumable get loses in a power cut.
+// What a power cut costs at most of a get that is continued.
 constexpr uint64_t kUnrecordedBytesMax = 16 * limits::kMiB;
 constexpr Duration kUnrecordedMax = 1s;
 
@@ -349,7 +349,7 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open_to_continue(Env& env, const s
   return sink;
 }
 
-// Removes partial downloads of other versions of the file, unless a running download locks them.
+// Those of other versions of the same file. Whoever goes on with one has a lock on it.
 void LocalSink::remove_other_parts(const std::string& version) const {
   const std::string begin = procedures::partial_file_prefix(path_.filename().string());
   std::error_code error;
@@ -385,7 +385,7 @@ Result<void> LocalSink::open_partial(const std::string& version) {
   written_down_at_ = env_.now();
   if (::ftruncate(fd, static_cast<off_t>(begins_at_)) != 0 || ::lseek(fd, 0, SEEK_END) < 0)
     return fail_errno(errno, temporary_.string());
-  // Reset the record: a count beyond the file's end would be trusted once the file is that long.
+  // A record of more than there is would be believed once the file is that long.
   const int error = record_->write(begins_at_);
   if (error != 0) return fail_errno(error, temporary_.string());
   TRY_VOID(sync_directory(path_.parent_path()));
@@ -402,7 +402,7 @@ Result<void> LocalSink::open_temporary() {
   return take_mode();
 }
 
-// Copies the mode, ACL and owner of a replaced file, or sets the default mode of a new file.
+// Mode, ACL and owner of a file that is replaced, or the mode of any new one.
 Result<void> LocalSink::take_mode() {
   struct stat before{};
   const mode_t mask = ::umask(0);
@@ -423,13 +423,13 @@ Result<void> LocalSink::take_mode() {
 Result<void> LocalSink::carry(PreservedAttributes attributes) {
   attributes_ = attributes;
   if (temporary_.empty() || replaces_ || !attributes.mode) return {};
-  // The owner must be able to reopen a partial download to resume it.
+  // Its owner has to open a part again, to go on with it.
   if (::fchmod(file_->fd(), (*attributes.mode & 0666) | 0600) != 0)
     return fail_errno(errno, path_.string());
   return {};
 }
 
-// A get never sets the setuid or setgid bit.
+// Nobody gets a program that runs as its owner by getting a file.
 Result<void> LocalSink::set_attributes() const {
   if (attributes_.mode && !replaces_ && ::fchmod(file_->fd(), *attributes_.mode & 0777) != 0)
     return fail_errno(errno, path_.string());
@@ -484,7 +484,7 @@ Task<Result<void>> LocalSink::write_down() {
 
 Task<Result<void>> LocalSink::sync() {
   if (!temporary_.empty()) CO_TRY_VOID(set_attributes());
-  // Among special files only a disk can be synced; the others fail with EINVAL.
+  // Of what is no file a disk alone has anything to sync.
   const int error = co_await offload(env_, 0, [file = file_] {
     return ::fsync(file->fd()) == 0 || (!file->regular() && errno == EINVAL) ? 0 : errno;
   });

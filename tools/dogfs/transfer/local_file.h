@@ -28,27 +28,27 @@ class Throttle;
 
 class LocalSource final : public procedures::FileSource {
  public:
-  // Opens a local file for reading. Errors: kNotFound, kDenied, or kInvalid for a directory.
+  // kNotFound, kDenied; kInvalid for a directory.
   static Result<std::unique_ptr<LocalSource>> open(Env& env, const std::string& path);
 
-  // The size of a regular file when it was opened.
+  // Of a regular file, as it was when opened.
   std::optional<uint64_t> size() const override { return size_; }
   const PreservedAttributes& attributes() const { return attributes_; }
-  // kUnavailable at the end of a regular file that was changed since it was opened: the bytes read
-  // may mix several versions.
+  // kUnavailable at the end of a regular file that was changed since it was opened: what was read
+  // is no state that the file ever had.
   Task<Result<Buffer>> read(size_t max) override;
-  // Allows others to append to the file during the read; the bytes read so far stay valid.
+  // Others may put more behind its end meanwhile: what came until then is sound all the same.
   void let_grow() { may_grow_ = true; }
-  // Limits the read rate. The throttle must outlive all reads.
+  // The throttle outlives all reads.
   void limit(Throttle& throttle) { throttle_ = &throttle; }
   // `progress`, unless empty, is called with the position after each read.
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
 
   const std::string& path() const override { return path_; }
-  // Regular files only: continues reading at `offset`.
+  // Of a regular file: reads on from there.
   Result<void> seek(uint64_t offset) override;
-  // A text that describes a regular file as it was opened: its identity, its size, and the times of
-  // the last changes to its content and inode.
+  // Of a regular file, as it was when opened: which it is, its size, and when it was changed, its
+  // inode included. Text.
   const std::string& state() const override { return state_; }
   bool is_unchanged() const override;
 
@@ -63,62 +63,63 @@ class LocalSource final : public procedures::FileSource {
   std::optional<uint64_t> size_;
   PreservedAttributes attributes_;
   std::string state_;
-  uint64_t at_ = 0;  // the position in a regular file, even if it is standard input
+  uint64_t at_ = 0;  // of a regular file, standard input or not
   bool may_grow_ = false;
   Throttle* throttle_ = nullptr;
   std::function<void(uint64_t bytes)> progress_;
 };
 
 // A new regular file appears whole, by commit(), or not at all: until then its bytes are in a
-// temporary file beside it, which the destructor removes. A pipe or a device is written directly. A
-// resumable sink keeps its temporary file if it is not committed, and the next run continues after
-// the durable bytes. Their count is recorded in a ".durable" file beside it, because after a power
-// cut a file may have its full length but hold zeros.
+// temporary file beside it, which goes when this object does. What is no regular file (a pipe, a
+// device) is written to as bytes come. One that is opened to be continued keeps its temporary file
+// when it is not committed, and goes on the next time behind what is surely on the disk of it: so
+// much is written down beside it (".durable") as it comes, for after a power cut a file may be as
+// long as it was and hold zeros.
 class LocalSink final : public nodes::ByteSink {
  public:
-  // How a symbolic link at the path is treated.
+  // What becomes of a symbolic link at the path.
   enum class Link { kFollowed, kReplaced };
-  // Opens the destination. If `path` is a directory, the file is `name` inside it. Errors:
-  // kNotFound for a missing directory, kDenied, kInvalid.
+  // `path` may be a directory: then the file is `name` in it. kNotFound: the directory; kDenied;
+  // kInvalid.
   static Result<std::unique_ptr<LocalSink>> open(Env& env, const std::string& path,
                                                  const std::string& name,
                                                  Link link = Link::kFollowed);
-  // Like open(), but resumable. The temporary file is named after the remote file's `version`, and
-  // those of other versions are removed. kInvalid: the path is not a regular file. kUnavailable:
-  // another process is downloading to it.
+  // The same for a regular file, whose temporary file is named by `version` of what is stored: one
+  // of another version is removed. kInvalid: it is no regular file; kUnavailable: somebody else is
+  // at it.
   static Result<std::unique_ptr<LocalSink>> open_to_continue(Env& env, const std::string& path,
                                                              const std::string& name,
                                                              const std::string& version);
   ~LocalSink() override;
 
   Task<Result<void>> write(Buffer bytes) override;
-  // Limits the write rate. The throttle must outlive all writes.
+  // The throttle outlives all writes.
   void limit(Throttle& throttle) { throttle_ = &throttle; }
   // `progress`, unless empty, is called with the bytes written since the sink was opened.
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
-  // Sets the file's attributes, except that a replaced file's mode stays. Call it before writing,
-  // so that the temporary file is never more readable than the final file.
+  // What the file is to carry, but for the mode of one that it replaces. Before any bytes
+  // are written: others may read those only if they may read the file.
   Result<void> carry(PreservedAttributes attributes);
-  // Syncs the written bytes, off the event loop: then commit() has little to wait for.
+  // Brings its bytes to the disk, off the event loop: then commit() has little to wait for.
   Task<Result<void>> sync();
-  // On success, the file and its name survive a power cut.
+  // Done: the file and its name outlast a power cut.
   Result<void> commit();
-  // Like commit(), but the name is durable only after sync_directory() on its directory. May run
-  // off the event loop, when nobody else uses the sink.
+  // The same but for the name: that does once sync_directory() was called for its directory. May
+  // run off the event loop, when nobody else uses the sink.
   Result<void> commit_file();
-  // Removes the partial files of earlier downloads of this file, except those still in use.
+  // What earlier ones of the same file have left to be continued, but for those that go on now.
   void remove_parts() const;
-  // Whether an unfinished download leaves a partial file that the next run can resume.
+  // It was cut off, and the next one that continues it need not begin anew.
   bool leaves_part() const { return kept_ && !temporary_.empty() && written_ > 0; }
-  // The number of bytes that an earlier download left in the temporary file.
+  // What an earlier one has left in the temporary file.
   uint64_t begins_at() const { return begins_at_; }
-  // Marks the temporary file as not resumable, so that it is removed.
+  // The temporary file is of no use for later.
   void give_up() { kept_ = false; }
   std::string path() const { return path_.string(); }
 
  private:
   LocalSink(Env& env, std::filesystem::path path) : env_(env), path_(std::move(path)) {}
-  // Resolves the destination if `path` is a directory or a link. Errors: kExists, kInvalid.
+  // The file that is meant, in a directory or behind a link. kExists, kInvalid.
   static Result<std::filesystem::path> find_target(const std::string& path,
                                                    const std::string& name);
   Result<void> open_temporary();
@@ -131,15 +132,15 @@ class LocalSink final : public nodes::ByteSink {
 
   Env& env_;
   std::filesystem::path path_;
-  std::filesystem::path temporary_;  // the file that is written until commit(); empty if none
-  bool kept_ = false;                // keep the temporary file if the sink is not committed
+  std::filesystem::path temporary_;  // empty: none
+  bool kept_ = false;                // when it is not committed
   uint64_t begins_at_ = 0;
   PreservedAttributes attributes_;
-  bool replaces_ = false;  // the path names an existing file
+  bool replaces_ = false;  // a file that is there
   bool synced_ = false;
   std::shared_ptr<const LocalDescriptor> file_;
-  std::shared_ptr<const PartRecord> record_;  // set only for a resumable download
-  uint64_t written_ = 0;  // bytes in the resumable file, including those of earlier runs
+  std::shared_ptr<const PartRecord> record_;  // of one that can be continued
+  uint64_t written_ = 0;                      // of that: all of it, what was there included
   uint64_t written_down_ = 0;
   Instant written_down_at_;
   Throttle* throttle_ = nullptr;
@@ -147,10 +148,10 @@ class LocalSink final : public nodes::ByteSink {
 };
 
 timespec to_timespec(WallTime time);
-// Converts a timespec, clamped to the years 1678 to 2261 that a WallTime can hold.
+// Years before 1678 and after 2261 become the first and the last that a WallTime can hold.
 WallTime to_wall_time(const timespec& time);
 
-// Makes the directory's entries survive a power cut. "" is the working directory.
+// Then the names in it outlast a power cut. "" is the working directory.
 Result<void> sync_directory(const std::filesystem::path& directory);
 
 }  // namespace dogfs::tool

@@ -42,7 +42,7 @@ Result<> check_avoided(const std::vector<NodeId>& avoid) {
               limits::kShardsMax);
 }
 
-// Picks up to `count` live servers. Those that the sender reaches come first, to be the primary.
+// At most `count` live servers, those that the sender reaches first: a primary is among the first.
 std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choice,
                                     const std::vector<NodeId>& avoid) {
   if (avoid.empty()) return placement_strategy(tables).choose(tables.map(), choice);
@@ -74,9 +74,9 @@ struct Target {
   Resolved place;
   FileHandle file;
   FileRow row;
-  bool made = false;  // this entry creates the file, and has not written its rows yet
-  std::optional<KeyPlace> key = {};        // set for a new file in a versioned bucket
-  std::optional<ChangedFile> change = {};  // set when a new writer opens an existing file
+  bool made = false;                       // by this entry: nothing of it is written yet
+  std::optional<KeyPlace> key = {};        // of a file that is made where versions are kept
+  std::optional<ChangedFile> change = {};  // of a file that a new writer opens
 };
 
 Result<Target> make_target(const Tables& tables, const EntryContext& entry,
@@ -99,7 +99,7 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   return out;
 }
 
-// Finds or prepares a pack, the ownerless container file to which small files are appended.
+// Packs are nobody's, and made when they are missing.
 Result<Target> find_pack(const Tables& tables, const OpenAppend& operation) {
   TRY(policy, policy_of_pack(operation.path));
   TRY(place, resolve(tables, operation.path));
@@ -149,7 +149,7 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
                 "{} was written in place by a mount; append to it through a mount",
                 shown(operation.path));
   Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
-  // A writer may resume only a file that was appended to; otherwise the file was replaced.
+  // A writer goes on only in a version that appends have made.
   const bool goes_on = operation.continues && out.row.appends > 0;
   if (out.row.unsealed() || (goes_on && !is_retained_after_pause(tables, entry, out.row))) {
     TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
@@ -168,17 +168,16 @@ uint32_t replicas_wanted(const FileRow& row) {
   return row.pack ? *pack_replicas(row.policy) : uint32_t{limits::kAppendReplicas};
 }
 
-// The fewest live replicas with which a block is opened. With fewer, a record would survive fewer
-// losses than a put with the file's policy. Never more than replicas_wanted().
+// With fewer that live, nothing is opened: a record would survive less than a put of the policy is
+// sure to, as far as replicas_wanted() can have it.
 uint32_t replicas_needed(const FileRow& row) {
   const uint32_t wanted = replicas_wanted(row);
   const uint32_t survived = row.policy.min_shards() - row.policy.data_shards();
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
-// Chooses servers for an append block. Full servers are used only if too few others remain, and may
-// then refuse the writer. Only a small cluster accepts fewer replicas instead, since such a log may
-// be sealed with a single copy.
+// Full servers are left out as long as enough others remain. Else the writer hears from them. A log
+// with fewer replicas may be sealed with a single copy, so only a small cluster goes on with fewer.
 std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                               const std::vector<NodeId>& avoid, uint64_t seed) {
   placement::Choice choice{.count = replicas_wanted(row),
@@ -225,7 +224,7 @@ Result<> check_may_grow(const Tables& tables, const Target& target) {
                 "the directory of the file has used up its block numbers; put the file into "
                 "another directory");
   }
-  if (target.row.pack) return {};  // a pack uses no quota; its small files are charged
+  if (target.row.pack) return {};  // they hold nothing, and their files are charged
   const bool copied = target.change && target.change->stays_as_noncurrent();
   const Use more{.bytes = 1 + (copied ? target.row.length() : 0),
                  .entries = target.made || copied ? 1u : 0u};
@@ -253,15 +252,15 @@ BlockRow new_block(const Tables& tables, const FileRow& row, const std::vector<N
   return block;
 }
 
-// --- Activating and sealing an append block ---
+// --- A block that was opened ---
 
 struct Found {
   FileRow row;
   BlockRow block;
 };
 
-// Finds a live append block of this file. A sealed block may belong to another file by now, so the
-// result then has no file.
+// The block, if it was made for appends to that file and is in use. A sealed one may be another
+// file's by now, and has none here.
 Result<Found> find_block(const Tables& tables, FileHandle file, BlockId id) {
   auto block = tables.block(id);
   if (!block || block->is_garbage()) {
@@ -306,7 +305,7 @@ Result<> check_activation(const BlockRow& block, const ActivateAppend& operation
       operation.node, operation.block);
 }
 
-// The previous block's logs, which a primary must read; nothing if the block or its logs are gone.
+// Those of the block before that a primary must know; nothing when it or its logs are gone.
 std::optional<AppendLog> previous_log(const Tables& tables, const AppendRow& append) {
   if (!append.previous) return std::nullopt;
   const auto before = tables.block(append.previous);
@@ -319,9 +318,9 @@ bool is_gone(const Tables& tables, const ShardRow& replica) {
   return node == nullptr || node->state == NodeState::kGone;
 }
 
-// A seal needs a quorum because one member has every acknowledged record. A pack's row records how
-// far files' bytes go, so if too many servers are gone, the remaining replicas suffice. Returns
-// that smaller quorum, or 0.
+// A quorum is asked because one of it has every acknowledged record. Of a pack, the row itself says
+// how far files' bytes go: when too many servers are gone, those that are left will do. Otherwise
+// 0.
 uint32_t smaller_seal_quorum(const Tables& tables, const BlockRow& block) {
   if (!block.pack || tables.settings().settings.cluster_version < kPlacementsVersion) return 0;
   uint32_t left = 0;
@@ -362,7 +361,7 @@ Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend&
   return check_holders(tables, block, operation);
 }
 
-// Detaches a file's last block, which either got no bytes or is a pack's block.
+// Ends a block that is no more of its file: one that got no bytes, or one of a pack.
 void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
   const InodeId directory = tables.directory_of_unsealed(file);
   const Extent last = row.extents.back();
@@ -431,8 +430,8 @@ std::vector<uint32_t> lost_replicas(const BlockRow& block) {
   return lost;
 }
 
-// Marks the complete replicas as durable. A replica that was found damaged stays lost if an intact
-// replica exists: it has the full length, but not all of its bytes are readable.
+// Those that have all of the block are durable. One that was judged damaged stays lost beside a
+// sound one: it has the bytes, but not all of them can be read.
 void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& holders) {
   const auto is_sound = [&](uint32_t index) { return !shards[index].lost; };
   const bool any_sound = std::ranges::any_of(holders, is_sound);
@@ -443,7 +442,7 @@ void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& ho
   }
 }
 
-// The shards of the next generation as they will be stored in the row.
+// The shards of the next generation as they will stand in the row.
 Result<std::vector<ShardRow>> committed(const AppendRow& append, const CommitConversion& operation,
                                         uint32_t needed) {
   std::vector<ShardRow> shards;
@@ -477,7 +476,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
     return joined;
   }
   TRY_VOID(check_may_grow(tables, target));
-  // The new block may get a stronger policy, but the file keeps reporting its weakest block's.
+  // The block is made for this storage policy. The row goes on naming that of its weakest block.
   const placement::Policy weakest = row.policy;
   if (has_admission(tables) && !row.pack && !operation.policy)
     row.policy = layout_of_new_bytes(tables, target.place.parent(), row, false).policy;
@@ -571,7 +570,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   found.block.state = BlockState::kSealed;
   found.block.length = operation.length;
   mark_holders(found.block.shards, operation.holders);
-  // Mark the other replicas as lost: they may return, and readers can use them as a last resort.
+  // Readers turn to lost replicas last. These may come back, and be needed if the few are damaged.
   if (smaller_seal_quorum(tables, found.block) > 0) {
     for (ShardRow& replica : found.block.shards) replica.lost = !replica.durable;
   }

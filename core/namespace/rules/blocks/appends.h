@@ -1,7 +1,7 @@
 #pragma once
 // Append blocks: opened, activated by their primary, sealed, their length fixed, and converted to
-// the file's policy (see api/operations/appends.h). Only OpenAppend comes in a session; the others
-// are fenced by epoch, activation, generation and attempt, and are idempotent.
+// the file's policy (commands.h draws their life). Only OpenAppend comes in a session; the others
+// are fenced by epoch, activation, generation and attempt, and do nothing twice.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -15,7 +15,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& opera
 Response apply(Tables& tables, const EntryContext& entry, const FixAppend& operation);
 Response apply(Tables& tables, const EntryContext& entry, const BeginConversion& operation);
 Response apply(Tables& tables, const EntryContext& entry, const CommitConversion& operation);
-// Applies a CommitConversion that needs `needed` durable shards; by default, the policy's minimum.
+// The same; so many shards are needed, if not min_shards of the policy.
 Response commit_conversion(Tables& tables, const CommitConversion& operation,
                            std::optional<uint32_t> needed);
 

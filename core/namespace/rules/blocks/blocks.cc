@@ -5,7 +5,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The block's append-log replicas; null if it has none, or if they may be being deleted.
+// The shards of the logs' generation, unless chunk servers may be deleting them.
 const std::vector<ShardRow>* logs_of(const BlockRow& block) {
   if (!block.append || block.append->ordinal == 0 || block.state == BlockState::kOrdered)
     return nullptr;

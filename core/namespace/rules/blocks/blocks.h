@@ -1,17 +1,17 @@
 #pragma once
-// Builds the parts of answers that describe a block: the placement of its shards, and its append
-// logs. Pure functions of the block's row. StateMachine adds the servers' addresses from the
-// current cluster map.
+// What answers say of a block's row: where its shards go, and where its append logs are. Pure
+// functions of a row; addresses are left to StateMachine, which takes them from the cluster map of
+// the moment.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/store/schema.h"
 
 namespace dogfs::metadata {
 
-// The block's placement, with all shards that have a server, durable or not.
+// With all shards that have a server, durable or not.
 PlacedBlock placed(BlockId id, const BlockRow& block, uint64_t file_offset);
 
-// The append logs of a block that has been sealed. Returns nothing once their deletion is ordered.
+// The logs of a block with all its bytes: it is sealed, or was. None when they are ordered deleted.
 std::optional<AppendLog> append_log(BlockId id, const BlockRow& block);
 
 inline LocatedState located_state(const BlockRow& block) {

@@ -6,8 +6,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// Marks a damaged log as lost, so the block is sealed and converted from other replicas. The log is
-// never trusted again: after its end is cut off as a torn write, it would look intact.
+// The block is sealed and converted for it, from others. The log is not believed again: one whose
+// end was cut off as torn would seem sound.
 std::optional<BlockRow> with_log_judged(const Tables& tables, BlockRow row, uint32_t index,
                                         const ShardVerdict& verdict) {
   if (tables.settings().settings.cluster_version < kLogVerdictsVersion) return std::nullopt;

@@ -1,7 +1,7 @@
 #pragma once
-// Records the results of shard checks by chunk servers: durable shards that are damaged or missing,
-// and lost shards that prove intact. The leader proposes the operation when it gets a report. It is
-// idempotent.
+// What chunk servers find out about the shards that they hold: which of those that count as durable
+// are damaged or missing, and which are sound after all. Proposed by the leader when it was told;
+// does the same when applied twice.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// Returns the block's row updated by a check result, or nothing if no shard matches or changes.
+// What a verdict changes in the block's row; nothing when it fits no shard of it, or changes none.
 std::optional<BlockRow> judged(const Tables& tables, NodeId node, const ShardVerdict& verdict);
 
 Response apply(Tables& tables, const EntryContext& entry, const JudgeShards& operation);

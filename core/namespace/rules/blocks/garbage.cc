@@ -72,18 +72,18 @@ void drop_child(Tables& tables, const EntryContext& entry, InodeId directory,
   const auto file = tables.file(child.dentry.file());
   drop_file(tables, entry, slot_of(directory), child.dentry.file());
   budget.spend(static_cast<uint32_t>(std::min(file->extents.size(), limits::kDirectBlocksMax)));
-  // Charge for the file's other hard links, whose rows were rewritten.
+  // The rows of the file's other names were written again.
   const PosixRow& posix = file->posix;
   budget.spend(posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size()));
 }
 
-// Frees a removed tree, children before parents. Each subdirectory enters the deletion queue as
-// soon as it is unlinked, so that the step may stop at any point.
+// Takes a dropped directory apart, children before parents. A directory below gets an outbox row
+// of its own the moment it loses its name, so that the step may end anywhere.
 void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId root,
                  Budget& budget) {
   struct Level {
     InodeId directory;
-    Slot slot;  // the slot whose deletion queue has the directory
+    Slot slot;  // of its outbox row
   };
   std::vector<Level> path{{root, slot}};
   while (!path.empty() && budget.left()) {
@@ -115,19 +115,20 @@ void step(Tables& tables, const EntryContext& entry, const std::string removal, 
   shrink_file(tables, entry, slot, {home, id}, budget);
 }
 
-// Work that needs other groups starts a new step, so that the earlier work needs no transaction.
+// Work that needs other groups begins a step of its own, so that the work before it is no
+// transaction.
 bool may_use_other_groups(const Tables& tables, const Budget& budget) {
   return budget.spent() == 0 || in_transaction(tables);
 }
 
-// Frees this group's entries of a removed directory that spans metadata groups.
+// Drops this group's names in a shared directory that is in removal.
 void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget& budget) {
   for (auto child = tables.local().first_own_entry(directory, ""); child && budget.left();
        child = tables.local().first_own_entry(directory, child->name + '\0')) {
     const bool shared = tables.local().is_shared_directory(child->dentry);
     if (shared && !may_use_other_groups(tables, budget)) return;
     budget.spend(1);
-    // Reread the entry: this transaction may have moved a file into the place of its hard link.
+    // The child is as it was before this transaction, which may have moved a file to its hard link.
     child->dentry = *tables.dentry(directory, child->name);
     drop_child(tables, entry, directory, *child, budget);
     const InodeId id = child->dentry.id;
@@ -136,8 +137,8 @@ void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget&
   }
 }
 
-// Each metadata group frees its own part of a removed tree. A directory that spans groups needs two
-// transactions: to unlink it, and to erase its row once all groups have emptied it.
+// Each group takes its own part of a tree apart. Only a shared directory takes transactions: one
+// drops its name, and another erases its row when all groups have swept it.
 void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
   for (auto own = tables.local().next_removal("", false); own && budget.left();
        own = tables.local().next_removal(*own, false)) {
@@ -158,7 +159,7 @@ void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
         !MUTANT("M404", "a shared directory is erased before all sweeps"))
       continue;
     tables.erase_directory(directory);
-    // Use the queue entry's own slot: before the first split, that was the parent's slot.
+    // A tree that was removed before the first split has this row in its parent's slot.
     tables.erase(key::outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value));
     budget.spend(1);
   }
@@ -169,7 +170,7 @@ bool is_gone(const Tables& tables, NodeId node) {
   return known != nullptr && known->state == placement::NodeState::kGone;
 }
 
-// Whether the row may forget the shard on `node`: its deletion was ordered, or the server will
+// True when `node` may be believed that its shard is no more: it was told to delete it, or it will
 // never come back.
 bool may_forget(const Tables& tables, const BlockRow& block, NodeId node) {
   if (block.state == BlockState::kOrdered) return true;
@@ -180,7 +181,7 @@ bool all_forgotten(const std::vector<ShardRow>& shards) {
   return std::ranges::all_of(shards, [](const ShardRow& s) { return !s.node; });
 }
 
-// Finds an obsolete generation of the block; null for an unknown or the current generation.
+// The entry of a former generation, if the block has it; nothing of the one in use.
 FormerRow* find_former(BlockRow& block, Generation generation) {
   if (!block.append || generation == block.generation) return nullptr;
   auto& all = block.append->former;
@@ -188,7 +189,7 @@ FormerRow* find_former(BlockRow& block, Generation generation) {
   return found == all.end() ? nullptr : &*found;
 }
 
-// Drops fully deleted generations, and the AppendRow of a converted block once none is left.
+// Former generations that are gone, and what a converted block carried for their sake.
 void forget_formers(BlockRow& block) {
   if (!block.append) return;
   auto& all = block.append->former;
@@ -196,7 +197,7 @@ void forget_formers(BlockRow& block) {
   if (all.empty() && !block.has_log() && !block.append->next) block.append.reset();
 }
 
-// The shards of this generation, if the row may forget the shard on `node`.
+// The shards of the generation that `node` may be believed to have no more.
 std::vector<ShardRow>* forgettable(const Tables& tables, BlockRow& block, NodeId node,
                                    Generation generation) {
   const bool all = may_forget(tables, block, node);
@@ -226,8 +227,8 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
   tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
 
-// Adjusts why a block is garbage, which sets its grace period. A shared block may have readers, and
-// earlier exports still refer to a block whose bytes were moved.
+// What a shared block of an upload holds others may be reading, and for bytes that were moved out
+// of a block those who bring back an export look there, whoever was the last to leave it.
 Waste waste_of(const BlockRow& block, Waste waste) {
   if (block.moved) return Waste::kMoved;
   return block.shared && waste == Waste::kUnread ? Waste::kRemoved : waste;
@@ -251,16 +252,16 @@ void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const 
   if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
 }
 
-// Drops the file's reference to the block, which becomes garbage if no other file refers to it.
+// The file no longer refers to the block, which is garbage when no other does.
 void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block, InodeId file,
              Waste waste) {
   if (block.shared) {
     tables.erase(key::referrer(id, file));
-    // Check inside the log entry: the file may have been copied since references were counted.
+    // Looked at inside the entry: a copy of the file may have been made since anybody counted.
     if (has_referrers(tables, id) &&
         !MUTANT("M23", "a block is garbage though a copy refers to it"))
       return;
-    if (block.is_garbage()) return;  // reachable only with an injected bug
+    if (block.is_garbage()) return;  // only by the planted bug
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
   if (!hold_for_snapshots(tables, entry, id, block, waste))
@@ -293,8 +294,8 @@ void give_up_next(const Tables& tables, AppendRow& append) {
                    .shards = {},
                    .clock = garbage_clock(tables)};
   for (const NodeId node : append.next->nodes) former.shards.push_back({.node = node});
-  // Do not delete the shards of a re-encoding begun before an import: the old cluster may have
-  // finished it, and then they are the only copy.
+  // The cluster before an import may have finished its recoding. Then these shards are all that is
+  // left.
   const Incarnation begun_in = recoded_in(former.generation);
   const bool awaits_adoption = begun_in && begun_in < tables.settings().settings.incarnation;
   if (!all_forgotten(former.shards) && !awaits_adoption) append.former.push_back(std::move(former));
@@ -316,7 +317,7 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
       row->posix.lingers ||
       (tables.is_pinned(file) && !MUTANT("M475", "a pinned file is dropped like any other"));
   if (row->awaits_readers) {
-    if (row->unsealed()) {  // drop the open block: appends must stop, and it cannot be sealed
+    if (row->unsealed()) {  // its writers must not go on, and nobody can seal it any more
       release_extents(tables, entry, file.file, {row->extents.back()}, ReferredBlocks({}), waste);
       row->extents.pop_back();
     }
@@ -372,7 +373,7 @@ void release_extents(Tables& tables, const EntryContext& entry, InodeId file,
     const BlockId id = extent.block;
     auto block = tables.block(id);
     CHECK(block.has_value(), "block {} is referred to and gone", id);
-    // A file may use a block twice: with repeated content, or after joining its own copy.
+    // A file may have a block twice: repeated content, or what was joined with a copy of its own.
     if (block->shared && kept.contains(id)) continue;
     if (block->shared && !released.insert(id).second) continue;
     release(tables, entry, id, *std::move(block), file, waste);
@@ -402,7 +403,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
   }
   for (const BlockId id : operation.blocks) {
     auto block = tables.block(id);
-    // Check again: the block may have gone since the leader's proposal, and a block that a file
+    // Looked at again here: since the leader proposed it the block may have gone, and what a file
     // refers to is never deleted.
     if (!block || block->state != BlockState::kGarbage) continue;
     if (has_referrers(tables, id) && !MUTANT("M23")) continue;

@@ -1,11 +1,11 @@
 #pragma once
-// Garbage collection. Removal has three steps, each in its own log entries, so that no entry takes
-// long and chunk servers delete only on a committed order:
+// What happens to what nobody names any more. Removal has three steps, each a log entry of its own,
+// so that none takes long and chunk servers delete only what a committed entry ordered:
 //
-//   1. the name is removed atomically (drop_file, drop_tree); RemoveStep then frees large files and
-//      trees in batches;
-//   2. blocks are garbage until their grace period is over (OrderDeletion);
-//   3. a block's row is erased when every server has deleted its shard (AckDeleted).
+//   1. the name goes, at once and whole (drop_file, drop_tree); RemoveStep takes large things
+//   apart;
+//   2. blocks are garbage until their grace is over (OrderDeletion);
+//   3. their rows go when every server has deleted its shard (AckDeleted).
 
 #include <map>
 #include <optional>
@@ -17,21 +17,21 @@
 
 namespace dogfs::metadata {
 
-// Drops a file that lost its last link, or an abandoned upload. `slot` is where the entry is
-// applied; a file in another slot, or with many blocks, is left to RemoveStep. Pass kUnread only if
-// the writer itself gave up, because an unresponsive writer may still be writing. A pinned file
-// (tree/pins.h) is dropped again when a pin ends.
+// A file that lost its last link, or an upload given up. `slot` is where the entry is applied: a
+// file of another slot, or with many blocks, is left to RemoveStep. kUnread only when its writer
+// itself gives it up: one that is silent may go on writing for a while. A file that is held
+// (tree/pins.h) is dropped again when a hold ends.
 void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
                Waste waste = Waste::kRemoved);
 
-// Stores the file's row as dropped, so that RemoveStep frees its blocks later.
+// Writes the row as dropped, for RemoveStep to take apart.
 void leave_to_steps(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
                     FileRow row, Waste waste);
 
-// Drops an unlinked directory and its whole subtree.
+// A directory that lost its name, with all below it.
 void drop_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId directory);
 
-// Adds `file` as a referrer of the block. `first` is a file that already refers to it.
+// Makes the file one of several that refer to the block; `first` is the one that does already.
 void share_block(Tables& tables, BlockId block, FileHandle first, FileHandle file);
 
 // How often a file refers to each block.
@@ -49,19 +49,19 @@ class ReferredBlocks {
   std::map<BlockId, size_t> times_;
 };
 
-// Releases the file's references to the blocks of `dropped`, except blocks in `kept`. A block left
-// without references becomes garbage, with the reason `waste` unless its row has a better reason.
+// The file no longer refers to the blocks of `dropped`, but to those of `kept` it does. What no
+// file refers to is garbage, as `waste` says unless more is known of the block.
 void release_extents(Tables& tables, const EntryContext& entry, InodeId file,
                      const std::vector<Extent>& dropped, const ReferredBlocks& kept, Waste waste);
 
-// Marks a block as garbage. No file and no tree snapshot may still use it.
+// For a block that no file and no tree snapshot has.
 void make_garbage(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block,
                   Waste waste);
 
-// The cluster's monotonic seconds, for timestamping garbage; absent before kWasteVersion.
+// The clock that garbage is stamped with; absent below kWasteVersion.
 std::optional<uint64_t> garbage_clock(const Tables& tables);
 
-// Abandons the block's pending conversion, whose target generation becomes obsolete.
+// What was being converted to is a former generation from here on.
 void give_up_next(const Tables& tables, AppendRow& append);
 
 Response apply(Tables& tables, const EntryContext& entry, const RemoveStep& operation);

@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A deduplicated put promises full redundancy, so no shard of the block may be suspect.
+// Whoever is told that a put is done may rely on its full width, so none of it may be in doubt.
 bool is_whole(const Tables& tables, const BlockRow& block) {
   return (block.state == BlockState::kSealed || MUTANT("M105")) &&
          std::ranges::all_of(block.shards, [&](const ShardRow& shard) {
@@ -23,7 +23,7 @@ bool is_whole(const Tables& tables, const BlockRow& block) {
          });
 }
 
-// Whether a file with this storage policy and cell size may share `block`.
+// Whether a file that would store such a block can have that one instead.
 bool serves(const Tables& tables, const BlockRow& block, const placement::Policy& policy,
             uint32_t cell_bytes) {
   return block.policy == policy && !block.converts_to && block.cell_bytes == cell_bytes &&
@@ -51,13 +51,13 @@ Result<> check_asked(const Tables& tables, const FileRow& row, const UseBlocks& 
               limits::kFileBlocksMax);
 }
 
-// Removes the block from the deduplication index. The caller writes the block's row.
+// The caller writes the row.
 void take_from_volume(Tables& tables, BlockRow& block) {
   if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = InodeId(0);
 }
 
-// Finds an indexed block that the upload may share; 0 if there is none.
+// The block that the upload may have; 0: none.
 BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
                    const KnownBlock& asked) {
   const auto known = tables.known(volume, asked.digest);
@@ -71,13 +71,13 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
 
 }  // namespace
 
-// The step limit ends the walk if an injected bug has made a cycle of directories.
+// The bound ends the walk when a planted bug has made a loop.
 InodeId volume_of(const Tables& tables, InodeId directory) {
   for (uint64_t steps = 0;
        directory && steps <= tables.unguarded().counters().directories +
                                  tables.unguarded().groups().shared_directories();
        ++steps) {
-    const auto row = tables.directory(directory);  // an upload's directory may be gone
+    const auto row = tables.directory(directory);  // that of an upload may be gone
     if (!row) return InodeId(0);
     const auto& mode = row->content_mode;
     if (mode) return *mode == ContentMode::kDedup ? directory : InodeId(0);
@@ -111,7 +111,7 @@ void know_block(Tables& tables, FileHandle file, BlockId id) {
 void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id) {
   if (tables.settings().settings.cluster_version < kLateSharingVersion) return;
   const BlockRow block = *tables.block(id);
-  // Skip digests that users supplied (`disowned`): they do not prove possession of the bytes.
+  // A user's digest is disowned from the start: it does not prove that the user has the bytes.
   if (!block.digest || block.disowned || block.known_in) return;
   const InodeId volume = volume_of(tables, upload.home);
   if (!volume) return;
@@ -120,7 +120,7 @@ void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle up
       find_known(tables, volume, row, {.length = block.length, .digest = *block.digest});
   if (!known) return;
   Extent& extent = *std::ranges::find(row.extents, id, &Extent::block);
-  // Publishing would shorten this extent, and so falsify the indexed block's count of live bytes.
+  // The publication would shorten an extent whose bytes are counted.
   if (extent.length != block.length && tables.block(known)->pack) return;
   const std::vector<Extent> dropped{extent};
   extent.block = known;

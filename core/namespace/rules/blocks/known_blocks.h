@@ -1,9 +1,9 @@
 #pragma once
-// The deduplication index: blocks are found by their SHA-256, so stored content is not sent again.
-// A file's volume is the nearest directory above it that sets content_mode, if that mode is dedup.
-// A volume indexes at most one block per digest, which had all its shards when it was indexed. An
-// indexed ("known") block counts as shared, and leaves the index in the entry that makes it
-// garbage. These functions do not repeat their callers' checks.
+// Blocks that are known by the SHA-256 of their content, so that what is stored is not sent again.
+// The volume of a file is the directory nearest above that says anything of content_mode, if it
+// says dedup; it knows at most one block under a digest, at full width when it came to know it. A
+// known block is a shared one, and is forgotten in the entry that makes it garbage. Functions over
+// Tables; they check nothing that their callers did.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -11,20 +11,20 @@
 
 namespace dogfs::metadata {
 
-// The directory within which files of `directory` are deduplicated, or 0 if they are not.
+// 0: files of that directory share nothing.
 InodeId volume_of(const Tables& tables, InodeId directory);
 
-// Indexes the block for deduplication, if the file's directory deduplicates, the block has a digest
-// and all its shards, and no equally usable block is indexed. The file must be the block's only
-// referrer, unless the block is already shared.
+// Makes the volume of the file, if it has one, know its block, when that has a digest and its full
+// width, and the volume knows no other that could be shared as well. The file is the only one that
+// refers to the block, or it is shared already.
 void know_block(Tables& tables, FileHandle file, BlockId id);
 
-// Deduplicates a block that the upload has just committed: if an indexed block has the same
-// content, the upload uses that block, and its own becomes garbage. This covers writers that cannot
-// look up digests first, or that write the same bytes concurrently.
+// For a block that the upload has just sealed: if the volume knows another block with that content,
+// the upload gets the known block, and its own block becomes garbage. So writers that cannot ask
+// first, or that write the same bytes at the same time, store them once, too.
 void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id);
 
-// Removes a block that becomes garbage from the deduplication index. The caller writes its row.
+// The block becomes garbage; the caller writes its row.
 void forget_block(Tables& tables, BlockRow& block);
 
 Response apply(Tables& tables, const EntryContext& entry, const UseBlocks& operation);

@@ -18,17 +18,17 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr uint32_t kPacksVersion = 3;  // the cluster version that introduced packs
+constexpr uint32_t kPacksVersion = 3;  // of clusters that have packs
 constexpr uint32_t kReplicasMax = 5;
 
-// Returns the pack's block if a file may refer to it. `operation` is a PutPacked or a MovePacked.
+// The block, if bytes of it can be a file's. `operation`: PutPacked or MovePacked.
 template <class LockSet>
 Result<BlockRow> claimable(const Tables& tables, const LockSet& operation,
                            const placement::Policy& policy) {
   auto block = tables.block(operation.block);
   const bool open = block && !block->is_garbage() && block->held_since == 0 && block->pack &&
                     block->append && block->append->file == operation.pack && block->append->begun;
-  // BlockRow::pack is also set on truncated append blocks, so check that the file is in /.packs.
+  // The append block of a file that was cut is counted like a pack's block, too.
   const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
                        (operation.pack.home == tables.local().usage().packs());
   if (!open || !of_pack) {
@@ -55,7 +55,7 @@ void note_claimed(Tables& tables, const LockSet& operation, BlockRow block) {
   tables.put(operation.block, block);
 }
 
-// Makes the file, whose row is `row`, refer to the operation's range of the block.
+// The file, whose row is `row`, refers to those bytes of the block from here on.
 template <class LockSet>
 void claim(Tables& tables, const LockSet& operation, BlockRow block, FileHandle file,
            const FileRow& row) {
@@ -89,7 +89,7 @@ void split_for_move(FileRow& row, const MovePacked& operation) {
   if (out.size() <= limits::kFileBlocksMax) row.extents = std::move(out);
 }
 
-// Points the moved extents at the new block, and returns the old extents.
+// Puts the new stretch in the place of the old one; gives those extents as they were.
 std::vector<Extent> exchange(FileRow& row, const MovePacked& operation) {
   std::vector<Extent> before;
   for (Extent& extent : row.extents) {
@@ -154,7 +154,7 @@ void note_moved(Tables& tables, BlockId id) {
 }
 
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
-  // Skip a removed file in its short grace period, but not a pinned file: pins can last for hours.
+  // A removed file that only lingers is about to go, but a pin can last for hours.
   const bool pinned = row.awaits_readers && (!row.posix.lingers || !row.posix.held.empty());
   return row.state == FileState::kPublished || row.state == FileState::kSpan ||
          (pinned && tables.settings().settings.cluster_version >= kAgingVersion) ||

@@ -1,12 +1,13 @@
 #pragma once
-// Packs: shared blocks for small files. A pack is a file /.packs/POLICY.N to which small files are
-// appended, one record each. It has at most one extent: its open append block. Once its bytes are
-// acknowledged, a small file refers to them by an extent of that block (PutPacked). When the block
-// is sealed it leaves the pack, and belongs to the files that refer to it, like any shared block.
-// The rewriter frees its dead bytes (../rewriting/README.md).
+// Packs: what small files share instead of shards of their own. A pack is a file /.packs/POLICY.N
+// that the bytes of small files are appended to, one record each, and that never has more than one
+// extent: its open append block. A file refers to its bytes by an extent of that block (PutPacked),
+// from the moment that they are acknowledged; when the block is sealed it leaves the pack, and is
+// of the files that refer to it, like any shared block. The rewriter frees its dead bytes
+// (../rewriting/README.md).
 //
-// The directory is reserved for the cluster. Any client creates it and its packs on demand. Users
-// cannot change it, and a listing of the root hides it.
+// The directory is the cluster's own: any client makes it, and packs in it, when it is missing;
+// nobody changes anything there by hand, and a listing of the root does not show it.
 
 #include <string_view>
 
@@ -19,39 +20,39 @@
 
 namespace dogfs::metadata {
 
-// Whether the path is /.packs or is below it.
+// The directory, or a path below it.
 bool in_packs(const Tables& tables, std::string_view path);
-// Fails with kInvalid for a path in /.packs, which users may not change. A user's entry of that
-// name from before packs existed may still be moved or removed.
+// kInvalid for such a path: nothing of it is changed by hand. (What stands in the place of the
+// directory, from before there were packs, may be moved away or removed.)
 Result<> check_not_in_packs(const Tables& tables, std::string_view path);
-// Parses the storage policy from the path of a pack. kInvalid if the path names no pack.
+// Of a name in that directory; kInvalid unless it is one of a pack.
 Result<placement::Policy> policy_of_pack(std::string_view path);
 
-// The number of replicas for a pack's open block, chosen so that a quorum survives as many losses
-// as a put with `policy` does. kPrecondition if that would take too many replicas.
+// Replicas of an open block of a pack of that policy: as many losses as a put of the policy is sure
+// to survive, a quorum of them does, too. kPrecondition for a policy that would need too many.
 Result<uint32_t> pack_replicas(const placement::Policy& policy);
 
-// For a write in place: check_packed() checks that a file with `policy` may use the packed bytes
-// (kUnavailable as for PutPacked), and claim_packed() keeps any seal from truncating them.
+// For a write in place: whether a file of that policy can have these bytes (kUnavailable as for
+// PutPacked), and that no seal may cut them off any more.
 Result<> check_packed(const Tables& tables, const PackedPayload& bytes,
                       const placement::Policy& policy);
 void claim_packed(Tables& tables, const PackedPayload& bytes);
 
-// Records that bytes were moved out of the block, so it is kept for earlier exports once unused.
+// Bytes leave the block. Whichever file leaves it last, it is kept for earlier exports.
 void note_moved(Tables& tables, BlockId id);
 
-// Whether compaction must preserve this file's bytes. False for a file that is being freed.
+// Whether the rewriter moves the bytes of this row. A row that is being taken apart gives them up.
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row);
 
-// Records how many bytes of a pack's block the file uses, if it refers to the block. Call it
-// whenever a file's extents change. `copied`: another file may use the same ranges.
+// Notes how much the file has of the block, if that is of a pack and the file refers to it; to be
+// said whenever a file's extents changed. `copied`: another file may have the same ranges.
 void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId block,
                  bool copied = false);
-// Records that a copy now shares the block's bytes with `source`, which may be only in a snapshot.
+// The same for the source of a copy, which a snapshot may have alone.
 void note_copied(Tables& tables, FileHandle source, BlockId block);
 
 Response apply(Tables& tables, const EntryContext& entry, const PutPacked& operation);
-// Also fails with kDenied if the command names a user: users may not move other users' bytes.
+// kDenied, too, for who names an asker: nobody moves what others have.
 Response apply(Tables& tables, const EntryContext& entry, const MovePacked& operation);
 
 }  // namespace dogfs::metadata

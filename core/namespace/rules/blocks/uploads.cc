@@ -31,8 +31,8 @@ namespace {
 Result<FileRow> upload(const Tables& tables, FileHandle file, Epoch epoch) {
   auto row = tables.file(file);
   if (!row) {
-    // The upload is gone, so a retry starts from scratch. Not kNotFound: that would say that the
-    // directory of the path is gone.
+    // Nothing of it is left, and whoever tries again begins anew. Not kNotFound: that would say
+    // that the directory of the path is gone.
     return fail(Code::kUnavailable,
                 "upload {} was given up, or paused for too long; put the file again", file.file);
   }
@@ -50,7 +50,7 @@ uint64_t end_of(const std::vector<Extent>& extents) {
   return extents.empty() ? 0 : extents.back().file_offset + extents.back().length;
 }
 
-// Fails if dropping all extents after the first `kept` is too much work for one log entry.
+// Bounds the work of an entry that keeps only the first `kept` extents.
 Result<> check_given_back(const FileRow& row, size_t kept) {
   const size_t given_back = row.extents.size() - kept;
   if (given_back <= limits::kRemoveStepMax) return {};
@@ -89,7 +89,7 @@ UploadStarted open_upload(Tables& tables, const EntryContext& entry, FileHandle 
                        .content_mode = layout.content_mode};
 }
 
-// Starts an upload whose blocks become the payload of a WriteInode (StartUpload::for_file).
+// For StartUpload::for_file.
 Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
   TRY(found, find_open_file(tables, entry.asker, name));
   if (found.standing == FoundFile::LinkState::kGone)
@@ -100,7 +100,7 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   for (const FileHandle link : found.row.posix.links)
     if (layout.content_mode == ContentMode::kDedup && !volume_of(tables, directory))
       directory = tables.file(link)->posix.place->directory;
-  // An upload's directory sets its deduplication scope, so use the file's current directory.
+  // The home of an upload decides whose blocks it may share, and the file may have left its home.
   const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
   const Slot slot = slot_of(has_moved ? directory : name.file.file);
   if (!can_add_lease(tables, LeaseKind::kUpload) || !tables.local().groups().has_inodes(slot))
@@ -174,10 +174,10 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
 
 // --- Commit ---
 
-// Validates the commit, and returns the block's new row.
+// The block's row as it will be, if the commit is in order.
 Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit) {
   BlockRow block = old;
-  // Temporary replicas may be re-encoded before the writer's last commit, which is then ignored.
+  // A stand-in may be recoded before its writer reports its last shards.
   if (recoded_in(block.generation) && commit.length == block.length) return block;
   if (commit.generation != block.generation) {
     return fail(Code::kPrecondition, "block {} has generation {}, not {}", commit.block,
@@ -202,7 +202,7 @@ Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit)
       return fail(Code::kPrecondition, "shard {} of block {} has another checksum", durable.index,
                   commit.block);
     }
-    if (!shard.lost) shard.durable = true;  // only its server can clear a lost shard
+    if (!shard.lost) shard.durable = true;  // its server says when it is sound again
     shard.checksum = durable.checksum;
   }
   const uint32_t needed = MUTANT("M17") ? block.policy.data_shards() : block.policy.min_shards();
@@ -263,7 +263,7 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
   TRY(row, upload(tables, file, epoch));
   if (row.holds && !or_hold)
     return fail(Code::kPrecondition, "{} is a hold, not an upload", file.file);
-  // Publishing a copy's lease as an upload would expose whole blocks without a copy's checks.
+  // A publication would hand out whole blocks without the checks of a copy.
   if (row.lease() == LeaseKind::kCopy && !or_hold)
     return fail(Code::kPrecondition, "{} is an unfinished copy, not an upload", file.file);
   if (row.client != entry.client) {
@@ -315,7 +315,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   TRY(row, held_upload(tables, entry, operation.file, operation.epoch));
   TRY_VOID(check_lengths(block_bytes_of(tables, row), operation));
   TRY(kept, kept_extents(tables, row, operation));
-  // The next block ids seed the choice of servers, so that each block of a file goes elsewhere.
+  // The ids to come seed the choice of servers, so that each block of a file goes elsewhere.
   const Slot slot = slot_of(operation.file.file);
   if (!tables.local().groups().has_blocks(slot, operation.lengths.size())) {
     return fail(Code::kTooLarge,
@@ -383,7 +383,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   TRY(to, Destination::of(tables, entry, operation));
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
-  // Only a put by path must keep its directory: an S3 key's directories may be recreated meanwhile.
+  // The directories of a key may come and go while its bytes are written.
   const bool by_path = !operation.object && operation.restored.empty() &&
                        operation.condition != PublishCondition::kRewrite;
   if (by_path && to.home() != operation.file.home) {

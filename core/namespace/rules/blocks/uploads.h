@@ -9,9 +9,8 @@
 
 namespace dogfs::metadata {
 
-// Returns the upload if the calling client holds its lease. kUnavailable: the lease has ended.
-// kPrecondition: the upload is finished or belongs to another client, or it is a pin (tree/pins.h)
-// or a copy (block_copy.h) and `or_hold` is false.
+// The upload, if the asking client holds its lease. kUnavailable: it has ended; kPrecondition: it
+// is finished, or another's, or a hold (tree/pins.h) or a copy (block_copy.h) without `or_hold`.
 Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, FileHandle file,
                             Epoch epoch, bool or_hold = false);
 

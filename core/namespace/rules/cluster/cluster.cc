@@ -20,11 +20,11 @@ using placement::NodeState;
 using limits::kFirstAssignedNode;
 using placement::DirectoryStart;
 
-constexpr size_t kStartsMax = 64;      // start counters per server, one for each data directory
-constexpr size_t kNameBytesMax = 240;  // leaves space for an id suffix
+constexpr size_t kStartsMax = 64;      // of a node: as many as it has data directories
+constexpr size_t kNameBytesMax = 240;  // that leave room for an id
 
-// Merges reported start counts into the known counts. A lower count, or an equal count from another
-// run of the server, is ignored. Directories that are not reported keep their counts.
+// What a server says of its directories, but no count that is lower than what is known, nor an
+// equal one of another life. Those that are not here now are kept.
 std::vector<DirectoryStart> merge(const std::vector<DirectoryStart>& known,
                                   const std::vector<DirectoryStart>& said) {
   std::vector<DirectoryStart> all;
@@ -42,7 +42,7 @@ std::vector<DirectoryStart> merge(const std::vector<DirectoryStart>& known,
   return all;
 }
 
-// The new name of a server whose name was given to another server.
+// What a server is called whose name is another's now.
 std::string name_apart(const std::string& name, NodeId id) {
   return fmt::format("{}-{}", name.substr(0, kNameBytesMax), id);
 }
@@ -108,13 +108,13 @@ Response write_node(Tables& tables, Node node) {
 // `replaced` is the node whose data directory was lost, or null.
 Response add_node(Tables& tables, const RegisterNode& operation, const Node* replaced) {
   if (operation.node.value >= tables.settings().next_node) {
-    // This may be a server of the old cluster whose namespace is yet to be imported.
+    // A server of the cluster that this one is to become, by an import.
     return fail(Code::kUnavailable,
                 "node {} is not known here: this cluster has not given that id; if it was created "
                 "again, import the namespace of the old one",
                 operation.node);
   }
-  // Refuse any chunk server during an import, because its row may not be imported yet.
+  // Whatever its id: the rows of servers come one after another.
   if (tables.settings().importing && operation.kind == NodeKind::kChunk) {
     return fail(Code::kUnavailable, "an import is under way, and may bring back {}; try later",
                 operation.name);
@@ -142,8 +142,8 @@ Response add_node(Tables& tables, const RegisterNode& operation, const Node* rep
   return write_node(tables, node_of(operation, id, NodeState::kLive));
 }
 
-// Whether this chunk server was replaced and returns with its own data directory, or lost its name
-// in such a return.
+// A chunk server that was replaced and comes with its own data directory, or one whose name was
+// given away when that happened.
 bool comes_back(const Tables& tables, const RegisterNode& operation, const Node& known) {
   if (tables.settings().settings.cluster_version < kReturnVersion) return false;
   if (operation.kind != NodeKind::kChunk || known.kind != NodeKind::kChunk) return false;
@@ -151,8 +151,8 @@ bool comes_back(const Tables& tables, const RegisterNode& operation, const Node&
   return known.state == NodeState::kGone || known.name == name_apart(operation.name, known.id);
 }
 
-// Revives a replaced server, whose shards are still in the rows of their blocks. It gets its name
-// back, unless a live server has that name.
+// Its shards are where the rows of their blocks say. The name is of whoever runs: it goes to this
+// one, unless a live server has it.
 Response bring_back(Tables& tables, const RegisterNode& operation, const Node& known) {
   Node node = node_of(operation, known.id, NodeState::kLive);
   const Node* other = tables.map().find(operation.name);
@@ -176,9 +176,8 @@ Response bring_back(Tables& tables, const RegisterNode& operation, const Node& k
   return write_node(tables, std::move(node));
 }
 
-// Whether this chunk server has an id that the cluster gave and has forgotten: it joined after the
-// export that was imported, or in log entries that a forced recovery lost. Shards may have moved to
-// it.
+// A chunk server with an id that the cluster gave and has forgotten: it joined after the export
+// that was imported, or in what a forced recovery gave up. Shards may have moved to it.
 bool is_forgotten(const Tables& tables, const RegisterNode& operation) {
   const SettingsRow& row = tables.settings();
   return row.settings.cluster_version >= kPlacementsVersion && !row.importing &&
@@ -187,14 +186,14 @@ bool is_forgotten(const Tables& tables, const RegisterNode& operation) {
          tables.map().nodes().size() < limits::kNodesMax;
 }
 
-// A server that reports no version counts as version 1.
+// Who does not say it is of the first.
 bool understands(uint32_t newest, uint32_t version) { return std::max(newest, 1u) >= version; }
 
 }  // namespace
 
 Result<> check_understands(const Node& node, uint32_t version) {
   if (understands(node.newest_version, version)) return {};
-  // Builds of version 1 never report their version; later builds do once they serve.
+  // Builds of the first version never say it; others do once they serve.
   if (node.newest_version == 0) {
     return fail(Code::kPrecondition,
                 "{} has not said that its build knows cluster version {}: wait for it, upgrade it, "
@@ -213,7 +212,7 @@ Result<> check_blank(const ClusterMap& map, const RegisterNode& operation,
   for (const auto& [id, node] : map.nodes())
     if (known == nullptr && node.name == operation.name) known = &node;
   if (operation.node || known == nullptr || known->store == operation.store) return {};
-  if (known->kind != NodeKind::kChunk) return {};  // the log entry refuses this case
+  if (known->kind != NodeKind::kChunk) return {};  // the entry refuses it
   return fail(Code::kPrecondition,
               "{} is empty, but the cluster knows {} (node {}), which had a data directory: if its "
               "disk is not mounted, mount it and start again; if that is lost for good, start once "
@@ -285,7 +284,7 @@ Response apply(Tables& tables, const EntryContext&, const RegisterNode& operatio
   const NodeId checked_as = operation.node ? operation.node : NodeId(kFirstAssignedNode);
   TRY_VOID(placement::validate_node(node_of(operation, checked_as, NodeState::kLive)));
   const uint32_t version = tables.settings().settings.cluster_version;
-  // A metadata server that is too old stops by itself at the entry that raises the version.
+  // A metadata server that does not understand it stops at the entry that says so.
   const bool unsaid = operation.newest_version == 0 && operation.kind == NodeKind::kMetadata;
   if (!unsaid && !understands(operation.newest_version, version)) {
     return fail(Code::kUnsupported,

@@ -1,7 +1,7 @@
 #pragma once
-// Operations on the cluster itself: its creation, its servers and their states. Each checks
-// everything and then writes, so that a refused operation has written nothing. All are proposed by
-// the leader, and are idempotent.
+// Operations on the cluster itself: its birth, its servers and their states. Each checks everything
+// and then writes, so that a refused one has written nothing. All are proposed by the leader, and
+// do the same when applied twice.
 
 #include <string_view>
 #include <vector>
@@ -13,26 +13,27 @@
 
 namespace dogfs::metadata {
 
-// Fails with kPrecondition if a chunk server registers blank `directories` under a known name: its
-// disk may just be unmounted. The leader calls this before it proposes a registration that no
-// operator has confirmed, and must have applied all committed entries.
+// kPrecondition, for a person, when a chunk server comes with blank `directories` under a name that
+// the cluster knows: its disk may merely not be mounted. For the leader, before it proposes a
+// registration by nobody's word; it has to know all that is committed.
 Result<> check_blank(const placement::ClusterMap& map, const RegisterNode& operation,
                      std::string_view directories);
 
-// Fails with kExists if `directories` belong to a server other than the server with this name. The
-// leader calls this before it proposes a registration.
+// kExists, for a person, when these `directories` are those of another server than the one that has
+// the name. For the leader, likewise.
 Result<> check_owner(const placement::ClusterMap& map, const RegisterNode& operation,
                      std::string_view directories);
 
-// Returns the data directories that were restored from a copy, with their recorded start counts.
-// For these, another run of the server has already reached the start count reported in `said`.
+// Of the starts that a server said, and that are recorded: those directories which had been started
+// from as often before, by another life, with what was counted then. They were restored from a
+// copy.
 std::vector<placement::DirectoryStart> restored(const placement::ClusterMap& map, NodeId id,
                                                 const std::vector<placement::DirectoryStart>& said);
 
 // kPrecondition when the build of this server does not understand the cluster version.
 Result<> check_understands(const placement::Node& node, uint32_t version);
 
-// Sent by an operator in a client session, not proposed by the leader.
+// The one that an operator sends, in a session.
 Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetStandIns& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetInlineBytes& operation);

@@ -19,7 +19,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The node ids to skip after an import, because servers may have joined since the export.
+// Servers may have joined, and clients too, after the export was made: ids begin well above.
 constexpr uint32_t kNodesSkipped = limits::kNodesMax;
 constexpr int kClientIncarnationShift = 40;
 
@@ -28,7 +28,7 @@ bool holds_nothing(const Counters& counters) {
          counters.blocks == 0 && counters.garbage_blocks == 0;
 }
 
-// The import check at its current step. A replica that missed earlier steps repeats them.
+// As far as it is done: by this replica, or again, when it was not there from the beginning.
 Result<ImportCheck*> check_so_far(Tables& tables, const SettingsRow& settings) {
   auto& check = tables.store().import_check();
   if (check == nullptr || check->steps() != settings.checked_steps) {
@@ -45,7 +45,7 @@ Result<> check_importing(const Tables& tables) {
   return fail(Code::kPrecondition, "an import has to be begun before rows are sent");
 }
 
-// Refuses imported ids of this cluster's own incarnation, which it will allocate itself.
+// Ids of this cluster's own incarnation are those that it will give.
 Result<> check_id(const Tables& tables, uint64_t id) {
   const Incarnation current = tables.settings().settings.incarnation;
   if (incarnation_of(InodeId(id)) < current) return {};
@@ -54,8 +54,8 @@ Result<> check_id(const Tables& tables, uint64_t id) {
               id, current);
 }
 
-// Ensures that new ids collide neither with this cluster's ids, nor with the ids of another cluster
-// up to incarnation `before` and below `next_node`.
+// Ids given from here on have never been given, neither here nor, up to `before` and below
+// `next_node`, elsewhere.
 Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_node) {
   const Incarnation highest = std::max({row.settings.incarnation, before, row.rolled_back_from});
   const uint32_t incarnation = uint32_t{highest.value} + 1;
@@ -71,8 +71,8 @@ Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_n
   return {};
 }
 
-// Accepts only chunk servers with ids that the exported cluster allocated. Ids of metadata servers
-// are configured in both clusters, and ids from next_node on are not allocated yet.
+// Chunk servers of the exported cluster, by ids that it gave: those of metadata servers are
+// configured, here and there alike, and those from next_node on are still to be given.
 Result<> check_server(const Tables& tables, const ImportedRow& row) {
   TRY(node, placement::decode_node(row.value));
   if (key::node(node.id) != row.key) {
@@ -90,7 +90,7 @@ Result<> check_server(const Tables& tables, const ImportedRow& row) {
               known->id);
 }
 
-// Validates the tail of an imported key, which the rest of the code trusts.
+// What a key says beside its id must be what the rest of the code takes for granted.
 Result<> check_tail(const Tables& tables, const key::Parsed& parsed, const ImportedRow& row) {
   if (parsed.tag == Tag::kDentry) return check_name(visible_name(parsed.tail));
   bool fits = true;
@@ -156,7 +156,7 @@ Result<> check_row(const Tables& tables, const ImportedRow& row) {
   return check_stored_row(*parsed, row.value);
 }
 
-// Marks open append blocks as sealing, so that no primary of the old cluster takes another record.
+// No primary of the old cluster may take another record: what took appends is to be sealed.
 std::string sealing(const ImportedRow& row) {
   const auto key = key::parse(row.key);
   if (key->tag != Tag::kBlock || !peek_append(row.value)) return row.value;
@@ -201,7 +201,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kVersionId:
     case Tag::kOutbox: return true;
     case Tag::kOldRow: return is_tree_row(key::tag_of(key.tail));
-    // Omit an earlier export's snapshot, which is deleted as soon as this export is complete.
+    // The snapshot of an earlier export is deleted as soon as this export is complete.
     case Tag::kTreeSnapshot: {
       const auto record = decode<TreeSnapshot>(value);
       return record && record->directory && record->origin != SnapshotOrigin::kExport;
@@ -239,8 +239,8 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
                 "with that id: dogfs meta --bootstrap --cluster-id",
                 settings.cluster.value, operation.cluster.value);
   }
-  // An interrupted import starts again: its rows are overwritten, and the final check would find
-  // rows of another export.
+  // One that was cut off begins again: its rows are written over, and those of another export
+  // would be found at the end.
   if (!row.importing) {
     if (!holds_nothing(tables.unguarded().counters()) || tables.unguarded().usage().packs() ||
         tables.local().snapshots().any() || tables.unguarded().counters().old_rows > 0) {
@@ -288,7 +288,7 @@ Response apply(Tables& tables, const EntryContext&, const RecordRollback& operat
   SettingsRow row = tables.settings();
   if (operation.seen.value >= 1u << kIncarnationBits)
     return fail(Code::kInvalid, "there is no incarnation {}", operation.seen);
-  // Ignore a late report: a raised incarnation means that the rollback was already accepted.
+  // The incarnation was raised while this entry was on its way: the rollback is accepted.
   if (operation.seen < row.settings.incarnation) return Done{};
   row.rolled_back_from = std::max(row.rolled_back_from, operation.seen);
   tables.put(row);

@@ -1,6 +1,6 @@
 #pragma once
-// Import of an exported namespace: the rows of another cluster's frozen state, copied unchanged
-// into an empty cluster.
+// Import of an exported namespace: the rows of another cluster's frozen state, taken over as they
+// are into one that holds nothing yet.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -8,17 +8,17 @@
 
 namespace dogfs::metadata {
 
-// Whether rows of this kind are exported. Sessions, id counters and metadata servers are not,
-// because they end with their cluster.
+// Whether rows of this kind are exported: not sessions and what counts ids, which end with a
+// cluster's life, nor metadata servers.
 bool is_exported(const key::Parsed& key, std::string_view value);
 
-// Fails with kDenied if the command names a user: only administrators may import.
+// kDenied for a user.
 Result<> check_importer(const EntryContext& entry);
-// Fails if a chunk server has joined, because its id may collide with an id of the old cluster.
+// A chunk server that joined has an id that the old cluster may have given, too.
 Result<> check_no_servers(const Tables& tables);
 
-// Fails with kUnavailable during an import, except for operations of the import, of sessions and of
-// servers. Until the import ends, rows may refer to rows that are still missing.
+// kUnavailable while an import runs, but for what belongs to it, to sessions and to servers: rows
+// may lack what they refer to, so nothing may work on them.
 Result<> check_not_importing(const Tables& tables, const Operation& operation);
 
 Response apply(Tables& tables, const EntryContext& entry, const BeginImport& operation);

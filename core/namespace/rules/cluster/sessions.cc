@@ -9,7 +9,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Forgets acknowledged answers. The low-water mark only rises, even if requests are reordered.
+// Forgets the answers that the client has; a mark only rises, whatever order requests come in.
 void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   if (command.acknowledged_below <= session.acknowledged_below) return;
   if (session.results > 0)
@@ -17,8 +17,8 @@ void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   session.acknowledged_below = command.acknowledged_below;
 }
 
-// Drops the cached answers of requests that can no longer be retransmitted, even above the
-// low-water mark, which a request to another metadata group may be holding back.
+// A request that waits for another group holds the mark back. No copy of a settled request exists
+// any more, so its answer can go although it lies above the mark.
 void forget_settled(Tables& tables, const Command& command, SessionRow& session) {
   if (!command.route || command.route->unsettled.empty() ||
       tables.settings().settings.cluster_version < kLocalGroupsVersion)
@@ -33,8 +33,8 @@ void forget_settled(Tables& tables, const Command& command, SessionRow& session)
   tables.put(command.client, session);
 }
 
-// Returns the stored answer, or executes the command. The caller writes the session's row, which
-// stays consistent with the stored answers while the command runs.
+// The answer of before, or a new one. The caller writes the session's row; while the command is
+// executed it says what is there.
 Response answer_once(Tables& tables, const Command& command, SessionRow& session,
                      const std::function<Response()>& execute) {
   if (session.results >= limits::kKeptAnswersMax) forget_settled(tables, command, session);
@@ -119,7 +119,7 @@ Response apply_once(Tables& tables, const Command& command,
   SessionRow session = *found;
   if (command.clearance) session.holder = command.clearance->holder;
   Response response = answer_once(tables, command, session, execute);
-  if (std::holds_alternative<AnnounceMount>(command.operation)) {  // changed the session's row
+  if (std::holds_alternative<AnnounceMount>(command.operation)) {  // it writes this row itself
     const SessionRow announced = *tables.unguarded().leases().session(command.client);
     session.evicted = announced.evicted;
     session.mount = announced.mount;

@@ -35,7 +35,7 @@ struct Found {
   Resolved place;
   FileHandle file;
   FileRow row;
-  ChangedFile change = {};  // set for a file that is changed or consumed
+  ChangedFile change = {};  // of a file that is changed or taken
 };
 
 Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::string_view path,
@@ -71,7 +71,7 @@ void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
   tables.resize(found.place.parent(), found.file, found.row);
 }
 
-// A file with an open append block has no fixed length to truncate, join or copy.
+// What is appended to has no length that could be cut, joined or copied.
 Result<> check_sealed(const FileRow& row, std::string_view path) {
   if (!row.unsealed()) return {};
   return fail(Code::kUnavailable,
@@ -88,7 +88,7 @@ std::vector<Extent> cut(const std::vector<Extent>& extents, uint64_t length) {
   return out;
 }
 
-// Truncates a file that was modified in place, or whose old content readers have pinned.
+// Of a file in pieces, or a file whose pins keep its bytes.
 Response cut_in_place(Tables& tables, const EntryContext& entry, Found& found, uint64_t length) {
   if (length == found.row.length()) return Done{};
   if (found.change.stays_as_noncurrent())
@@ -138,13 +138,13 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
   return out;
 }
 
-// Whether an appended file's first bytes may once have been inline, and were moved to a block.
+// A file that was moved out of the metadata before an append would otherwise have an inline head.
 bool may_have_moved_head(const Tables& tables, const FileRow& row) {
   return tables.settings().settings.cluster_version >= kAgingVersion && row.appends > 0 &&
          tables.settings().inline_bytes_accepted() >= limits::kMovedInlineBytesMin;
 }
 
-// The target's row after the concatenation. The references of its blocks are not updated.
+// The target's row as it will be, but for who refers to what.
 Result<FileRow> joined(const Tables& tables, const Found& target,
                        const std::vector<Found>& sources) {
   FileRow row = target.row;
@@ -202,15 +202,15 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
               row.extents.size(), limits::kFileBlocksMax);
 }
 
-// Concatenates the files. If their stored forms are incompatible, it tries again after making the
-// small files inline, which changes their rows in `target` and `sources`.
+// Small files join as if they were inline, wherever their bytes are stored. This changes their rows
+// in `target` and `sources` only if they do not join as they are.
 Result<FileRow> joined_with_recall(const Tables& tables, InlineRecall& recall, Found& target,
                                    std::vector<Found>& sources) {
   auto as_stored = joined(tables, target, sources);
   if (as_stored || tables.settings().settings.cluster_version < kAgingVersion ||
       MUTANT("M5700", "concat refuses inline plus small block files"))
     return as_stored;
-  // Keep the target's last append block: the next primary needs it to recognise retried appends.
+  // The last append block tells the next primary which records were stored.
   if (std::ranges::count(target.row.extents, target.row.last_append, &Extent::block) == 0)
     recall.make_inline(tables, target.row);
   for (Found& source : sources) recall.make_inline(tables, source.row);
@@ -231,7 +231,7 @@ Result<> check_quota_of_join(const Tables& tables, const Found& target,
   return check_quota_of_moves(tables, moves, target.place.parent(), {});
 }
 
-// A copy has the attributes of its source, except its lock, the id of its upload and, in another
+// A copy has the attributes of its source, but for its lock, the id of its upload and, in another
 // bucket, its ACL.
 InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
   if (operation.attributes) return *operation.attributes;
@@ -263,9 +263,9 @@ void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from,
   for (const Extent& extent : extents) {
     if (tables.local().rewrites().contains(RewriteReason::kCut, extent.block.value))
       tables.store().note_cut(extent.block, to);
-    // While snapshots exist, record the block's new file, which a copy from a snapshot must find.
+    // A copy out of a tree snapshot has to find the block's new file.
     if (tables.local().snapshots().any()) share_block(tables, extent.block, to, to);
-    if (!tables.referrer(extent.block, from)) continue;  // an unshared block has no referrer rows
+    if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
     tables.erase(key::referrer(extent.block, from));
     tables.put(extent.block, to.file, {.home = to.home});
   }

@@ -1,6 +1,6 @@
 #pragma once
-// Copy, truncate and concatenate: operations that change the content of files in the metadata
-// alone, by sharing or transferring blocks. Each checks everything and then writes.
+// Operations on the bytes of published files that move none: copy, truncate, concatenate. Blocks
+// are shared or change hands. Each checks everything and then writes.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -8,7 +8,7 @@
 
 namespace dogfs::metadata {
 
-// Transfers the references to the blocks of `extents` from the file `from` to the file `to`.
+// `to` refers to the blocks of these extents instead of `from`.
 void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to);
 
 Response apply(Tables& tables, const EntryContext& entry, const Copy& operation);

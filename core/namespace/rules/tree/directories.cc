@@ -42,7 +42,7 @@ Response accept_existing(const Tables& tables, const MakeDirectory& operation,
   return Done{};
 }
 
-// Creates the directory of packs without an owner, regardless of the caller.
+// The directory of packs, nobody's, whoever asks first.
 Response make_packs(Tables& tables, const EntryContext& entry) {
   const std::string_view name = kPacksDirectory.substr(1);
   const bool taken = tables.dentry(kRootDirectory, name).has_value();
@@ -66,7 +66,7 @@ Response make_packs(Tables& tables, const EntryContext& entry) {
 struct Reached {
   InodeId directory = kRootDirectory;
   size_t names = 0;
-  std::optional<DentryRow> last;  // the path's entry, if the whole path exists
+  std::optional<DentryRow> last;  // of the whole path, when all of it exists
 };
 
 Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view path,
@@ -88,12 +88,12 @@ Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view
   return out;
 }
 
-// Noncurrent versions make a directory non-empty, but its own directory marker does not.
+// Noncurrent versions count, and the empty object of the directory's own slash does not.
 bool empty(const Tables& tables, InodeId directory) {
   return lists_as_empty(tables, directory) && tables.use(directory).versions == 0;
 }
 
-// Checks that POSIX allows the rename to replace `target`.
+// What a rename may put out of the way, by POSIX.
 Result<> check_target(const Tables& tables, const Rename& operation, const DentryRow& from,
                       const DentryRow& target) {
   if (target.kind == EntryKind::kDirectory && from.kind == EntryKind::kFile) {
@@ -179,7 +179,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
     take_away(tables, entry, to.parent(), to.name, *to.entry);
   }
   tables.erase_dentry(from.parent(), from.name);
-  from.entry->removed.reset();  // clears the trash origin of a restored entry
+  from.entry->removed.reset();  // taken back
   if (from.entry->kind == EntryKind::kFile && keeps_objects(tables)) {
     FileRow row = *tables.file(from.entry->file());
     const bool had_acl = drop_foreign_acl(operation.from, operation.to, row);

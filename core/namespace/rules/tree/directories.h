@@ -1,6 +1,6 @@
 #pragma once
 // Operations on names: make a directory, rename, remove. Each checks everything and then writes, so
-// that a refused operation has written nothing.
+// that a refused one has written nothing.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -8,12 +8,12 @@
 
 namespace dogfs::metadata {
 
-// Creates a directory. The parent's slot must have unused ids.
+// A new directory, which needs ids left in its parent's slot.
 InodeId make_directory_below(Tables& tables, const EntryContext& entry, InodeId parent,
                              std::string_view name,
                              std::optional<placement::Policy> policy = std::nullopt);
 
-// Creates the root directory of a new cluster.
+// The root directory of a new cluster.
 void make_root(Tables& tables, const EntryContext& entry);
 
 Response apply(Tables& tables, const EntryContext& entry, const MakeDirectory& operation);

@@ -1,8 +1,8 @@
 #pragma once
-// Layouts: the storage policy, block size, cell size and content mode of files. The cluster is
-// created with defaults for the first three, and without content hashing. A directory may override
-// each for new files in its tree. A single file may override the first three, and keeps the layout
-// that it was created with. Pure functions, and the operation that sets a directory's layout.
+// Layouts: in which policy, blocks and cells files are stored, and what is known of their content.
+// The cluster is founded with the first three, and to know nothing; a directory may set any of them
+// for the files made in it and below. One file may be made in another policy, blocks and cells, and
+// keeps what it was made with. Pure functions, and the operation that sets what a directory says.
 
 #include <string_view>
 
@@ -14,21 +14,21 @@
 
 namespace dogfs::metadata {
 
-// The default layout with which the cluster was created.
+// What the cluster was founded with.
 LayoutInForce founding_layout(const Tables& tables);
-// The effective layout below a directory at `level` whose settings `own` override `above`.
+// The same where a directory at that level of the path says what it says.
 LayoutInForce layout_below(LayoutInForce above, const Layout& own, uint32_t level);
 
-// Overrides of the layout for one file. A size of 0 overrides nothing.
+// What is asked for one file instead of what is in force; 0 bytes: nothing.
 struct LayoutAsked {
   std::optional<placement::Policy> policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
 };
-// The layout of a new file, with its overrides applied. Fails like check_block_sizes().
+// What a file is made with. The errors of check_block_sizes().
 Result<LayoutInForce> chosen_layout(LayoutInForce in_force, const LayoutAsked& asked);
 
-// Stores a file's layout. The row records block and cell sizes only if they are not the defaults.
+// What a file was made with; of blocks and cells its row says only what the cluster does not.
 void set_layout(const Tables& tables, FileRow& row, const LayoutInForce& layout);
 uint64_t block_bytes_of(const Tables& tables, const FileRow& row);
 uint32_t cell_bytes_of(const Tables& tables, uint32_t in_row);

@@ -76,7 +76,7 @@ Result<> check_labels(const std::vector<Label>& labels, LabelBounds bounds) {
       labels.size(), bytes, bounds.count, bounds.bytes);
 }
 
-// The position of the changed label in the sorted list, or its insertion point.
+// Where a label of that kind and name is or belongs.
 auto label_place(std::vector<Label>& labels, const LabelChange& change) {
   return std::ranges::lower_bound(labels, std::tie(change.kind, change.name), {},
                                   [](const Label& l) { return std::tie(l.kind, l.name); });
@@ -93,7 +93,7 @@ void change_label(std::vector<Label>& labels, const LabelChange& change) {
   }
 }
 
-// Refuses changes that only the owner may make, and attempts to give the inode away.
+// What only the owner may change, and what nobody may.
 Result<> check_ownership(const Asker& asker, const InodeAttributes& old,
                          const SetAttributes& operation) {
   const bool gives_away = operation.owner && *operation.owner != old.owner;
@@ -112,8 +112,8 @@ Result<> check_ownership(const Asker& asker, const InodeAttributes& old,
   return {};
 }
 
-// Only the owner may change permissions of an inode with an ACL. Users may not change security
-// attributes, but anyone with write access may remove security.capability, as a write would.
+// Anybody may take an inode without an owner, but not from under an ACL. A capability may be
+// removed by whoever could end it by a write.
 Result<> check_protection_change(const Asker& asker, EntryKind kind, const InodeAttributes& old,
                                  const SetAttributes& operation) {
   const ProtectionChange& change = operation.protection;
@@ -216,7 +216,7 @@ void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeA
   set_access_acl(inode, above.protection.default_acl);
   *inode.mode &= asked;
   if (is_directory) inode.protection.default_acl = above.protection.default_acl;
-  // In a setgid directory, inherit its group, for which the ACL's owning-group entry is meant.
+  // The ACL's entry for the owning group is meant for the group that the directory passes on.
   if ((above.mode.value_or(0) & kSetGroupIdBit) == 0 || above.group.empty()) return;
   if (std::exchange(inode.group, above.group) != above.group) *inode.mode &= ~kSetGroupIdBit;
   if (is_directory) *inode.mode |= kSetGroupIdBit;
@@ -236,7 +236,7 @@ Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, I
       TRY_VOID(check_access(asker, old, kind, Access::kWrite, operation.path));
     }
   }
-  // An S3 object whose labels already exceed a file's limits keeps the larger limits.
+  // An object may have more labels than a file can be given.
   const LabelBounds bounds =
       kFileLabelBounds.admit(old.labels) ? kFileLabelBounds : kObjectLabelBounds;
   InodeAttributes out = std::move(old);

@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Bounds the search for a directory's name, which blocks the apply loop.
+// The log waits while a name is looked for.
 constexpr size_t kNamesTriedMax = 1000;
 
 struct Need {
@@ -21,7 +21,7 @@ struct Need {
   uint64_t more = 0;
 };
 
-// Returns the figures for an error message if the change exceeds the limit `most`.
+// What does not fit, if anything.
 std::optional<Need> excess(const std::optional<uint64_t>& most, uint64_t used, uint64_t more,
                            uint64_t less) {
   if (!most || more <= less) return std::nullopt;
@@ -34,7 +34,7 @@ std::optional<std::string> name_of(const Tables& tables, InodeId directory) {
   const InodeId above = tables.parent(directory);
   std::string after;
   for (size_t i = 0; i < kNamesTriedMax; ++i) {
-    // Search only local rows where possible: each group holds the names of its rows' ancestors.
+    // A group holds the names of the directories above its own, and asks no other group for them.
     auto entry = shares_work(tables) && !in_transaction(tables)
                      ? tables.local().first_held_entry(above, after + '\0')
                      : tables.next_entry(above, after);
@@ -45,7 +45,7 @@ std::optional<std::string> name_of(const Tables& tables, InodeId directory) {
   return std::nullopt;
 }
 
-// The directory's quoted path; nothing if finding a name would take too long.
+// In quotes; nothing when it lies among too many others.
 std::optional<std::string> path_of(const Tables& tables, InodeId directory) {
   std::string path;
   for (; directory != kRootDirectory; directory = tables.parent(directory)) {
@@ -56,7 +56,7 @@ std::optional<std::string> path_of(const Tables& tables, InodeId directory) {
   return shown(path.empty() ? "/" : path);
 }
 
-// Formats a size, such as "45 MiB", "1.5 KiB" or "100 bytes".
+// "45 MiB", "1.5 KiB", "100 bytes".
 std::string bytes_text(uint64_t bytes) {
   constexpr std::string_view kUnits = "KMGTPE";
   if (bytes < 1024) return fmt::format("{} bytes", bytes);
@@ -97,7 +97,7 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
 
 std::vector<InodeId> upwards(const Tables& tables, InodeId directory) {
   std::vector<InodeId> out;
-  // Bound the walk by the number of directories, including copies of other groups' directories.
+  // The counter leaves out a group's copies of shared directories.
   for (; directory && out.size() <= tables.unguarded().counters().directories +
                                         tables.unguarded().groups().shared_directories();
        directory = tables.parent(directory)) {

@@ -1,6 +1,6 @@
 #pragma once
-// Hard quotas of directories. Tables updates each directory's usage whenever a name is added or
-// removed, so a quota is checked inside the log entry, against the exact state that it changes.
+// Hard quotas of directories. What each directory holds is counted by Tables with every name that
+// comes or goes, so a quota is checked inside the entry, against the very state that it changes.
 
 #include <string_view>
 #include <vector>
@@ -11,16 +11,16 @@
 
 namespace dogfs::metadata {
 
-// The usage that an operation adds to a directory and its ancestors, and the usage that it frees.
+// What an operation adds to a directory and all above it, and what it takes away there.
 struct Growth {
   Use more;
   Use less;
 };
 
-// Fails with kNoSpace, naming the directory whose quota the growth would exceed.
+// kNoSpace naming the directory whose quota does not allow it.
 Result<> check_quota(const Tables& tables, InodeId directory, const Growth& growth);
-// Usage that moves from the directory `from`. check_quota_of_moves() skips the ancestors that
-// source and target share, because they already count it. `less` is the usage that is replaced.
+// The same when things move to a directory, in place of `less`: what lies above where they come
+// from holds them already.
 struct Move {
   InodeId from;
   Use what;

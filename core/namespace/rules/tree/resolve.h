@@ -1,6 +1,6 @@
 #pragma once
-// Path resolution from the root, inside one log entry or read. The result is valid only for that
-// entry: the next entry may move a directory on the path.
+// Walking a path down from the root, inside one log entry or read. What it finds is true for that
+// entry only: the next one may have moved a directory on the way.
 
 #include <optional>
 #include <string_view>
@@ -17,21 +17,21 @@ namespace dogfs::metadata {
 struct Resolved {
   // From the root to the directory that holds the last name; empty for the path "/".
   std::vector<InodeId> directories;
-  std::string_view name;  // the last component, a view into the path
-  // The entry with that name, if it exists. For "/" it is the root itself.
+  std::string_view name;  // the last one, a view into the path
+  // What has that name. For "/" the root itself.
   std::optional<DentryRow> entry;
-  // The layout of new files in the parent directory; for "/" the cluster's initial layout.
+  // What new files in that directory get; for "/" as the cluster was founded.
   LayoutInForce layout;
 
   bool root() const { return directories.empty(); }
-  // The depth of the path's last component, where the root has level 1.
+  // Of what the path names, as LayoutLevels count it.
   uint32_t level() const { return static_cast<uint32_t>(directories.size()) + 1; }
   InodeId parent() const { return directories.back(); }
 };
 
-// kInvalid and kTooLarge for a bad path. kNotFound: a directory on the path is missing.
-// kPrecondition: a file is in its place. kDenied: the caller may not enter a directory, or the path
-// leads into another user's trash entry. A missing last name is not an error.
+// kInvalid and kTooLarge for a bad path; kNotFound when a directory on the way is missing,
+// kPrecondition when a file stands there, kDenied when the asker, if there is one, may not enter
+// one or did not remove what lies in the trash. A missing last name is no error.
 Result<Resolved> resolve(const Tables& tables, std::string_view path, const Asker* asker = nullptr);
 
 }  // namespace dogfs::metadata

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kName = kTrashName;
 constexpr std::string_view kPath = "/.trash";
-constexpr uint32_t kVersion = 2;  // the cluster version that introduced the trash
+constexpr uint32_t kVersion = 2;  // of clusters that have a trash
 
 std::optional<InodeId> find_trash(const Tables& tables) {
   const auto entry = tables.dentry(kRootDirectory, kName);
@@ -24,7 +24,7 @@ std::optional<InodeId> find_trash(const Tables& tables) {
   return entry->id;
 }
 
-// Whether trash entries name their origin, and the trash is neither moved nor written to.
+// Entries name their origin, and the trash is neither moved nor written to.
 bool is_guarded(const Tables& tables) {
   return tables.settings().settings.cluster_version >= kTrustedStatusVersion;
 }
@@ -38,8 +38,8 @@ Result<> check_no_file(const Tables& tables) {
               kPath);
 }
 
-// Encodes the caller for a trash name: letters, digits and some signs as they are, other bytes as
-// %XX. Empty for an unchecked caller.
+// Who removes, as a name says it: letters, digits and some signs as they are, other bytes as %XX;
+// nothing for the cluster's own.
 std::string remover(const Asker* asker) {
   if (asker == nullptr) return "";
   std::string out = "~";
@@ -52,7 +52,7 @@ std::string remover(const Asker* asker) {
 }
 static_assert(3 * limits::kUserNameBytesMax + kClockDigits + 20 + 17 < limits::kNameBytesMax);
 
-// Builds the entry's name in the trash, with as many whole characters of its old name as fit.
+// As much of the name as fits, by whole characters.
 std::string name_in_trash(const Tables& tables, const EntryContext& entry, const Resolved& target,
                           TrashStamp stamp) {
   const bool has_origin = is_guarded(tables) && target.directories.size() > 1;
@@ -69,7 +69,7 @@ std::string name_in_trash(const Tables& tables, const EntryContext& entry, const
   return out;
 }
 
-// Extracts the encoded user who removed the entry from its name in the trash.
+// What remover() gave when the entry was removed.
 std::string_view remover_of(std::string_view name) {
   name.remove_prefix(kClockDigits + 1);
   name.remove_prefix(std::min(name.find_first_not_of(kHex), name.size()));
@@ -78,8 +78,8 @@ std::string_view remover_of(std::string_view name) {
   return name.substr(0, name.find('-'));
 }
 
-// For a name that the trash did not generate: the position at which a scan can resume, past similar
-// names and before any generated name. Returns nothing if no such position exists.
+// A place in the order behind the name, which the trash did not give, and behind others of its kind
+// up to where the next that it did give may be; nothing when there is no such place.
 std::optional<std::string> behind_foreign(std::string_view name) {
   std::string out(name.substr(0, kClockDigits));
   const size_t digits = std::min(out.find_first_not_of(kHex), out.size());
@@ -103,7 +103,7 @@ void drop(Tables& tables, const EntryContext& entry, InodeId trash, const NamedD
   }
 }
 
-// The expired trash entries, in order, at most one more than a step may drop.
+// Names that are due, in order, at most one more than a step may drop.
 std::vector<NamedDentry> due(const Tables& tables, InodeId trash) {
   const SettingsRow& settings = tables.settings();
   std::vector<NamedDentry> out;
@@ -121,7 +121,7 @@ std::vector<NamedDentry> due(const Tables& tables, InodeId trash) {
   return out;
 }
 
-// Creates /.trash, or takes over a user's directory of that name from before the trash existed.
+// Made, or taken from whoever made it when it was no trash yet.
 InodeId own_trash(Tables& tables, EntryContext entry) {
   entry.asker = nullptr;
   const auto trash = find_trash(tables);
@@ -178,7 +178,7 @@ std::string remover_mark(const Asker& asker) { return remover(&asker) + '-'; }
 
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target) {
   if (tables.trash_seconds() == 0) return false;
-  // A hard-linked file skips the trash, because its other names keep it.
+  // The file stays under its other names.
   if (tables.settings().serves_mounts && target.entry->kind == EntryKind::kFile &&
       tables.file(target.entry->file())->posix.is_linked())
     return false;
@@ -245,7 +245,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& op
     return fail(Code::kInvalid, "the clock of the trash cannot go from {} to {}", operation.from,
                 operation.to);
   }
-  // A zero-length step partitions the trash early, because that needs all groups to be available.
+  // That needs all groups. A step without time does it ahead of the first removal, and of a loss.
   if (operation.to == operation.from && trash_needs_spreading(tables)) {
     spread_trash(tables, own_trash(tables, entry));
     return StepTaken{.more = true};

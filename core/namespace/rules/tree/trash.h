@@ -1,13 +1,14 @@
 #pragma once
-// The trash: the directory /.trash, where removed entries wait to be restored (by rename) or to
-// expire. An entry is called "clock-index-name", or "clock-index~user-name" if a user removed it.
-// The trash clock and the log index of the removal are hexadecimal, so the oldest entries come
-// first. Each entry records its original path (Removal). From cluster version 10 on, "+id" of its
-// top directory follows the index (trash_origin.h).
+// The trash: the directory /.trash, where names that were removed wait to be taken back (by rename)
+// or to go for good. An entry is called "clock-index-name", or "clock-index~user-name" when it was
+// removed by somebody who was checked: the trash's clock and the log index at which it was removed,
+// in hexadecimal, so that the oldest come first. Beside its name it says where it was (Removal).
+// From cluster version 10 on "+id" of its top directory follows the index (trash_origin.h).
 //
-// The trash is shared like a sticky /tmp: all users may list it, but an entry can be read, restored
-// or purged only by the user who removed it, or by an unchecked caller. The name is reserved:
-// nobody may create or move anything there directly. Entries that predate the trash are left alone.
+// It belongs to nobody, like /tmp with its sticky bit: all may list it, and what one removed is
+// reached, taken back and removed for good only by that one, or by the cluster's own. The name is
+// reserved: nobody makes or moves anything there by hand. What lies there all the same, from before
+// there was a trash, is left alone.
 
 #include <string_view>
 #include <vector>
@@ -19,29 +20,29 @@
 
 namespace dogfs::metadata {
 
-// Fails with kInvalid if the target of a creation or a move is /.trash or is below it.
+// kInvalid for a place that something is to be made at or moved to, in the trash or instead of it.
 Result<> check_not_in_trash(const Tables& tables, std::string_view path);
-// Fails with kDenied if a checked caller would move, remove or change /.trash itself.
+// kDenied when the asker, if there is one, would move, remove or change the trash itself.
 Result<> check_not_trash(const Asker* asker, std::string_view path);
-// From cluster version 10 on, kInvalid for a move of the trash itself, by any caller.
+// From cluster version 10 on, kInvalid for a move of the trash itself, whoever asks.
 Result<> check_trash_stays(const Tables& tables, std::string_view path);
-// From cluster version 10 on, fails with kInvalid if a file to be resized is in the trash.
+// From cluster version 10 on, kInvalid for a file in the trash that is to be cut or extended.
 Result<> check_not_removed(const Tables& tables, std::string_view path);
-// Fails with kDenied if the path leads to or through a trash entry of another user.
+// kDenied when the path leads to or through what somebody else removed.
 Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view>& names,
                           std::string_view path);
 
-// The substring that marks the names of this caller's trash entries.
+// What the names of the entries that this asker removed contain.
 std::string remover_mark(const Asker& asker);
 
-// Whether a removal moves `target` to the trash. False if the trash is off, or already holds the
-// target. kPrecondition if /.trash is a file.
+// Whether what was found is to be moved to the trash; else it goes for good, because there is none
+// or it lies there. kPrecondition when a file is in its place.
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target);
-// Moves `target` to the trash, and records `path` as its original path.
+// `path` is that of the target.
 void move_to_trash(Tables& tables, const EntryContext& entry, const Resolved& target,
                    std::string_view path);
 
-// Whether the trash has any entries.
+// Something lies in the trash.
 bool trash_pending(const Tables& tables);
 
 Response apply(Tables& tables, const EntryContext& entry, const SetTrash& operation);

@@ -9,7 +9,7 @@
 namespace dogfs::procedures {
 namespace {
 
-// Returns false and counts nothing if any entry is damaged.
+// False, and nothing is counted, when one of them is not good.
 bool count_entries(InspectedLog& log, ByteView entries, const std::function<void(ByteView)>& take) {
   uint64_t length = log.length;
   uint64_t records = 0;

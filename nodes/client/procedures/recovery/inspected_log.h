@@ -1,7 +1,7 @@
 #pragma once
-// Inspects an append log file without a server: its origin, how far its records go, and whether
-// unexpected bytes follow them. If the log is being written, its last batch may be incomplete.
-// Format: core/chunk/README.md.
+// What the file of an append log says of itself: whose it is, how far its records go, and whether
+// more lies behind them than a witness. Read as it is, with no server; of a log that is being
+// written, the last batch may be there in part. Format: core/chunk/README.md.
 
 #include <cstdint>
 #include <functional>
@@ -15,12 +15,12 @@ namespace dogfs::procedures {
 
 struct InspectedLog {
   chunk::AppendOrigin origin;
-  Epoch sealed;  // 0 if the log is not sealed
+  Epoch sealed;  // 0: not
   uint64_t records = 0;
-  uint64_t length = 0;     // the block length that the intact batches cover
-  uint64_t end = 0;        // the file offset where the intact batches end
-  uint64_t rest = 0;       // bytes after `end` that are neither a batch nor the end marker
-  bool misplaced = false;  // the file name belongs to another log
+  uint64_t length = 0;     // of the block, as far as the good batches go
+  uint64_t end = 0;        // of these, in the file
+  uint64_t rest = 0;       // bytes behind them that are neither a batch nor a witness
+  bool misplaced = false;  // its name is another log's
 
   const char* verdict() const {
     if (misplaced) return "misplaced";
@@ -28,8 +28,8 @@ struct InspectedLog {
   }
 };
 
-// Returns nothing if the file is no append log. kCorrupt, kUnsupported: the log cannot be trusted;
-// kIo. `take` gets the bytes of the intact records, in order.
+// Nothing: it is no append log. kCorrupt, kUnsupported: one that cannot be trusted; kIo. `take`
+// gets the bytes of its good records, in order.
 Result<std::optional<InspectedLog>> inspect_log(
     const RawStoredFile& file, const std::function<void(ByteView)>& take = [](ByteView) {});
 

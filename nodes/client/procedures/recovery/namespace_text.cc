@@ -46,7 +46,7 @@ Sha256Digest digest_of(const json& value) {
   return *digest;
 }
 
-// --- Inode attributes ---
+// --- What inodes carry ---
 
 void add_protection(const Protection& from, json& line) {
   for (const auto& [key, acl] : {std::pair("acl", &from.acl), {"default_acl", &from.default_acl}})
@@ -561,7 +561,7 @@ ImportedRow row_of(const Line& line) {
   throw Malformed{"there is no kind of row \"" + kind + "\"", "kind"};
 }
 
-// Turns JSON of a wrong type or value into an error, since people edit exports.
+// JSON that is not as it should be, by type or by value, is a person's mistake.
 template <class Read>
 auto refusing(const json& object, Read read) -> Result<decltype(read(Line(object)))> {
   const Line line(object);
@@ -573,7 +573,7 @@ auto refusing(const json& object, Read read) -> Result<decltype(read(Line(object
   } catch (const Malformed& malformed) {
     return refuse(malformed.field, malformed.what);
   } catch (const json::exception& malformed) {
-    // Strip the id from "[json.exception.type_error.302] type must be string, but is number".
+    // "[json.exception.type_error.302] type must be string, but is number"
     const std::string_view what = malformed.what();
     return refuse("", what.substr(what.find(']') + 1));
   }

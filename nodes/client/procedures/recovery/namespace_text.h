@@ -1,7 +1,7 @@
 #pragma once
 // The text of an export: JSON lines, one for each row of the namespace, between a first line with
 // the settings of the cluster and a last one with the count. Ids are hexadecimal, times are
-// nanoseconds since 1970, absent fields are omitted. Text that is not UTF-8 (a label may hold any
+// nanoseconds since 1970, what is absent is left away. Text that is not UTF-8 (a label may hold any
 // bytes) stands as {"hex": "..."}. Rows may come in any order: a partitioned cluster gives them
 // group by group.
 //
@@ -25,7 +25,7 @@ nlohmann::json export_header(const metadata::BeginImport& settings);
 Result<metadata::BeginImport> read_export_header(const nlohmann::json& line);
 
 Result<nlohmann::json> row_to_json(const metadata::ImportedRow& row);
-// Returns kInvalid if the line does not describe a valid row.
+// kInvalid for a line that says what no row can.
 Result<metadata::ImportedRow> row_from_json(const nlohmann::json& line);
 
 }  // namespace dogfs::procedures

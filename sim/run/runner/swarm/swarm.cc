@@ -39,12 +39,12 @@ ClusterShape draw_cluster(Random random) {
     shape.chunk = 8;
   }
   shape.cell_bytes = uint32_t{4096} << random.below(4);
-  // Inline files need no chunk server, so in most runs few or no files are inline.
+  // Inline files need no chunk server, so in most runs few or none are.
   constexpr uint32_t kInlineBytes[] = {0, 0, 64, 512, 4096};
   shape.inline_bytes = kInlineBytes[random.below(std::size(kInlineBytes))];
   if (random.chance(1, 2)) {
     shape.snapshot_after_bytes = uint64_t{1024} << random.below(7);
-    shape.log_tail = random.below(16);  // a member that is down for long then needs a snapshot
+    shape.log_tail = random.below(16);  // whoever is away for long is sent a snapshot
   }
   if (random.chance(1, 4)) shape.session_silence = generate_duration(random, 4s, 20s);
   if (random.chance(1, 2)) shape.lease_silence = generate_duration(random, 3s, 15s);
@@ -88,8 +88,8 @@ Workload draw_workload(Random random) {
   if (random.chance(1, 8)) load.size_max = 3 << 19;
   load.paths = static_cast<uint32_t>(random.between(4, 40));
   if (random.chance(1, 2)) {
-    load.mix.mkdir += 2;  // otherwise few parent directories would exist
-    load.mix.remove = std::max(load.mix.remove, 1U);  // otherwise the few names stay taken
+    load.mix.mkdir += 2;                              // or there is hardly a place for anything
+    load.mix.remove = std::max(load.mix.remove, 1U);  // or the few names are taken for good
     load.depth = static_cast<uint32_t>(random.between(2, 4));
     load.names = static_cast<uint32_t>(random.between(2, 3));
   }
@@ -99,8 +99,8 @@ Workload draw_workload(Random random) {
   return load;
 }
 
-// Adds operations that only some runs have. They use a separate random stream, so that the other
-// choices of a seed are unaffected.
+// Acts that only some runs have. They have a stream of their own: the other runs are drawn as if
+// there were none.
 void draw_rarer_acts(Random random, Mix& mix) {
   const auto maybe = [&random] {
     return random.chance(1, 2) ? static_cast<uint32_t>(random.between(1, 3)) : 0;
@@ -114,14 +114,14 @@ void draw_rarer_acts(Random random, Mix& mix) {
   if (random.chance(1, 3)) mix.attributes = mix.replace = 1;
 }
 
-// One kind of fault, with its frequency, duration and size in a run that has it.
+// One kind of trouble, as often as it comes in a run that has it.
 struct Trouble {
   FaultKind kind;
   std::string_view victim;
   uint64_t times_max;
   Duration duration_min, duration_max;
   uint64_t amount_min = 0, amount_max = 0;
-  uint32_t chance_of_12 = 5;  // the chance, in twelfths, that a seed has this fault
+  uint32_t chance_of_12 = 5;  // that a seed has it at all
 };
 
 constexpr uint64_t kHourMs = 3'600'000;
@@ -195,7 +195,7 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
       fault.amount = random.between(trouble.amount_min, trouble.amount_max);
     if (trouble.kind == FaultKind::kPartition) {
       fault.direction = draw_direction(random);
-      // Sometimes cuts off only one peer, so that the two nodes disagree with all others.
+      // From one other only, now and then: then the two disagree with everybody else.
       if (random.chance(1, 3)) fault.peer = random.chance(1, 2) ? "metadata:any" : "chunk:any";
     }
     if (random.chance(1, 6))
@@ -204,7 +204,7 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
   }
 }
 
-// The fault sequences that target elections need a specific Raft tick.
+// The sequences that aim at elections need their own tick.
 void draw_sequence(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3) return;
   FaultSequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s,
@@ -223,8 +223,8 @@ void draw_sequence(Random random, Scenario& scenario) {
   }
 }
 
-// In half of the runs an operator moves leadership, and moves members if one can be spared. Half of
-// the groups of three get a fourth server for that. Sometimes a leader fails during a change.
+// In half of the runs somebody moves leadership, and members where one can be spared: half of the
+// groups of three get a fourth server for that. Now and then a leader falls in the middle of it.
 void draw_operator(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3 || !random.chance(1, 2)) return;
   scenario.operator_every = generate_duration(random, 300ms, 4s);
@@ -244,8 +244,8 @@ void draw_operator(Random random, Scenario& scenario) {
   }
 }
 
-// In a third of the runs, adds permanent faults: to one of three or more metadata servers, and to
-// the chunk server whose disk may be damaged.
+// What stays broken in a third of the runs, and the rest must do without: one metadata server of
+// three or more, and the chunk server whose disk may suffer.
 void draw_lasting(Random random, Scenario& scenario) {
   if (!random.chance(1, 3)) return;
   const auto add = [&](FaultKind kind, std::string victim) {
@@ -264,8 +264,9 @@ void draw_lasting(Random random, Scenario& scenario) {
       random.chance(1, 2) ? "metadata:leader" : "metadata:follower");
 }
 
-// A third of the runs drain chunk servers, which needs more servers than a block has shards. Some
-// of these runs also have servers that join late, zones, or disks of different sizes.
+// In a third of the runs chunk servers are emptied, for which there have to be more of them than a
+// block has shards; in some of these a few come later, or they are in zones, or have disks of
+// different sizes.
 void draw_drains(Random random, Scenario& scenario) {
   if (!random.chance(1, 3)) return;
   scenario.drain_every = generate_duration(random, 500ms, 4s);
@@ -278,7 +279,7 @@ void draw_drains(Random random, Scenario& scenario) {
   scenario.cluster.uneven_disks = random.chance(1, 3);
 }
 
-// Half of the clusters with zones lose a zone, for so long that its servers count as dead.
+// Half of the clusters with zones lose one, for so long that its servers count as dead.
 void draw_zone_outage(Random random, Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   if (shape.zones == 0 || !random.chance(1, 2)) return;
@@ -330,7 +331,7 @@ void draw_readers(Random random, Scenario& scenario) {
                                .duration = generate_duration(random, 2s, 5s)});
 }
 
-// Half of the runs with packs get such short delays that some packs are compacted within the run.
+// Half of those who pack go so fast from a sealed block to its end that some are compacted.
 void draw_compaction(Random random, ClusterShape& shape) {
   if (!shape.pack || random.chance(1, 2)) return;
   shape.append_idle = 2s;
@@ -339,7 +340,8 @@ void draw_compaction(Random random, ClusterShape& shape) {
   shape.compaction_bytes_per_second = random.between(128, 1024) << 10;
 }
 
-// In half of the runs some directories deduplicate blocks, and many puts have equal content.
+// In half of the runs some directories know their blocks by their content, and many puts bring
+// what another brought.
 void draw_content(Random random, Scenario& scenario) {
   if (!random.chance(1, 2)) return;
   scenario.cluster.known_content = true;
@@ -357,7 +359,7 @@ void draw_lease_drift(Random random, ClusterShape& shape) {
       static_cast<int32_t>(random.chance(2, 3) ? most : random.between(most / 2, most));
 }
 
-// Some runs have the default cell size, and a client whose files are long enough for a cell to have
+// Some runs have the product's cells, and a client whose files are long enough for a cell to have
 // several checksum units.
 void draw_default_cells(Random random, Scenario& scenario) {
   if (!random.chance(1, 8)) return;
@@ -372,7 +374,7 @@ void draw_default_cells(Random random, Scenario& scenario) {
 }
 
 // In some runs the disks of all chunk servers, or of some, are so small that the load fills them;
-// they get more space when the faults end. A chunk server that stays broken may stay full instead.
+// they get room when the faults end. A chunk server that stays broken may stay full instead.
 void draw_small_disks(Random random, Scenario& scenario) {
   if (!scenario.lasting.empty() && random.chance(1, 6)) {
     scenario.lasting.front().kind = FaultKind::kDiskFull;
@@ -390,7 +392,7 @@ void draw_small_disks(Random random, Scenario& scenario) {
                                  .exempt = true});
 }
 
-// Skipped with full disks: in a multi-step copy, the oracle cannot tell them from a full quota.
+// Not with full disks: after a step of a copy, a history cannot tell their refusal from a quota's.
 void draw_copy_steps(Random random, Scenario& scenario) {
   const auto fills = [](const auto& fault) { return fault.kind == FaultKind::kDiskFull; };
   if (scenario.cluster.version || scenario.cluster.older_build ||
@@ -400,13 +402,13 @@ void draw_copy_steps(Random random, Scenario& scenario) {
   scenario.cluster.copy_step_blocks = random.chance(3, 4) ? 1 : 2;
 }
 
-// Half of the runs with drains have servers of two disks. While a disk is drained, it gives errors
+// Half of the runs with drains have servers of two disks. While a disk is emptied, it gives errors
 // or its server goes down. The moves begin within a second.
 void draw_troubled_moves(Random random, Scenario& scenario) {
   if (scenario.drain_every == 0s) return;
   if (random.chance(1, 4)) scenario.cluster.disks = 2;
   if (scenario.cluster.disks < 2) return;
-  // Only one operator action in eight drains a disk, so the operator must act often.
+  // The operator empties a disk in one turn of eight.
   if (random.chance(2, 3)) scenario.drain_every = generate_duration(random, 200ms, 600ms);
   constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kPowerLoss, FaultKind::kKill};
   for (uint64_t i = random.between(2, 4); i > 0; --i) {
@@ -423,8 +425,8 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   }
 }
 
-// A replacement of the root key can miss an access key only if that key is being created while the
-// keys are listed. Hitting that moment takes many concurrent creators.
+// A key is left behind only if its record is on its way just while a replacement of the root key
+// lists the keys. It takes a crowd of makers to meet that moment.
 void draw_access_keys(Random random, Scenario& scenario) {
   if (scenario.objects.clients > 0) scenario.objects.expiring_key = random.chance(3, 4);
   if (scenario.guarding.change_every > 0s && random.chance(1, 3)) scenario.guarding.key_makers = 12;
@@ -438,13 +440,13 @@ void draw_operations(Random random, Scenario& scenario) {
 // A prime, so that each drill follows every kind of run.
 constexpr uint64_t kDrillTurns = 37;
 
-// The drills take turns, so that no range of seeds misses a drill.
+// The drills take turns, so that no stretch of seeds misses a drill.
 Drill drill_in_turn(uint64_t seed) {
   constexpr std::pair<Drill, uint64_t> kTurns[] = {
       {Drill::kMaintenance, 9}, {Drill::kRollback, 3},  {Drill::kRecovery, 3}, {Drill::kOrphans, 4},
       {Drill::kLayout, 3},      {Drill::kLostGroup, 2}, {Drill::kBacklog, 2},  {Drill::kClock, 2},
       {Drill::kMemory, 2},      {Drill::kLargeDisk, 2}, {Drill::kWire, 3},     {Drill::kSites, 2}};
-  uint64_t turn = seed % kDrillTurns * 10 % kDrillTurns;  // adjacent seeds get different drills
+  uint64_t turn = seed % kDrillTurns * 10 % kDrillTurns;  // neighbours get different drills
   for (const auto& [drill, turns] : kTurns) {
     if (turn < turns) return drill;
     turn -= turns;
@@ -452,12 +454,12 @@ Drill drill_in_turn(uint64_t seed) {
   return Drill::kNone;
 }
 
-// A fault-free cluster reveals few bugs, so most runs end soon after the last fault. The others,
-// and runs with permanent faults, keep the time that the availability oracles need.
+// A calm cluster shows few faults, so most runs end soon behind the last. The others, and those in
+// which something stays broken, keep the time that the oracles of availability need.
 void draw_short_calm(Random random, Scenario& scenario) {
   if (!scenario.lasting.empty() || random.chance(1, 4)) return;
   scenario.until = kFaultsUntil + 3s;
-  // Scales `operations_min` to the shorter run, so that the required rate stays the same.
+  // As many operations are demanded for each second of the load.
   scenario.expect.operations_min = scenario.expect.operations_min *
                                    static_cast<uint64_t>(scenario.until / 1s) /
                                    static_cast<uint64_t>(scenario.workload.front().until / 1s);
@@ -494,9 +496,9 @@ Scenario draw_unreserved_scenario(uint64_t seed) {
 }  // namespace
 
 Scenario draw_scenario(uint64_t seed) {
-  // Adding this to a seed keeps its kind of run and its drill, and avoids a campaign's own seeds.
+  // Keeps the kind of run and the drill, and leads far beyond the seeds of a campaign.
   constexpr uint64_t kStride = 2 * kReservedPeriod * kDrillTurns * 1'000'003;
-  constexpr uint64_t kDrawsMax = 2000;  // beyond this, the coverage floors report the miss
+  constexpr uint64_t kDrawsMax = 2000;  // then the floors report that the situation is gone
   Scenario scenario = draw_unreserved_scenario(seed);
   for (const ReservedSeed& reserved : reserved_seeds()) {
     if (seed % kReservedPeriod != reserved.remainder) continue;

@@ -1,10 +1,10 @@
 #pragma once
-// Swarm: generates a whole run from a seed. Each seed decides first which kinds of faults,
-// operations and extreme settings are present at all, then how many and when: a run with everything
-// in it hides what a run with only two things shows (Groce et al., "Swarm testing").
+// Swarm: draws a whole run from a seed. Each seed decides first which kinds of faults, operations
+// and extreme settings are present at all, then how many and when: a run with everything in it
+// hides what a run with only two things shows (Groce et al., "Swarm testing").
 //
-// The scenario stays within the fault budget of README.md; the injector enforces the budget again
-// at run time.
+// What is drawn stays within the fault budget of README.md; the injector holds it again at run
+// time.
 
 #include <cstdint>
 
@@ -12,8 +12,8 @@
 
 namespace dogfs::sim {
 
-// Generates an overload storm (../overload), a run for service or a network (../service), a run for
-// corner cases (random_corners.h), or else draw_swarm_scenario() as the workloads adjust it.
+// A storm (../overload), a run for service or a network (../service), a run for corners
+// (random_corners.h), or else draw_swarm_scenario() as the workloads redraw it.
 Scenario draw_scenario(uint64_t seed);
 Scenario draw_swarm_scenario(uint64_t seed);
 

@@ -152,7 +152,7 @@ class Validator {
     return found;
   }
 
-  // Suggests a spelling for a member that resembles the key of one of the alternatives.
+  // For a member whose name is near to one that tells the alternatives apart.
   static std::string hint_for_kind(const json& value, const json& alternatives) {
     std::vector<std::string> kinds;
     for (const json& alternative : alternatives)
@@ -170,7 +170,7 @@ class Validator {
     return keys;
   }
 
-  // Returns the only alternative that lacks just one required member, or null.
+  // The alternative of whose required members all but one are there, if one only has that.
   static const json* nearest(const json& value, const json& alternatives) {
     if (!value.is_object()) return nullptr;
     const json* found = nullptr;

@@ -14,19 +14,19 @@
 namespace dogfs::sim {
 
 struct Mismatch {
-  std::string path;      // for example "$.faults[2].for"
-  std::string expected;  // for example "a duration such as \"10s\""
+  std::string path;      // "$.faults[2].for"
+  std::string expected;  // "a duration such as \"10s\""
   std::string found;
-  std::string hint = {};  // for example "did you mean \"for\"?"
-  // Returns text like "$.faults[2].for: expected a duration such as \"10s\", found 5"
+  std::string hint = {};  // "did you mean \"for\"?"
+  // "$.faults[2].for: expected a duration such as \"10s\", found 5"
   std::string text() const;
 };
 
-// Returns a hint like 'did you mean "kill"?', ignoring case. Empty if no word is similar.
+// 'did you mean "kill"?', whatever the case of `typed`. Empty if no word is near.
 std::string did_you_mean(std::string_view typed, const std::vector<std::string>& words);
 
-// Returns the first place where `value` violates `schema`. For a oneOf, it checks the alternative
-// whose required members are all present.
+// The first place where `value` is not what `schema` demands. Of the alternatives of a oneOf, the
+// one whose required members are all there is meant.
 std::optional<Mismatch> find_mismatch(const nlohmann::json& value, const nlohmann::json& schema);
 
 }  // namespace dogfs::sim

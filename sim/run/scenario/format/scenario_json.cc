@@ -15,7 +15,7 @@ using nlohmann::json;
 
 namespace {
 
-// The schema does not list the network names, so they are checked against named_networks().
+// The schema leaves the names to the table of networks.
 std::optional<Mismatch> find_unknown_network(const json& cluster) {
   if (!cluster.contains("network") || !cluster.at("network").is_string()) return std::nullopt;
   const auto text = cluster.at("network").get<std::string>();

@@ -1,7 +1,7 @@
 #pragma once
-// Scenarios as JSON: the files of scenarios/ and the replay files that failing runs leave. Input is
-// checked against the schema (scenarios/schema.json, which the build puts into the program) and
-// then for consistency: nodes that exist, a policy that the cluster can hold.
+// Scenarios as JSON: the files of scenarios/ and the capsules that failing runs leave. What is read
+// is checked against the schema (scenarios/schema.json, which the build puts into the program) and
+// then for sense: nodes that exist, a policy that the cluster can hold.
 
 #include <string>
 #include <string_view>
@@ -11,8 +11,8 @@
 
 namespace dogfs::sim {
 
-// The syntax is that of json_reader.h. `name` prefixes errors: "x.json: line 9, column 40:
-// $.faults[2].for: expected ..., found ...".
+// The syntax is that of json_reader.h. `name` stands in front of errors:
+// "x.json: line 9, column 40: $.faults[2].for: expected ..., found ...".
 Result<Scenario> parse_scenario(std::string_view json, std::string_view name);
 
 // A file that parse_scenario() reads as an equal scenario. Members with their default are left out.

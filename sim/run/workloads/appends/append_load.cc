@@ -17,7 +17,7 @@ constexpr Duration kAppendPause = 200ms;
 constexpr uint32_t kCheckerNumber = 0;
 constexpr const char* kAppendChecker = "append-checker";
 
-// Generates appending clients for half of the runs.
+// In half of the runs.
 Appending draw_appending(Random random) {
   Appending load;
   if (!random.chance(1, 2)) return load;
@@ -92,7 +92,7 @@ void AppendLoad::count(Tally& tally) const {
 
 std::string AppendLoad::path(uint64_t file) const { return fmt::format("{}/{}", kDirectory, file); }
 
-// A restarted client continues with new records.
+// One that was started anew goes on with new records.
 Task<> AppendLoad::client_main(Env& env, uint32_t number) {
   nodes::Client client(env, options_);
   co_await nursery(env, [&](Nursery& children) {
@@ -134,7 +134,7 @@ Task<> AppendLoad::run_lane(Env& env, nodes::Client& client, uint32_t number, ui
   }
 }
 
-// The append is recorded with an unknown outcome until it is answered, even if its client dies.
+// Of unknown outcome until it is answered, also when its client dies.
 Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::string path,
                           uint64_t size) {
   const RecordName name{number, ++last_number_};
@@ -181,7 +181,7 @@ Task<bool> AppendLoad::read(nodes::Client& client, uint32_t number, std::string 
 }
 
 Task<> AppendLoad::checker_main(Env& env) {
-  // The checker starts late, when the first metadata servers may have been replaced.
+  // It starts late, when the first metadata servers may have been replaced.
   nodes::Client client(env, machines_.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());

@@ -1,8 +1,8 @@
 #pragma once
 // AppendLoad: clients that append records to a few files at once and read them meanwhile, beside
-// the other workloads of a run, whose oracles know nothing of these files: they are in a directory
-// of their own. In the end each file is appended to once more and read. Owned by the run, outlives
-// the processes.
+// the other load of a run, whose oracles know nothing of these files: they lie in a directory of
+// their own. In the end each file is appended to once more and read. Owned by the run, outlives the
+// processes.
 
 #include <cstdint>
 #include <string>
@@ -24,16 +24,16 @@ namespace dogfs::sim {
 
 class AppendLoad final : public WorkloadRun {
  public:
-  // The directory of the appended files. Other workloads do not use it.
+  // The directory of the files; the others keep out of it.
   static constexpr const char* kDirectory = "/appended";
 
   explicit AppendLoad(const RunContext& run);
 
-  // Starts the clients. kDirectory must exist.
+  // When kDirectory is there.
   void start() override;
   void stop() override { stopping_ = true; }
   bool ended() const override { return running_ == 0; }
-  // Reads all appended files with a client that is exempt from faults.
+  // A client that no fault touches reads all of them.
   void verify() override;
   bool verified() override { return verified_; }
 
@@ -45,13 +45,13 @@ class AppendLoad final : public WorkloadRun {
   Task<> run_lanes(Env& env, nodes::Client& client, uint32_t number);
   Task<> run_lane(Env& env, nodes::Client& client, uint32_t number, uint32_t lane);
   Task<> append(nodes::Appender& appender, uint32_t number, std::string path, uint64_t size);
-  // Returns false if the read was refused.
+  // False: it was refused.
   Task<bool> read(nodes::Client& client, uint32_t number, std::string path,
                   std::vector<AppendedRead>& reads);
   Task<> checker_main(Env& env);
   Task<> check_all(Env& env, nodes::Client& client);
   std::string path(uint64_t file) const;
-  // Returns the client's host name, or "" for the checker.
+  // Empty for the checker.
   std::string host(uint32_t number) const { return number == 0 ? "" : hosts_[number - 1]; }
 
   const RunContext& run_;
@@ -61,7 +61,7 @@ class AppendLoad final : public WorkloadRun {
   std::vector<std::string> hosts_;
   AppendHistory history_;
   std::vector<AppendedRead> last_reads_;
-  std::vector<bool> over_;  // whether each client has ended
+  std::vector<bool> over_;  // clients that have ended
   uint32_t running_ = 0;
   uint64_t last_number_ = 0;
   bool stopping_ = false;

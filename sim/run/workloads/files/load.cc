@@ -19,7 +19,7 @@ namespace {
 
 constexpr Duration kRetryPause = 200ms;
 constexpr Duration kProbeEvery = 1s;
-// A run waits for garbage to be deleted only if the grace period is at most this long.
+// A run waits for garbage to go only if that is soon.
 constexpr Duration kGraceAwaitedMax = 30s;
 constexpr Duration kMendedWithin = 120s;
 
@@ -46,7 +46,7 @@ Instant catching_up_begins(const Scenario& scenario) {
 }
 
 // Most operations on deep paths are rightly refused, so a few slow clients can miss
-// `operations_min` in a healthy cluster. They keep their mix, so the same operations must work.
+// `operations_min` in a healthy cluster. They keep their mix, so the same acts must work.
 Workload catching_up(Workload load) {
   load.depth = std::min(load.depth, 1U);
   load.think /= 4;
@@ -119,7 +119,7 @@ Task<> Load::checker_loop(OperatorClients desk) {
   if (scenario_.cluster.known_content) co_await set_content_modes(env, desk.client);
   if (!scenario_.cluster.stand_ins) co_await refuse_stand_ins(desk);
   if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
-  // A client tracks membership changes only after its first request.
+  // A caller follows the members from its first request on.
   while (scenario_.cluster.successors > 0 && !co_await desk.admin.view())
     co_await env.sleep(kRetryPause);
   set_up_ = true;
@@ -147,7 +147,7 @@ Task<> Load::await_background_work(OperatorClients desk) {
   quiet_ = true;
 }
 
-// A workload with Workload::depth uses only the first two directories.
+// The first two are those of a workload with a depth.
 Task<> Load::set_content_modes(Env& env, nodes::Client& client) {
   using metadata::ContentMode;
   constexpr ContentMode kModes[] = {ContentMode::kDedup, ContentMode::kSha256, ContentMode::kDedup};
@@ -156,7 +156,7 @@ Task<> Load::set_content_modes(Env& env, nodes::Client& client) {
       co_await env.sleep(kRetryPause);
 }
 
-// Whether enough servers are left for all shards of a block.
+// Enough servers are left for all shards of a block.
 bool Load::can_be_whole() const {
   const auto policy = placement::Policy::parse(scenario_.cluster.policy);
   const Cluster& cluster = run_.simulation->cluster;
@@ -165,7 +165,7 @@ bool Load::can_be_whole() const {
   return scenario_.expect.durable && static_cast<uint32_t>(left) >= policy->width();
 }
 
-// Waits for full redundancy. The leader's report must agree with the committed metadata.
+// What the leader says has to agree with what is there.
 Task<> Load::await_redundancy(Env& env, nodes::GroupAdmin& admin) {
   const Instant deadline = env.now() + kMendedWithin;
   for (;;) {
@@ -189,13 +189,13 @@ Task<> Load::await_redundancy(Env& env, nodes::GroupAdmin& admin) {
   }
 }
 
-// Waits for compaction. The space oracle reports it if compaction does not finish.
+// Whether it came to an end is for the oracle of space to say.
 Task<> Load::await_compaction(Env& env) {
   const Instant deadline = env.now() + kCompactedWithin;
   while (env.now() < deadline && !run_.simulation->census.compacted()) co_await env.sleep(1s);
 }
 
-// Once clients stop creating garbage, all removed data must leave the chunk servers (promise P5).
+// Once nobody makes more of it, what was removed is gone from the chunk servers (P5).
 Task<> Load::await_no_garbage(Env& env, nodes::Client& client) {
   for (;;) {
     const auto status = co_await client.cluster_status();

@@ -35,14 +35,14 @@ class Load final : public WorkloadRun {
     return !stopping_ && !clients_.empty() &&
            record_.done_by_clients < scenario_.expect.operations_min;
   }
-  // Makes each client stop after its current operation.
+  // Clients end after the operation they are in.
   void stop() override { stopping_ = true; }
   bool ended() const override { return running_.empty(); }
-  // Makes the checker try every kind of operation and read every file.
+  // The checker tries everything and reads everything.
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
 
-  // Defined in load_verdict.cc.
+  // In load_verdict.cc.
   void find_violations(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
   void sample(std::vector<Sample>& samples) const override {
@@ -52,7 +52,7 @@ class Load final : public WorkloadRun {
 
  private:
   static constexpr const char* kChecker = "checker";
-  // The deadline for compaction in a healed cluster that does not delay it.
+  // In a healed cluster that does not wait with it.
   static constexpr Duration kCompactedWithin = 60s;
 
   struct Client {

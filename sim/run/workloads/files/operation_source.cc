@@ -36,7 +36,7 @@ OperationSource::Drawn OperationSource::next() {
     case Act::kRename:
       if (random_.chance(1, 4)) {
         operation.path = draw_directory();
-        // Sometimes moves a directory into itself, or to a target that another client is moving.
+        // Into itself, now and then; and where another client moves the target's directory.
         operation.to = random_.chance(1, 8) ? operation.path + "/n0" : draw_directory();
       } else {
         operation.path = draw_file();
@@ -77,7 +77,7 @@ void OperationSource::draw_put(Drawn& drawn) {
   put.content = content_of(drawn.bytes.text());
 }
 
-// Content that several puts share is large, so that it is stored in blocks.
+// What others put, too, is of the larger sizes: then it has blocks.
 Buffer OperationSource::draw_bytes(Operation& put) {
   if (load_.contents > 0 && random_.chance(1, 2)) {
     put.number = 1 + random_.below(load_.contents);
@@ -90,10 +90,10 @@ Buffer OperationSource::draw_bytes(Operation& put) {
   return make_bytes(size, put.number);
 }
 
-// The quota is often below the current usage, so that many later writes are refused.
+// Often too little for what is there already, and for much of what comes.
 void OperationSource::draw_quota(Operation& set) {
   set.path = top_directory(kQuotaDirectory);
-  if (random_.chance(1, 4)) return;  // removes the quota
+  if (random_.chance(1, 4)) return;  // none any more
   const uint64_t entries = random_.between(0, 16), bytes = random_.below(4 * load_.size_max + 1);
   const uint64_t kind = random_.below(3);
   if (kind != 0) set.quota.entries = entries;
@@ -155,7 +155,7 @@ std::string OperationSource::draw_tangled() {
   return path;
 }
 
-// A whole listing half of the time, else a page: the first, or one after some name.
+// A whole listing half of the time, else a page: the first, or one behind some name.
 void OperationSource::draw_page(Operation& list) {
   if (random_.chance(1, 2)) return;
   list.count = random_.between(1, 4);
@@ -164,7 +164,7 @@ void OperationSource::draw_page(Operation& list) {
   list.after = first[random_.below(std::size(first))];
 }
 
-// Picks a subdirectory, never one of the four top directories, which are permanent.
+// A subdirectory, never one of the four: those stay.
 std::string OperationSource::draw_directory() {
   if (load_.depth > 0) return draw_tangled();
   return fmt::format("/d{}/s{}", random_.below(kTopDirectories), random_.below(3));
@@ -178,7 +178,7 @@ std::string OperationSource::draw_file() {
   return fmt::format("{}/f{}", directory, number);
 }
 
-// Picks each order of magnitude equally often, and sometimes the exact ends of the range.
+// All magnitudes of the range alike, and the ends of the range now and then.
 uint64_t OperationSource::draw_size() {
   const uint64_t low = load_.size_min, high = load_.size_max;
   if (random_.chance(1, 8)) return random_.chance(1, 2) ? low : high;

@@ -1,9 +1,9 @@
 #pragma once
-// OperationSource: generates one client's operations from a workload's mix over a small shared set
-// of paths, so that clients conflict: four directories that stay, subdirectories that come, go and
-// move, files in both; or, in a workload with a depth, trees of few names in which any name may be
-// that of a file or of a directory. Pure; the bytes of a put follow from the seed and the put's
-// number.
+// OperationSource: what one client asks next. Draws operations from a workload's mix over a small
+// shared set of paths, so that clients meet: four directories that stay, subdirectories that come,
+// go and move, files in both; or, in a workload with a depth, trees of few names in which any name
+// may be that of a file or of a directory. Pure; the bytes of a put follow from the seed and the
+// put's number.
 
 #include <cstdint>
 #include <string>
@@ -16,8 +16,8 @@
 namespace dogfs::sim {
 
 inline constexpr uint32_t kTopDirectories = 4;
-inline constexpr uint32_t kQuotaDirectory = 1;  // the top directory that gets quotas
-std::string top_directory(uint64_t number);     // returns a path like "/d2"
+inline constexpr uint32_t kQuotaDirectory = 1;  // of these, the one that gets quotas
+std::string top_directory(uint64_t number);     // "/d2"
 
 class OperationSource {
  public:
@@ -25,8 +25,8 @@ class OperationSource {
 
   struct Drawn {
     Operation operation;
-    Buffer bytes;               // the content of a put
-    bool over_version = false;  // the put is conditional on the version that a stat finds
+    Buffer bytes;               // of a put
+    bool over_version = false;  // a put: only over the file that is there when it is looked at
   };
   Drawn next();
   Duration draw_pause();

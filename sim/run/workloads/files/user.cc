@@ -49,7 +49,7 @@ Task<size_t> User::perform(Operation operation, Buffer bytes) {
   told.code = code;
   told.outcome = code == Code::kUnknown ? Outcome::kUnknown : Outcome::kRefused;
   env_.log().info("{}: {}", describe(told), position.error());
-  // A refusal that came from no server has no log position.
+  // A refusal that no server pronounced names no position.
   const bool answered = client_.answers() != before;
   if (told.outcome == Outcome::kRefused && answered) told.position = client_.last_position();
   co_return number;
@@ -78,7 +78,7 @@ Task<Result<LogIndex>> User::call(size_t number, Buffer bytes) {
     case Act::kRename: co_return position_of(co_await client_.rename(asked.path, asked.to));
     case Act::kCopy: co_return position_of(co_await client_.copy(asked.path, asked.to, true));
     case Act::kRemove:
-      // Bypasses the trash, which the object workload checks.
+      // Past the trash, which is judged with the objects.
       co_return position_of(co_await client_.remove(asked.path, asked.recursive, true));
     case Act::kTruncate: co_return position_of(co_await client_.truncate(asked.path, asked.cut_to));
     case Act::kConcatenate:

@@ -1,8 +1,8 @@
 #pragma once
-// User: performs operations one at a time through nodes::Client, and records each request and its
-// result in the History. Node code: it lives in the frame of its host's root task and dies with it;
-// an operation that was in flight then stays unanswered in the history. Several users may share a
-// client: several operations of one session at a time.
+// User: one client of a run, one operation after the other through nodes::Client, each entered into
+// the History with what was asked and what was told. Node code: it lives in the frame of its host's
+// root task and dies with it; an operation that was under way then stays unanswered in the history.
+// Several users may share a client: several operations of one session at a time.
 
 #include <functional>
 #include <memory>
@@ -20,17 +20,17 @@ class Env;
 
 namespace dogfs::sim {
 
-// The history and counters that all users of a run share. Outlives the simulated processes.
+// What all users of a run share; outlives the world's processes.
 struct Record {
   History history;
-  uint64_t done = 0;                // completed operations
-  uint64_t done_by_clients = 0;     // completed operations, excluding the checker's
-  uint64_t arrivals_refused = 0;    // operations refused by the in-flight limit
-  uint64_t rebuilt_bytes = 0;       // bytes that gets decoded from other shards
-  uint64_t gets_rebuilt = 0;        // gets that decoded some bytes from other shards
-  uint64_t gets_guessed = 0;        // gets whose speculatively read bytes were confirmed
-  uint64_t blocks_below_width = 0;  // blocks committed with some shards missing
-  std::function<void(const Operation&)> on_done;  // optional; called when an operation succeeds
+  uint64_t done = 0;                              // operations
+  uint64_t done_by_clients = 0;                   // not by the checker
+  uint64_t arrivals_refused = 0;                  // for the bound on operations under way
+  uint64_t rebuilt_bytes = 0;                     // that gets decoded from other shards
+  uint64_t gets_rebuilt = 0;                      // gets of which some bytes were
+  uint64_t gets_guessed = 0;                      // during which guessed bytes were confirmed
+  uint64_t blocks_below_width = 0;                // committed with less than full width
+  std::function<void(const Operation&)> on_done;  // called when a client was told so, if given
 };
 
 class User {
@@ -39,17 +39,17 @@ class User {
   User(const User&) = delete;
   User& operator=(const User&) = delete;
 
-  // Performs one operation and returns its number in the history. `bytes` is a put's content.
+  // Performs one operation; its number in the history. `bytes` are those of a put.
   Task<size_t> perform(Operation operation, Buffer bytes);
-  // Stats the file, then puts on condition that its version is unchanged. If there is no file,
-  // performs an ordinary put.
+  // A put over the version of the file that is there now, by a stat before it; where there is none,
+  // like any other.
   Task<size_t> replace(Operation put, Buffer bytes);
   // Another user of the same client.
   std::unique_ptr<User> companion() {
     return std::make_unique<User>(clock_, env_, client_, record_);
   }
   Env& env() { return env_; }
-  Instant now() const { return clock_.now(); }  // the run's time, not the host's clock
+  Instant now() const { return clock_.now(); }  // of the run
   Record& record() { return record_; }
 
  private:
@@ -65,8 +65,8 @@ class User {
   const RunClock& clock_;
   Env& env_;
   Record& record_;
-  size_t asking_ = 0;     // the number of the operation in flight
-  nodes::Client client_;  // a view of the client passed to the constructor
+  size_t asking_ = 0;     // the number of the operation under way
+  nodes::Client client_;  // a view of the one given
 };
 
 }  // namespace dogfs::sim

@@ -51,7 +51,7 @@ Task<> GroupOperator::move_leadership() {
 Task<> GroupOperator::change_members() {
   const auto view = co_await admin_.view();
   if (!view) co_return;
-  // One request in four is sent during another membership change; a refusal then is harmless.
+  // One in four asks in the middle of a change; what is refused then does no harm.
   if (!view->settled() && !env_.random().chance(1, 4)) co_return;
   if (auto change = draw_change(*view)) co_await make(std::move(*change));
 }

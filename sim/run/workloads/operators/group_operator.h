@@ -1,10 +1,10 @@
 #pragma once
-// GroupOperator: a simulated administrator of the metadata servers. Now and then it moves
-// leadership, or removes, re-adds or replaces a server. On request it re-adds all removed servers.
-// It keeps at least three voters, and reads the group's state before each action. It does not retry
-// an action that was refused or whose outcome is unknown.
+// GroupOperator: the person who runs the metadata servers. Now and then it moves leadership, takes
+// one server out of the group, brings one back, or puts one in the place of another; when told to,
+// it brings back whoever is out. It leaves the group three voters at least, and looks at the group
+// before each act: what was refused, or whose outcome is unknown, is not insisted on.
 //
-// Node code: owned by the root task of a client that is exempt from faults.
+// Node code: owned by the root task of a client that no fault touches.
 
 #include <cstdint>
 #include <functional>
@@ -29,9 +29,9 @@ struct GroupView;
 
 namespace dogfs::sim {
 
-// Counts the operator's accepted actions by kind, and those that were not accepted.
+// Acts that were accepted, and those that were not.
 struct OperatorCounts {
-  uint64_t transfers = 0;  // completed leadership transfers
+  uint64_t transfers = 0;  // of leadership, that were done
   uint64_t additions = 0;
   uint64_t removals = 0;
   uint64_t replacements = 0;
@@ -41,13 +41,13 @@ struct OperatorCounts {
 
 class GroupOperator {
  public:
-  // A group with fewer than three voters tolerates no failure.
+  // A group that gives one of three away can lose none of the rest.
   static constexpr size_t kVotersMin = kVotersKept;
   struct Server {
     std::string name;
     Address address;
   };
-  // The references must outlive this object. `acts` is called before and after each action.
+  // All outlive it. `acts` is called before each act and when it was answered.
   GroupOperator(Env& env, nodes::GroupAdmin& admin, std::vector<Server> servers,
                 OperatorCounts& counts, std::function<void()> acts)
       : env_(env),
@@ -56,11 +56,11 @@ class GroupOperator {
         counts_(counts),
         acts_(std::move(acts)) {}
 
-  // `told` is called with each server's name before its removal is requested.
+  // `told` hears the name of each server before its removal is asked for.
   void on_removal(std::function<void(const std::string&)> told) { removes_ = std::move(told); }
-  // Performs one action at a time, with pauses of up to twice `pause`, until `*done` is set.
+  // One thing at a time, with pauses up to twice as long, until `*done`.
   Task<> work(Duration pause, const bool* done);
-  // Re-adds the named servers, and returns once each is a voter.
+  // Returns when each of these is a voter.
   Task<> bring_back(std::vector<std::string> names);
 
  private:

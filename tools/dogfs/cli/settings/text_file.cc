@@ -22,7 +22,7 @@ bool write_all(int fd, std::string_view text) {
   return true;
 }
 
-// Returns 0, or an errno.
+// 0, or why not.
 int write_and_close(int fd, std::string_view text) {
   if (fd < 0) return errno;
   const int error = write_all(fd, text) && ::fsync(fd) == 0 ? 0 : errno;
@@ -43,7 +43,7 @@ Result<void> publish(int error, const std::string& temporary, const std::filesys
                      Existing existing) {
   const auto name = existing == Existing::kReplace ? ::rename : ::link;
   if (error == 0 && name(temporary.c_str(), path.c_str()) != 0) error = errno;
-  // Fall back for file systems without hard links, as on a USB stick.
+  // File systems without links, as on a USB stick.
   if (error == EPERM && existing == Existing::kRefuse &&
       ::renameat2(AT_FDCWD, temporary.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) == 0)
     error = 0;

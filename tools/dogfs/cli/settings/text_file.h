@@ -1,6 +1,6 @@
 #pragma once
-// Small files that are written atomically, even across a crash, such as the configuration of a
-// local cluster and the pid files of its servers.
+// Small files that must be there whole or not at all, whatever happens meanwhile: what a local
+// cluster consists of, and which process is which of its servers.
 
 #include <filesystem>
 #include <string_view>
@@ -9,26 +9,26 @@
 
 namespace dogfs::tool {
 
-// Durably replaces the content of `path` with `text`. After an error the file is as it was. `path`
-// with ".dogfs-new" at its end is the temporary file. kNotFound, kDenied, kNoSpace, kIo.
+// Durably makes `text` all that `path` holds. After an error the file is as it was. `path` with
+// ".dogfs-new" at its end is used meanwhile. kNotFound, kDenied, kNoSpace, kIo.
 Result<void> replace_file(const std::filesystem::path& path, std::string_view text);
 
 enum class Existing : uint8_t { kRefuse, kReplace };
-// Like replace_file(), but only the owner can ever read the file. kExists under kRefuse.
+// The same for a file that only its owner may ever read. kExists under kRefuse.
 Result<void> write_secret_file(const std::filesystem::path& path, std::string_view text,
                                Existing existing);
 
 // A missing file is no error. kDenied, kIo.
 Result<void> remove_durably(const std::filesystem::path& path);
 
-// Reads a file of up to 64 KiB. Errors: kNotFound, kDenied, kIo, kInvalid.
+// Up to 64 KiB. kNotFound, kDenied, kIo, kInvalid.
 Result<std::string> read_small_file(const std::filesystem::path& path);
-// Reads a small JSON file and normalises its text (core/base/saved_text.h), without parsing it.
+// The same for JSON as people save it (core/base/saved_text.h). It is not parsed.
 Result<std::string> read_json_text(const std::filesystem::path& path);
-// Fails with kInvalid if writing `output` would overwrite `input`, even under another name.
+// kInvalid: `output` is the file `input`, under any name.
 Result<void> check_spares_input(const std::filesystem::path& output,
                                 const std::filesystem::path& input);
-// Whether the path exists. An error, such as denied access, counts as false.
+// False also when that cannot be told.
 bool file_exists(const std::filesystem::path& path);
 
 }  // namespace dogfs::tool
