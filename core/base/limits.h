@@ -224,6 +224,7 @@ inline constexpr size_t kDeletionsPerHeartbeatMax = 256;
 inline constexpr size_t kMapDiffsMax = 256;  // ring of cluster map changes
 
 // Gateways announce their root key to the metadata leader, which forgets a silent gateway.
+inline constexpr Duration kGatewaySilenceMax = std::chrono::seconds(4);
 inline constexpr size_t kAnnouncedGatewaysMax = 1024;
 
 }  // namespace dogfs::limits

@@ -12,6 +12,7 @@ constexpr Duration kAnnounceLimit = waits::kAnswer;
 constexpr Duration kAnnounceRefusedLimit = 200ms;
 constexpr Duration kRecheckEvery = 10min;
 static_assert(kAnnounceEvery + kAnnounceLimit < waits::kGatewaySilence);
+static_assert(waits::kGatewaySilence == limits::kGatewaySilenceMax);  // the released name
 
 }  // namespace
 
