@@ -99,6 +99,7 @@ Result<AwsProfile> read_aws_profile(const std::string& name) {
 
 Result<nodes::S3Credentials> run_credential_process(const AwsProfile& profile) {
   const std::string name = fmt::format("the credential_process of the profile {:?}", profile.name);
+  // NOLINTNEXTLINE(bugprone-command-processor): the user's own profile holds a command line
   std::FILE* output = ::popen(profile["credential_process"], "re");
   if (output == nullptr) return fail_errno(errno, name);
   const auto text = read_aws_text(output, name);
