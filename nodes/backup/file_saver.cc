@@ -149,8 +149,8 @@ Task<Result<void>> check_saved_bytes(Repository& repository, nodes::Client& clie
   if (record.image.data_bytes() == 0) co_return Result<void>();
   auto next = record.blobs.begin();
   ChunkSink sink(repository.options().chunk_bytes, record.image, [&](Buffer chunk) {
-    return expect_saved_chunk(next != record.blobs.end() &&
-                              *next++ == repository.sealer().id_of(chunk.text()));
+    if (next == record.blobs.end()) return expect_saved_chunk(false);
+    return expect_saved_chunk(*next++ == repository.sealer().id_of(chunk.text()));
   });
   co_return co_await read_into_chunks(client, file.file, record.image, sink);
 }

@@ -54,8 +54,8 @@ struct TreeSaver::Directory {
   std::string path;
   procedures::LiveEntries live;
   SavedEntries previous;
-  std::deque<Record> batch;      // a record without a name stands for an entry that failed
-  std::string other_store = {};  // the last directory that look_for_own_store() has ruled out
+  std::deque<Record> batch;  // a record without a name stands for an entry that failed
+  std::string other_store;   // the last directory that look_for_own_store() has ruled out
 };
 
 Task<Result<void>> TreeSaver::save_root_and_parents() {
@@ -113,6 +113,7 @@ Task<> TreeSaver::save_directory(std::string path, InodeId id, std::vector<BlobI
       path,
       {files_.client, crew_.retry(), path, procedures::LiveEntries::From::kStart, id},
       {repository_, std::move(previous)},
+      {},
       {}};
   if (const auto saved = co_await save_entries(directory, record); !saved)
     crew_.stop(saved.error());

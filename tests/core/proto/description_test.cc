@@ -32,6 +32,7 @@ class Libprotobuf {
     REQUIRE((::mkdtemp(folder.data()) != nullptr));
     std::ofstream(folder + "/dogfs.proto") << schema::proto_text(schema::described_messages());
     const int status =
+        // NOLINTNEXTLINE(bugprone-command-processor): a fixed command in a folder of the test
         std::system(fmt::format("cd '{}' && protoc -o set dogfs.proto", folder).c_str());
     std::ifstream compiled(folder + "/set");
     std::filesystem::remove_all(folder);

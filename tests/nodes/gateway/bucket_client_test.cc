@@ -47,6 +47,7 @@ struct FailingBucket {
   int status;
   std::string code;
   Duration lasts;
+  // NOLINTNEXTLINE(readability-redundant-member-init): most cases leave the member out
   std::optional<bool> listed = {};
 };
 
