@@ -61,18 +61,29 @@ class BackupLoad final : public WorkloadRun {
     ++ended_;
   }
 
+  // Until enough chunk servers have joined, the cluster is too small for its storage policy.
+  bool is_cluster_forming() {
+    if (has_formed_ || run_.simulation == nullptr) return false;
+    const auto& map = run_.simulation->census.state().cluster_map();
+    has_formed_ = map.registered(placement::NodeKind::kChunk) >=
+                  placement::Policy::parse(run_.scenario.cluster.policy)->width();
+    return !has_formed_;
+  }
+
   Task<> run_rounds(Env& env, BackupRounds& rounds, std::string top) {
     const bool can_heal = run_.scenario.lasting.empty();
     for (Result<void> played; !is_healed_; co_await env.sleep(run_.scenario.backup_every)) {
       if (is_stopped_) continue;
       const bool in_doubt = !played && backup::is_transient(played.error());
+      const bool began_early = is_cluster_forming();
       played = co_await rounds.play(in_doubt);
       if (played) continue;
       const Error& error = played.error();
       // After a failed round, its delayed changes may create or remove a name during this round.
       const bool is_conflict =
           error.is(Code::kExists) || error.is(Code::kNotFound) || error.is(Code::kPrecondition);
-      if (backup::is_transient(error) || error.is(Code::kNoSpace) || (in_doubt && is_conflict))
+      if (backup::is_transient(error) || error.is(Code::kNoSpace) || (in_doubt && is_conflict) ||
+          (began_early && error.is(Code::kPrecondition)))
         env.log().info("a round of backups ends early: {}", error);
       else if (can_heal)
         run_.violations.add(Oracle::kBackup, "no fault explains an error of {}: {}", top, error);
@@ -91,6 +102,7 @@ class BackupLoad final : public WorkloadRun {
 
   const RunContext& run_;
   Tally tally_;
+  bool has_formed_ = false;
   bool is_stopped_ = false;
   bool is_healed_ = false;
   size_t ended_ = 0;
