@@ -45,6 +45,8 @@ namespace dogfs::metadata {
 //  17  stored data is rewritten; replicas stand in while servers are down; a reserve of disk space;
 //      ages are counted by a trusted clock
 //  18  snapshots of directories, their schedules, and records of backups
+//  19  snapshots refer to their blocks; garbage yields to writers; conversions can be cancelled;
+//      protection is fixed when a write is acknowledged; mounts lease directories
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -120,6 +122,15 @@ inline constexpr uint32_t kAgingVersion = 17;
 
 // From this version on, directories have snapshots.
 inline constexpr uint32_t kSnapshotsVersion = 18;
+
+// From this version on, a snapshot refers to its blocks as a file does.
+inline constexpr uint32_t kSnapshotReferencesVersion = 19;
+// From this version on, garbage and conversions give way when disk space is short.
+inline constexpr uint32_t kSpacePressureVersion = 19;
+// From this version on, retention, dates and quotas are fixed when a write is acknowledged.
+inline constexpr uint32_t kFixedProtectionVersion = 19;
+// From this version on, mounts hold leases on directories.
+inline constexpr uint32_t kDirectoryLeasesVersion = 19;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();
