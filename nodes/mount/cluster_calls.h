@@ -14,6 +14,7 @@
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_records.h"
 #include "nodes/mount/inode_table.h"
+#include "nodes/mount/kernel/kernel_names.h"
 #include "nodes/mount/translation/mount_clock.h"
 
 namespace dogfs::mount {
@@ -28,6 +29,7 @@ struct MountParts {
   InodeTable inodes;
   Handover& handover;
   FileRecords records{handover};
+  KernelNames kernel_names{handover, env.now() + options.cache_for};
   MountCounts counts = {};
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks

@@ -18,6 +18,8 @@ FileRecords::FileRecords(Handover& handover) : handover_(handover) {
     if (record.span.type != metadata::LockType::kUnlocked)
       lock_users.insert(record.users.begin(), record.users.end());
   });
+  for (auto& [number, handle] : handles_)
+    if (std::exchange(handle.record.is_gathering, false)) mark_dirty(handle.record.file.file);
   for (auto& [number, handle] : handles_) {
     HandleRecord& record = handle.record;
     count_mapper(record, 1);
@@ -110,6 +112,13 @@ void FileRecords::mark_dirty(InodeId file) {
 
 void FileRecords::mark_clean(InodeId file) {
   save(UnsyncedRecord{file, false, unsynced(file).error});
+}
+
+void FileRecords::mark_gathering(HandleNumber handle, bool is_gathering) {
+  const auto found = handles_.find(handle);
+  if (found == handles_.end()) return;
+  found->second.record.is_gathering = is_gathering;
+  save(found->second);
 }
 
 void FileRecords::forget_loss(InodeId file) {

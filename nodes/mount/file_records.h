@@ -35,6 +35,8 @@ class FileRecords {
   bool can_mark(InodeId file) const;
   void mark_dirty(InodeId file);
   void mark_clean(InodeId file);
+  // While a handle is marked, a crash counts as a lost write.
+  void mark_gathering(HandleNumber handle, bool is_gathering);
   void note_loss(InodeId file, int error);
   // Forgets a lost write once the file is emptied or removed, as later descriptors miss nothing.
   void forget_loss(InodeId file);

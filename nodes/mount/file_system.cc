@@ -182,11 +182,17 @@ Stat FileSystem::stat_of(const Inode& inode) const {
 }
 
 // File names are not cached once some caller has no thread id. Its retry of an open could not be
-// recognised (is_retry()), so each open must look the name up.
+// recognised (PathRetries), so each open must look the name up.
 KernelEntry FileSystem::entry_of(Inode& inode) const {
-  const bool is_cached = !has_unknown_threads_ || inode.is_directory();
+  const bool is_cached = inode.is_directory() || (!has_unknown_threads_ &&
+                                                  !retries_.forbids_caching(inode.file.file.value));
   return {parts_.inodes.number_of(inode), PageCache::for_kernel(inode, stat_of(inode)),
           is_cached ? parts_.options.cache_for : Duration()};
+}
+
+void FileSystem::forget(NodeNumber node, uint64_t lookups) {
+  parts_.inodes.forget(node, lookups);
+  if (!parts_.inodes.held(node)) parts_.kernel_names.forget(node);
 }
 
 KernelEntry FileSystem::entry_for_kernel(const InodePointer& inode) {

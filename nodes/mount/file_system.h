@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "nodes/mount/caches/dentry_cache.h"
+#include "nodes/mount/kernel/path_retries.h"
 #include "nodes/mount/locks/file_locks.h"
 #include "nodes/mount/locks/mount_registration.h"
 #include "nodes/mount/locks/page_fence.h"
@@ -51,13 +52,18 @@ class FileSystem {
   MountCounts counts() const;
   // The time of a change that is made now.
   WallTime now() const { return parts_.clock.now(); }
-  // After a worker's crash, recovers a node that the kernel still holds, if it is a directory or an
-  // open file. The file's handles then work again, too. In file_system_takeover.cc.
-  Task<> recall(NodeNumber node);
+  // After a worker's crash, recovers a node that the kernel still holds. A file's handles then work
+  // again, too. False: the cluster has not answered. In file_system_takeover.cc.
+  Task<bool> recall(NodeNumber node);
+  // Takes the errno, or 0, of a request that ends a system call with a path, and returns the errno
+  // for the kernel. look_up(), stat(), open() and create() do not need it.
+  int end_call(uint32_t thread, NodeNumber node, int error) {
+    return retries_.end_call(thread, node, error);
+  }
 
   // --- Names; in file_system_names.cc ---
   Task<ErrnoResult<KernelEntry>> look_up(NodeNumber directory, std::string name, Caller caller);
-  void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
+  void forget(NodeNumber node, uint64_t lookups);
   // mkdir, mknod and symlink.
   Task<ErrnoResult<KernelEntry>> make(Caller caller, NodeNumber directory, std::string name,
                                       NewInode inode);
@@ -80,7 +86,7 @@ class FileSystem {
 
   // --- Attributes; in file_system_attributes.cc ---
   // The kernel passes a handle only to revalidate its cache; no program sees that reply.
-  Task<ErrnoResult<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
+  Task<ErrnoResult<Stat>> stat(NodeNumber node, HandleNumber handle = 0, Caller caller = {});
   // Changes attributes or the length. `handle` is the descriptor of ftruncate(2), or else 0.
   Task<ErrnoResult<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
                                    HandleNumber handle);
@@ -103,13 +109,14 @@ class FileSystem {
   Task<ErrnoResult<Created>> create(Caller caller, NodeNumber directory, std::string name,
                                     uint32_t bits, OpenMode mode);
   Task<ErrnoResult<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
+  // In file_system_writes.cc.
   Task<ErrnoResult<>> write(HandleNumber handle, WritePlace place, Buffer bytes);
   // Called for each close(2), also of a duplicate or in a child. It also releases the byte ranges
   // that this owner has locked in the file.
   Task<ErrnoResult<>> flush(HandleNumber handle, uint64_t lock_owner);
   Task<ErrnoResult<>> sync(HandleNumber handle);
-  // After the last close(2) or munmap(2). `flock_owner`: whose flock(2) ends with it.
-  Task<> release(HandleNumber handle, std::optional<uint64_t> flock_owner);
+  // After the last close(2) or munmap(2). It may come after later opens of the file.
+  Task<> release(HandleNumber handle);
   // fallocate(2). No space is reserved. `zeroes`: the range becomes a hole.
   Task<ErrnoResult<>> allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
                                bool keeps_length);
@@ -137,8 +144,10 @@ class FileSystem {
   Task<> run_in(Nursery& background);
   Task<> drain_all(Nursery& children);
   Task<> drain_last(InodePointer inode);
-  Task<InodePointer> recall_directory(InodeId id);
-  Task<> recall_file(HandleRecord record);
+  Task<MountResult<InodePointer>> recall_directory(InodeId id);
+  Task<MountResult<>> recall_file(NodeRecord record);
+  Task<MountResult<>> renew_refused_mode(Caller caller, InodePointer inode);
+  Task<MountResult<Stat>> stat_of_gone(Caller caller, NodeNumber node);
   Task<MountResult<>> renew_status(InodePointer inode);
   bool knows_owners(const Inode& inode) const;
   // Resolves the owner and group. Without this, stat_of() may show an unknown owner, uncached.
@@ -181,8 +190,6 @@ class FileSystem {
   MountResult<Description> description(HandleNumber handle) const;
   MountResult<Description> writable(HandleNumber handle);
   MountResult<Description> writer_of_pages(HandleNumber handle);
-  bool is_retry(const Caller& caller, bool creates);
-  std::unexpected<MountFailure> ask_for_retry(const Caller& caller);
   Task<MountResult<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                        bool retry);
   Task<MountResult<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
@@ -191,11 +198,17 @@ class FileSystem {
   void describe(const InodePointer& inode, const HandleRecord& record);
   bool is_direct(OpenMode mode) const;
   void clear_set_id_bits(const FileDescription& file);
+  Task<ErrnoResult<>> accept_write(HandleNumber handle, WritePlace place, Buffer bytes);
+  Task<ErrnoResult<>> write_whole(HandleNumber handle, WritePlace place, Buffer bytes);
+  Task<ErrnoResult<>> write_durably(HandleNumber handle, WritePlace place, Buffer bytes);
+  Task<ErrnoResult<>> gather_write(Description file, HandleNumber handle, WritePlace place,
+                                   Buffer bytes);
+  Task<ErrnoResult<>> write_gathered(InodePointer inode, bool syncs);
+  Task<> accept_gathered(InodePointer inode);
 
   void fail_lock_holder(const LockHolder& holder);
   Task<MountResult<>> unlock(HandleNumber handle, metadata::FileLock lock);
-  std::vector<FileLocks::Request> unlocks_at_release(HandleNumber handle,
-                                                     std::optional<uint64_t> flock_owner) const;
+  std::vector<FileLocks::Request> unlocks_at_release(HandleNumber handle) const;
   Task<> leave_cluster();
 
   const std::unique_ptr<Handover> own_handover_;  // used if MountOptions::handover is null
@@ -217,11 +230,7 @@ class FileSystem {
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
   std::shared_ptr<Listing> unfinished_listing_;  // the last listing closed before its end
-  struct Retry {
-    Instant told;
-    bool found_nothing = false;  // the lookup failed, which ends the call unless it creates
-  };
-  std::map<uint32_t, Retry> retrying_;  // threads that got ESTALE, and will retry their open
+  PathRetries retries_{parts_, calls_};
   bool has_unknown_threads_ = false;
   std::optional<placement::MapChanges> servers_;
   Instant servers_asked_;

@@ -1,10 +1,12 @@
 // FileSystem: the requests on attributes and free space.
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/placement/file_capacity.h"
 #include "core/placement/reserve.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
+#include "nodes/mount/kernel/refused_modes.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::mount {
@@ -27,10 +29,51 @@ Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
   co_return MountResult<>();
 }
 
-Task<ErrnoResult<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
+// Asks the cluster if the kernel may be about to refuse the caller by a cached mode.
+Task<MountResult<>> FileSystem::renew_refused_mode(Caller caller, InodePointer inode) {
+  if (parts_.options.keep_for > Duration() || !parts_.inodes.is_fresh(*inode) ||
+      MUTANT("M7726", "an open is refused by a cached mode"))
+    co_return MountResult<>();
+  // On a user's mount the kernel checks only what it checks for root.
+  const uint32_t rights = doubtful_rights(needs_kernel_checks() ? caller.uid : 0, stat_of(*inode),
+                                          !inode->status->protection.acl.empty());
+  // This spares the frequent fstat(2) of open files a look at the system call.
+  if (rights == 0 || (inode->open && rights == 1)) co_return MountResult<>();
+  const ThreadCall call = co_await parts_.kernel.call_of(caller.thread);
+  if (!may_need(call.kind, rights, inode->is_directory())) co_return MountResult<>();
+  CO_TRY(found, co_await calls_.inspect(inode));
+  // The name may have passed to a file with another mode.
+  if (call.opens() && (found.status.links == 0 || !found.moved_name.empty()))
+    co_return refuse(ESTALE);
+  co_return MountResult<>();
+}
+
+// A path may lead to another inode by now. A descriptor or a working directory keeps this inode.
+Task<MountResult<Stat>> FileSystem::stat_of_gone(Caller caller, NodeNumber node) {
+  const ThreadCall call = co_await parts_.kernel.call_of(caller.thread);
+  const auto inode = parts_.inodes.held(node);
+  const Instant recently = parts_.env.now() - parts_.options.cache_for;
+  const bool may_have_path = call.kind == ThreadCall::kUnknown
+                                 ? !inode || !parts_.kernel_names.names_of(node, recently).empty()
+                                 : call.kind != ThreadCall::kByDescriptor;
+  if (may_have_path && retries_.begin_retry(caller.thread, node)) co_return refuse(ESTALE);
+  if (!inode) co_return refuse(ENOENT);
+  Stat stat = stat_of(**inode);
+  stat.links = 0;
+  stat.valid_for = {};
+  co_return stat;
+}
+
+Task<ErrnoResult<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle, Caller caller) {
   if (handle != 0 && !descriptions_.contains(handle)) co_return refuse(EBADF);
-  CO_TRY(inode, parts_.inodes.held(node));
-  CO_TRY_VOID(co_await renew_status(inode));
+  const InodePointer inode = parts_.inodes.held(node).value_or(nullptr);
+  if (!inode) co_return co_await stat_of_gone(caller, node);
+  MountResult<> renewed;
+  if (handle == 0) renewed = co_await renew_refused_mode(caller, inode);
+  if (renewed) renewed = co_await renew_status(inode);
+  if (!renewed && renewed.error() != ESTALE) co_return refuse(renewed.error());
+  if (!renewed && handle != 0) co_return refuse(EIO);
+  if (!renewed) co_return co_await stat_of_gone(caller, node);
   CO_TRY_VOID(co_await learn_owners(inode));
   co_await pages_.reveal_remote_change(inode);
   barrier_.note_stat(node);

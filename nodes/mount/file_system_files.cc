@@ -13,8 +13,6 @@
 namespace dogfs::mount {
 namespace {
 
-constexpr size_t kRetryingThreadsMax = 4096;
-constexpr Duration kRetryComesWithin = 30s;  // not counting the retry's lookups
 constexpr uint64_t kSmallestPageBytes = 4 * limits::kKiB;
 constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // FUSE's reply has a 32-bit byte count
 
@@ -41,21 +39,6 @@ MountResult<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
   if (!file->mode.writes) return refuse(EBADF);
   TRY_VOID(unless_error(parts_.records.report_to_write(handle)));
   return file;
-}
-
-// Whether this open is the kernel's single retry after ESTALE. Its lookups are fresh, made within
-// the same system call, so it may open whatever they have found.
-bool FileSystem::is_retry(const Caller& caller, bool creates) {
-  if (caller.thread == 0) return has_unknown_threads_ = true;
-  const auto retry = retrying_.extract(caller.thread);
-  return retry && (creates || !retry.mapped().found_nothing) &&
-         parts_.env.now() - retry.mapped().told < kRetryComesWithin;
-}
-
-std::unexpected<MountFailure> FileSystem::ask_for_retry(const Caller& caller) {
-  if (retrying_.size() >= kRetryingThreadsMax) retrying_.clear();
-  retrying_[caller.thread] = {parts_.env.now()};
-  return refuse(ESTALE);
 }
 
 // Appends bypass the page cache, which would split them and cache them at outdated offsets. The
@@ -105,17 +88,19 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
   if (mode.reads) query.locate = FileReads::range_to_locate(0);
   auto found = co_await calls_.inspect(inode, query);
   if (!found && found.error().is(metadata::Obstacle::kStale))
-    co_return retry ? refuse(metadata::Obstacle::kMissing) : ask_for_retry(caller);
+    co_return retry ? refuse(metadata::Obstacle::kMissing)
+                    : retries_.retry_open(caller.thread, inode->file.file.value);
   if (!found) {
     // The name may have passed to another file, which the caller is allowed to open.
     const bool is_forbidden = found.error() == EPERM || found.error() == EACCES;
-    co_return is_forbidden && !retry ? ask_for_retry(caller) : refuse(found.error());
+    co_return is_forbidden && !retry ? retries_.retry_open(caller.thread, inode->file.file.value)
+                                     : refuse(found.error());
   }
   // Force a fresh lookup if a name or the mode may have changed: the kernel used its cached ones.
   const bool is_suspect = !found->moved_name.empty() || found->status.links < links ||
                           found->status.links == 0 || begun.when < inode->suspect_until;
   if (is_suspect && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
-    co_return ask_for_retry(caller);
+    co_return retries_.retry_open(caller.thread, inode->file.file.value);
   if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing && !co_await writes_.drain(inode)) ++inode->foreign_changes;
@@ -125,9 +110,13 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
 }
 
 Task<ErrnoResult<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode mode) {
+  if (caller.thread == 0) has_unknown_threads_ = true;
+  const bool retry = retries_.end_at_open(caller.thread, node);
+  if (!parts_.inodes.held(node))
+    co_return retry ? refuse(ENOENT) : retries_.retry_open(caller.thread, node);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EISDIR);
-  co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller, false));
+  co_return co_await open_inode(caller, std::move(inode), mode, retry || caller.thread == 0);
 }
 
 // Opens a file that another client created after both of the kernel's lookups. The kernel takes the
@@ -148,13 +137,14 @@ Task<MountResult<Created>> FileSystem::open_existing(Caller caller, InodePointer
   MountResult<> cut;
   if (mode.truncates) cut = co_await change_inode(caller.uid, inode, {.reshape = {{.length = 0}}});
   if (cut) co_return Created{entry_for_kernel(inode), opened};
-  co_await release(opened.handle, {});
+  co_await release(opened.handle);
   co_return refuse(cut.error());
 }
 
 Task<ErrnoResult<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
                                               uint32_t bits, OpenMode mode) {
-  const bool retry = is_retry(caller, true);
+  if (caller.thread == 0) has_unknown_threads_ = true;
+  const bool retry = retries_.end_at_create(caller.thread) || caller.thread == 0;
   const uint64_t writer = mode.writes ? parts_.env.random().next() | 1 : 0;
   for (int attempt = 1;; ++attempt) {
     const Instant asked = parts_.env.now();
@@ -167,15 +157,18 @@ Task<ErrnoResult<Created>> FileSystem::create(Caller caller, NodeNumber director
       co_return Created{barrier_.lend(directory, stored_name(name), entry_for_kernel(*made), asked),
                         opened};
     }
+    if (made.error() == ESTALE)
+      co_return retry ? refuse(ENOENT) : retries_.retry_open(caller.thread, directory);
     if (!made.error().is(Code::kExists) || mode.exclusive) co_return refuse(made.error());
-    if (!retry) co_return ask_for_retry(caller);
+    if (!retry) co_return retries_.retry_open(caller.thread, directory);
     CO_TRY(parent, parts_.inodes.held(directory));
     auto existing = co_await open_existing(caller, std::move(parent), name, mode);
     if (existing)
       existing->entry = barrier_.lend(directory, stored_name(name), existing->entry, asked);
     constexpr int kCreateAttemptsMax = 16;
-    const bool is_gone = !existing && (existing.error().is(metadata::Obstacle::kMissing) ||
-                                       existing.error().is(Code::kNotFound));
+    const bool is_gone =
+        !existing && (existing.error().is(metadata::Obstacle::kMissing) ||
+                      existing.error().is(Code::kNotFound) || existing.error() == ESTALE);
     if (!is_gone || attempt == kCreateAttemptsMax) co_return existing;
   }
 }
@@ -206,7 +199,7 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
     writes_.defer(file.uid, file.inode, {.mode = cleared});
 }
 
-Task<ErrnoResult<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
+Task<ErrnoResult<>> FileSystem::accept_write(HandleNumber handle, WritePlace place, Buffer bytes) {
   // The write-back of mapped pages ignores earlier errors: no program would see the failure.
   CO_TRY(file, place.mapped ? writer_of_pages(handle) : writable(handle));
   if (bytes.empty()) co_return ErrnoResult<>();
@@ -244,6 +237,7 @@ Task<ErrnoResult<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) 
     co_return refuse(EBADF);
   }
   const Description file = found->second;
+  if (file->state().gathered.handle == handle) co_await accept_gathered(file->inode);
   if (file->mode.writes && MUTANT("M3504", "the close of a duplicate ends a version"))
     writes_.close(file->inode);
   MountResult<> stored;
@@ -257,6 +251,7 @@ Task<ErrnoResult<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) 
 // The kernel sends fsync only between writes, so the last append is complete.
 Task<ErrnoResult<>> FileSystem::sync(HandleNumber handle) {
   CO_TRY(file, description(handle));
+  co_await accept_gathered(file->inode);
   WriteBack::end_append(*file->inode);
   CO_TRY_VOID(co_await writes_.drain(file->inode));
   CO_TRY_VOID(unless_error(parts_.records.report_to_sync(handle)));
@@ -265,8 +260,8 @@ Task<ErrnoResult<>> FileSystem::sync(HandleNumber handle) {
 
 // A file's version ends here and not in flush(), since mapped pages are written after close(2). It
 // ends before the first wait, since the next open may follow at once.
-Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
-  for (const auto& request : unlocks_at_release(handle, flock_owner)) {
+Task<> FileSystem::release(HandleNumber handle) {
+  for (const auto& request : unlocks_at_release(handle)) {
     page_fence_.note_unlock(*request.holder);
     locks_.begin_unlock(request);
   }

@@ -201,7 +201,10 @@ Task<ErrnoResult<>> FileSystem::read_directory(HandleNumber handle, uint64_t off
     entry.stat.inode = numbers_.of(attributes.id);
     entry.stat.is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     entry.stat.type = attributes.type;
-    if (!add({local_name(listed->name), entry, kDotEntries + index + 1})) break;
+    if (!add({local_name(listed->name), entry, kDotEntries + index + 1})) {
+      if (inode) forget(entry.node, 0);  // drops the name of a node that the kernel never got
+      break;
+    }
     if (!inode) continue;
     parts_.inodes.hold(inode);
     calls_.settle_caches_soon(inode);

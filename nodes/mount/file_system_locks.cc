@@ -1,5 +1,6 @@
 // FileSystem: the requests on locks.
 
+#include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -40,13 +41,13 @@ void FileSystem::note_flush(HandleNumber handle, uint64_t lock_owner) {
 }
 
 // Lists the locks that end with this handle. The kernel sends no unlock for F_OFD_SETLK ranges.
-std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
-    HandleNumber handle, std::optional<uint64_t> flock_owner) const {
+std::vector<FileLocks::Request> FileSystem::unlocks_at_release(HandleNumber handle) const {
   const InodeId file = parts_.records.file_of(handle);
   std::vector<FileLocks::Request> unlocks;
   for (const HolderPointer& holder : lock_table_.holders_of(file)) {
     const metadata::FileLock& span = holder->record.span;
-    if (holder->record.handle == handle || (span.whole && span.owner == flock_owner))
+    if (holder->record.handle == handle ||
+        (span.whole && MUTANT("M7725", "a late release ends the flock of the next open")))
       unlocks.push_back(
           {parts_.inodes.find(file), holder, {.owner = span.owner, .whole = span.whole}});
   }
@@ -54,7 +55,7 @@ std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
 }
 
 void FileSystem::note_release(HandleNumber handle) {
-  for (const auto& request : unlocks_at_release(handle, {})) {
+  for (const auto& request : unlocks_at_release(handle)) {
     page_fence_.note_unlock(*request.holder);
     lock_table_.record_lock_as_held(request.holder, request.lock);
   }
@@ -77,6 +78,11 @@ Task<ErrnoResult<>> FileSystem::lock(Caller caller, HandleNumber handle, metadat
   if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no file offset exceeds INT64_MAX
   // Allow an unlock even on a revoked descriptor: it lets a user who lost a lock write again.
   if (lock.type == metadata::LockType::kUnlocked) co_return co_await unlock(handle, lock);
+  // A flock's owner stands for the address of the kernel's open file. If another handle has that
+  // owner, its file is closed, and its release is still waiting for reads ahead.
+  if (const HolderPointer closed = lock_table_.find(parts_.records.file_of(handle), lock);
+      closed && lock.whole && closed->record.handle != handle)
+    std::ignore = co_await unlock(handle, {.owner = lock.owner, .whole = true});
   co_await page_fence_.purge(parts_.records.file_of(handle));
   CO_TRY(file, description(handle));
   const HolderPointer holder = lock_table_.find_or_add(

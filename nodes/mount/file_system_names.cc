@@ -28,7 +28,7 @@ std::optional<DentryCache::Answer> FileSystem::kept_name(const Caller& caller,
                                                          const Inode& directory,
                                                          const std::string& name) const {
   auto kept = names_.find_name(directory, name);
-  if (!kept || retrying_.contains(caller.thread)) return {};
+  if (!kept || retries_.is_retrying(caller.thread)) return {};
   if (has_unknown_threads_ && kept->inode && !kept->inode->is_directory()) return {};
   return kept;
 }
@@ -44,7 +44,9 @@ Task<MountResult<InodePointer>> FileSystem::ask_for_name(InodePointer directory,
 Task<ErrnoResult<KernelEntry>> FileSystem::look_up(NodeNumber directory, std::string name,
                                                    Caller caller) {
   name = stored_name(name);
-  CO_TRY(parent, parts_.inodes.held(directory));
+  const PathRetries::Lookup lookup = retries_.begin_lookup(caller.thread, {directory, name});
+  InodePointer parent = parts_.inodes.held(directory).value_or(nullptr);
+  if (!parent) CO_TRY_VOID(co_await retries_.end_lookup(lookup, refuse(ESTALE)));
   if (const auto fit = check_path_of(*parent, name); !fit)
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
   if (caller.thread == 0) has_unknown_threads_ = true;
@@ -54,15 +56,12 @@ Task<ErrnoResult<KernelEntry>> FileSystem::look_up(NodeNumber directory, std::st
   if (kept && kept->inode) found = kept->inode;
   if (!kept) found = co_await ask_for_name(std::move(parent), name);
   if (found) co_await pages_.reveal_remote_change(*found);
-  if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
-    retry->second.told += parts_.env.now() - asked;
-    if (!found) retry->second.found_nothing = true;
-  }
-  CO_TRY(inode, found);
+  CO_TRY(inode, co_await retries_.end_lookup(lookup, std::move(found)));
   // The mounted directory was moved below one of its former subdirectories, which forms a loop.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
   CO_TRY_VOID(co_await learn_owners(inode));
   KernelEntry entry = entry_for_kernel(inode);
+  if (retries_.may_end_unseen(caller.thread)) entry.valid_for = {};
   if (kept)
     entry.valid_for = std::min(entry.valid_for, parts_.inodes.extended_cache_ttl(kept->asked.when));
   co_return barrier_.lend(directory, std::move(name), entry, asked);
@@ -173,9 +172,15 @@ Task<ErrnoResult<KernelEntry>> FileSystem::make(Caller caller, NodeNumber direct
 // Commits a file's writes before its name changes. Otherwise others could find it under its new
 // name, or as a noncurrent version, without those bytes.
 Task<MountResult<>> FileSystem::drain_named(InodePointer directory, std::string name) {
-  for (const auto& [id, inode] : claims_.open_files())
-    if (inode->parent == directory && inode->name == name && !inode->removed)
-      co_return co_await writes_.drain(inode);
+  for (const auto& [id, open] : claims_.open_files()) {
+    if (open->parent != directory || open->name != name || open->removed) continue;
+    const InodePointer inode = open;
+    CO_TRY_VOID(co_await writes_.drain(inode));
+    // Without a name, a file counts for its quota only while it has a lease.
+    if (inode->open && inode->open->handles > 0 && inode->layout && inode->layout->has_quota)
+      std::ignore = co_await claims_.claim(inode);
+    break;
+  }
   co_return MountResult<>();
 }
 

@@ -3,50 +3,66 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/mutation.h"
 #include "nodes/mount/file_system.h"
 
 namespace dogfs::mount {
 
-Task<> FileSystem::recall(NodeNumber node) {
-  if (node == kRootNode) co_return;
-  if (const auto handles = parts_.records.inherited(InodeId(node)); !handles.empty())
-    co_return co_await recall_file(handles.back());
-  if (parts_.inodes.held(node)) co_return;
-  const InodePointer directory = co_await recall_directory(InodeId(node));
-  if (directory && !parts_.inodes.held(node)) parts_.inodes.hold(directory);
+Task<bool> FileSystem::recall(NodeNumber node) {
+  if (node == kRootNode) co_return true;
+  const auto handles = parts_.records.inherited(InodeId(node));
+  if (handles.empty() && parts_.inodes.held(node)) co_return true;
+  auto record = parts_.kernel_names.record_of(node);
+  if (MUTANT("M7727", "a file that is held but not open is lost in a crash")) record.reset();
+  if (!handles.empty())
+    record = {handles.back().file, handles.back().directory.value, handles.back().name};
+  if (record && record->file.home) {
+    const auto recalled = co_await recall_file(*record);
+    co_return recalled || !recalled.error().is_transient();
+  }
+  const auto directory = co_await recall_directory(InodeId(node));
+  if (directory && !parts_.inodes.held(node)) parts_.inodes.hold(*directory);
+  co_return directory || !directory.error().is_transient();
 }
 
 // Queries with a temporary inode, so that the id enters the table only if it is a directory.
-Task<InodePointer> FileSystem::recall_directory(InodeId id) {
+Task<MountResult<InodePointer>> FileSystem::recall_directory(InodeId id) {
   const auto guess = std::make_shared<Inode>(Inode{.file = {InodeId(), id}, .own_path = "/"});
   const RequestTime asked = parts_.inodes.now();
   auto found = co_await calls_.inspect(guess);
-  if (!found || !found->status.is_directory()) co_return nullptr;
+  CO_TRY_VOID(found);
+  if (!found->status.is_directory()) co_return refuse(ENOTDIR);
   InodePointer directory = parts_.inodes.get(guess->file);
   if (!directory->parent) directory->own_path = guess->own_path;
   parts_.inodes.accept(*directory, std::move(found->status), asked);
   co_return directory;
 }
 
-// Recovers a file that was open at the crash. After a failure, the next request on it tries again.
-Task<> FileSystem::recall_file(HandleRecord record) {
-  InodePointer directory;
-  if (record.directory) directory = co_await recall_directory(record.directory);
+// Recovers a file and its handles. After a failure, the next request on it tries again.
+Task<MountResult<>> FileSystem::recall_file(NodeRecord record) {
+  InodePointer directory = parts_.inodes.held(record.directory).value_or(nullptr);
+  if (!directory && record.directory != 0)
+    directory = (co_await recall_directory(InodeId(record.directory))).value_or(nullptr);
   const InodePointer inode = parts_.inodes.get(record.file);
   if (!inode->status && directory) InodeTable::place(*inode, directory, record.name.data());
   if (!inode->status && !directory) inode->own_path = "/";
-  const auto found = co_await calls_.inspect(inode);
+  CO_TRY(found, co_await calls_.inspect(inode));
+  const auto handles = parts_.records.inherited(record.file.file);
   // Give up on an encrypted file that was removed: no directory names its key for new writes.
-  if (!found || (found->status.links == 0 && !inode->open && record.is_encrypted &&
-                 found->layout.key_name.empty()))
-    co_return;
-  for (const HandleRecord& handle : parts_.records.inherited(record.file.file)) {
+  if (found.status.links == 0 && !inode->open && found.layout.key_name.empty() &&
+      (handles.empty() || handles.back().is_encrypted))
+    co_return refuse(ESTALE);
+  // The kernel's name and mode of the file are from before the crash.
+  inode->suspect_until = parts_.env.now() + parts_.options.cache_for;
+  if (inode->lookups == 0) parts_.inodes.hold(inode);
+  for (const HandleRecord& handle : handles) {
     if (!inode->open) claims_.open(inode).writer = handle.writer;
     if (handle.mode.writes) inode->open->has_written = true;
     describe(inode, handle);
-    if (inode->lookups == 0) parts_.inodes.hold(inode);
+    descriptions_.at(handle.handle)->looks_left = 0;  // a writev(2) may be in progress
   }
   parts_.records.adopt(record.file.file);
+  co_return MountResult<>();
 }
 
 }  // namespace dogfs::mount

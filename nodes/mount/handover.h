@@ -70,7 +70,15 @@ struct HandleRecord {
   uint64_t writer = 0;  // lets this open's writes form one version (WriteInode::writer)
   int error = 0;        // the errno of lost writes, until fsync(2) on this handle reports it
   bool is_encrypted = false;
-  bool is_revoked = false;  // the handle must not be recovered after a crash
+  bool is_revoked = false;    // the handle must not be recovered after a crash
+  bool is_gathering = false;  // the mount holds back parts of an append (GatheredAppend)
+};
+
+// A node that the kernel holds, with its latest name.
+struct NodeRecord {
+  metadata::FileHandle file;
+  NodeNumber directory = 0;
+  std::array<char, limits::kNameBytesMax + 1> name = {};  // NUL-terminated
 };
 
 // A file with accepted writes that are not committed, or are lost.
@@ -96,6 +104,7 @@ struct Handover {
   SlotTable<HandleRecord, kRecordsMax> handles;
   SlotTable<UnsyncedRecord, kRecordsMax> unsynced;
   SlotTable<LockRecord, kRecordsMax> locks;
+  SlotTable<NodeRecord, kRecordsMax> nodes;
   uint64_t token = 0;  // the mount's random id, which survives restarts of its worker
   bool is_evicted = false;
 };

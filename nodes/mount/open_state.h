@@ -52,6 +52,16 @@ struct WriteBatch {
 };
 using BatchPointer = std::shared_ptr<WriteBatch>;
 
+// An appending writev(2) that the kernel sends as several requests.
+struct GatheredAppend {
+  HandleNumber handle = 0;
+  uint32_t thread = 0;
+  uint64_t end = 0;  // the offset of its next request
+  uint64_t missing_bytes = 0;
+  bool is_too_long = false;  // its parts are appended one by one
+  std::vector<Buffer> parts = {};
+};
+
 struct OpenState {
   OpenState(Env& env, uint64_t token) : opened(env.now()), writer(token), claim_changed(env) {}
 
@@ -63,6 +73,7 @@ struct OpenState {
   uint64_t writer;                   // lets these writes form one version (WriteInode::writer)
   std::deque<BatchPointer> batches;  // uncommitted, in order; only the last may take more writes
   BatchPointer last_sealed;
+  GatheredAppend gathered;
   bool is_committing = false;
   bool has_written = false;  // the file was written since the last batch with `closes`
   uint64_t losses = 0;       // how often acknowledged changes were lost
@@ -91,6 +102,8 @@ struct FileDescription {
   OpenMode mode;
   uint32_t uid = 0;  // the user who opened the file
   bool has_lost_locks = false;
+  // For how many more appends the mount looks at the system call, to find a long writev(2).
+  uint32_t looks_left = 16;
 
   OpenState& state() const { return *inode->open; }
 };

@@ -35,6 +35,27 @@ struct Caller {
   uint32_t umask = 0;   // set for requests that create an inode
 };
 
+// The system call that has caused a request (kernel/README.md).
+struct ThreadCall {
+  enum Kind : uint8_t {
+    kUnknown,
+    kOpen,
+    kExecute,
+    kRename,
+    kMakeName,      // mkdir(2), mknod(2), symlink(2), link(2) or bind(2)
+    kCheckRights,   // access(2) or truncate(2)
+    kByDescriptor,  // a call without a path, which Linux never repeats
+    kOther,
+  };
+  // So many buffers with 512 KiB in all fit one request, however they lie in their pages.
+  static constexpr uint64_t kUncutBuffersMax = 64;
+
+  Kind kind = kUnknown;
+  uint64_t vector_bytes = 0;  // the length of a writev(2) of more buffers; else 0
+
+  bool opens() const { return kind == kOpen || kind == kExecute; }
+};
+
 struct Stat {
   uint64_t inode = 0;  // st_ino, below 2^53 (translation/inode_numbers.h)
   bool is_directory = false;
@@ -92,6 +113,8 @@ struct WritePlace {
   uint64_t offset = 0;   // for an append, where the kernel believes the file ends
   bool appends = false;  // the bytes go to the file's end as of their commit
   bool mapped = false;   // the bytes are dirty pages of a shared mapping
+  bool syncs = false;    // the bytes must be durable before the reply, since no fsync will follow
+  uint32_t thread = 0;   // as in Caller
 };
 
 struct Created {
@@ -133,6 +156,12 @@ class KernelCaches {
   virtual Task<> extend(NodeNumber node, uint64_t length) = 0;
   // Whether a descriptor that bypasses the pages can be mapped as shared, as from Linux 6.6 on.
   virtual bool maps_direct_files() const = 0;
+  // Makes the kernel look the name up again at its next use, without dropping it. It may wait for
+  // the requests in that directory. Older kernels cannot do that.
+  virtual bool can_expire_names() const = 0;
+  virtual Task<> expire_name(NodeNumber directory, std::string name) = 0;
+  // The system call of a thread that waits for a reply. Any thread's call may be unknown.
+  virtual Task<ThreadCall> call_of(uint32_t thread) = 0;
 };
 
 // Looks up the machine's users and groups. A lookup returns nothing for an unknown account.

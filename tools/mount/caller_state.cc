@@ -20,12 +20,12 @@ constexpr uint64_t kHarmlessSignals = bit_of_signal(SIGCHLD) | bit_of_signal(SIG
                                       bit_of_signal(SIGSTOP) | bit_of_signal(SIGTSTP) |
                                       bit_of_signal(SIGTTIN) | bit_of_signal(SIGTTOU);
 
+}  // namespace
+
 bool proc_shows_own_namespace() {
   std::error_code ignored;
   return std::filesystem::read_symlink("/proc/self", ignored) == std::to_string(::getpid());
 }
-
-}  // namespace
 
 // Checks all fatal signals, since those that dump core or follow a handled signal do not turn into
 // SIGKILL. Reading "stat" instead of "status" would wait for a thread in execve(2), which may wait

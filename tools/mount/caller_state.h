@@ -14,5 +14,7 @@ enum class CallerState : uint8_t {
 };
 
 CallerState state_of_caller(uint32_t thread);
+// Whether /proc uses the thread ids that the mount's requests carry.
+bool proc_shows_own_namespace();
 
 }  // namespace dogfs::tool

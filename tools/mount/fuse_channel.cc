@@ -14,9 +14,12 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
 #include "core/env/compute.h"
 #include "net/gate.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/mount/thread_call.h"
 
 namespace dogfs::tool {
 namespace {
@@ -24,8 +27,14 @@ namespace {
 // The kernel refuses to read into less than the largest write and its headers.
 constexpr size_t kRequestBytesMax = kFuseTransferBytesMax + (8 * limits::kKiB);
 constexpr size_t kInvalidationThreadsMax = 32;
+constexpr size_t kCallReadersMax = 8;
 // FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags.
 constexpr uint32_t kMapsDirectFiles = 1 << 4;
+// FUSE_HAS_EXPIRE_ONLY, in the second word of flags, and FUSE_EXPIRE_ONLY.
+constexpr uint32_t kExpiresNames = 1 << 3;
+constexpr uint32_t kExpireOnly = 1;
+// Reading a thread's call takes locks of its process, whose holder may be waiting for the mount.
+constexpr Duration kCallReadWithin = 2s;
 constexpr int kEarlyDescriptors = 1024;  // the event loop's descriptors are below this number
 
 // An invalidation may wait, unkillably, for a request that the worker has read. The kernel fails
@@ -48,7 +57,8 @@ void leave_device_of_worker(int device, int spare) {
 FuseChannel::FuseChannel(net::Loop& loop, net::Process& process, Descriptor device)
     : env_(process.env()),
       device_(loop.io(), device.release()),
-      invalidations_(kInvalidationThreadsMax, std::make_shared<net::Gate>(process, loop.io())) {}
+      invalidations_(kInvalidationThreadsMax, std::make_shared<net::Gate>(process, loop.io())),
+      call_readers_(kCallReadersMax, std::make_shared<net::Gate>(process, loop.io())) {}
 
 Task<Result<void>> FuseChannel::open(FuseDispatcher& shell, Handshake& handshake) {
   CO_TRY(spare,
@@ -90,6 +100,8 @@ Result<void> FuseChannel::answer_handshake(Handshake& handshake) {
   std::memcpy(&offer, handshake.bytes.data(), std::min(sizeof offer, handshake.size));
   maps_direct_files_ =
       (offer.body.flags & FUSE_INIT_EXT) != 0 && (offer.body.flags2 & kMapsDirectFiles) != 0;
+  can_expire_names_ =
+      (offer.body.flags & FUSE_INIT_EXT) != 0 && (offer.body.flags2 & kExpiresNames) != 0;
 
   const int device = device_.native_handle();
   const Descriptor kept(::fcntl(device, F_DUPFD_CLOEXEC, 0));
@@ -164,9 +176,9 @@ Buffer FuseChannel::keep(ByteView bytes) {
   return std::exchange(memory_, MutableBuffer()).freeze().slice(offset, bytes.size());
 }
 
-Task<> FuseChannel::notify(std::function<int()> call) {
+Task<> FuseChannel::run_blocking(net::BlockingPool& pool, std::function<int()> call) {
   co_await offload(
-      env_.operations(), invalidations_, 0,
+      env_.operations(), pool, 0,
       [device = device_.native_handle(), spare = spare_device_.get(), call = std::move(call)] {
         leave_device_of_worker(device, spare);
         return call();
@@ -184,6 +196,36 @@ Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
   return notify([session = session_, directory, name = std::move(name)] {
     return ::fuse_lowlevel_notify_inval_entry(session, directory, name.c_str(), name.size());
   });
+}
+
+// Bypasses libfuse, whose function for this has different parameters in different releases.
+Task<> FuseChannel::expire_name(mount::NodeNumber directory, std::string name) {
+  return notify([device = device_.native_handle(), directory, name = std::move(name)]() mutable {
+    fuse_notify_inval_entry_out entry{directory, static_cast<uint32_t>(name.size()), kExpireOnly};
+    fuse_out_header header{
+        .len = static_cast<uint32_t>(sizeof header + sizeof entry + name.size() + 1),
+        .error = FUSE_NOTIFY_INVAL_ENTRY,
+        .unique = 0};
+    const std::array<iovec, 3> parts{
+        {{&header, sizeof header}, {&entry, sizeof entry}, {name.data(), name.size() + 1}}};
+    return static_cast<int>(::writev(device, parts.data(), parts.size()));
+  });
+}
+
+Task<mount::ThreadCall> FuseChannel::call_of(uint32_t thread) {
+  if (thread == 0) co_return mount::ThreadCall();
+  const auto call = std::make_shared<mount::ThreadCall>();
+  CancelScope reading(env_);
+  bool is_late = false;
+  const Alarm late(env_, env_.now() + kCallReadWithin, [&] {
+    is_late = true;
+    reading.cancel();
+  });
+  co_await reading.run(run_blocking(call_readers_, [call, thread] {
+    *call = read_thread_call(thread);
+    return 0;
+  }));
+  co_return is_late ? mount::ThreadCall() : *call;
 }
 
 // Invalidates only the cached attributes. No page is touched, so the call cannot block on a

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 
@@ -37,6 +38,9 @@ class FuseChannel final : public mount::KernelCaches {
   void outdate(mount::NodeNumber node) override;
   Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return maps_direct_files_; }
+  bool can_expire_names() const override { return can_expire_names_; }
+  Task<> expire_name(mount::NodeNumber directory, std::string name) override;
+  Task<mount::ThreadCall> call_of(uint32_t thread) override;
 
  private:
   // Reads the next request into `memory_`, and returns its size, or 0 after an unmount.
@@ -45,16 +49,19 @@ class FuseChannel final : public mount::KernelCaches {
   void dispatch(void* request, size_t size);
   Buffer keep(ByteView bytes);
   // Sends a cache notification to the kernel from another thread, since it may block.
-  Task<> notify(std::function<int()> call);
+  Task<> notify(std::function<int()> call) { return run_blocking(invalidations_, std::move(call)); }
+  Task<> run_blocking(net::BlockingPool& pool, std::function<int()> call);
 
   Env& env_;
   asio::posix::stream_descriptor device_;
   Descriptor spare_device_;  // a clone of /dev/fuse for notifications; never read
   net::BlockingPool invalidations_;
+  net::BlockingPool call_readers_;  // apart, since all invalidations may be waiting for one lookup
   fuse_session* session_ = nullptr;
   FuseDispatcher* shell_ = nullptr;
   Handshake* handshake_ = nullptr;
   bool maps_direct_files_ = false;
+  bool can_expire_names_ = false;
   MutableBuffer memory_;
 };
 

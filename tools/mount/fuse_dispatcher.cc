@@ -22,6 +22,31 @@ bool is_cancellable(uint32_t opcode) {
          opcode != FUSE_SETLK && opcode != FUSE_SETLKW;
 }
 
+// Linux repeats only system calls with a path after ESTALE, and only once.
+int errno_for_kernel(mount::FileSystem& files, const FuseDispatcher::Header& header, int error) {
+  switch (header.opcode) {
+    case FUSE_LOOKUP:
+    case FUSE_GETATTR:
+    case FUSE_OPEN:
+    case FUSE_CREATE: return error;
+    case FUSE_GETXATTR:
+    case FUSE_READLINK:  // these two may be steps on a path
+      return error == ESTALE ? files.end_call(header.thread, header.node, error) : error;
+    case FUSE_READ:
+    case FUSE_WRITE:
+    case FUSE_FLUSH:
+    case FUSE_FSYNC:
+    case FUSE_RELEASE:
+    case FUSE_GETLK:
+    case FUSE_SETLK:
+    case FUSE_SETLKW:
+    case FUSE_FALLOCATE:
+    case FUSE_LSEEK:
+    case FUSE_COPY_FILE_RANGE: return error == ESTALE ? EIO : error;
+    default: return files.end_call(header.thread, header.node, error);
+  }
+}
+
 }  // namespace
 
 FuseDispatcher::Pending::Pending(FuseDispatcher& owner, Request asked, Header head)
@@ -65,7 +90,7 @@ Task<bool> FuseDispatcher::prepare(const Pending* next) {
   if (generation > 0) {
     const std::set nodes{next->header.node, request.directory, request.other_directory};
     for (const mount::NodeNumber node : nodes)
-      if (node != 0) co_await files.recall(node);
+      if (node != 0 && !co_await files.recall(node) && request.handle == 0) co_return false;
   }
   const auto goes_first = [&request](const Pending* other) {
     return other->is_abandoned && other->request.handle == request.handle;
@@ -108,7 +133,7 @@ Task<> FuseDispatcher::free_killed_callers() {
 
 // Completes the request. EBADF becomes EIO: an unknown handle can only come from a crashed worker.
 void FuseDispatcher::finish(Pending& ended, int error) {
-  if (error == EBADF) error = EIO;
+  error = errno_for_kernel(files, ended.header, error == EBADF ? EIO : error);
   if (ended.request.request != nullptr) ::fuse_reply_err(ended.request.request, error);
   if (ended.is_abandoned) abandoned_ended.notify();
   counts[ended.request.name].add(env.now() - ended.begun, error == EIO);
@@ -117,7 +142,7 @@ void FuseDispatcher::finish(Pending& ended, int error) {
 void FuseDispatcher::take_back(const mount::KernelEntry& entry) { files.forget(entry.node, 1); }
 
 void FuseDispatcher::take_back(const mount::Opened& opened) {
-  requests->spawn(files.release(opened.handle, {}));
+  requests->spawn(files.release(opened.handle));
 }
 
 void FuseDispatcher::take_back(const mount::Created& created) {

@@ -208,7 +208,8 @@ void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file
 void on_getattr(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
   shell.answer({request, "getattr", node},
-               shell.files.stat(node, file != nullptr ? FuseDispatcher::own_handle(*file) : 0),
+               shell.files.stat(node, file != nullptr ? FuseDispatcher::own_handle(*file) : 0,
+                                caller_of(request)),
                reply_stat);
 }
 
@@ -316,27 +317,20 @@ void on_read(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
                reply_bytes);
 }
 
-Task<ErrnoResult<>> write_and_sync(FuseDispatcher& shell, mount::HandleNumber handle,
-                                   Task<ErrnoResult<>> write) {
-  const auto written = co_await std::move(write);
-  if (!written) co_return written;
-  co_return co_await shell.files.sync(handle);
-}
-
 // `file->flags` are the descriptor's current flags, so O_APPEND set by fcntl(2) is honoured.
 void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
               fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
+  // The kernel is sure to send an fsync only after a write through the page cache.
+  const bool is_direct = FuseDispatcher::is_direct(*file) || (file->flags & O_DIRECT) != 0;
   const mount::WritePlace at{.offset = static_cast<uint64_t>(offset),
                              .appends = (file->flags & O_APPEND) != 0 && file->writepage == 0,
-                             .mapped = file->writepage != 0};
+                             .mapped = file->writepage != 0,
+                             .syncs = is_direct && (file->flags & O_DSYNC) != 0,
+                             .thread = caller_of(request).thread};
   Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
   const mount::HandleNumber handle = FuseDispatcher::own_handle(*file);
-  auto write = shell.files.write(handle, at, std::move(kept));
-  // Sync O_DSYNC direct writes here: the kernel sends an fsync only after page cache writes.
-  const bool syncs = FuseDispatcher::is_direct(*file) && (file->flags & O_DSYNC) != 0;
-  shell.answer({request, "write"},
-               syncs ? write_and_sync(shell, handle, std::move(write)) : std::move(write),
+  shell.answer({request, "write"}, shell.files.write(handle, at, std::move(kept)),
                [size](fuse_req_t asked, const ErrnoResult<>&) { ::fuse_reply_write(asked, size); });
 }
 
@@ -360,12 +354,10 @@ Task<ErrnoResult<>> without_errors(Task<> work) {
 void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseDispatcher& shell = dispatcher_of(request);
   shell.files.note_release(FuseDispatcher::own_handle(*file));
-  std::optional<uint64_t> flock_owner;
-  if (file->flock_release) flock_owner = file->lock_owner;
   // Reply at once: waiting releases would fill the kernel's background queue and block read-ahead.
   ::fuse_reply_err(request, 0);
   shell.answer({.request = nullptr, .name = "release", .handle = FuseDispatcher::own_handle(*file)},
-               without_errors(shell.files.release(FuseDispatcher::own_handle(*file), flock_owner)));
+               without_errors(shell.files.release(FuseDispatcher::own_handle(*file))));
 }
 
 void on_fallocate(fuse_req_t request, fuse_ino_t /*node*/, int mode, off_t offset, off_t length,

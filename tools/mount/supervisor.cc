@@ -76,12 +76,14 @@ class MountSupervisor {
     // Call setsid() only now: on an automount point, every other process group would block.
     if (plan_.in_background) ::setsid();
     memory_.handshake = {};
-    // A new FUSE connection voids the old handles and locks. Records of lost writes are kept, since
-    // they must still be reported.
+    // A new FUSE connection voids the old nodes, handles and locks. Records of lost writes are
+    // kept, since they must still be reported.
     auto& handles = memory_.handover.handles;
     handles.for_each([&handles](uint32_t slot, const auto&) { handles.remove(slot); });
     auto& locks = memory_.handover.locks;
     locks.for_each([&locks](uint32_t slot, const auto&) { locks.remove(slot); });
+    auto& nodes = memory_.handover.nodes;
+    nodes.for_each([&nodes](uint32_t slot, const auto&) { nodes.remove(slot); });
     entry_ = find_mount(plan_.directory);
     listener_.close();
     if (entry_) listener_ = listen_for_unmounts(entry_->device);

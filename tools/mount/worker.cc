@@ -39,6 +39,9 @@ class NoKernel final : public mount::KernelCaches {
   Task<> forget_name(mount::NodeNumber /*directory*/, std::string /*name*/) override { co_return; }
   void outdate(mount::NodeNumber /*node*/) override {}
   Task<> extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override { co_return; }
+  bool can_expire_names() const override { return false; }
+  Task<> expire_name(mount::NodeNumber, std::string) override { co_return; }
+  Task<mount::ThreadCall> call_of(uint32_t) override { co_return mount::ThreadCall(); }
   bool maps_direct_files() const override { return false; }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/alarm.h"
 #include "core/env/cancel_scope.h"
 #include "nodes/mount/translation/escaped_names.h"
@@ -31,6 +32,8 @@ KernelEntry CacheBarrier::lend(NodeNumber directory, std::string name, KernelEnt
   const Duration left = std::max(asked + parts_.options.cache_for - parts_.env.now(), Duration());
   entry.valid_for = std::min(entry.valid_for, left);
   if (!parts_.inodes.may_cache(asked)) entry.valid_for = entry.stat.valid_for = {};
+  if (const InodePointer inode = parts_.inodes.find(InodeId(entry.node)))
+    parts_.kernel_names.add({directory, name}, inode->file, parts_.env.now() + entry.valid_for);
   note_name(directory, std::move(name), entry.node);
   return entry;
 }
@@ -46,6 +49,7 @@ void CacheBarrier::note_name(NodeNumber directory, std::string name, NodeNumber 
 
 void CacheBarrier::note_move(NodeNumber directory, const std::string& name, NodeNumber to_directory,
                              std::string to_name) {
+  parts_.kernel_names.move({directory, name}, {to_directory, to_name});
   const auto moved = cached_.extract({directory, name});
   note_name(to_directory, std::move(to_name), moved ? moved.mapped().node : 0);
 }
@@ -98,6 +102,11 @@ Task<> CacheBarrier::check_name(Name name, Cached cached) {
   parts_.kernel.outdate(cached.node);
   const auto directory = parts_.inodes.held(name.first);
   if (name.second.empty() || !directory) co_return;
+  if (cached.is_checked && parts_.kernel.can_expire_names())
+    co_return co_await expire_name(std::move(name), cached);
+  if (const auto latest = cached_.find(name);
+      latest != cached_.end() && latest->second.until == cached.until)
+    latest->second.is_checked = true;
   const auto found = co_await calls_.look_up(*directory, name.second);
   if (found && parts_.inodes.number_of(**found) == cached.node) co_return;
   if (!found && found.error().is_transient())
@@ -108,7 +117,19 @@ Task<> CacheBarrier::check_name(Name name, Cached cached) {
   };
   if (!is_cached()) co_return;
   co_await parts_.kernel.forget_name(name.first, local_name(name.second));
-  if (is_cached() && cached_.at(name).until == cached.until) cached_.erase(name);
+  if (!is_cached() || cached_.at(name).until != cached.until) co_return;
+  cached_.erase(name);
+  parts_.kernel_names.remove(name);
+}
+
+// Spares later barriers the name, so that a run of locks costs one query for each name. The first
+// barrier asks instead, since the kernel may not have applied the lookup's reply yet.
+Task<> CacheBarrier::expire_name(Name name, Cached cached) {
+  if (!MUTANT("M7728", "a name outlasts the second of two locks"))
+    co_await parts_.kernel.expire_name(name.first, local_name(name.second));
+  if (const auto latest = cached_.find(name);
+      latest != cached_.end() && latest->second.until == cached.until)
+    cached_.erase(latest);
 }
 
 // Refreshes open files now, since mmap and sendfile(2) use cached pages without asking the mount.

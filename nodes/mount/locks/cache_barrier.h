@@ -25,6 +25,7 @@ class CacheBarrier {
   void note_stat(NodeNumber node) { note_name(node, "", node); }
   // These two record an unlink or a rename, which the kernel applies to its name cache by itself.
   void note_removal(NodeNumber directory, std::string name) {
+    parts_.kernel_names.remove({directory, name});
     note_name(directory, std::move(name), 0);
   }
   void note_move(NodeNumber directory, const std::string& name, NodeNumber to_directory,
@@ -39,6 +40,7 @@ class CacheBarrier {
   struct Cached {
     NodeNumber node = 0;
     Instant until;
+    bool is_checked = false;  // an earlier barrier has asked for the name
   };
   using Checks = std::vector<std::function<Task<>()>>;
 
@@ -47,6 +49,7 @@ class CacheBarrier {
   Task<> run_until(Instant deadline, Checks checks);
   Task<> check_names();
   Task<> check_name(Name name, Cached cached);
+  Task<> expire_name(Name name, Cached cached);
   Task<> check_open_files(InodePointer current);
   Task<> check_open_file(InodePointer inode, std::map<InodeId, InodePointer>* unchecked);
 

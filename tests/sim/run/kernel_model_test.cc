@@ -51,12 +51,23 @@ class ScriptedMount {
       CO_TRY(file, co_await kernel.open(top, words[1], {1, mode, has('c')}));
       files_[words[0]] = file;
     } else if (name == "mkdir") {
-      CO_TRY_VOID(co_await kernel.make(top, words[0], {.is_directory = true, .mode = 0755}));
+      CO_TRY_VOID(co_await kernel.make_directory(top, words[0], 1));
+    } else if (name == "stat" || name == "open-path" || name == "chmod") {
+      CO_TRY(node, co_await kernel.look_up(top, words.back(), 1));
+      if (name == "open-path") files_[words[0]] = {node, {}};
+      if (name == "chmod")
+        CO_TRY_VOID(co_await kernel.set_stat(node, {.mode = std::stoul(words[0], nullptr, 8)}));
+    } else if (name == "open-as-other") {
+      kernel.set_user(2, SimulatedAccounts::kUserId);
+      CO_TRY(file,
+             co_await kernel.open(top, words[0],
+                                  {.process = 2, .mode = {.reads = true}, .checks_mode = true}));
+      CO_TRY_VOID(co_await kernel.close(file));
     } else if (name == "link") {
       CO_TRY(node, co_await kernel.look_up(top, words[0]));
       CO_TRY_VOID(co_await kernel.link(node, top, words[1]));
     } else if (name == "rename") {
-      CO_TRY_VOID(co_await kernel.rename(top, words[0], top, words[1], false));
+      CO_TRY_VOID(co_await kernel.rename_path(top, words[0], words[1], 1));
     } else if (name == "unlink" || name == "rmdir") {
       CO_TRY_VOID(co_await kernel.remove(top, words[0], name == "rmdir"));
     } else if (name == "set-append") {
@@ -97,6 +108,7 @@ class ScriptedMount {
       CO_TRY(found, co_await kernel.seek(file, offset, name == "seek-data"));
       co_return std::to_string(found);
     }
+    if (name == "close" && file.opened.handle == 0) co_return "";
     if (name == "size" || name == "mtime") {
       CO_TRY(stat, co_await kernel.stat(file.node));
       if (name == "size") co_return std::to_string(stat.length);
@@ -111,6 +123,14 @@ class ScriptedMount {
                       std::string bytes) {
     if (name == "write" || name == "crash")
       return kernel.write(file, offset, Buffer::take(std::move(bytes)));
+    if (name == "writev")
+      return kernel.write(file, offset, Buffer::take(std::move(bytes)), {.buffer_bytes = 1});
+    if (name == "submit")
+      return kernel.write(file, offset, Buffer::take(std::move(bytes)),
+                          {.is_direct_and_synchronous = true});
+    if (name == "close-reading") return kernel.close(file, 500ms);
+    if (name == "flock-exclusive")
+      return kernel.lock(file, {.whole = true, .type = metadata::LockType::kExclusive}, 0s);
     if (name == "map") return kernel.write_mapped(file, offset, std::move(bytes));
     if (name == "truncate")
       return kernel.set_stat(file.node, {.length = offset}, file.opened.handle);
@@ -160,6 +180,7 @@ TEST_CASE("the model of the kernel gives the results that Linux gives") {
   SUBCASE("on a recent kernel") {}
   SUBCASE("before Linux 6.6") { traits.maps_direct_files = false; }
   SUBCASE("mounted from a container") { traits.hides_threads = true; }
+  SUBCASE("without the right to trace callers") { traits.hides_calls = true; }
   const RunOptions options;
   DrillFixture stage(1, {}, true, options);
   stage.cluster().start();

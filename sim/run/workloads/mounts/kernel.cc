@@ -67,7 +67,8 @@ Task<> Kernel::restart_worker() {
   co_await worker_restarted_.wait();
   while (!co_await files_.attach()) co_await env_.sleep(kAttachPause);
   const auto known = inodes_;
-  for (const auto& [number, node] : known) co_await files_.recall(number);
+  for (const auto& [number, node] : known)
+    while (!co_await files_.recall(number)) co_await env_.sleep(kAttachPause);
 }
 
 // Process 0 means any process. It gets a nonzero thread id, since 0 means a hidden thread.
@@ -78,7 +79,16 @@ mount::Caller Kernel::caller(uint32_t process) const {
 }
 
 void Kernel::shrink() {
-  dentries_.clear();
+  // A name is in use if more than the table of inodes and the node's names refer to its node.
+  for (size_t dropped = 1; dropped > 0;) {
+    std::map<mount::NodeNumber, int64_t> users;
+    for (auto& [name, dentry] : dentries_) {
+      dentry.valid_until = {};
+      --users.try_emplace(dentry.node->number, dentry.node.use_count() - 1).first->second;
+    }
+    dropped = std::erase_if(
+        dentries_, [&users](const auto& name) { return users.at(name.second.node->number) == 0; });
+  }
   std::erase_if(inodes_, [this](const auto& entry) {
     const Node& node = entry.second;
     if (node.use_count() == 1) files_.forget(node->number, node->lookups);
@@ -115,6 +125,19 @@ Task<> Kernel::forget_name(mount::NodeNumber directory, std::string name) {
   if (found == inodes_.end()) co_return;
   const Locked locked = co_await lock_inode(found->second);
   dentries_.erase({directory, name});
+  outdate_stat(*locked);
+}
+
+void Kernel::expire(mount::NodeNumber directory, const std::string& name) {
+  if (const auto found = dentries_.find({directory, name}); found != dentries_.end())
+    found->second.valid_until = {};
+}
+
+Task<> Kernel::expire_name(mount::NodeNumber directory, std::string name) {
+  const auto found = inodes_.find(directory);
+  if (found == inodes_.end()) co_return;
+  const Locked locked = co_await lock_inode(found->second);
+  expire(directory, name);
   outdate_stat(*locked);
 }
 
@@ -166,17 +189,6 @@ bool Kernel::has_cached(const Node& directory, const std::string& name) const {
   return found != dentries_.end() && env_.now() < found->second.valid_until;
 }
 
-SystemCall<Node> Kernel::look_up(Node directory, std::string name, uint32_t process) {
-  if (has_cached(directory, name)) co_return dentries_.at({directory->number, name}).node;
-  const uint64_t asked = version_;
-  const uint64_t names = directory->name_version;
-  CO_TRY(entry, co_await files_.look_up(directory->number, name, caller(process)));
-  Node node = hold(entry, asked);
-  if (names == directory->name_version && !directory->is_locked)
-    keep_name(directory, std::move(name), node, entry.valid_for);
-  co_return node;
-}
-
 SystemCall<Node> Kernel::make(Node directory, std::string name, mount::NewInode inode) {
   const Locked locked = co_await lock_inode(directory);
   const uint64_t asked = version_;
@@ -200,7 +212,8 @@ SystemCall<> Kernel::link(Node node, Node directory, std::string name) {
 SystemCall<> Kernel::remove(Node directory, std::string name, bool is_directory) {
   const Locked locked = co_await lock_inode(directory);
   const auto removed = co_await files_.remove(caller(0), directory->number, name, is_directory);
-  drop_name(directory, name);
+  if (removed) drop_name(directory, name);
+  expire(directory->number, name);
   outdate_stat(*directory);
   co_return removed;
 }
@@ -212,8 +225,14 @@ SystemCall<> Kernel::rename(Node from, std::string name, Node to, std::string to
   if (from != to) second = co_await lock_inode(from->number < to->number ? to : from);
   const auto moved =
       co_await files_.rename(caller(0), from->number, name, to->number, to_name, no_replace);
-  drop_name(from, name);
-  drop_name(to, to_name);
+  expire(from->number, name);
+  expire(to->number, to_name);
+  if (moved) {
+    drop_name(to, to_name);
+    if (const auto source = dentries_.find({from->number, name}); source != dentries_.end())
+      keep_name(to, to_name, source->second.node, {});
+    drop_name(from, name);
+  }
   outdate_stat(*from);
   outdate_stat(*to);
   co_return moved;
@@ -250,7 +269,8 @@ SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size
 SystemCall<mount::Stat> Kernel::renew_stat(Node node, mount::HandleNumber handle) {
   if (env_.now() < node->valid_until) co_return node->stat;
   const uint64_t asked = version_;
-  CO_TRY(found, co_await files_.stat(node->number, handle));
+  const Call call = begin_call(0, {mount::ThreadCall::kOther});
+  CO_TRY(found, co_await files_.stat(node->number, handle, call.caller));
   take_stat(*node, found, asked);
   co_return found;
 }

@@ -47,19 +47,28 @@ struct Descriptor {
   mount::Opened opened;
   uint32_t process = 0;
   bool appends = false;  // O_APPEND, which fcntl(2) may change
+  uint64_t address = 0;  // the owner of its flock(2), which the next open gets after its close
 };
 
 // Kernel features that vary between machines.
 struct KernelTraits {
   bool maps_direct_files = true;  // Linux 6.6 or later
   bool hides_threads = false;     // the mount has a namespace of process ids of its own
+  bool hides_calls = false;       // the mount may not trace its callers
 };
 
 struct OpenRequest {
   uint32_t process = 0;
   mount::OpenMode mode;
   bool creates = false;
-  uint32_t bits = 0666;  // the mode of a new file
+  uint32_t bits = 0666;      // the mode of a new file
+  bool checks_mode = false;  // the process needs the right of others to read
+};
+
+struct WriteManner {
+  uint64_t buffer_bytes = 0;  // if not 0, the call is a writev(2) of buffers of this size
+  bool is_direct_and_synchronous = false;  // io_submit(2) with O_DIRECT and O_DSYNC
+  std::function<SystemCall<>()> between_requests = nullptr;  // the work of other processes
 };
 
 class Kernel : private mount::KernelCaches {
@@ -71,7 +80,7 @@ class Kernel : private mount::KernelCaches {
   Task<Result<void>> serve(std::function<Task<>()> work);
   mount::FileSystem& file_system() { return files_; }
   const Node& root() const { return root_; }
-  // As under memory pressure: drops all names, and forgets the inodes that are not in use.
+  // As under memory pressure: forgets the names and inodes that are not in use. The others expire.
   void shrink();
   uint64_t cached_reads() const { return cached_reads_; }
   // Sets a process's user. By default a process belongs to the user who mounted.
@@ -79,9 +88,14 @@ class Kernel : private mount::KernelCaches {
   // The mount's worker crashes, and another takes over. No system call may be in progress.
   Task<> restart_worker();
 
-  // System calls on names.
+  // System calls with a path below `directory`, defined in kernel_paths.cc.
+  SystemCall<Node> look_up(Node directory, std::string path, uint32_t process = 0);
+  SystemCall<Descriptor> open(Node directory, std::string path, OpenRequest request);
+  SystemCall<> make_directory(Node directory, std::string path, uint32_t process);
+  SystemCall<> rename_path(Node directory, std::string path, std::string to_path, uint32_t process);
+
+  // System calls on names, from the moment at which Linux has looked the names up.
   bool has_cached(const Node& directory, const std::string& name) const;
-  SystemCall<Node> look_up(Node directory, std::string name, uint32_t process = 0);
   SystemCall<Node> make(Node directory, std::string name, mount::NewInode inode);
   SystemCall<> link(Node node, Node directory, std::string name);
   SystemCall<> remove(Node directory, std::string name, bool is_directory);
@@ -95,10 +109,9 @@ class Kernel : private mount::KernelCaches {
   SystemCall<> set_stat(Node node, mount::StatChange change, mount::HandleNumber handle = 0);
 
   // System calls on open files, defined in kernel_files.cc.
-  SystemCall<Descriptor> open(Node directory, std::string name, OpenRequest request);
   SystemCall<std::string> read(Descriptor file, uint64_t offset, uint64_t length);
   // `offset` is ignored with O_APPEND.
-  SystemCall<> write(Descriptor file, uint64_t offset, Buffer bytes);
+  SystemCall<> write(Descriptor file, uint64_t offset, Buffer bytes, WriteManner manner = {});
   // Like read(), but uses the kernel's cached length and pages, as sendfile(2) and mappings do.
   SystemCall<std::string> send_file(Descriptor file, uint64_t offset, uint64_t length);
   // Writes through a shared mapping, which lasts until close(). EFAULT beyond the end of the file.
@@ -113,8 +126,8 @@ class Kernel : private mount::KernelCaches {
   SystemCall<> lock(Descriptor file, metadata::FileLock lock, Duration patience);
   // close(2) of a duplicate of the descriptor.
   SystemCall<> flush(Descriptor file);
-  // The last close(2). As in Linux, nobody waits for the release.
-  SystemCall<> close(Descriptor file);
+  // The last close(2). As in Linux, nobody waits for the release, which reads ahead may delay.
+  SystemCall<> close(Descriptor file, Duration reads_ahead_for = {});
 
  private:
   struct Dentry {
@@ -128,12 +141,30 @@ class Kernel : private mount::KernelCaches {
     Node held;
   };
   using Locked = std::unique_ptr<KernelInode, Unlock>;
+  // A system call in progress. The mount can see it while any copy lives.
+  struct Call {
+    mount::Caller caller;
+    std::shared_ptr<mount::ThreadCall> shown;
+    bool revalidates = false;  // no cached name is trusted
+  };
 
   Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
   Task<> forget_name(mount::NodeNumber directory, std::string name) override;
   void outdate(mount::NodeNumber node) override;
   Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return traits_.maps_direct_files; }
+  bool can_expire_names() const override { return traits_.maps_direct_files; }
+  Task<> expire_name(mount::NodeNumber directory, std::string name) override;
+  Task<mount::ThreadCall> call_of(uint32_t thread) override;
+
+  Call begin_call(uint32_t process, mount::ThreadCall call);
+  SystemCall<Node> find_name(Node directory, std::string name, Call call);
+  SystemCall<Node> find_parent(Node directory, std::string path, Call call);
+  SystemCall<> check_others_may_read(Node node, Call call);
+  SystemCall<> rename_once(Node directory, std::string path, std::string to_path, Call call);
+  void expire(mount::NodeNumber directory, const std::string& name);
+  Descriptor describe(Node node, mount::Opened opened, const OpenRequest& request);
+  Task<> release_after(mount::HandleNumber handle, Duration delay);
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
   static Task<Locked> lock_inode(Node node);
@@ -148,7 +179,8 @@ class Kernel : private mount::KernelCaches {
   Node hold(const mount::KernelEntry& entry, uint64_t asked);
   void keep_name(const Node& directory, std::string name, const Node& node, Duration valid_for);
   void drop_name(const Node& directory, const std::string& name);
-  SystemCall<Descriptor> open_once(Node directory, std::string name, OpenRequest request);
+  SystemCall<Descriptor> open_once(Node directory, std::string name, OpenRequest request,
+                                   Call call);
   SystemCall<std::string> fetch_pages(Descriptor file, uint64_t first, uint64_t count);
   static void write_to_pages(KernelInode& inode, uint64_t offset, std::string_view bytes);
   static Task<> interrupt_after(Env& env, Duration patience, Event* signal);
@@ -168,7 +200,10 @@ class Kernel : private mount::KernelCaches {
   const Node root_;
   std::map<mount::NodeNumber, Node> inodes_;
   std::map<std::pair<mount::NodeNumber, std::string>, Dentry> dentries_;
-  Nursery* releases_ = nullptr;  // null unless mounted
+  Nursery* releases_ = nullptr;                                 // null unless mounted
+  std::map<uint32_t, std::weak_ptr<mount::ThreadCall>> calls_;  // by thread
+  uint32_t last_spare_thread_ = UINT32_MAX;
+  std::set<uint64_t> addresses_;  // of the open files
   uint64_t version_ = 0;
   uint64_t cached_reads_ = 0;
 };

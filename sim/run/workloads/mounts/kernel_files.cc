@@ -11,39 +11,41 @@ namespace {
 constexpr uint64_t kPageBytes = 4 << 10;
 constexpr uint64_t kPagesAhead = 4;
 constexpr uint64_t kRequestBytesMax = 1 << 20;
+constexpr uint64_t kBuffersPerRequestMax = 256;
 // The pause between the steps of a system call, in which other processes may run.
 constexpr Duration kBetweenSteps = 20us;
 
 }  // namespace
 
-SystemCall<Descriptor> Kernel::open(Node directory, std::string name, OpenRequest request) {
-  auto opened = co_await open_once(directory, name, request);
-  if (opened || opened.error() != ESTALE) co_return opened;
-  drop_name(directory, name);
-  co_return co_await open_once(std::move(directory), std::move(name), request);
+Descriptor Kernel::describe(Node node, mount::Opened opened, const OpenRequest& request) {
+  uint64_t address = 1;
+  while (!addresses_.insert(address).second) ++address;
+  return {std::move(node), opened, request.process, request.mode.appends, address};
 }
 
-SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenRequest request) {
-  if (request.mode.exclusive) drop_name(directory, name);
-  const auto found = co_await look_up(directory, name, request.process);
+SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenRequest request,
+                                         Call call) {
+  if (request.mode.exclusive) call.revalidates = true;
+  const auto found = co_await find_name(directory, name, call);
   if (found && request.mode.exclusive) co_return std::unexpected(EEXIST);
   if (found) {
-    CO_TRY(opened, co_await files_.open(caller(request.process), (*found)->number, request.mode));
+    if (request.checks_mode) CO_TRY_VOID(co_await check_others_may_read(*found, call));
+    CO_TRY(opened, co_await files_.open(call.caller, (*found)->number, request.mode));
     mount::ErrnoResult<> cut;
     if (request.mode.truncates) cut = co_await set_stat(*found, {.length = 0}, opened.handle);
-    if (cut) co_return Descriptor{*found, opened, request.process, request.mode.appends};
-    releases_->spawn(files_.release(opened.handle, {}));
+    if (cut) co_return describe(*found, opened, request);
+    releases_->spawn(files_.release(opened.handle));
     co_return std::unexpected(cut.error());
   }
   if (found.error() != ENOENT || !request.creates) co_return std::unexpected(found.error());
   const Locked locked = co_await lock_inode(directory);
   const uint64_t asked = version_;
-  CO_TRY(made, co_await files_.create(caller(request.process), directory->number, name,
-                                      request.bits, request.mode));
+  CO_TRY(made,
+         co_await files_.create(call.caller, directory->number, name, request.bits, request.mode));
   const Node node = hold(made.entry, asked);
   keep_name(directory, std::move(name), node, made.entry.valid_for);
   outdate_stat(*directory);
-  co_return Descriptor{node, made.opened, request.process, request.mode.appends};
+  co_return describe(node, made.opened, request);
 }
 
 // A short reply shows the end of the file. The rest of its last page is zeros.
@@ -126,16 +128,26 @@ void Kernel::drop_pages(KernelInode& inode, uint64_t offset) {
 }
 
 // As in Linux 6.1, a direct write does not update or drop cached pages.
-SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
+SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes, WriteManner manner) {
   const Locked locked = co_await lock_inode(file.node);
   KernelInode& inode = *file.node;
   if (file.appends) offset = inode.stat.length;
+  const bool is_cut = file.opened.direct && manner.buffer_bytes > 0 &&
+                      bytes.size() > manner.buffer_bytes * mount::ThreadCall::kUncutBuffersMax;
+  const uint64_t request_bytes =
+      is_cut ? manner.buffer_bytes * kBuffersPerRequestMax : kRequestBytesMax;
+  const Call call =
+      begin_call(file.process, {mount::ThreadCall::kOther, is_cut ? bytes.size() : 0});
   while (!bytes.empty()) {
     const bool ends_with_page = file.appends && !file.opened.direct && offset % kPageBytes != 0 &&
                                 !inode.pages.contains(offset / kPageBytes);
-    const uint64_t most = ends_with_page ? kPageBytes - offset % kPageBytes : kRequestBytesMax;
+    const uint64_t most = ends_with_page ? kPageBytes - offset % kPageBytes : request_bytes;
     const Buffer part = bytes.slice(0, std::min<uint64_t>(bytes.size(), most));
-    const auto written = co_await files_.write(file.opened.handle, {offset, file.appends}, part);
+    const mount::WritePlace place{.offset = offset,
+                                  .appends = file.appends,
+                                  .syncs = manner.is_direct_and_synchronous,
+                                  .thread = call.caller.thread};
+    const auto written = co_await files_.write(file.opened.handle, place, part);
     outdate_stat(inode);
     CO_TRY_VOID(written);
     if (!file.opened.direct) {
@@ -146,6 +158,7 @@ SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
     inode.stat.length = std::max(inode.stat.length, offset);
     bytes = bytes.suffix(part.size());
     if (ends_with_page && !bytes.empty()) co_await env_.sleep(kBetweenSteps);
+    if (manner.between_requests && !bytes.empty()) CO_TRY_VOID(co_await manner.between_requests());
   }
   co_return mount::ErrnoResult<>();
 }
@@ -220,7 +233,7 @@ Task<> Kernel::await_lock(Descriptor file, metadata::FileLock lock, Event* signa
 
 // A flock(2) lock belongs to the open file description, and a byte-range lock to the process.
 SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration patience) {
-  lock.owner = lock.whole ? file.opened.handle : file.process;
+  lock.owner = lock.whole ? file.address : file.process;
   if (patience == 0s)
     co_return co_await files_.lock(caller(file.process), file.opened.handle, lock, nullptr);
   Event signal(env_);
@@ -248,9 +261,15 @@ SystemCall<> Kernel::flush(Descriptor file) {
   co_return co_await files_.flush(file.opened.handle, file.process);
 }
 
-SystemCall<> Kernel::close(Descriptor file) {
+Task<> Kernel::release_after(mount::HandleNumber handle, Duration delay) {
+  if (delay > Duration()) co_await env_.sleep(delay);
+  co_await files_.release(handle);
+}
+
+SystemCall<> Kernel::close(Descriptor file, Duration reads_ahead_for) {
   const auto flushed = co_await flush(file);
-  releases_->spawn(files_.release(file.opened.handle, file.opened.handle));
+  addresses_.erase(file.address);
+  releases_->spawn(release_after(file.opened.handle, reads_ahead_for));
   co_return flushed;
 }
 

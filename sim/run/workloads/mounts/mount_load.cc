@@ -14,6 +14,7 @@
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/mounts/cache_watcher.h"
+#include "sim/run/workloads/mounts/kernel_races.h"
 #include "sim/run/workloads/mounts/lock_fault_case.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
@@ -295,6 +296,9 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
         children.spawn(run_processes(env, kernel, number));
         children.spawn(posix::run_sole_writer(env, client, options, &scenario_, *record_,
                                               [this] { return is_over(); }));
+        if (number == 0)
+          children.spawn(posix::run_kernel_races(env, client, options, *record_,
+                                                 [this] { return is_over(); }));
         children.spawn(
             posix::run_cache_watcher(env, client, options, *record_, [this] { return is_over(); }));
         return children.join();
@@ -451,6 +455,7 @@ constexpr Floor kMountFloors[] = {
     {"mount_mapped_writes", 153},
     {"mount_saves_counted", 142},
     {"mount_hard_programs", 23},
+    {"mount_kernel_races", 120},
     {"mount_looks", 130, 40},
     {"mount_looks_cached", 130, 10},
     {"mount_looks_outdated", 130, 6},

@@ -45,6 +45,15 @@ inline std::vector<Mutant> mount_mutants() {
       {"M5403", model, "mount_looks_after_lock"},
       {"M5404", model, "mount_looks_after_expiry"},
       {"M5405", model, "mount_looks"},
+      {"M7720", model, "mount_kernel_races"},
+      {"M7721", model, "mount_kernel_races"},
+      {"M7722", model, "mount_kernel_races"},
+      {"M7723", model, "mount_kernel_races"},
+      {"M7724", model, "mount_kernel_races"},
+      {"M7725", model, "mount_kernel_races"},
+      {"M7726", model, "mount_kernel_races"},
+      {"M7727", model, "mount_kernel_races"},
+      {"M7728", model, "mount_kernel_races"},
   };
 }
 

@@ -1,0 +1,85 @@
+#include "nodes/mount/kernel/kernel_names.h"
+
+#include <cstddef>
+
+namespace dogfs::mount {
+namespace {
+
+constexpr size_t kKernelNamesPerFileMax = 16;
+
+}  // namespace
+
+KernelNames::KernelNames(Handover& handover, Instant valid_until) : handover_(handover) {
+  handover.nodes.for_each([&](uint32_t slot, const NodeRecord& record) {
+    const NodeNumber node = record.file.file.value;
+    Held& held = held_[node] = {record.file, slot, {}};
+    const auto [target, is_new] =
+        targets_.try_emplace({record.directory, record.name.data()}, node, valid_until);
+    if (is_new) held.names.push_back(target);
+  });
+}
+
+void KernelNames::add(const KernelName& name, metadata::FileHandle file, Instant valid_until) {
+  Held& held = held_[file.file.value];
+  if (!held.names.empty() && held.names.back()->first == name) {
+    held.names.back()->second.valid_until = valid_until;
+    return;
+  }
+  remove(name);
+  // Linux has one name for a directory, and moves that name when it finds another.
+  if (held.names.size() == (file.home ? kKernelNamesPerFileMax : 1))
+    remove(held.names.front()->first);
+  held.file = file;
+  held.names.push_back(targets_.try_emplace(name, file.file.value, valid_until).first);
+  NodeRecord record{.file = file, .directory = name.first};
+  name.second.copy(record.name.data(), record.name.size() - 1);
+  if (held.slot)
+    handover_.nodes.set(*held.slot, record);
+  else
+    held.slot = handover_.nodes.add(record);
+}
+
+void KernelNames::remove(const KernelName& name) {
+  const auto target = targets_.find(name);
+  if (target == targets_.end()) return;
+  std::erase(held_.at(target->second.node).names, target);
+  targets_.erase(target);
+}
+
+void KernelNames::move(const KernelName& from, const KernelName& to) {
+  remove(to);
+  const auto source = targets_.find(from);
+  if (source == targets_.end()) return;
+  const Target moved = source->second;
+  remove(from);
+  add(to, held_.at(moved.node).file, moved.valid_until);
+}
+
+void KernelNames::forget(NodeNumber node) {
+  const auto held = held_.extract(node);
+  if (!held) return;
+  for (const auto& name : held.mapped().names) targets_.erase(name);
+  if (const auto slot = held.mapped().slot) handover_.nodes.remove(*slot);
+}
+
+NodeNumber KernelNames::node_of(const KernelName& name) const {
+  const auto target = targets_.find(name);
+  return target == targets_.end() ? 0 : target->second.node;
+}
+
+std::map<KernelName, Instant> KernelNames::names_of(NodeNumber node, Instant time) const {
+  std::map<KernelName, Instant> names;
+  const auto held = held_.find(node);
+  if (held == held_.end()) return names;
+  for (const auto& name : held->second.names)
+    if (name->second.valid_until > time) names.emplace(name->first, name->second.valid_until);
+  return names;
+}
+
+std::optional<NodeRecord> KernelNames::record_of(NodeNumber node) const {
+  const auto held = held_.find(node);
+  if (held == held_.end() || !held->second.slot) return std::nullopt;
+  return handover_.nodes.get(*held->second.slot);
+}
+
+}  // namespace dogfs::mount

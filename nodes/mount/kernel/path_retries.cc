@@ -1,0 +1,227 @@
+#include "nodes/mount/kernel/path_retries.h"
+
+#include <cerrno>
+#include <cstddef>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
+#include "nodes/mount/translation/escaped_names.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr size_t kRetriesMax = 4096;
+constexpr uint32_t kLookupsPerRetryMax = 256;
+// These two do not count the time of the retry's lookups. Only an open shows its end to the mount.
+constexpr Duration kOpenRetriedWithin = 30s;
+constexpr Duration kCallRetriedWithin = 5s;
+// The time from the kernel's use of a rename's source name to its lookup of the target.
+constexpr Duration kTargetFollowsWithin = 2s;
+
+}  // namespace
+
+bool PathRetries::is_retrying(uint32_t thread) const {
+  const auto retry = retries_.find(thread);
+  return retry != retries_.end() && !retry->second.is_over &&
+         parts_.env.now() < retry->second.until;
+}
+
+PathRetries::Retry* PathRetries::retry_of(uint32_t thread) {
+  return is_retrying(thread) ? &retries_.at(thread) : nullptr;
+}
+
+bool PathRetries::forbids_caching(NodeNumber node) const {
+  const auto uncached = uncached_until_.find(node);
+  return uncached != uncached_until_.end() && parts_.env.now() < uncached->second;
+}
+
+PathRetries::Retry& PathRetries::add(uint32_t thread, NodeNumber node) {
+  const Instant now = parts_.env.now();
+  if (retries_.size() >= kRetriesMax)
+    std::erase_if(retries_, [now](const auto& retry) { return retry.second.until <= now; });
+  if (retries_.size() >= kRetriesMax) retries_.clear();
+  Retry& retry =
+      retries_[thread] = {.until = now + kCallRetriedWithin, .stale = node, .opens = node};
+  for (InodePointer above = parts_.inodes.held(node).value_or(nullptr); above;
+       above = above->parent)
+    retry.ancestors.insert(parts_.inodes.number_of(*above));
+  return retry;
+}
+
+bool PathRetries::is_first_for_hidden_threads(const KernelName& name) {
+  if (hidden_retries_.size() >= kRetriesMax) hidden_retries_.clear();
+  Instant& until = hidden_retries_[name];
+  if (parts_.env.now() < until) return false;
+  until = parts_.env.now() + kCallRetriedWithin;
+  return true;
+}
+
+// A retry reaches only nodes that it has looked up, or from which its path starts. A request for
+// another node belongs to a later system call.
+bool PathRetries::begin_retry(uint32_t thread, NodeNumber node) {
+  if (thread == 0) {
+    const auto inode = parts_.inodes.held(node);
+    return !inode || !(*inode)->is_directory() || is_first_for_hidden_threads({node, ""});
+  }
+  if (const auto known = retries_.find(thread);
+      known != retries_.end() && parts_.env.now() < known->second.until) {
+    const Retry& retry = known->second;
+    if (retry.stale == node) return false;
+    if (!retry.is_over && (retry.ancestors.contains(node) || retry.found.contains(node)))
+      return false;
+  }
+  if (!MUTANT("M7720", "a retry after a stale directory gets a second ESTALE")) add(thread, node);
+  return true;
+}
+
+std::unexpected<MountFailure> PathRetries::retry_open(uint32_t thread, NodeNumber node) {
+  if (thread == 0) return refuse(ESTALE);
+  Retry& retry = add(thread, node);
+  retry.is_open = true;
+  retry.until = parts_.env.now() + kOpenRetriedWithin;
+  return refuse(ESTALE);
+}
+
+bool PathRetries::end_at_open(uint32_t thread, NodeNumber file) {
+  const bool is_retry = is_retrying(thread) && retries_.at(thread).opens == file;
+  retries_.erase(thread);
+  return is_retry;
+}
+
+bool PathRetries::end_at_create(uint32_t thread) {
+  const bool is_retry = is_retrying(thread);
+  retries_.erase(thread);
+  return is_retry;
+}
+
+int PathRetries::end_call(uint32_t thread, NodeNumber node, int error) {
+  if (error == ESTALE && begin_retry(thread, node)) return ESTALE;
+  retries_.erase(thread);
+  return error == ESTALE ? ENOENT : error;
+}
+
+PathRetries::Lookup PathRetries::begin_lookup(uint32_t thread, KernelName name) {
+  if (Retry* retry = retry_of(thread)) {
+    const bool follows_end = retry->last && !(retry->may_repeat_last && retry->last == name);
+    retry->is_over = follows_end || (!retry->is_open && ++retry->lookups > kLookupsPerRetryMax);
+  } else if (const auto known = retries_.find(thread);
+             known != retries_.end() && known->second.until <= parts_.env.now()) {
+    retries_.erase(known);
+  }
+  const NodeNumber revalidated = parts_.kernel_names.node_of(name);
+  return {thread, std::move(name), parts_.env.now(), revalidated};
+}
+
+Task<MountResult<InodePointer>> PathRetries::end_lookup(Lookup lookup,
+                                                        MountResult<InodePointer> found) {
+  const Duration taken = parts_.env.now() - lookup.asked;
+  if (const auto retry = retries_.find(lookup.thread); retry != retries_.end())
+    retry->second.until += taken;
+  if (const auto retry = hidden_retries_.find(lookup.name); retry != hidden_retries_.end())
+    retry->second += taken;
+  if (!found) co_return co_await refuse_lookup(std::move(lookup), found.error());
+  if (co_await may_mislead_rename(lookup, *found)) {
+    parts_.kernel_names.remove(lookup.name);
+    if (lookup.revalidated != 0) co_return refuse(ESTALE);
+    if (lookup.thread != 0) add(lookup.thread, lookup.name.first).moved = lookup.name;
+    if (lookup.thread != 0 || is_first_for_hidden_threads(lookup.name)) co_return refuse(ESTALE);
+  }
+  if (is_retrying(lookup.thread)) co_await follow(std::move(lookup), *found);
+  co_return found;
+}
+
+// Linux does not retry after the lookup of a name that it is about to make. It goes on after
+// ENOENT, and does retry when the request to make the name gives ESTALE.
+Task<MountResult<InodePointer>> PathRetries::refuse_lookup(Lookup lookup, MountFailure failure) {
+  parts_.kernel_names.remove(lookup.name);
+  if (lookup.revalidated != 0) co_return refuse(failure);
+  if (failure == ESTALE) {
+    const ThreadCall call = co_await parts_.kernel.call_of(lookup.thread);
+    const bool is_retried = call.kind != ThreadCall::kMakeName ||
+                            MUTANT("M7721", "mkdir in a replaced directory gives ESTALE");
+    if (is_retried && begin_retry(lookup.thread, lookup.name.first)) co_return refuse(ESTALE);
+    failure = MountFailure(ENOENT);
+  }
+  if (Retry* retry = retry_of(lookup.thread)) {
+    retry->last = lookup.name;
+    retry->may_repeat_last = false;
+    retry->opens = 0;
+  }
+  co_return refuse(failure);
+}
+
+Task<bool> PathRetries::is_any_gone(std::map<KernelName, Instant> names, InodePointer inode) {
+  for (const auto& [name, valid_until] : names) {
+    const auto directory = parts_.inodes.held(name.first);
+    if (!directory) continue;
+    const auto found = co_await calls_.look_up(*directory, name.second);
+    if (!found || *found != inode) co_return true;
+  }
+  co_return false;
+}
+
+// If the source and the target of a rename are one inode, Linux reports success without a request.
+// That is wrong if the source is a cached name from which another client has moved the inode.
+Task<bool> PathRetries::may_mislead_rename(Lookup lookup, InodePointer inode) {
+  auto others = parts_.kernel_names.names_of(parts_.inodes.number_of(*inode),
+                                             lookup.asked - kTargetFollowsWithin);
+  others.erase(lookup.name);
+  if (others.empty() || MUTANT("M7722", "two mounts win one rename")) co_return false;
+  const ThreadCall call = co_await parts_.kernel.call_of(lookup.thread);
+  const Retry* retry = retry_of(lookup.thread);
+  const bool has_one_name = inode->is_directory() || inode->status->links <= 1;
+  bool misleads = call.kind == ThreadCall::kUnknown && has_one_name && retry == nullptr;
+  if (call.kind == ThreadCall::kRename && (retry == nullptr || retry->moved != lookup.name))
+    misleads = has_one_name || co_await is_any_gone(others, inode);
+  if (!misleads || lookup.revalidated == 0) co_return misleads;
+  // The repeated lookup must see the same names, however long this lookup has taken.
+  for (const auto& [name, valid_until] : others)
+    if (valid_until < parts_.env.now() &&
+        parts_.kernel_names.node_of(name) == inode->file.file.value)
+      parts_.kernel_names.add(name, inode->file, parts_.env.now());
+  co_return true;
+}
+
+// Notes a node that a retry has found. The retry of a stat(2) ends without a request, and the
+// thread's next open must not pass for a part of it.
+Task<> PathRetries::follow(Lookup lookup, InodePointer inode) {
+  const NodeNumber node = parts_.inodes.number_of(*inode);
+  const bool ends_path =
+      !inode->is_directory() && inode->status->type != metadata::FileType::kSymlink;
+  ThreadCall call{ThreadCall::kOpen};
+  if (ends_path && !retries_.at(lookup.thread).is_open)
+    call = co_await parts_.kernel.call_of(lookup.thread);
+  if (ends_path && call.kind == ThreadCall::kUnknown) {
+    if (uncached_until_.size() >= kRetriesMax) uncached_until_.clear();
+    uncached_until_[node] = parts_.env.now() + kCallRetriedWithin;
+    co_await outlast_other_names(lookup.name, node);
+  }
+  Retry* retry = retry_of(lookup.thread);
+  if (retry == nullptr) co_return;
+  if (retry->found.size() < kLookupsPerRetryMax) retry->found.insert(node);
+  if (!ends_path) co_return;
+  retry->is_open = call.opens();
+  retry->opens = retry->is_open || call.kind == ThreadCall::kUnknown ? node : 0;
+  retry->last = lookup.name;
+  retry->may_repeat_last =
+      retry->is_open || (lookup.revalidated != 0 && lookup.revalidated != node);
+}
+
+// The kernel cannot expire a name while the caller has its directory locked. The wait then lasts
+// until the name expires by itself.
+Task<> PathRetries::outlast_other_names(KernelName name, NodeNumber node) {
+  const auto names = parts_.kernel_names.names_of(node, parts_.env.now());
+  for (const auto& [other, valid_until] : names) {
+    if (other == name || valid_until <= parts_.env.now()) continue;
+    CancelScope wait(parts_.env);
+    const Alarm expired(parts_.env, valid_until, [&wait] { wait.cancel(); });
+    if (parts_.kernel.can_expire_names())
+      co_await wait.run(parts_.kernel.expire_name(other.first, local_name(other.second)));
+    else
+      co_await parts_.env.sleep_until(valid_until);
+  }
+}
+
+}  // namespace dogfs::mount

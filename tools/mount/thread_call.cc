@@ -1,0 +1,128 @@
+#include "tools/mount/thread_call.h"
+
+#include <array>
+#include <climits>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "tools/mount/caller_state.h"
+#include "tools/mount/descriptor.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr useconds_t kFirstAsleepPollMicroseconds = 20;
+constexpr useconds_t kLastAsleepPollMicroseconds = 500'000;
+
+// Any other call is unknown: the threads of io_uring and of 32-bit programs rename, too.
+mount::ThreadCall::Kind kind_of_call(long number) {
+  using enum mount::ThreadCall::Kind;
+  switch (number) {
+#ifdef SYS_open  // newer architectures have only the calls with "at"
+    case SYS_open:
+    case SYS_creat: return kOpen;
+    case SYS_rename: return kRename;
+    case SYS_mkdir:
+    case SYS_mknod:
+    case SYS_symlink:
+    case SYS_link: return kMakeName;
+    case SYS_access: return kCheckRights;
+    case SYS_stat:
+    case SYS_lstat:
+    case SYS_readlink:
+    case SYS_unlink:
+    case SYS_rmdir:
+    case SYS_chmod:
+    case SYS_chown:
+    case SYS_lchown: return kOther;
+#endif
+    case SYS_openat:
+    case SYS_openat2: return kOpen;
+#ifdef SYS_renameat
+    case SYS_renameat:
+#endif
+    case SYS_renameat2: return kRename;
+    case SYS_mkdirat:
+    case SYS_mknodat:
+    case SYS_symlinkat:
+    case SYS_linkat:
+    case SYS_bind: return kMakeName;
+    case SYS_faccessat:
+    case SYS_faccessat2:
+    case SYS_truncate: return kCheckRights;
+    case SYS_execve:
+    case SYS_execveat: return kExecute;
+    case SYS_fstat:
+    case SYS_fchdir: return kByDescriptor;
+    case SYS_newfstatat:
+    case SYS_statx:
+    case SYS_readlinkat:
+    case SYS_unlinkat:
+    case SYS_chdir:
+    case SYS_fchmodat:
+    case SYS_fchownat:
+    case SYS_utimensat:
+    case SYS_getxattr:
+    case SYS_lgetxattr:
+    case SYS_write:
+    case SYS_pwrite64:
+    case SYS_writev:
+    case SYS_pwritev:
+    case SYS_pwritev2: return kOther;
+    default: return kUnknown;
+  }
+}
+
+// The thread may not have fallen asleep yet after sending its request.
+std::string await_call_line(const std::string& path) {
+  for (useconds_t pause = kFirstAsleepPollMicroseconds;; pause *= 2) {
+    std::string line;
+    std::getline(std::ifstream(path), line);
+    if (line != "running" || pause > kLastAsleepPollMicroseconds) return line;
+    ::usleep(pause);
+  }
+}
+
+// Adds up the lengths in the caller's array of buffers. Returns 0 if the array cannot be read.
+uint64_t bytes_in_vector(const std::string& memory_path, uint64_t address, size_t count) {
+  const Descriptor memory(::open(memory_path.c_str(), O_RDONLY | O_CLOEXEC));
+  std::vector<iovec> buffers(count);
+  const size_t size = count * sizeof(iovec);
+  if (!memory || ::pread(memory.get(), buffers.data(), size, static_cast<off_t>(address)) !=
+                     static_cast<ssize_t>(size))
+    return 0;
+  uint64_t bytes = 0;
+  for (const iovec& buffer : buffers) bytes += buffer.iov_len;
+  return bytes;
+}
+
+}  // namespace
+
+mount::ThreadCall read_thread_call(uint32_t thread) {
+  if (!proc_shows_own_namespace()) return {};
+  const std::string folder = "/proc/" + std::to_string(thread);
+  std::istringstream words(await_call_line(folder + "/syscall"));
+  long number = 0;
+  std::array<uint64_t, 4> arguments{};
+  if (!(words >> number >> std::hex >> arguments[0] >> arguments[1] >> arguments[2] >>
+        arguments[3]))
+    return {};
+  if ((number == SYS_statx && (arguments[2] & AT_EMPTY_PATH) != 0) ||
+      (number == SYS_newfstatat && (arguments[3] & AT_EMPTY_PATH) != 0))
+    return {mount::ThreadCall::kByDescriptor};
+  mount::ThreadCall call{kind_of_call(number)};
+  const bool has_vector = number == SYS_writev || number == SYS_pwritev || number == SYS_pwritev2;
+  if (!has_vector || arguments[2] <= mount::ThreadCall::kUncutBuffersMax || arguments[2] > IOV_MAX)
+    return call;
+  call.vector_bytes = bytes_in_vector(folder + "/mem", arguments[1], arguments[2]);
+  return call.vector_bytes > 0 ? call : mount::ThreadCall();
+}
+
+}  // namespace dogfs::tool
