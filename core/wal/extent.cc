@@ -108,6 +108,17 @@ Task<Result<std::unique_ptr<Extent>>> Extent::create(Env& env, ExtentPlace place
   co_return std::move(extent);
 }
 
+Task<Result<void>> Extent::verify(Env& env, ExtentPlace place) {
+  CO_TRY(file,
+         co_await env.disk().open(disk_path(place.directory, kExtentName), OpenMode::kReadDevice));
+  Extent extent(env, place);
+  for (const uint64_t slot : {0, 1}) {
+    CO_TRY(bytes, co_await read_back(*file, offset_of(slot), kSlotBytes));
+    CO_TRY_VOID(extent.take(bytes.view()));
+  }
+  co_return Result<void>();
+}
+
 Task<Result<void>> Extent::write_slot(uint64_t generation) {
   const Buffer slot = Buffer::take(encode(generation));
   co_return co_await insist(env_,

@@ -43,6 +43,9 @@ class Extent {
   // Durable with its name when it returns; in place of one that a crash left unfinished. kNoSpace.
   static Task<Result<std::unique_ptr<Extent>>> create(Env& env, ExtentPlace place, Reach reach);
 
+  // Reads both slots from the device. kCorrupt if either is damaged; kNotFound.
+  static Task<Result<void>> verify(Env& env, ExtentPlace place);
+
   const Reach& reach() const { return reach_; }
   // Durable in both slots when it returns. After an error this and the reach before are possible;
   // so it waits while the machine is short of memory.

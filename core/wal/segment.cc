@@ -28,18 +28,7 @@ uint32_t frame_crc(std::string_view header, const SegmentIdentity& identity, uin
 // The header at an offset if it is good, whatever its payload is.
 std::optional<FrameHeader> header_at(std::string_view bytes, uint64_t offset,
                                      const SegmentIdentity& identity) {
-  if (bytes.size() - offset < kFrameHeaderBytes) return std::nullopt;
-  const auto encoded = bytes.substr(offset, kFrameHeaderBytes);
-  Decoder in(encoded);
-  if (in.u32() != kFrameMagic) return std::nullopt;
-  if (in.u32() != frame_crc(encoded, identity, offset)) return std::nullopt;
-  FrameHeader header;
-  header.payload_bytes = in.u32();
-  header.records = in.u32();
-  header.first = in.id<Lsn>();
-  header.durable = in.id<Lsn>();
-  header.payload_crc = in.u32();
-  return header;
+  return decode_frame_header(bytes.substr(offset), identity, offset);
 }
 
 std::optional<Frame> frame_at(std::string_view bytes, uint64_t offset,
@@ -137,6 +126,22 @@ std::string encode_frame_header(const FrameHeader& header, const SegmentIdentity
       .bytes();
 }
 
+std::optional<FrameHeader> decode_frame_header(std::string_view bytes,
+                                               const SegmentIdentity& identity, uint64_t offset) {
+  if (bytes.size() < kFrameHeaderBytes) return std::nullopt;
+  const auto encoded = bytes.substr(0, kFrameHeaderBytes);
+  Decoder in(encoded);
+  if (in.u32() != kFrameMagic) return std::nullopt;
+  if (in.u32() != frame_crc(encoded, identity, offset)) return std::nullopt;
+  FrameHeader header;
+  header.payload_bytes = in.u32();
+  header.records = in.u32();
+  header.first = in.id<Lsn>();
+  header.durable = in.id<Lsn>();
+  header.payload_crc = in.u32();
+  return header;
+}
+
 void append_record(std::string& payload, GroupId group, std::string_view bytes) {
   payload += Encoder().id(group).u32(static_cast<uint32_t>(bytes.size())).bytes();
   payload += bytes;
@@ -160,6 +165,17 @@ SegmentScan scan_segment(ByteView view, const SegmentIdentity& identity, Lsn aft
     scan.frames.push_back(std::move(*frame));
   }
   return scan;
+}
+
+std::vector<Frame> intact_frames(std::string_view bytes, const SegmentIdentity& identity) {
+  const std::string magic = Encoder().u32(kFrameMagic).bytes();
+  std::vector<Frame> frames;
+  for (size_t at = bytes.find(magic); at != std::string_view::npos; at = bytes.find(magic, at)) {
+    auto frame = frame_at(bytes, at, identity);
+    at = frame ? frame->end() : at + 1;
+    if (frame) frames.push_back(*std::move(frame));
+  }
+  return frames;
 }
 
 bool holds_frames(ByteView bytes, const SegmentIdentity& identity) {

@@ -57,6 +57,10 @@ struct FrameHeader {
 std::string encode_frame_header(const FrameHeader& header, const SegmentIdentity& identity,
                                 uint64_t offset);
 
+// The header with which `bytes` begin, if it is intact and belongs at `offset` of the segment.
+std::optional<FrameHeader> decode_frame_header(std::string_view bytes,
+                                               const SegmentIdentity& identity, uint64_t offset);
+
 struct FrameRecord {
   GroupId group;
   std::string_view payload;  // into the frame
@@ -82,6 +86,9 @@ struct SegmentScan {
   Lsn claimed;
 };
 SegmentScan scan_segment(ByteView bytes, const SegmentIdentity& identity, Lsn after);
+
+// Every intact frame of a segment, also behind damage. `bytes` must outlive the frames.
+std::vector<Frame> intact_frames(std::string_view bytes, const SegmentIdentity& identity);
 
 // Whether any frame of this segment is in these bytes (whose header is bad).
 bool holds_frames(ByteView bytes, const SegmentIdentity& identity);

@@ -140,8 +140,20 @@ SnapshotFile::SnapshotFile(SnapshotPlace place, LogIndex index, std::unique_ptr<
 
 Task<Result<std::unique_ptr<SnapshotFile>>> SnapshotFile::open(Env& env, SnapshotPlace place,
                                                                LogIndex index, bool patient) {
+  return open_as(env, std::move(place), index, OpenMode::kRead, patient);
+}
+
+Task<Result<std::unique_ptr<SnapshotFile>>> SnapshotFile::open_on_device(Env& env,
+                                                                         SnapshotPlace place,
+                                                                         LogIndex index) {
+  return open_as(env, std::move(place), index, OpenMode::kReadDevice, false);
+}
+
+Task<Result<std::unique_ptr<SnapshotFile>>> SnapshotFile::open_as(Env& env, SnapshotPlace place,
+                                                                  LogIndex index, OpenMode mode,
+                                                                  bool patient) {
   const auto path = path_of(place, index);
-  CO_TRY(file, co_await env.disk().open(path, OpenMode::kRead));
+  CO_TRY(file, co_await env.disk().open(path, mode));
   std::unique_ptr<SnapshotFile> snapshot(
       new SnapshotFile(std::move(place), index, std::move(file)));
   if (patient) snapshot->patience_ = &env;
@@ -268,6 +280,7 @@ namespace {
 
 Task<Result<void>> remove_below(Env& env, SnapshotPlace place, LogIndex keep) {
   CO_TRY(indexes, co_await list_snapshots(env, place));
+  if (indexes.empty()) co_return Result<void>();  // the directory may not exist yet
   for (const LogIndex index : indexes)
     if (index < keep) CO_TRY_VOID(co_await env.disk().remove(path_of(place, index)));
   co_return co_await env.disk().sync_directory(place.directory);

@@ -69,6 +69,9 @@ class SnapshotFile {
   // are tried again for some seconds (read_back.h).
   static Task<Result<std::unique_ptr<SnapshotFile>>> open(Env& env, SnapshotPlace place,
                                                           LogIndex index, bool patient = false);
+  // Like open(), but all reads bypass the page cache.
+  static Task<Result<std::unique_ptr<SnapshotFile>>> open_on_device(Env& env, SnapshotPlace place,
+                                                                    LogIndex index);
   LogIndex index() const { return index_; }
   const std::string& head() const { return head_; }
   uint64_t size() const { return size_; }
@@ -79,6 +82,9 @@ class SnapshotFile {
 
  private:
   SnapshotFile(SnapshotPlace place, LogIndex index, std::unique_ptr<File> file);
+  static Task<Result<std::unique_ptr<SnapshotFile>>> open_as(Env& env, SnapshotPlace place,
+                                                             LogIndex index, OpenMode mode,
+                                                             bool patient);
   Task<Result<Buffer>> read_at(uint64_t offset, size_t length);
   Task<Result<void>> read_head();
   Task<Result<void>> read_trailer();

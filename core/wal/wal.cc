@@ -196,7 +196,7 @@ Result<void> required(Result<void> result) {
 
 Task<Result<void>> Wal::write(std::shared_ptr<Batch> batch) {
   const size_t size = batch->frame.size();
-  if (!active_ || end_ + size > options_.segment_bytes)
+  if (!active_ || rolls_over_ || end_ + size > options_.segment_bytes)
     CO_TRY_VOID(co_await with_reserve(size, [this] { return begin_segment(); }));
   const ByteView payload = as_bytes(batch->frame).subspan(kFrameHeaderBytes);
   const FrameHeader header{.payload_bytes = static_cast<uint32_t>(payload.size()),
@@ -267,7 +267,7 @@ Task<Result<void>> Wal::cut_off_unless(Result<void> written) {
 // All before the new segment is durable, and so are its header and name, and that it is there,
 // before it is used.
 Task<Result<void>> Wal::begin_segment() {
-  if (!extent_) CO_TRY_VOID(co_await make_extent());
+  if (!extent_ || rolls_over_) CO_TRY_VOID(co_await make_extent());
   const uint64_t sequence = segments_.empty() ? 1 : segments_.back().sequence + 1;
   auto filled = co_await fill_new_segment(sequence);
   if (filled || !is_shortage(filled.error())) co_return filled;
@@ -289,14 +289,16 @@ Task<Result<void>> Wal::fill_new_segment(uint64_t sequence) {
   active_ = std::move(file);
   end_ = kSegmentHeaderBytes;
   zeros_end_ = 0;
+  rolls_over_ = false;
   marked_ = true;  // by the header
   co_return Result<void>();
 }
 
-// There was no space for it when the log was opened.
+// There was no space for it when the log was opened, or the present file may be damaged.
 Task<Result<void>> Wal::make_extent() {
-  const Reach reach =
+  Reach reach =
       segments_.empty() ? Reach{} : Reach{segments_.front().sequence, segments_.back().sequence};
+  if (extent_) reach = extent_->reach();
   CO_TRY(made, co_await Extent::create(env_, {options_.directory, options_.cluster, options_.store},
                                        reach));
   extent_ = std::move(made);
@@ -365,6 +367,10 @@ std::vector<GroupId> Wal::holders_of_oldest() const {
 }
 
 bool Wal::oldest_is_free() const { return segments_.size() > 1 && holders_of_oldest().empty(); }
+
+bool Wal::is_released(uint64_t sequence) const {
+  return sequence < segments_.front().sequence + (oldest_is_free() ? 1 : 0);
+}
 
 // One at a time, each made durable, so that after any crash no segment is missing in the middle;
 // and written down before, so that none is missing at the beginning.

@@ -63,6 +63,15 @@ class Wal {
   size_t segments() const { return segments_.size(); }
   std::vector<GroupId> holders_of_oldest() const;
 
+  const Options& options() const { return options_; }
+  // The segments with their durable records, oldest first.
+  const std::deque<Segment>& stored() const { return segments_; }
+  // Whether the segment is deleted, or about to be.
+  bool is_released(uint64_t sequence) const;
+  bool has_extent() const { return extent_ != nullptr; }
+  // The next batch begins a new segment and a new extent file, so that damaged files can go.
+  void roll_over() { rolls_over_ = true; }
+
  private:
   struct Batch;
 
@@ -101,6 +110,7 @@ class Wal {
   Lsn taken_;               // given to the latest record
   Lsn durable_;
   bool marked_;  // durable_ is written down in the log
+  bool rolls_over_ = false;
   std::deque<std::shared_ptr<Batch>> queue_;
   size_t queued_bytes_ = 0;
   std::map<GroupId, Lsn> refused_;  // from where on; the group has not heard of it yet
