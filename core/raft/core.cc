@@ -109,10 +109,14 @@ void Core::on(Persisted persisted) {
 }
 
 void Core::on(const Compact& compact) {
-  if (compact.snapshot.last.index <= log_.snapshot().last.index) return;
+  const LogIndex index = compact.snapshot.last.index;
+  if (index < log_.snapshot().last.index) return;
+  const bool is_new = index > log_.snapshot().last.index;
+  const uint64_t tail = tail_behind(index, compact.tail_bytes_max);
+  if (!is_new && index.value - tail < log_.first_index().value) return;
   if (role() == Role::kLeader) end_deferral();  // or a follower would need the snapshot
-  output_.forgotten = log_.compact(compact.snapshot, tail_behind(compact.snapshot.last.index));
-  snapshot_changed_ = true;
+  output_.forgotten = log_.compact(is_new ? compact.snapshot : log_.snapshot(), tail);
+  snapshot_changed_ = snapshot_changed_ || is_new;
 }
 
 void Core::on(StepDown) {

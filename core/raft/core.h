@@ -220,7 +220,7 @@ class Core {
   TimeoutEstimator::RoundTrip round_trip_to_quorum() const;
   bool is_heartbeat_due(const Member& member) const;
   uint64_t in_timer_units(uint64_t ticks) const;
-  uint64_t tail_behind(LogIndex snapshot) const;
+  uint64_t tail_behind(LogIndex snapshot, uint64_t bytes_max) const;
 
   // core_deferral.cc
   void defer_if_few(size_t bytes);

@@ -48,6 +48,7 @@ void Core::tick_leader() {
   end_deferral();
   begin_lease_round();
   for (auto& [member, progress] : leader.followers) {
+    progress.delay.decay(now_);
     if (now_ % std::max<uint64_t>(1, round_trip_to(member, progress)) == 0) progress.allow_probe();
     if (is_heartbeat_due(member)) send_heartbeat(member, progress);
   }

@@ -12,6 +12,9 @@ namespace {
 // More heartbeats within one timeout would only fill a link that is already slow.
 constexpr uint64_t kHeartbeatsPerTimeoutFactor = 4;
 constexpr uint64_t kAppendsInFlightFactorMax = 16;
+// In minimum timeouts. A leader that hears nothing must step down before its host closes the
+// unresponsive connections. Its followers then learn of it, and do not wait as long again.
+constexpr uint64_t kLeaderTimeoutMax = 25;
 
 }  // namespace
 
@@ -40,7 +43,9 @@ uint64_t Core::round_trip_to(const Member& member, const Progress& progress) con
 uint64_t Core::patience_with(const Member& member) const {
   const Progress* progress = role() == Role::kLeader ? progress_of(member) : nullptr;
   const uint64_t estimate = link_to(member).round_trip;
-  return patience_.ticks({progress ? round_trip_to(member, *progress) : estimate, estimate});
+  const uint64_t round_trip = progress ? round_trip_to(member, *progress) : estimate;
+  const uint64_t most = std::max(kLeaderTimeoutMax * options_.election_ticks, 2 * round_trip);
+  return std::min(patience_.ticks({round_trip, estimate}), most);
 }
 
 bool Core::is_heartbeat_due(const Member& member) const {
@@ -88,8 +93,14 @@ uint64_t Core::in_timer_units(uint64_t ticks) const {
 
 // A follower that is taking a snapshot needs the entries after it. Without them it would be sent
 // one snapshot after another.
-uint64_t Core::tail_behind(LogIndex snapshot) const {
-  uint64_t tail = options_.tail_entries;
+uint64_t Core::tail_behind(LogIndex snapshot, uint64_t bytes_max) const {
+  uint64_t tail = 0;
+  for (uint64_t bytes = 0; tail < options_.tail_entries; ++tail) {
+    const Entry* entry = log_.at(LogIndex(snapshot.value - tail));
+    if (entry == nullptr) break;
+    bytes += entry_bytes(*entry);
+    if (bytes > bytes_max) break;
+  }
   if (role() != Role::kLeader) return tail;
   for (const auto& [member, progress] : leading().followers) {
     const LogIndex held = std::max(progress.match(), progress.snapshot_index());

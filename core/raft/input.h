@@ -68,9 +68,11 @@ struct SnapshotSent {
 };
 
 // This server's own snapshot at `snapshot.last` (from Core::snapshot_meta) is durable: the log up
-// to there, less a tail for slow followers, may be forgotten.
+// to there, less a tail for slow followers, may be forgotten. Given again for the same
+// snapshot, it only shortens the tail.
 struct Compact {
   SnapshotMeta snapshot;
+  uint64_t tail_bytes_max = UINT64_MAX;  // exceeded only for a follower that takes a snapshot
 };
 
 // The group has split off from another group, and its first snapshot is durable at this server.

@@ -42,10 +42,6 @@ void TimeoutEstimator::begin_term(uint64_t timeout) {
 
 void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
   if (sent_at <= sent_at_ || sent_at > now) return;
-  if (now - decayed_at_ >= kDelayDecaysAfter) {
-    lasting_ = lasting_ * 3 / 4;
-    decayed_at_ = now;
-  }
   // Remember a delay only if the previous answer, from an earlier tick, showed it too.
   if (now > answered_at_) {
     const uint64_t both = std::min(now - sent_at, answered_at_ - sent_at_);
@@ -53,6 +49,12 @@ void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
   }
   sent_at_ = sent_at;
   answered_at_ = now;
+}
+
+void HeartbeatDelay::decay(uint64_t now) {
+  if (now - decayed_at_ < kDelayDecaysAfter) return;
+  lasting_ = lasting_ * 3 / 4;
+  decayed_at_ = now;
 }
 
 uint64_t HeartbeatDelay::ticks() const { return std::max(answered_at_ - sent_at_, lasting_); }

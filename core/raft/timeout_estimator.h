@@ -34,6 +34,8 @@ class HeartbeatDelay {
  public:
   void answered(uint64_t sent_at, uint64_t now);
   bool measured() const { return sent_at_ != 0; }
+  // Call it at every tick: the remembered delay also decays while no answer arrives.
+  void decay(uint64_t now);
   uint64_t ticks() const;
 
  private:
