@@ -43,6 +43,18 @@ struct MasterKeyHolder : MasterKeyState {
   }
 };
 
+// Damage that a metadata server has found in its own data directory.
+struct DamageReport {
+  uint64_t found = 0;       // how often, over all starts
+  std::string reason;       // of the latest finding
+  bool unrepaired = false;  // a restart now may cost the server its log
+  void describe(auto& fields) {
+    fields(1, "found", found);
+    fields.utf8(2, "reason", reason);
+    fields(3, "unrepaired", unrepaired);
+  }
+};
+
 // A member of the root group. Only the leader knows the fields from `progress` to `overloaded`.
 struct MemberStatus {
   NodeId node;
@@ -61,6 +73,7 @@ struct MemberStatus {
   uint64_t memory_needed_bytes = 0;  // the usage that counts against the limit; 0: not reported
   bool overloaded = false;           // the member has refused requests in the last seconds
   bool voter = false;
+  std::optional<DamageReport> damage = {};  // only from the leader
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "store", store);
@@ -78,6 +91,7 @@ struct MemberStatus {
     fields(14, "memory_limit_bytes", memory_limit_bytes);
     fields(225, "overloaded", overloaded);
     fields(330, "memory_needed_bytes", memory_needed_bytes);
+    fields(766, "damage", damage);
   }
 };
 
@@ -121,6 +135,7 @@ struct MetadataStatusReply : RootGroupStatus {
   uint64_t memory_needed_bytes = 0;          // counted against the memory limit; 0: not known
   bool overloaded = false;                   // the server has refused requests in the last seconds
   std::vector<MasterKeyHolder> key_holders;  // servers' master keys, this server's first
+  std::optional<DamageReport> damage = {};
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.utf8(2, "role", role);
@@ -146,6 +161,7 @@ struct MetadataStatusReply : RootGroupStatus {
     fields(225, "overloaded", overloaded);
     fields(330, "memory_needed_bytes", memory_needed_bytes);
     fields(660, "cut_off_gateways", cut_off_gateways, kAnyCount);
+    fields(766, "damage", damage);
   }
 };
 

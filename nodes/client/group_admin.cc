@@ -118,6 +118,11 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   CO_TRY_VOID(rpc::parse(answer.message, reply));
   calls_.members()->note_use();
   leader = Address::parse(reply.leader ? reply.leader->address : "").value_or(Address());
+  if (reply.damage && reply.members.empty())
+    co_return fail(Code::kNotLeader,
+                   "{} has no log. Its latest damage: {}. If most metadata servers have lost their "
+                   "logs, stop all of them and run dogfs admin recover with all their directories",
+                   address.to_string(), reply.damage->reason);
   if (reply.role != "leader")
     co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role,
                    reply.term);

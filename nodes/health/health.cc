@@ -11,9 +11,11 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
 #include "core/placement/failure_domains.h"
+#include "core/placement/growth_room.h"
 #include "core/placement/space_level.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/damage.h"
 #include "nodes/health/groups.h"
 #include "nodes/health/master_key.h"
 #include "nodes/health/memory.h"
@@ -32,7 +34,6 @@ using placement::NodeKind;
 using placement::NodeState;
 using Findings = std::vector<Finding>;
 
-constexpr uint64_t kFullPercent = 90;
 constexpr uint64_t kFailingShards = 10;  // unreadable shards at which a disk counts as failing
 constexpr int64_t kSkewSeconds = 60;     // far more than the delay of a heartbeat
 
@@ -276,7 +277,7 @@ void check_servers(const GroupView& group, const ClusterStatus& status, Findings
     const bool takes = node.state == NodeState::kLive && node.capacity_bytes > 0;
     const uint64_t percent =
         node.free_bytes() == 0 ? 100 : node.used_bytes / (node.capacity_bytes / 100 + 1);
-    if (takes && percent >= kFullPercent)
+    if (takes && percent >= placement::kSpaceLowPercent)
       full.push_back(fmt::format("{} ({} % used)", node.name, percent));
   }
   if (!dead.empty())
@@ -454,6 +455,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status, const Dat
   check_metadata(group, paths, out);
   if (auto crowded = spread_finding(group, status)) out.push_back(*std::move(crowded));
   for (Finding& finding : master_key_findings(group)) out.push_back(std::move(finding));
+  if (auto damaged = metadata_damage_finding(group)) out.push_back(*std::move(damaged));
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   if (auto refusing = overload_finding(group)) out.push_back(*std::move(refusing));
   check_servers(group, status, out);

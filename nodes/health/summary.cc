@@ -131,6 +131,11 @@ std::vector<std::string> notes(const GroupView& group, const ClusterStatus& stat
   if (!groups_without_quorum(group).empty())
     all.emplace_back(
         "the counts of files and bytes may leave out metadata groups without a quorum");
+  for (const GroupMember& member : group.members)
+    if (member.damage && !member.damage->unrepaired)
+      all.push_back(
+          fmt::format("{} has recovered from damage on its disk ({} so far). The latest: {}",
+                      member.name, member.damage->found, member.damage->reason));
   if (group.security == trust::Mode::kAllow)
     all.emplace_back(
         "security is `allow`, which keeps nobody out; close the cluster with: dogfs admin security "

@@ -43,7 +43,8 @@ struct MetadataNode::Parts {
       : raft(std::move(opened)),
         group(env, raft->host(), state),
         clock(env, group, raft->peers(), raft->client()),
-        gauge(env, group, options.memory_limit_bytes, [this] { return groups.table_bytes(); }),
+        gauge(env, group, raft->groups(), options.memory_limit_bytes,
+              [this] { return groups.table_bytes(); }),
         trust(env, group, state, own_trust),
         root_keys(env, group, raft->peers(), trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
@@ -65,10 +66,16 @@ struct MetadataNode::Parts {
         balancer(env, options.groups, root, directory, others, key_watch),
         memory(env, gauge, raft->peers(), raft->client()),
         slow(env, group, [this] { directions.call_for_heartbeats(); }),
-        service(options.raft.cluster,
-                {env, group, raft->peers(), root.liveness, slow, root.deletion, exports,
-                 root.repair, root.reports, root.chunk_work, directions, root.coordinator, others,
-                 root.unreadable_files, root.rollback, trust, memory, key_watch, root_keys}),
+        service(options.raft.cluster, {env,           group,
+                                       raft->peers(), root.liveness,
+                                       slow,          root.deletion,
+                                       exports,       root.repair,
+                                       root.reports,  root.chunk_work,
+                                       directions,    root.coordinator,
+                                       others,        root.unreadable_files,
+                                       root.rollback, trust,
+                                       memory,        key_watch,
+                                       root_keys,     raft->damage()}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts(), key_watch),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
@@ -117,6 +124,7 @@ struct MetadataNode::Parts {
       group.describe(metrics);
       clock.describe(metrics);
       gauge.describe(metrics);
+      raft->scrubber().describe(metrics);
       groups.describe(metrics);
       relay.describe(metrics);
       metrics.add(
@@ -232,6 +240,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
   children.spawn(parts_->clock.run());
+  children.spawn(parts_->gauge.reclaim(options_.release_memory));
   children.spawn(parts_->memory.run([this] { return parts_->groups.led_groups(); }));
   if (env_.telemetry() != nullptr) children.spawn(parts_->key_uses.run());
   auto ended = co_await parts_->raft->run();

@@ -61,6 +61,7 @@ struct MetadataNodeOptions {
   uint64_t rows_per_turn = metadata::kRowsPerTurn;  // of background work
   metadata::RowCounts* rows_read = nullptr;         // if given, counts this server's reads
   uint64_t* refused_for_overload = nullptr;         // likewise, those refusals
+  std::function<void()> release_memory;             // if given, returns free memory to the system
 };
 
 class OwnTrust;

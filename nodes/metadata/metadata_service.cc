@@ -21,6 +21,7 @@
 #include "nodes/metadata/leader/rollback_guard.h"
 #include "nodes/metadata/leader/shard_reports.h"
 #include "nodes/metadata/leader/slow_servers.h"
+#include "nodes/metadata/leader/space_outlook.h"
 #include "nodes/metadata/leader/unreadable_files.h"
 #include "nodes/metadata/other_groups.h"
 #include "nodes/metadata/raft/leader_replies.h"
@@ -62,6 +63,7 @@ void MetadataService::register_with(rpc::Server& server) {
     server.handle(method, [this, handler](Call call) { return (this->*handler)(std::move(call)); });
   };
   handle(Method::kMetadataStatus, &MetadataService::status);
+  handle(Method::kSpaceOutlook, &MetadataService::answer_waiting_writer);
   handle(Method::kMetadataExport, &MetadataService::export_rows);
   handle(Method::kRegisterNode, &MetadataService::register_node);
   handle(Method::kHeartbeat, &MetadataService::heartbeat);
@@ -107,6 +109,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   reply.memory_needed_bytes = parts_.memory.own().needed_bytes;
   reply.memory_limit_bytes = parts_.memory.own().limit_bytes;
   reply.overloaded = server_->is_overloaded();
+  if (parts_.damage.found > 0) reply.damage = parts_.damage;
   reply.security = parts_.trust.state().mode;
   reply.joint = core.configuration().joint();
   if (const auto* self = parts_.group.state().cluster_map().find(core.self().node)) {
@@ -135,6 +138,28 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
       }
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};
+}
+
+// The question also hurries deletion and compaction, but only on servers that lack the space.
+Task<Result<rpc::Reply>> MetadataService::answer_waiting_writer(rpc::Call call) {
+  proto::SpaceOutlookRequest request;
+  CO_TRY_VOID(rpc::parse(call.message, request));
+  if (!parts_.group.leading()) co_return redirect();
+  const uint64_t bytes = std::clamp<uint64_t>(request.bytes, 1, 2 * limits::kBlockBytesMax);
+  const uint64_t releasing = parts_.deletion.releasing_bytes() + parts_.others.releasing_bytes();
+  std::vector<ServerShortage> servers;
+  for (const auto& [id, disks] : disks_) {
+    const auto* node = parts_.group.state().cluster_map().find(id);
+    if (node == nullptr || node->state != placement::NodeState::kLive) continue;
+    const uint64_t missing = bytes_missing_on(disks, bytes);
+    if (missing == UINT64_MAX) continue;
+    if (missing > 0) parts_.group.space_pressure().note_waiting_writer(id, bytes, parts_.env.now());
+    proto::FreeingReport garbage = parts_.deletion.freeing(id);
+    parts_.others.add_to(garbage, id);
+    servers.push_back({missing, garbage.waiting_bytes + garbage.ordered_bytes + releasing});
+  }
+  co_return leader_reply(parts_.group.host().applied(),
+                         to_wire(space_outlook(std::move(servers), request.servers)));
 }
 
 void MetadataService::describe_disks(proto::MetadataStatusReply& reply) const {
@@ -170,6 +195,8 @@ void MetadataService::describe(const raft::Member& member, proto::MemberStatus& 
   row.memory_limit_bytes = memory.limit_bytes;
   row.overloaded =
       member == core.self() ? server_->is_overloaded() : parts_.memory.is_overloaded(member);
+  row.damage = parts_.memory.damage_of(member);
+  if (member == core.self() && parts_.damage.found > 0) row.damage = parts_.damage;
   if (member == core.self()) row.match = core.durable();
   const auto progress = core.followers()->find(member);
   if (progress == core.followers()->end()) return;

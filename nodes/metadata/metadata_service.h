@@ -16,8 +16,9 @@
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::proto {
+struct DamageReport;
 struct MemberStatus;
-}
+}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 
@@ -57,6 +58,7 @@ class MetadataService {
     const MemoryWatch& memory;
     KeyWatch& keys;
     const RootKeyService& root_keys;
+    const proto::DamageReport& damage;  // of this server
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 
@@ -64,6 +66,7 @@ class MetadataService {
 
  private:
   Task<Result<rpc::Reply>> status(rpc::Call call);
+  Task<Result<rpc::Reply>> answer_waiting_writer(rpc::Call call);
   Task<Result<rpc::Reply>> export_rows(rpc::Call call);
   Task<Result<rpc::Reply>> register_node(rpc::Call call);
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);

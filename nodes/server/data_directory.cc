@@ -13,8 +13,9 @@ constexpr const char* kDamagedIdentityFile = "identity.damaged";
 constexpr const char* kDamagedDirectory = "damaged-";
 constexpr size_t kIdentityBytesMax = 4096;
 
-Task<Result<chunk::StoreIdentity>> read_identity_file(Env& env, std::string path) {
-  CO_TRY(file, co_await env.disk().open(path, OpenMode::kRead));
+Task<Result<chunk::StoreIdentity>> read_identity_file(Env& env, std::string path,
+                                                      OpenMode mode = OpenMode::kRead) {
+  CO_TRY(file, co_await env.disk().open(path, mode));
   CO_TRY(bytes, co_await wal::read_back(env, *file, 0, kIdentityBytesMax));
   co_return chunk::decode_identity(bytes.view());
 }
@@ -27,6 +28,20 @@ Task<Result<void>> move_files(Env& env, std::string from, std::string to) {
   for (const auto& entry : *entries)
     CO_TRY_VOID(co_await env.disk().rename(from + "/" + entry.name, to + "/" + entry.name));
   co_return co_await env.disk().sync_directory(from);
+}
+
+// What an interrupted start left in a directory that never became whole.
+Task<Result<void>> remove_files(Env& env, std::string directory) {
+  auto entries = co_await env.disk().list(directory);
+  if (!entries && entries.error().is(Code::kNotFound)) co_return Result<void>();
+  if (!entries) co_return fail(entries.error());
+  for (const auto& entry : *entries)
+    CO_TRY_VOID(co_await env.disk().remove(directory + "/" + entry.name));
+  co_return Result<void>();
+}
+
+std::string set_aside_directory(StoreId store) {
+  return fmt::format("{}{:016x}", kDamagedDirectory, store.value);
 }
 
 }  // namespace
@@ -52,6 +67,11 @@ Task<Result<std::optional<chunk::StoreIdentity>>> known_identity(Env& env) {
   if (!read && read.error().is(Code::kNotFound)) co_return std::nullopt;
   if (!read) co_return fail(read.error());
   co_return *read;
+}
+
+Task<Result<void>> verify_identity(Env& env) {
+  CO_TRY_VOID(co_await read_identity_file(env, kIdentityFile, OpenMode::kReadDevice));
+  co_return Result<void>();
 }
 
 Task<Result<void>> write_identity(Env& env, chunk::StoreIdentity identity) {
@@ -82,7 +102,7 @@ Task<Result<bool>> finish_set_aside(Env& env, std::vector<std::string> subdirect
   if (!has([](const auto& e) { return e.name == kDamagedIdentityFile; })) co_return earlier;
   const auto identity = co_await read_identity_file(env, kDamagedIdentityFile);
   const StoreId store = identity ? identity->store : StoreId();  // it may be what is damaged
-  const std::string kept = fmt::format("{}{:016x}", kDamagedDirectory, store.value);
+  const std::string kept = set_aside_directory(store);
   if (auto made = co_await disk.make_directory(kept); !made && !made.error().is(Code::kExists))
     co_return fail(made.error());
   CO_TRY_VOID(co_await disk.sync_directory(""));
@@ -93,6 +113,30 @@ Task<Result<bool>> finish_set_aside(Env& env, std::vector<std::string> subdirect
   CO_TRY_VOID(co_await disk.sync_directory(kept));
   CO_TRY_VOID(co_await disk.sync_directory(""));
   co_return true;
+}
+
+Task<Result<std::vector<StoreFiles>>> find_set_aside(Env& env) {
+  CO_TRY(entries, co_await env.disk().list(""));
+  std::vector<StoreFiles> found;
+  for (const DirectoryEntry& entry : entries) {
+    const bool finished = entry.is_directory && entry.name.starts_with(kDamagedDirectory);
+    if (!finished && entry.name != kDamagedIdentityFile) continue;
+    const std::string path = finished ? disk_path(entry.name, kIdentityFile) : entry.name;
+    const auto identity = co_await read_identity_file(env, path);
+    if (identity && finished)
+      found.push_back({*identity, {entry.name}});
+    else if (identity)
+      found.push_back(
+          {*identity, {kWalDirectory, kSnapshotDirectory, set_aside_directory(identity->store)}});
+    else if (!identity.error().is(Code::kCorrupt) && !identity.error().is(Code::kNotFound))
+      co_return fail(identity.error());
+  }
+  co_return found;
+}
+
+Task<Result<void>> remove_unfinished_log(Env& env) {
+  CO_TRY_VOID(co_await remove_files(env, kWalDirectory));
+  co_return co_await remove_files(env, kSnapshotDirectory);
 }
 
 }  // namespace dogfs::nodes

@@ -28,6 +28,8 @@ Task<Result<std::optional<chunk::StoreIdentity>>> read_identity(Env& env, Cluste
                                                                 NodeId node);
 // Whoever the directory belongs to, or nothing.
 Task<Result<std::optional<chunk::StoreIdentity>>> known_identity(Env& env);
+// Reads the identity from the device. kCorrupt, kNotFound.
+Task<Result<void>> verify_identity(Env& env);
 // Durable when it returns.
 Task<Result<void>> write_identity(Env& env, chunk::StoreIdentity identity);
 
@@ -37,5 +39,15 @@ Task<Result<void>> set_aside(Env& env, std::vector<std::string> subdirectories);
 // To be called before read_identity: ends what a crash interrupted, and says whether a directory
 // was ever set aside here. Such a server must not be made a first member of a group again.
 Task<Result<bool>> finish_set_aside(Env& env, std::vector<std::string> subdirectories);
+
+// The files of one life of a data directory.
+struct StoreFiles {
+  chunk::StoreIdentity identity;
+  std::vector<std::string> directories;
+};
+// All that was set aside here, also in part, and has an intact identity. Changes nothing.
+Task<Result<std::vector<StoreFiles>>> find_set_aside(Env& env);
+// Removes the log and the snapshots of a directory without an identity.
+Task<Result<void>> remove_unfinished_log(Env& env);
 
 }  // namespace dogfs::nodes

@@ -327,7 +327,7 @@ class Recovery(GroupsCase):
         self.kill(METADATA)
         for snapshot in self.data[0].glob(f"snapshots/snapshot-{self.second:08x}-*"):
             snapshot.write_bytes(snapshot.read_bytes()[:-1])
-        self.assertIn(b"a copy is left out", self.recover_first_two())
+        self.assertIn(b"is damaged, and its intact entries are used", self.recover_first_two())
 
 
 class Up(GroupsCase):

@@ -43,6 +43,11 @@ bool MemoryWatch::is_overloaded(const raft::Member& member) const {
   return found != others_.end() && found->second.overloaded;
 }
 
+std::optional<proto::DamageReport> MemoryWatch::damage_of(const raft::Member& member) const {
+  const auto found = others_.find(member);
+  return found != others_.end() ? found->second.damage : std::nullopt;
+}
+
 Task<> MemoryWatch::ask(raft::Member member) {
   const Address address = peers_.address(member.node);
   if (address.host.empty()) co_return;
@@ -56,6 +61,7 @@ Task<> MemoryWatch::ask(raft::Member member) {
   if (!answer || answer->message.store != member.store) co_return;
   const proto::MetadataStatusReply& said = answer->message;
   asked.overloaded = said.overloaded;
+  asked.damage = said.damage;
   gauge_.hear(member, {said.memory_bytes, said.memory_needed_bytes, said.memory_limit_bytes});
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 // MemoryWatch: asks the members of the groups that this server leads for their use of memory, and
-// tells the MemoryGauge. Their answers also say whether they are overloaded. Owned by the metadata
-// node; one thread.
+// tells the MemoryGauge. Their answers also say whether they are overloaded or damaged. Owned by
+// the metadata node; one thread.
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
+#include "core/proto/admin_messages.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/state/memory_gauge.h"
 #include "nodes/metadata/state/metadata_group.h"
@@ -30,11 +32,14 @@ class MemoryWatch {
   MemoryReading of(const raft::Member& member) const { return gauge_.of(member); }
   // Whether another member reported overload in its last answer.
   bool is_overloaded(const raft::Member& member) const;
+  // The damage that another member reported in its last answer.
+  std::optional<proto::DamageReport> damage_of(const raft::Member& member) const;
 
  private:
   struct Asked {
     Instant again_at = Instant::min();
     bool overloaded = false;
+    std::optional<proto::DamageReport> damage = {};
   };
   Task<> ask(raft::Member member);
 

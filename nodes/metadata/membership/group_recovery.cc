@@ -15,6 +15,7 @@
 #include "core/raft/log.h"
 #include "core/raft/record.h"
 #include "nodes/metadata/membership/forced_recovery.h"
+#include "nodes/metadata/membership/surviving_servers.h"
 #include "nodes/metadata/raft/snapshot_pieces.h"
 #include "nodes/metadata/raft/stored_log.h"
 #include "nodes/metadata/security/trust/survivor_keys.h"
@@ -22,24 +23,6 @@
 
 namespace dogfs::nodes {
 namespace {
-
-struct SurvivingServer {
-  const SurvivingDirectory* directory = nullptr;
-  chunk::StoreIdentity identity;
-  StoredLogs logs;
-  bool is_marked = false;        // an interrupted recovery has marked this directory
-  std::set<GroupId> tombstones;  // these groups have moved away, and left no state
-
-  raft::Log log_of(GroupId group) const { return raft::Log(raft::Recovered(logs.at(group))); }
-  raft::Member self() const { return {identity.node, identity.store}; }
-  wal::SnapshotPlace snapshots_of(GroupId group) const {
-    return {kSnapshotDirectory, identity.cluster, identity.store, group};
-  }
-  Result<void> run(const DirectoryWork& work) const {
-    const auto done = directory->run(work);
-    return done ? done : fail(done.error().in(directory->name));
-  }
-};
 
 struct SurvivingGroup {
   std::vector<const SurvivingServer*> holders;  // servers with a log, member or not; best first
@@ -52,43 +35,6 @@ struct SurvivingGroup {
 
 using SurvivingGroups = std::map<GroupId, SurvivingGroup>;
 using GroupStates = std::map<GroupId, metadata::StateMachine>;
-
-Task<Result<void>> read_server(Env& env, SurvivingServer& server) {
-  CO_TRY(survivor, co_await inspect_survivor(env));
-  server.identity = {survivor.cluster, survivor.self.node, survivor.self.store};
-  CO_TRY(logs, co_await read_stored_logs(env, server.identity));
-  server.logs = std::move(logs);
-  for (const auto& [id, log] : server.logs) {
-    if (id == kRootGroup || !log.snapshot.last.index) continue;
-    // replay() reports a file that cannot be opened.
-    const auto file =
-        co_await wal::SnapshotFile::open(env, server.snapshots_of(id), log.snapshot.last.index);
-    if (file && is_tombstone(**file)) server.tombstones.insert(id);
-  }
-  CO_TRY(files, co_await env.disk().list(""));
-  server.is_marked = std::ranges::count(files, kRecoveringFile, &DirectoryEntry::name) > 0;
-  co_return Result<void>();
-}
-
-Result<std::vector<SurvivingServer>> read_servers(
-    const std::vector<SurvivingDirectory>& directories) {
-  std::vector<SurvivingServer> servers;
-  for (const SurvivingDirectory& directory : directories) {
-    SurvivingServer server{.directory = &directory, .identity = {}, .logs = {}};
-    TRY_VOID(server.run([&server](Env& env) { return read_server(env, server); }));
-    for (const SurvivingServer& other : servers) {
-      if (other.identity.cluster != server.identity.cluster)
-        return fail(Code::kInvalid, "{} and {} belong to different clusters; name those of one",
-                    other.directory->name, directory.name);
-      if (other.identity.node == server.identity.node)
-        return fail(Code::kInvalid, "{} and {} both belong to node {}; name only the newer one",
-                    other.directory->name, directory.name, server.identity.node);
-    }
-    servers.push_back(std::move(server));
-  }
-  std::ranges::sort(servers, {}, &SurvivingServer::self);
-  return servers;
-}
 
 // A server that a group has left may keep a state of long ago. That state is used only if it is
 // newer than that of a survivor who still takes itself for a member.
@@ -103,14 +49,15 @@ SurvivingGroups find_groups(const std::vector<SurvivingServer>& servers) {
       next.index = std::max(next.index, log.last().index.next());
       if (!log.last().index || server.tombstones.contains(id)) continue;
       group.holders.push_back(&server);
-      if (log.configuration().contains(server.self())) group.members.push_back(&server);
+      if (server.is_member(id, log.configuration())) group.members.push_back(&server);
     }
   }
   for (auto& [id, group] : groups) {
     if (group.members.empty()) group.holders.clear();
-    std::ranges::sort(group.holders, std::greater(), [id](const SurvivingServer* server) {
+    std::ranges::sort(group.holders, std::greater(), [&](const SurvivingServer* server) {
       const raft::LogPosition last = server->log_of(id).last();
-      return std::tuple(last.term, last.index, ~server->identity.node.value);
+      return std::tuple(last.term, last.index, std::ranges::count(group.members, server),
+                        ~server->identity.node.value);
     });
   }
   return groups;
@@ -150,16 +97,15 @@ Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId pa
   return {};
 }
 
-bool is_damage(const Error& error) { return error.is(Code::kCorrupt) || error.is(Code::kNotFound); }
-
 using AfterEntry = std::function<Result<void>(const raft::Entry&)>;
 
+// `env` has the directory of the log's snapshot.
 Task<Result<void>> replay(Env& env, const SurvivingServer* holder, GroupId id,
                           metadata::StateMachine& machine, AfterEntry after_entry) {
   const SurvivingServer& server = *holder;
   const raft::Recovered& log = server.logs.at(id);
   if (const LogIndex index = log.snapshot.last.index) {
-    CO_TRY(file, co_await wal::SnapshotFile::open(env, server.snapshots_of(id), index));
+    CO_TRY(file, co_await wal::SnapshotFile::open(env, server.source_of(id).place, index));
     auto restore = machine.begin_restore();
     CO_TRY_VOID(co_await read_pieces(*file, [&restore](auto piece) { return restore.add(piece); }));
     CO_TRY_VOID(restore.finish());
@@ -173,28 +119,23 @@ Task<Result<void>> replay(Env& env, const SurvivingServer* holder, GroupId id,
   co_return Result<void>();
 }
 
-// If the best log is damaged, the next best is used.
 Result<void> load_group(SurvivingGroups& groups, GroupStates& states, GroupId id) {
   SurvivingGroup& group = groups.at(id);
+  if (group.holders.empty()) return {};
   const auto after_entry = [&](const raft::Entry& entry) {
     return take_child(groups, states, id, entry);
   };
-  for (const SurvivingServer* holder : group.holders) {
-    metadata::StateMachine& machine = states[id] = {};
-    const auto done =
-        holder->run([&](Env& env) { return replay(env, holder, id, machine, after_entry); });
-    if (!done && (holder == group.holders.back() || !is_damage(done.error()))) return done;
-    if (!done) {
-      group.warnings.push_back(fmt::format("a copy is left out: {}", done.error().message));
-      continue;
-    }
-    group.last = holder->log_of(id).last();
-    if (std::ranges::count(group.members, holder) == 0)
-      group.warnings.push_back(
-          fmt::format("it had left {} by then, and may have gone on elsewhere for long",
-                      holder->directory->name));
-    break;
-  }
+  const SurvivingServer* holder = group.holders.front();
+  const SurvivingDirectory& source = *holder->source_of(id).directory;
+  metadata::StateMachine& machine = states[id] = {};
+  const auto done =
+      source.run([&](Env& env) { return replay(env, holder, id, machine, after_entry); });
+  if (!done) return fail(done.error().in(source.name));
+  group.last = holder->log_of(id).last();
+  if (std::ranges::count(group.members, holder) == 0)
+    group.warnings.push_back(
+        fmt::format("it had left {} by then, and may have gone on elsewhere for long",
+                    holder->directory->name));
   return {};
 }
 
@@ -213,15 +154,16 @@ Result<Incarnation> incarnation_in(const SurvivingServer& server) {
     metadata::StateMachine machine;
     const auto done =
         server.run([&, id](Env& env) { return replay_alone(env, &server, id, machine); });
-    if (!done && !is_damage(done.error())) return fail(done.error());
+    if (!done && !is_lost_or_corrupt(done.error())) return fail(done.error());
     if (done) return machine.settings().incarnation;
   }
   return Incarnation();
 }
 
 // Terms and indexes do not compare across a recovery. An interrupted recovery has marked all
-// servers.
-Result<void> check_one_history(const std::vector<SurvivingServer>& servers) {
+// servers, and a damaged log may end before the entry that raised its incarnation. Returns the
+// latest incarnation.
+Result<Incarnation> check_one_history(const std::vector<SurvivingServer>& servers) {
   std::vector<std::pair<Incarnation, const SurvivingServer*>> all;
   for (const SurvivingServer& server : servers) {
     TRY(incarnation, incarnation_in(server));
@@ -230,12 +172,12 @@ Result<void> check_one_history(const std::vector<SurvivingServer>& servers) {
   const auto [latest, current] =
       std::ranges::max(all, {}, [](const auto& each) { return each.first; });
   for (const auto& [incarnation, server] : all)
-    if (incarnation && incarnation < latest && !server->is_marked)
+    if (incarnation && incarnation < latest && !server->is_marked() && !server->is_damaged())
       return fail(Code::kPrecondition,
                   "{} is from before a recovery or an import that {} has seen, so their logs "
                   "cannot be compared. Nothing was changed. Leave {} out",
                   server->directory->name, current->directory->name, server->directory->name);
-  return {};
+  return latest;
 }
 
 Result<GroupStates> load_groups(SurvivingGroups& groups) {
@@ -249,13 +191,16 @@ Result<GroupStates> load_groups(SurvivingGroups& groups) {
   return states;
 }
 
-Task<Result<void>> mark_directory(Env& env) {
-  CO_TRY_VOID(co_await env.disk().open(kRecoveringFile, OpenMode::kAlways));
+Task<Result<void>> mark_directory(Env& env, const char* mark) {
+  CO_TRY_VOID(co_await env.disk().open(mark, OpenMode::kAlways));
   co_return co_await env.disk().sync_directory("");
 }
 
 Task<Result<void>> unmark_directory(Env& env) {
-  CO_TRY_VOID(co_await env.disk().remove(kRecoveringFile));
+  for (const char* mark : {kRecoveringFile, kRecoveringOneGroupFile}) {
+    const auto removed = co_await env.disk().remove(mark);
+    if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
+  }
   co_return co_await env.disk().sync_directory("");
 }
 
@@ -269,8 +214,10 @@ Task<Result<void>> write_state(Env& env, wal::SnapshotPlace place, raft::Snapsho
   co_return co_await writer->publish();
 }
 
+// A damaged directory gets a new log, which counts once the identity is back.
 Task<Result<void>> write_groups(Env& env, SurvivingServer& server, SurvivingGroups& groups,
                                 GroupStates& states) {
+  if (server.is_damaged()) CO_TRY_VOID(co_await clear_for_new_log(env));
   std::map<GroupId, raft::PersistRequest> records;
   for (const auto& [id, group] : groups) {
     if (std::ranges::count(group.members, &server) == 0) continue;
@@ -279,7 +226,9 @@ Task<Result<void>> write_groups(Env& env, SurvivingServer& server, SurvivingGrou
     records[id] = {.hard_state = raft::HardState{group.beginning.last.term, {}},
                    .snapshot = group.beginning};
   }
-  co_return co_await begin_anew(env, server.identity, std::move(records));
+  CO_TRY_VOID(co_await begin_anew(env, server.identity, std::move(records)));
+  if (server.is_damaged()) CO_TRY_VOID(co_await write_identity(env, server.identity));
+  co_return Result<void>();
 }
 
 // Names the servers that the recovery abandons. The root group's members are all metadata servers.
@@ -305,7 +254,7 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
       lines.push_back(fmt::format("group {}: {}", id, warning));
   }
   lines.emplace_back("lost: whatever a group acknowledged after that entry");
-  if (changes.empty()) lines.emplace_back("the groups agree with each other");
+  if (changes.empty() && groups.size() > 1) lines.emplace_back("the groups agree with each other");
   std::ranges::move(changes, std::back_inserter(lines));
   lines.push_back("given up, and never to be started again with their directories: " +
                   given_up(groups.at(kRootGroup)));
@@ -361,30 +310,62 @@ Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server
   return lines;
 }
 
-}  // namespace
+struct LoadedCluster {
+  SurvivingGroups groups;
+  GroupStates states;
+  std::vector<std::string> damage;  // lines for the plan; empty if all directories are intact
 
-Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
-                                                 bool dry_run, const BeforeWriting& before_writing,
-                                                 bool force) {
-  TRY(servers, read_servers(directories));
-  SurvivingGroups groups = find_groups(servers);
-  TRY(states, load_groups(groups));
-  const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
-  if (states.empty() ||
-      (states.size() == 1 && !states.begin()->second.tables().local().partitioned())) {
-    if (repeats)
-      return fail(Code::kPrecondition,
-                  "a recovery of several groups was cut off; name the same directories again");
-    if (servers.size() == 1) {
-      TRY(keys, describe_keys(servers, states, !dry_run && !force));
-      return recover_one_group(servers.front(), states, dry_run, keys);
-    }
-    return fail(Code::kInvalid,
-                "the cluster has one metadata group; name only the directory with the latest log, "
-                "which --dry-run shows for each");
+  bool has_one_group() const {
+    return states.empty() ||
+           (states.size() == 1 && !states.begin()->second.tables().local().partitioned());
   }
-  TRY_VOID(check_one_history(servers));
-  TRY(keys, describe_keys(servers, states, !dry_run && !force));
+};
+
+// kPrecondition if damage costs entries and `refuses_loss` is set.
+Result<LoadedCluster> load_cluster(std::vector<SurvivingServer>& servers, bool refuses_loss) {
+  TRY(incarnation, servers.size() > 1 ? check_one_history(servers) : Incarnation());
+  LoadedCluster cluster;
+  for (const SurvivingServer& server : servers)
+    if (server.is_damaged())
+      cluster.damage.push_back(fmt::format("{} is damaged, and its intact entries are used: {}",
+                                           server.directory->name, server.damage));
+  TRY(merged, cluster.damage.empty() ? MergeOutcome() : merge_logs(servers));
+  if (refuses_loss && !merged.losses.empty())
+    return fail(Code::kPrecondition,
+                "{}. Nothing was changed. Name the directories of all metadata servers, damaged or "
+                "not. To accept the loss, add --force",
+                fmt::join(merged.losses, "; "));
+  std::ranges::move(merged.losses, std::back_inserter(cluster.damage));
+  cluster.groups = find_groups(servers);
+  for (const auto& [id, highest] : merged.highest) {
+    LogIndex& next = cluster.groups[id].beginning.last.index;
+    next = std::max(next, highest.next());
+  }
+  TRY(states, load_groups(cluster.groups));
+  cluster.states = std::move(states);
+  const auto is_outdated = [&](const auto& state) {
+    return state.second.settings().incarnation < incarnation;
+  };
+  if (!cluster.damage.empty() && std::ranges::all_of(cluster.states, is_outdated))
+    return fail(Code::kPrecondition,
+                "a damaged directory is from before a recovery or an import that another directory "
+                "has seen. Nothing was changed. Leave the older directory out");
+  return cluster;
+}
+
+// Raises the incarnation, and makes the groups agree. Returns the changes, in lines for a person.
+Result<std::vector<std::string>> prepare_states(LoadedCluster& cluster) {
+  auto& [groups, states, damage] = cluster;
+  if (cluster.has_one_group()) {
+    if (!states.contains(kRootGroup) || !states.at(kRootGroup).settings().cluster)
+      return fail(Code::kPrecondition,
+                  "the logs end before the cluster was created. Nothing was changed. Import the "
+                  "last export into a new cluster");
+    metadata::Command raise;
+    raise.operation = metadata::RaiseIncarnation{};
+    TRY_VOID(states.at(kRootGroup).apply(groups.at(kRootGroup).beginning.last.index, raise));
+    return std::vector<std::string>();
+  }
   auto reunion = metadata::reconcile_groups(states);
   if (!reunion)
     return fail(reunion.error().code,
@@ -393,14 +374,38 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
                 reunion.error().message);
   for (auto& [id, tables] : reunion->groups)
     states.at(id) = {std::move(tables), groups.at(id).beginning.last.index};
-  std::vector<std::string> lines = describe_groups(groups, std::move(reunion->changes));
+  return std::move(reunion->changes);
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
+                                                 bool dry_run, const BeforeWriting& before_writing,
+                                                 bool force) {
+  TRY(servers, read_servers(directories));
+  TRY(cluster, load_cluster(servers, !dry_run && !force));
+  auto& [groups, states, damage] = cluster;
+  const bool one_group = cluster.has_one_group();
+  const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
+  if (one_group &&
+      std::ranges::count(servers, std::string(kRecoveringFile), &SurvivingServer::mark) > 0)
+    return fail(Code::kPrecondition,
+                "a recovery of several groups was cut off; name the same directories again");
+  TRY(keys, describe_keys(servers, states, !dry_run && !force));
+  if (one_group && servers.size() == 1 && damage.empty() && !repeats)
+    return recover_one_group(servers.front(), states, dry_run, keys);
+  TRY(changes, prepare_states(cluster));
+  std::vector<std::string> lines = describe_groups(groups, std::move(changes));
+  lines.insert(lines.begin(), damage.begin(), damage.end());
   add_master_key_line(states, lines);
   lines.insert(lines.end(), keys.begin(), keys.end());
   if (repeats) lines.emplace_back("the run that was cut off may have made the changes it printed");
   if (dry_run) return lines;
   if (before_writing) TRY_VOID(before_writing(lines));
 
-  for (const SurvivingServer& server : servers) TRY_VOID(server.run(mark_directory));
+  const char* mark = one_group ? kRecoveringOneGroupFile : kRecoveringFile;
+  for (const SurvivingServer& server : servers)
+    TRY_VOID(server.run([mark](Env& env) { return mark_directory(env, mark); }));
   for (SurvivingServer& server : servers)
     TRY_VOID(server.run([&](Env& env) { return write_groups(env, server, groups, states); }));
   for (const SurvivingServer& server : servers) TRY_VOID(server.run(unmark_directory));

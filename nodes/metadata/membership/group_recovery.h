@@ -1,7 +1,8 @@
 #pragma once
-// Forced recovery of a partitioned cluster, on the data directories of all metadata servers that
+// Forced recovery of a cluster, on the data directories of all metadata servers that
 // are left. None of them may run. Each group goes on from its best log; the groups are made to
 // agree (core/namespace/recovery); and the survivors that held a group become its voters.
+// If directories are damaged, the best log is merged from the intact entries of all.
 //
 // It may be cut off anywhere and run again. Until it has ended, no server starts on a directory
 // that it has begun to change.
@@ -24,14 +25,14 @@ struct SurvivingDirectory {
   std::function<Result<void>(const DirectoryWork&)> run;
 };
 
-// A callback that gets the recovery plan of a partitioned cluster, and may refuse it.
+// A callback that gets the recovery plan before snapshots are written, and may refuse it.
 using BeforeWriting = std::function<Result<void>(const std::vector<std::string>&)>;
 
 // Recovers a cluster of one group (forced_recovery.h) or of several, and returns what was lost and
 // done, in lines for a person. With `dry_run` nothing is written. Errors as for inspect_survivor();
 // kPrecondition: no survivor holds some group, or a directory is from before an earlier recovery;
 // kInvalid: the directories are not of different servers of one cluster. Without `force`, also
-// kPrecondition: a survivor has no valid key.
+// kPrecondition: a survivor has no valid key, or damage costs entries.
 Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
                                                  bool dry_run,
                                                  const BeforeWriting& before_writing = {},

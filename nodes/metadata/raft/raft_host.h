@@ -110,6 +110,15 @@ class RaftHost {
   uint64_t log_bytes_needed() const;
   // Writes those entries again, and then releases all older records of the write-ahead log.
   void rewrite_log();
+  // Frees the memory of applied entries, and writes a snapshot if necessary. Up to `kept_bytes`
+  // stay on either side of the snapshot. Does less while the disk is full or a split is
+  // unconfirmed.
+  void shorten_log(uint64_t kept_bytes);
+  // Writes the newest snapshot file again, unless the group hibernates with its state in that file.
+  void replace_snapshot();
+  // Whether a snapshot that one of those two calls asked for is still to be written.
+  bool owes_snapshot() const { return tail_bytes_wanted_ || newest_is_spoiled_; }
+  const wal::SnapshotPlace& snapshot_place() const { return parts_.snapshots; }
 
   // Replicates a command and gives the state machine's answer to it. kNotLeader and kUnavailable:
   // surely not applied. kUnknown: it may be applied, or have been. Waits as long as that takes;
@@ -284,6 +293,8 @@ class RaftHost {
   Instant snapshot_ended_at_ = {};     // the latest attempt to write one
   std::deque<raft::Entry> forgotten_;  // of the log, by the latest step
   Event snapshot_wanted_;
+  std::optional<uint64_t> tail_bytes_wanted_;               // set: shorten_log() wants a snapshot
+  Instant may_shorten_from_ = Instant::min();               // after a snapshot has failed
   std::shared_ptr<Arrival> arrival_;                        // a piece that snapshot_loop() takes
   std::unique_ptr<Incoming> incoming_;                      // a snapshot being received
   std::shared_ptr<ReplicatedState::Restoring> installing_;  // complete, for Output::restore

@@ -28,6 +28,9 @@ constexpr Duration kBetweenForgotten = std::chrono::milliseconds(1);
 // How often it is looked whether a snapshot that is offered again has been written.
 constexpr Duration kUntilWrittenAnew = std::chrono::milliseconds(500);
 
+// Each attempt to write a snapshot takes the last space of a nearly full disk for a moment.
+constexpr Duration kAfterFailedSnapshot = std::chrono::seconds(10);
+
 // How many times as long as it worked on a piece the writer of a snapshot rests.
 constexpr int kPausesPerPiece = 5;
 
@@ -144,7 +147,7 @@ bool RaftHost::snapshot_is_due() const {
   // Only the log can bring back the part that split off.
   if (parts_.state.unconfirmed_split() && !MUTANT("M293", "an unconfirmed split is compacted away"))
     return false;
-  if (newest_is_spoiled_) return true;
+  if (owes_snapshot()) return true;
   const uint64_t after = std::max(options_.snapshot_after_bytes, snapshot_bytes_ / kLogShare);
   return log_bytes_ >= after + after / kDelayUnit * snapshot_delay_;
 }
@@ -161,11 +164,29 @@ Task<Result<void>> RaftHost::write_snapshot() {
                                              raft::encode_snapshot_meta(meta));
   newest_is_spoiled_ = false;  // or found to be so once more
   snapshot_ended_at_ = env_.now();
+  const uint64_t tail_bytes = std::exchange(tail_bytes_wanted_, std::nullopt).value_or(UINT64_MAX);
+  if (!written) may_shorten_from_ = env_.now() + kAfterFailedSnapshot;
   CO_TRY_VOID(written);
   uncovered_bytes_ -= covered;
-  step(raft::Compact{meta});
+  step(raft::Compact{meta, tail_bytes});
   co_await forget(std::exchange(forgotten_, {}));
   co_return Result<void>();
+}
+
+void RaftHost::shorten_log(uint64_t kept_bytes) {
+  const uint64_t tail_bytes =
+      MUTANT("M7661", "a log keeps its tail beyond the budget") ? UINT64_MAX : kept_bytes;
+  step(raft::Compact{core_->log().snapshot(), tail_bytes});
+  forgotten_.clear();
+  if (uncovered_bytes_ <= kept_bytes || hibernating() || env_.now() < may_shorten_from_) return;
+  tail_bytes_wanted_ = tail_bytes;
+  snapshot_wanted_.notify();
+}
+
+void RaftHost::replace_snapshot() {
+  if (hibernation_ == Hibernation::kDropped) hibernation_ = Hibernation::kDropping;
+  if (!hibernating()) newest_is_spoiled_ = true;
+  snapshot_wanted_.notify();
 }
 
 // A member that has dropped its state takes only a snapshot beyond `above`. It asks at every tick,
@@ -226,7 +247,9 @@ Task<Result<void>> RaftHost::change_rest() {
     hibernation_ = Hibernation::kAwake;
     co_return Result<void>();
   }
-  const auto is_kept = [this] { return core_->log().snapshot().last.index == applied_; };
+  const auto is_kept = [this] {
+    return core_->log().snapshot().last.index == applied_ && !owes_snapshot();
+  };
   Result<void> written;
   if (!is_kept() && !parts_.state.unconfirmed_split()) written = co_await write_snapshot();
   const bool still = core_->role() != raft::Role::kCandidate && !leading() && !arrival_ &&

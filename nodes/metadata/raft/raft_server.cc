@@ -10,6 +10,7 @@
 #include "core/proto/raft.pb.h"
 #include "core/proto/raft_codec.h"
 #include "core/raft/record.h"
+#include "nodes/metadata/raft/damage_history.h"
 #include "nodes/metadata/raft/directory_check.h"
 #include "nodes/server/data_directory.h"
 
@@ -48,22 +49,16 @@ Result<raft::SnapshotMeta> first_configuration(const Bootstrap& bootstrap) {
   return birth;
 }
 
-// What an interrupted start left in a directory that never became whole.
-Task<Result<void>> remove_files(Env& env, std::string directory) {
-  auto entries = co_await env.disk().list(directory);
-  if (!entries && entries.error().is(Code::kNotFound)) co_return Result<void>();
-  if (!entries) co_return fail(entries.error());
-  for (const auto& entry : *entries)
-    CO_TRY_VOID(co_await env.disk().remove(directory + "/" + entry.name));
-  co_return Result<void>();
-}
-
 // Marked first: what a write that is still under way leaves behind is worth nothing.
 Task<Result<void>> set_log_aside(Env& env, StartHistory& starts) {
   if (auto noted = co_await starts.note(StartHistory::Own::kBlank);
       !noted && !is_shortage(noted.error()))
     co_return noted;
   co_return co_await set_aside(env, {kWalDirectory, kSnapshotDirectory});
+}
+
+std::string set_aside_for(const Error& damage) {
+  return "the log was set aside, below damaged-*: " + damage.message;
 }
 
 bool is_in_own_name(const trust::Principal& sender, const raft::Envelope& envelope) {
@@ -93,6 +88,8 @@ RaftServer::RaftServer(Env& env, const RaftServerOptions& options, Found found,
                .state = state,
                .observer = options.observer},
               std::move(found_.recovered)),
+      scrubber_(env, *found_.wal, groups_, found_.damage),
+      scrub_pause_(options.scrub_pause),
       founded_(options.founded),
       over_(env) {}
 
@@ -104,18 +101,21 @@ Task<Result<std::unique_ptr<RaftServer>>> RaftServer::open(Env& env, RaftServerO
   CO_TRY_VOID(co_await check_complete(env, options.directory));
   auto starts = std::make_unique<StartHistory>(env);
   CO_TRY_VOID(co_await starts->read());
+  proto::DamageReport damage = co_await read_damage_history(env);
   auto found = co_await read_back(env, options, *starts);
   if (!found && found.error().is(Code::kCorrupt) && has_peers(options)) {
     env.log().error(
         "the data directory is damaged and set aside, below damaged-*; this server comes back as a "
         "new member and takes no part in what it had promised: {}",
         found.error());
+    co_await record_damage(env, damage, set_aside_for(found.error()));
     CO_TRY_VOID(co_await set_log_aside(env, *starts));
     options.bootstrap.reset();
     found = co_await read_back(env, options, *starts);
   }
   if (!found) co_return fail(found.error());
   found->starts = std::move(starts);
+  found->damage = std::move(damage);
   co_return std::unique_ptr<RaftServer>(new RaftServer(env, options, std::move(*found), state));
 }
 
@@ -123,10 +123,7 @@ Task<Result<RaftServer::Found>> RaftServer::read_back(Env& env, RaftServerOption
                                                       StartHistory& starts) {
   CO_TRY(identity, co_await read_identity(env, options.cluster, options.node));
   if (!identity) CO_TRY_VOID(co_await starts.note(StartHistory::Own::kBlank));
-  if (!identity && !options.bootstrap) {
-    CO_TRY_VOID(co_await remove_files(env, kWalDirectory));
-    CO_TRY_VOID(co_await remove_files(env, kSnapshotDirectory));
-  }
+  if (!identity && !options.bootstrap) CO_TRY_VOID(co_await remove_unfinished_log(env));
   co_return co_await read_back_log(env, std::move(options),
                                    identity ? std::optional(identity->store) : std::nullopt);
 }
@@ -238,6 +235,7 @@ Task<> RaftServer::drive(Nursery& children) {
   children.spawn(overtaking_.run());
   children.spawn(take_part());
   children.spawn(watch_directory());
+  children.spawn(scrubber_.run(scrub_pause_));
   co_await over_.wait();
 }
 
@@ -262,6 +260,7 @@ Task<> RaftServer::take_part() {
   if (!host().started() && damaged && has_peers_) {
     env_.log().error("{} is damaged; what it holds is kept below damaged-*: {}", directory_, error);
     sets_aside_ = true;
+    co_await record_damage(env_, found_.damage, set_aside_for(error));
   }
   end(error);
 }

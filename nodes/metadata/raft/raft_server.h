@@ -23,6 +23,7 @@
 #include "core/rpc/server.h"
 #include "core/wal/wal.h"
 #include "nodes/metadata/raft/hosted_groups.h"
+#include "nodes/metadata/raft/log_scrubber.h"
 #include "nodes/metadata/raft/raft_host.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/raft/start_history.h"
@@ -61,6 +62,7 @@ struct RaftServerOptions {
   std::optional<uint64_t> lease_drift_percent;  // as raft::Options; absent: no leader lease
   metadata::RaftObserver* observer = nullptr;
   MakeState make_state;  // for groups that split off; empty: there is only the root group
+  Duration scrub_pause = std::chrono::seconds(30);  // between two passes of the scrub, at least
 };
 
 class RaftServer {
@@ -89,6 +91,8 @@ class RaftServer {
   // This is the first start of its directory.
   bool is_new() const { return found_.blank; }
   StartHistory& starts() { return *found_.starts; }
+  const proto::DamageReport& damage() const { return found_.damage; }
+  const LogScrubber& scrubber() const { return scrubber_; }
   // Of the root group.
   RaftHost& host() { return groups_.root(); }
   HostedGroups& groups() { return groups_; }
@@ -105,6 +109,7 @@ class RaftServer {
     std::unique_ptr<wal::Wal> wal;
     std::map<GroupId, raft::Recovered> recovered;
     std::unique_ptr<StartHistory> starts;
+    proto::DamageReport damage;
   };
   RaftServer(Env& env, const RaftServerOptions& options, Found found, ReplicatedState& state);
   static Task<Result<Found>> read_back(Env& env, RaftServerOptions options, StartHistory& starts);
@@ -127,6 +132,8 @@ class RaftServer {
   rpc::Client overtaking_;  // for heartbeats, while client_ carries bulk data
   RaftPeers peers_;
   HostedGroups groups_;
+  LogScrubber scrubber_;
+  const Duration scrub_pause_;
   const std::function<Result<void>()> founded_;
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;

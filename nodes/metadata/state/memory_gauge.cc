@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/env/telemetry.h"
+#include "nodes/metadata/raft/log_budget.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -18,6 +19,11 @@ constexpr Duration kMeasureScarceMemoryEvery = 20ms;
 constexpr Duration kMeasureAmpleMemoryEvery = 1s;
 constexpr uint64_t kAmpleMemoryBytes = uint64_t{2048} * limits::kMiB;
 constexpr Duration kMemoryReadingHoldsFor = 15s;
+// The Raft logs may take one part in so many of the limit.
+constexpr uint64_t kLimitPerLogBudget = 8;
+constexpr uint64_t kLimitPerLogBudgetUnderPressure = 32;
+constexpr Duration kReclaimScarceMemoryEvery = 100ms;
+constexpr Duration kReleaseMemoryEvery = 2s;
 
 MemoryPressure pressure_of_reading(const MemoryReading& reading) {
   if (reading.limit_bytes == 0) return MemoryPressure::kNone;
@@ -28,9 +34,10 @@ MemoryPressure pressure_of_reading(const MemoryReading& reading) {
 
 }  // namespace
 
-MemoryGauge::MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
+MemoryGauge::MemoryGauge(Env& env, MetadataGroup& root, HostedGroups& groups, uint64_t limit_bytes,
                          std::function<uint64_t()> table_bytes)
     : env_(env),
+      groups_(groups),
       self_(root.host().core().self()),
       limit_bytes_(limit_bytes),
       count_tables_(std::move(table_bytes)) {
@@ -42,12 +49,12 @@ uint64_t MemoryGauge::bytes_of(const metadata::Tables& tables) {
 }
 
 // The allocator may keep the memory of removed rows, so resident memory alone would refuse growth
-// for ever. Where nothing is measured, the largest size of the tables stands for it.
+// for ever. Where nothing is measured, the logs and the largest size of the tables stand for it.
 void MemoryGauge::measure() {
   table_bytes_ = count_tables_();
   table_bytes_peak_ = std::max(table_bytes_peak_, table_bytes_);
   MemoryUse use = env_.telemetry() != nullptr ? env_.telemetry()->memory() : MemoryUse();
-  if (use.bytes == 0) use.bytes = table_bytes_peak_;
+  if (use.bytes == 0) use.bytes = table_bytes_peak_ + bytes_of_logs(groups_);
   if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
     use.limit_bytes = limit_bytes_;
   const bool exhausted = use.bytes >= use.limit_bytes / 100 * kMemoryExhaustedPercent;
@@ -59,6 +66,23 @@ void MemoryGauge::measure() {
           .limit_bytes = use.limit_bytes};
   const bool ample = use.limit_bytes == 0 || use.bytes + kAmpleMemoryBytes < use.limit_bytes;
   next_measure_ = env_.now() + (ample ? kMeasureAmpleMemoryEvery : kMeasureScarceMemoryEvery);
+}
+
+// A server that refuses writes appends and allocates little. So neither the growth of a log nor the
+// allocator would ever free its memory.
+Task<> MemoryGauge::reclaim(std::function<void()> release) {
+  if (env_.telemetry() == nullptr && limit_bytes_ == 0) co_return;
+  for (Instant next_release = env_.now();;) {
+    co_await env_.sleep_until(std::max(next_measure_, env_.now() + kReclaimScarceMemoryEvery));
+    const MemoryReading reading = own();
+    if (reading.limit_bytes == 0) continue;
+    const bool pressed = pressure_of_reading(reading) != MemoryPressure::kNone;
+    keep_logs_within(groups_, reading.limit_bytes /
+                                  (pressed ? kLimitPerLogBudgetUnderPressure : kLimitPerLogBudget));
+    if (!pressed || !release || env_.now() < next_release) continue;
+    release();
+    next_release = env_.now() + kReleaseMemoryEvery;
+  }
 }
 
 MemoryReading MemoryGauge::own() {
@@ -96,6 +120,8 @@ MemoryPressure MemoryGauge::pressure(const raft::Configuration& group) {
 }
 
 void MemoryGauge::describe(Metrics& metrics) {
+  metrics.add("dogfs_raft_log_memory_bytes", "Log entries of all groups in memory.",
+              bytes_of_logs(groups_));
   metrics.add("dogfs_memory_pressure", "1: no new inline files. 2: only reads and removals.",
               static_cast<uint64_t>(pressure_of_reading(own())));
 }

@@ -10,6 +10,8 @@
 
 namespace dogfs::nodes {
 
+class HostedGroups;
+
 struct MemoryReading {
   uint64_t resident_bytes = 0;
   uint64_t needed_bytes = 0;  // resident memory, minus freed memory that new rows can reuse
@@ -19,11 +21,15 @@ struct MemoryReading {
 class MemoryGauge {
  public:
   // Registers itself with the root group. `table_bytes` sums bytes_of() over the server's groups.
-  MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
+  MemoryGauge(Env& env, MetadataGroup& root, HostedGroups& groups, uint64_t limit_bytes,
               std::function<uint64_t()> table_bytes);
 
   // A lower bound of the memory that the rows take.
   static uint64_t bytes_of(const metadata::Tables& tables);
+
+  // Until cancelled, keeps the Raft logs within their share of the limit. Under pressure it also
+  // calls `release`, if given, which returns the allocator's free memory to the system.
+  Task<> reclaim(std::function<void()> release);
 
   MemoryReading own();
   // The member's memory use; all zeros if the member has not reported lately.
@@ -41,6 +47,7 @@ class MemoryGauge {
   void measure();
 
   Env& env_;
+  HostedGroups& groups_;
   const raft::Member self_;
   const uint64_t limit_bytes_;
   const std::function<uint64_t()> count_tables_;

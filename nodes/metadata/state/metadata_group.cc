@@ -1,7 +1,9 @@
 #include "nodes/metadata/state/metadata_group.h"
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/state/cluster_clock.h"
 #include "nodes/metadata/state/memory_gauge.h"
 
@@ -16,6 +18,21 @@ std::optional<Kind> answer_of_kind(const Committed& committed) {
   const auto response = proto::decode_response(bytes);
   const Kind* kind = response && *response ? std::get_if<Kind>(&**response) : nullptr;
   return kind != nullptr ? std::optional(*kind) : std::nullopt;
+}
+
+// The leader's own work that may add rows. The exceptions are steps towards freeing space, and the
+// creation of the cluster.
+bool waits_for_memory(const metadata::Operation& operation) {
+  return metadata::leader_operation(operation) && metadata::needs_room(operation) &&
+         !std::holds_alternative<metadata::CreateCluster>(operation) &&
+         !std::holds_alternative<metadata::MoveVersions>(operation) &&
+         !std::holds_alternative<metadata::CountLiveBytes>(operation) &&
+         !std::holds_alternative<metadata::CheckDemands>(operation);
+}
+
+bool waits_for_leases(const Committed& committed) {
+  const auto why = unfinished_in(committed);
+  return why && !why->leased.empty();
 }
 
 // `premise` may be null or empty.
@@ -81,14 +98,34 @@ void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen the
 
 Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation,
                                                      Premise premise) {
+  if (waits_for_memory(operation) && memory_pressure() == MemoryPressure::kFull &&
+      !MUTANT("M7662", "the leader's own work ignores the memory budget"))
+    co_return fail(Code::kNoSpace, "{} waits, because the memory of a metadata server is full",
+                   metadata::operation_name(operation));
   metadata::Command command;
   command.operation = std::move(operation);
+  const Term asked_in = term();
   const bool is_step = std::holds_alternative<metadata::StepGroup>(command.operation);
   CO_TRY(committed, co_await execute_if_due(*this, command, &premise));
-  if (!is_step && unfinished_in(committed)) {
-    CO_TRY(finished,
-           co_await finisher_(std::move(command), std::move(committed), std::move(premise)));
-    committed = std::move(finished);
+  while (auto why = unfinished_in(committed)) {
+    if (is_step) {
+      // The step's sender has little time, and sends it again.
+      if (!why->leased.empty()) co_await leases_.recall(std::move(why->leased), end_of_patience());
+      break;
+    }
+    if (why->leased.empty()) {
+      CO_TRY(finished, co_await finisher_(command, std::move(committed), premise));
+      committed = std::move(finished);
+      if (!waits_for_leases(committed)) break;
+      continue;
+    }
+    co_await leases_.recall(std::move(why->leased), env_.now() + waits::kCommit);
+    if (!leads(asked_in)) co_return fail(Code::kNotLeader, "this server leads the group no more");
+    if (premise && !premise())
+      co_return fail(Code::kPrecondition, "{} is not due any more",
+                     metadata::operation_name(command.operation));
+    CO_TRY(repeated, co_await execute_if_due(*this, command, &premise));
+    committed = std::move(repeated);
   }
   CO_TRY(response, proto::decode_response(committed.reply.text()));
   co_return response;

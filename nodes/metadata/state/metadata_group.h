@@ -11,7 +11,9 @@
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/metadata/raft/raft_host.h"
+#include "nodes/metadata/state/lease_recalls.h"
 #include "nodes/metadata/state/metadata_state.h"
+#include "nodes/metadata/state/space_pressure.h"
 #include "nodes/metadata/state/write_holds.h"
 
 namespace dogfs::nodes {
@@ -57,6 +59,7 @@ class MetadataGroup {
   // takes time, so it asks again just before its deciding entry, and gives kPrecondition on false.
   using Premise = std::function<bool()>;
   // An operation of the leader itself. The operation's own refusal is an error here, too.
+  // kNoSpace: the operation may add rows, and a member's memory is full.
   Task<Result<metadata::Reply>> propose(metadata::Operation operation, Premise premise = {});
 
   bool leading() const { return host_.leading(); }
@@ -82,6 +85,7 @@ class MetadataGroup {
   // ClusterTime::trusted. Nothing while other servers are being asked.
   std::optional<WallTime> trusted_time() const;
   MemoryPressure memory_pressure() const;
+  SpacePressure& space_pressure() { return space_pressure_; }
 
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
@@ -106,6 +110,7 @@ class MetadataGroup {
   };
   bool has_waiters() const { return waiters_ > 0; }
   WriteHolds& holds() { return holds_; }
+  LeaseRecalls& leases() { return leases_; }
 
  private:
   Env& env_;
@@ -115,7 +120,9 @@ class MetadataGroup {
   Gauges gauges_;
   Event stepped_;
   WriteHolds holds_;
+  LeaseRecalls leases_{env_, *this};
   size_t waiters_ = 0;
+  SpacePressure space_pressure_;
 };
 
 // The answer of an entry that did nothing, and is to be tried again.

@@ -91,11 +91,13 @@ void add_recover_command(CLI::App& admin, Output& output) {
   output.add_json_option(command);
   command
       .add_option("DIRECTORY", request->directories,
-                  "Data directory of the surviving metadata server, which must not run; in a "
-                  "partitioned cluster, those of all survivors")
+                  "Data directories of all surviving metadata servers, damaged or not. The servers "
+                  "must not run")
       ->required();
   command.add_flag("--unsafe", request->unsafe, "Carry out the plan, even if changes are lost");
-  command.add_flag("--force", request->force, "Proceed even if a survivor has no valid key");
+  command.add_flag(
+      "--force", request->force,
+      "Proceed even if a survivor has no valid key, or a log entry is damaged in every directory");
   command.add_flag("--dry-run", request->dry_run, "Show what would be done, and do nothing");
   command.callback([&output, request] { recover(output, *request); });
 }

@@ -12,6 +12,7 @@
 
 #include "net/disk/file_system.h"
 #include "net/runtime.h"
+#include "tools/dogfs/cli/allocator.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/recovery/inspect_command.h"
@@ -69,7 +70,9 @@ Task<> run_metadata(net::Process& process, ServerConfig config, UsageFile&, Resu
   ended = co_await find_identity(env, config);
   if (ended) ended = co_await check_recovery_file(env, config);
   if (!ended) co_return;
-  nodes::MetadataNode node(env, config.metadata_options());
+  nodes::MetadataNodeOptions options = config.metadata_options();
+  options.release_memory = give_back_freed_memory;
+  nodes::MetadataNode node(env, std::move(options));
   env.log().info("metadata server {} starts on {}", config.name, config.listen.to_string());
   ended = co_await node.run();
 }
