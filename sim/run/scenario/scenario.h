@@ -239,6 +239,8 @@ struct Aging {
   std::string policy = {};      // that the files are converted to
   uint32_t policy_in = 1;
   uint32_t raw_percent_max = 135;  // of the bytes that the storage policies need
+  uint32_t snapshots = 0;          // how many snapshots each schedule keeps; 0: no snapshots
+  bool services = false;           // an S3 client, a mount and a backup work each month
   bool operator==(const Aging&) const = default;
 };
 
@@ -373,11 +375,15 @@ enum class Drill : uint8_t {
   kBacklog,
   kLostGroup,
   kClock,
+  kProtection,
   kMemory,
   kLargeDisk,
+  kFullDisks,
+  kOpenBlock,
   kLayout,
   kWire,
-  kSites
+  kSites,
+  kDamage
 };
 
 struct Scenario {

@@ -22,14 +22,22 @@ RunResult run_backlog_drill(uint64_t seed, const RunOptions& options);
 RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Loses the majority of a partitioned cluster, and recovers it by force from two survivors.
 RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Damages the files of all metadata servers while they run, and again while they are down.
+RunResult run_damage_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Tests that a returning chunk server's unreferenced shards are deleted, with one group or several.
 RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Destroys the quorum of one of four groups, and checks that the other groups are unaffected.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Sets each clock in turn wrong by years, while lifecycle rules, locks and a trash are in use.
 RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Tries to weaken retentions, dates, quotas and privacy after writes were acknowledged.
+RunResult run_protection_drill(uint64_t seed, const RunOptions& options);
 // Fills the memory of one metadata server, and frees it again.
 RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Writes to full disks, with and without garbage on them.
+RunResult run_full_disks_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Reads a file whose open append block has lost two servers.
+RunResult run_open_block_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Interrupts a chunk server's migration from a flat shard directory, and counts its startup reads.
 RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options);
 // Transfers files over a low-bandwidth link, and counts the bytes on the wire. Without `network` it

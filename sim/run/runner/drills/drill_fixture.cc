@@ -9,6 +9,7 @@
 #include "nodes/client/memory_stream.h"
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/gaps.h"
 #include "sim/world/process.h"
 
 namespace dogfs::sim {
@@ -63,10 +64,14 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kLayout: return run_layout_drill(seed, options);
     case Drill::kBacklog: return run_backlog_drill(seed, options);
     case Drill::kClock: return run_clock_drill(seed, secure, options);
+    case Drill::kProtection: return run_protection_drill(seed, options);
     case Drill::kMemory: return run_memory_drill(seed, secure, options);
+    case Drill::kFullDisks: return run_full_disks_drill(seed, secure, options);
+    case Drill::kOpenBlock: return run_open_block_drill(seed, secure, options);
     case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
     case Drill::kWire: return run_wire_drill(seed, secure, scenario.cluster.network, options);
     case Drill::kSites: return run_sites_drill(seed, secure, options);
+    case Drill::kDamage: return run_damage_drill(seed, secure, options);
     case Drill::kNone: break;
   }
   return {};
@@ -230,6 +235,8 @@ RunResult DrillFixture::result() {
   result.violations = violations_.kept();
   result.tally = tally_;
   status_.count(result.tally);
+  count_committed_requests(watch_, result.tally);
+  take_stale_work(result.tally);
   result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());
   return result;
 }

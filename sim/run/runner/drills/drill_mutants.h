@@ -1,6 +1,6 @@
 #pragma once
-// The mutants that the drills of large disks, clocks and memory must find. They are part of the
-// list in sim/run/runner/mutants.h.
+// The mutants that the drills of large disks, clocks, memory and damage must find. They are part of
+// the list in sim/run/runner/mutants.h.
 
 #include <vector>
 
@@ -16,10 +16,36 @@ inline std::vector<Mutant> small_drill_mutants() {
       {"M4310", {Oracle::kTrustedTime}, ""},
       {"M4311", {Oracle::kTrustedTime}, ""},
       {"M4312", {Oracle::kTrustedTime}, ""},
+      {"M7680", {Oracle::kFileRules}, ""},
+      {"M7681", {Oracle::kFileRules}, ""},
+      {"M7682", {Oracle::kTrustedTime}, ""},
+      {"M7683", {Oracle::kFileRules}, ""},
+      {"M7684", {Oracle::kFileRules}, ""},
+      {"M7685", {Oracle::kFileRules}, ""},
+      {"M7686", {Oracle::kFileRules}, ""},
+      {"M7687", {Oracle::kFileRules}, ""},
+      {"M7688", {Oracle::kTrustedTime}, ""},
       {"M4320", {Oracle::kMemoryBudget}, ""},
       {"M4321", {Oracle::kMemoryBudget}, ""},
       {"M4322", {Oracle::kMemoryBudget}, ""},
       {"M4323", {Oracle::kMemoryBudget}, ""},
+      {"M7660", {Oracle::kMemoryBudget}, ""},
+      {"M7661", {Oracle::kMemoryBudget}, ""},
+      {"M7662", {Oracle::kMemoryBudget}, ""},
+      {"M7663", {Oracle::kDurability}, ""},
+      {"M7664", {Oracle::kDurability}, ""},
+      {"M7665", {Oracle::kDurability}, ""},
+      {"M7666", {Oracle::kStatus}, ""},
+      {"M7620", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7621", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7622", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7623", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7624", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7625", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7626", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7627", {Oracle::kSpace}, "drill_disks_filled"},
+      {"M7628", {Oracle::kDurability}, "drill_open_blocks_lost"},
+      {"M7629", {Oracle::kDurability}, "drill_open_blocks_lost"},
   };
 }
 

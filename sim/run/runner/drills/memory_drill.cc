@@ -1,4 +1,5 @@
 // Tests a metadata server whose memory fills up and is freed again (drill.h).
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -6,8 +7,10 @@
 #include "core/namespace/store/tables.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/conversions.h"
 #include "nodes/health/memory.h"
 #include "nodes/metadata/metadata_node.h"
+#include "nodes/metadata/state/memory_gauge.h"
 #include "sim/check/content.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/runner/drills/drill.h"
@@ -47,7 +50,8 @@ class MemoryDrill {
     stage_.cluster().start();
     stage_.world().run_for(3s);
     if (stage_.await_whole() && step("stores tiny files", &MemoryDrill::store_tiny_files) &&
-        step("fills the memory", &MemoryDrill::fill) && stage_.read_everything())
+        step("fills the memory", &MemoryDrill::fill) &&
+        step("starts a conversion", &MemoryDrill::convert_while_full) && stage_.read_everything())
       step("frees the memory", &MemoryDrill::free_memory);
     return stage_.result();
   }
@@ -112,11 +116,50 @@ class MemoryDrill {
     co_return Result<void>();
   }
 
+  bool do_rows_fill_memory() {
+    return nodes::MemoryGauge::bytes_of(census_.state().tables()) >
+           kDrilledMemoryBytes * (limits::kMemoryFullPercent + 1) / 100;
+  }
+  bool has_converted_files() {
+    return std::ranges::any_of(stage_.commands(), [](const CommittedCommand& committed) {
+      return std::holds_alternative<metadata::ConvertFiles>(committed.command.operation);
+    });
+  }
+
+  // Longer names first take the rows so far that no shortening of a log ends the shortage.
+  Task<Result<void>> convert_while_full(OperatorClients desk) {
+    for (size_t i = 0; i < kFilesBeyondMemory && !do_rows_fill_memory(); ++i) {
+      auto file = stage_.files().extract(fmt::format("/tiny-{}", i));
+      const std::string longer = file.key() + std::string(200, 'x');
+      CO_TRY_VOID(co_await desk.client.rename(file.key(), longer));
+      stage_.files()[longer] = std::move(file.mapped());
+    }
+    co_await desk.env.sleep(1s);
+    metadata::SetLayout change;
+    change.path = "/";
+    CO_TRY(policy, placement::Policy::parse("rep-1"));
+    change.layout.policy = policy;
+    CO_TRY_VOID(co_await desk.client.set_layout(change));
+    CO_TRY_VOID(co_await procedures::convert_tree(desk.client, "/"));
+    for (int looks = 0; looks < 100 && do_rows_fill_memory(); ++looks) {
+      if (has_converted_files())
+        co_return fail(Code::kTooLarge, "the leader converts files while the memory is full");
+      co_await desk.env.sleep(kBetweenGrowth);
+    }
+    co_return Result<void>();
+  }
+
   Task<Result<void>> free_memory(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.client.remove("/labelled", true, true));
     co_await desk.env.sleep(5s);
     CO_TRY_VOID(co_await desk.client.make_directory("/labelled", false, std::nullopt));
-    co_return co_await add_labelled_file(desk);
+    for (int files = 0; files < 5; ++files) CO_TRY_VOID(co_await add_labelled_file(desk));
+    for (int seconds = 0; seconds < 60; ++seconds) {
+      CO_TRY(listing, co_await procedures::list_conversions(desk.client));
+      if (listing.conversions.empty()) co_return Result<void>();
+      co_await desk.env.sleep(1s);
+    }
+    co_return fail(Code::kUnavailable, "the conversion does not go on, although memory is free");
   }
 
   Random random_;

@@ -8,11 +8,11 @@
 #include "core/namespace/recovery/reconcile_names.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
-#include "nodes/metadata/membership/group_recovery.h"
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/runner/drills/key_steps.h"
+#include "sim/run/runner/drills/recovery_step.h"
 
 namespace dogfs::sim {
 namespace {
@@ -157,34 +157,9 @@ class RecoveryDrill {
     }
   }
 
-  // Runs `work` on `host`, and cuts the power when it ends or after `events_` simulated events.
-  Result<void> continue_workload(Host& host, const nodes::DirectoryWork& work) {
-    std::optional<Result<void>> result;
-    host.boot_with([&](Env& env) { return keep_result(work(env), result); });
-    for (; !result && events_ > 0; --events_) stage_.world().step();
-    host.power_off();
-    return result.value_or(fail(Code::kClosed, "the power has failed"));
-  }
-  static Task<> keep_result(Task<Result<void>> work, std::optional<Result<void>>& result) {
-    result = co_await std::move(work);
-  }
-
   bool recover() {
-    std::vector<nodes::SurvivingDirectory> directories;
-    for (Host* host : {&early(), &late()})
-      directories.push_back({host->name(), [this, host](const auto& work) {
-                               return continue_workload(*host, work);
-                             }});
-    events_ = random_.below(kRecoveryEventsMax);
-    auto lines = nodes::recover_cluster(directories, false);
-    if (!lines) ++stage_.tally()["drill_recoveries_cut"];
-    events_ = UINT64_MAX;
-    if (!lines) lines = nodes::recover_cluster(directories, false);
-    if (!lines) {
-      stage_.violations().add(Oracle::kLiveness, "the recovery fails: {}", lines.error());
+    if (!recover_by_force(stage_, {&early(), &late()}, random_.below(kRecoveryEventsMax)))
       return false;
-    }
-    for (const std::string& line : *lines) stage_.world().trace().act("operator", "{}", line);
     for (Host* server : {&early(), &late()}) server->boot();
     if (!await_end_of_key(stage_, lost_key_)) return false;
     for (Host* server : std::span(servers_).subspan(2)) server->boot();
@@ -252,7 +227,6 @@ class RecoveryDrill {
   Tree found_;
   std::optional<crypto::Key> lost_key_;
   bool lost_ = false;
-  uint64_t events_ = 0;
 };
 
 }  // namespace

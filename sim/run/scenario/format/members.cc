@@ -13,6 +13,8 @@ namespace {
 
 using nlohmann::ordered_json;
 
+constexpr Duration kLatestRepetition = Duration::max() / 4;  // keeps sums of times in range
+
 void cluster_members(Fields field, ClusterShape& shape) {
   field("metadata", shape.metadata);
   field("chunk", shape.chunk);
@@ -187,6 +189,8 @@ void aging_members(Fields field, Aging& aging) {
   field("policy", aging.policy);
   field("policy_in", aging.policy_in);
   field("raw_percent_max", aging.raw_percent_max);
+  field("snapshots", aging.snapshots);
+  field("services", aging.services);
 }
 
 void security_members(Fields field, Scenario& scenario) {
@@ -229,6 +233,7 @@ void service_members(Fields field, ServiceLimit& limit) {
   field("pause_beyond_election_max", limit.pause_beyond_election_max);
   field("refused_max", limit.refused_max);
   field("unknown_max", limit.unknown_max);
+  field("excuses_open_blocks", limit.excuses_open_blocks);
 }
 
 void title_members(Fields field, Scenario& scenario) {
@@ -241,8 +246,9 @@ void title_members(Fields field, Scenario& scenario) {
 
 void course_members(Fields field, Scenario& scenario) {
   constexpr std::string_view kDrills[] = {
-      "",      "maintenance", "rollback",   "recovery", "orphans", "backlog", "lost_group",
-      "clock", "memory",      "large_disk", "layout",   "wire",    "sites"};
+      "",           "maintenance", "rollback",   "recovery", "orphans",    "backlog",
+      "lost_group", "clock",       "protection", "memory",   "large_disk", "full_disks",
+      "open_block", "layout",      "wire",       "sites",    "damage"};
   field("budget", scenario.within_budget);
   field("operator_every", scenario.operator_every);
   field("drain_every", scenario.drain_every);
@@ -454,6 +460,25 @@ void write_clients(const Scenario& scenario, ordered_json& file) {
   });
 }
 
+// Moves the default ends of the faults and of the run behind the last fault that states its own
+// end. Returns how much later than usual the faults end.
+Duration make_room_for_faults(const ordered_json& file, Scenario& scenario) {
+  if (file.contains("faults_until")) return 0s;
+  const Duration usual = scenario.faults_until;
+  Duration end = usual;
+  for (const Fault& fault : scenario.faults) {
+    const Duration last =
+        fault.times || fault.until ? times_of(fault, kLatestRepetition).back() : fault.at;
+    if (fault.duration)
+      end = std::max(end, last + *fault.duration);
+    else if (last > fault.at)
+      end = std::max(end, last + 1ms);
+  }
+  if (!file.contains("until")) scenario.until += end - usual;
+  scenario.faults_until = std::min(end, scenario.until);
+  return std::max(scenario.faults_until, usual) - usual;
+}
+
 }  // namespace
 
 Scenario scenario_from(const ordered_json& file) {
@@ -463,23 +488,23 @@ Scenario scenario_from(const ordered_json& file) {
   Scenario scenario;
   title_members(Fields::reading(file), scenario);
   course_members(Fields::reading(file), scenario);
-  if (!file.contains("faults_until"))
-    scenario.faults_until = std::min(scenario.faults_until, scenario.until);
+  for (const auto& fault : list(file, "faults")) scenario.faults.push_back(fault_from(fault));
+  const Duration longer = make_room_for_faults(file, scenario);
   scenario.cluster = cluster_from(file.at("cluster"));
   read_member(file, "groups", group_members, scenario.cluster.groups);
   read_member(file, "aging", aging_members, scenario.aging);
   read_member(file, "security", security_members, scenario);
   for_each_load([&](const char* name, auto member) {
     auto& load = scenario.*member;
-    if (file.contains(name)) load.until = std::min(load.until, scenario.until);
+    if (file.contains(name)) load.until = std::min(load.until + longer, scenario.until);
     read_member(file, name, load_members, load);
   });
   read_member(file, "expect", expectation_members, scenario.expect);
   for (const ordered_json& load : list(file, "workload")) {
-    workload_members(Fields::reading(load), scenario.workload.emplace_back());
+    scenario.workload.emplace_back().until += longer;
+    workload_members(Fields::reading(load), scenario.workload.back());
     read_member(load, "mix", mix_members, scenario.workload.back().mix);
   }
-  for (const auto& fault : list(file, "faults")) scenario.faults.push_back(fault_from(fault));
   for (const auto& fault : list(file, "lasting")) scenario.lasting.push_back(fault_from(fault));
   for (const auto& limit : list(file.value("expect", ordered_json::object()), "service"))
     service_members(Fields::reading(limit), scenario.expect.service.emplace_back());
