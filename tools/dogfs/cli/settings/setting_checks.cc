@@ -19,6 +19,7 @@
 #include "tools/dogfs/cli/command_line.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/settings/text_file.h"
+#include "tools/dogfs/cli/settings/variables.h"
 #include "tools/dogfs/cli/warning.h"
 
 namespace dogfs::tool {
@@ -139,6 +140,7 @@ std::string nearest_variable(std::string_view name, const std::set<std::string>&
 // A server starts unattended, so it names every variable that it does not know. Other commands run
 // in the user's whole environment, and name only variables that resemble their own.
 void warn_of_ignored_variables(const CLI::App& command, const std::set<std::string>& all) {
+  warn_of_variables_that_would_change(command);
   const std::set<std::string> own = variables_of_command(command);
   const bool server = is_server_command(command);
   for (const auto& [name, value] : process_variables()) {

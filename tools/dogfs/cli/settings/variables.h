@@ -13,4 +13,8 @@ namespace dogfs::tool {
 // DOGFS_NAME does not change what `dogfs find` looks for.
 void name_variables(CLI::App& app);
 
+// No variable turns a command that shows a setting into a command that changes it. This names the
+// variables that the parsed command ignores for that reason.
+void warn_of_variables_that_would_change(const CLI::App& command);
+
 }  // namespace dogfs::tool
