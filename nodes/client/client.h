@@ -12,6 +12,7 @@
 // Further errors stand with each method.
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,6 +75,8 @@ struct ClusterStatus {
   std::vector<metadata::Schedule> schedules = {};
   WallTime schedules_at = {};
   uint64_t tree_snapshots = 0;  // counted only in a cluster that has schedules
+  std::map<std::string, uint64_t> scheduled_snapshots = {};  // their number, by path
+  uint64_t clock_doubt_seconds = 0;  // how far new dates are ahead of the confirmed time
 };
 
 // A disk of a chunk server that is not used any more.

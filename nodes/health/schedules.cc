@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/schedules/keep_rules.h"
 #include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/client/client.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
@@ -16,6 +18,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr uint64_t kScheduleGraceSecondsMin = 60;
+constexpr uint64_t kClockDoubtSecondsMax = 60;
+constexpr uint64_t kSurplusSnapshotsMax = 2;  // a new snapshot is taken before an old one goes
 
 bool is_of_backup(const metadata::Schedule& schedule) {
   return schedule.kind == metadata::ScheduleKind::kBackup;
@@ -31,6 +35,23 @@ uint64_t seconds_without_success(const metadata::Schedule& schedule, WallTime no
   return static_cast<uint64_t>(std::max(now, last).seconds() - std::min(now, last).seconds());
 }
 
+std::optional<Finding> surplus_finding(const metadata::Schedule& schedule,
+                                       const ClusterStatus& status) {
+  const auto rules = metadata::parse_keep_rules(schedule.keep);
+  const auto present = status.scheduled_snapshots.find(schedule.name);
+  if (is_of_backup(schedule) || !rules || rules->empty() ||
+      present == status.scheduled_snapshots.end())
+    return std::nullopt;
+  uint64_t most = 0;
+  for (const metadata::KeepRule& rule : *rules) most += rule.count;
+  if (present->second <= most + kSurplusSnapshotsMax) return std::nullopt;
+  return Finding{
+      "SNAPSHOTS_PILE_UP", false,
+      fmt::format("{} has {} scheduled snapshots, but --keep {} needs at most {}",
+                  metadata::shown(schedule.name), present->second, schedule.keep, most),
+      "snapshots with unconfirmed dates are kept beside the others; see: dogfs admin clock"};
+}
+
 }  // namespace
 
 bool is_overdue(const metadata::Schedule& schedule, WallTime now) {
@@ -41,10 +62,18 @@ bool is_overdue(const metadata::Schedule& schedule, WallTime now) {
 
 std::vector<Finding> schedule_findings(const ClusterStatus& status) {
   std::vector<Finding> out;
+  if (status.clock_doubt_seconds > kClockDoubtSecondsMax)
+    out.push_back({"CLOCK_IN_DOUBT", false,
+                   fmt::format("the cluster's time is in doubt by {}, after a downtime or a step "
+                               "of a clock; files and snapshots expire late",
+                               seconds_in_words(status.clock_doubt_seconds)),
+                   "check the servers' clocks. If all servers share a machine and its clock is "
+                   "right: dogfs admin clock --accept"});
   if (status.tree_snapshots >= metadata::kManySnapshots)
     out.push_back({"MANY_SNAPSHOTS", false, metadata::many_snapshots_warning(status.tree_snapshots),
                    std::string(metadata::kFewerSnapshotsAdvice)});
   for (const metadata::Schedule& schedule : status.schedules) {
+    if (auto surplus = surplus_finding(schedule, status)) out.push_back(*std::move(surplus));
     if (!is_overdue(schedule, status.schedules_at)) continue;
     const char* job = schedule.name.starts_with(procedures::kStandbyScheduleName)
                           ? "mirror"

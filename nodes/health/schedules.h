@@ -1,6 +1,7 @@
 #pragma once
-// The health rule for scheduled snapshots and backups, and the figures of tree snapshots as JSON
-// and as metrics. The status comes from procedures::status_with_schedules(). Pure.
+// The health rules for the cluster's time, for scheduled snapshots and backups, and the figures of
+// tree snapshots as JSON and as metrics. The status comes from procedures::status_with_schedules().
+// Pure.
 
 #include <vector>
 

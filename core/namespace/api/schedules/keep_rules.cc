@@ -60,14 +60,21 @@ std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const Wall
       taken.size(),
       rules.empty() && !MUTANT("M4600", "a schedule without retention deletes snapshots"));
   for (const KeepRule& rule : rules) {
-    std::set<int64_t> periods;
-    for (size_t i = taken.size(); i-- > 0 && periods.size() < rule.count;)
-      if (taken[i] <= trusted && periods.insert(number_of_period(rule.period, taken[i], i)).second)
+    std::set<int64_t> confirmed;
+    std::set<int64_t> doubtful;
+    for (size_t i = taken.size(); i-- > 0 && confirmed.size() < rule.count;) {
+      const bool is_confirmed = rule.period == KeepRule::KeepPeriod::kEach || taken[i] <= trusted;
+      std::set<int64_t>& periods = is_confirmed ? confirmed : doubtful;
+      if (periods.size() < rule.count &&
+          periods.insert(number_of_period(rule.period, taken[i], i)).second)
         stays[i] = true;
+    }
   }
   std::vector<size_t> out;
   for (size_t i = 0; i + 1 < taken.size(); ++i)
-    if (!stays[i] && taken[i] <= trusted) out.push_back(i);
+    if (!stays[i] &&
+        (taken[i] <= trusted || !MUTANT("M7688", "a snapshot with a future date is never deleted")))
+      out.push_back(i);
   return out;
 }
 

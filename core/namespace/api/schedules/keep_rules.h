@@ -24,7 +24,9 @@ using KeepRules = std::vector<KeepRule>;  // empty: keep everything
 Result<KeepRules> parse_keep_rules(std::string_view text);
 
 // The indexes of the dates that no rule keeps, ascending. `taken` is in the order of creation. The
-// last date is always kept. A date after `trusted` is also kept, and counts for no rule.
+// last date is always kept. A plain count goes by that order alone. A rule with a period counts the
+// dates after `trusted` apart, so they displace no confirmed date. They go once newer confirmed
+// dates fill the rule.
 std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const WallTime> taken,
                                     WallTime trusted);
 

@@ -1,5 +1,6 @@
 #include "nodes/client/procedures/snapshots/schedules.h"
 
+#include "core/env/deadline.h"
 #include "core/env/env.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
@@ -13,6 +14,22 @@ namespace {
 Task<Result<void>> change_schedules(nodes::Client& client, metadata::Operation operation) {
   CO_TRY_VOID(co_await client.put_parts().session.execute(std::move(operation)));
   co_return Result<void>();
+}
+
+// A leader without any other server cannot confirm its clock, and the status must not wait for
+// that.
+Task<> add_cluster_time(nodes::Client& client, nodes::ClusterStatus& status) {
+  constexpr Duration kAnswerLimit = 2s;
+  Env& env = client.put_parts().env;
+  status.schedules_at = env.wall_now();
+  if (status.settings.cluster_version < metadata::kAgingVersion || status.map.nodes().size() < 2)
+    co_return;
+  const auto time = co_await within(env, kAnswerLimit, client.cluster_time());
+  if (!time) co_return;
+  status.schedules_at = time->stamp;
+  if (time->stamp > time->trusted)
+    status.clock_doubt_seconds =
+        static_cast<uint64_t>(time->stamp.seconds() - time->trusted.seconds());
 }
 
 }  // namespace
@@ -43,15 +60,18 @@ Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& clie
 
 Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) {
   CO_TRY(status, co_await client.cluster_status());
+  co_await add_cluster_time(client, status);
   if (status.settings.cluster_version < metadata::kSnapshotsVersion) co_return std::move(status);
   auto listed = co_await read_schedules(client);
   if (!listed && !listed.error().is(Code::kDenied)) co_return fail(listed.error());
   if (!listed || listed->empty()) co_return std::move(status);
   status.schedules = *std::move(listed);
-  if (const auto all = co_await nodes::list_tree_snapshots(client))
+  if (const auto all = co_await nodes::list_tree_snapshots(client)) {
     status.tree_snapshots = all->size();
-  const auto time = co_await client.cluster_time();
-  status.schedules_at = time ? time->stamp : client.put_parts().env.wall_now();
+    for (const metadata::TreeSnapshot& snapshot : *all)
+      if (snapshot.origin == metadata::SnapshotOrigin::kSchedule)
+        ++status.scheduled_snapshots[snapshot.path];
+  }
   co_return std::move(status);
 }
 

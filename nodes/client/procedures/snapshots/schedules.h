@@ -20,7 +20,7 @@ Task<Result<void>> remove_schedule(nodes::Client& client, metadata::RemoveSchedu
 Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBackupRun run);
 
 Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& client);
-// Client::cluster_status() with the schedules. A user is shown none.
+// Client::cluster_status() with the cluster's time and the schedules. A user is shown no schedule.
 Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client);
 
 }  // namespace dogfs::procedures

@@ -57,6 +57,13 @@ Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest
   if (request.keep_until) {
     CO_TRY(now, co_await context.client.cluster_time());
     CO_TRY(until, parse_keep_until(*request.keep_until, now.stamp));
+    // A span from a doubtful time could keep the snapshot many times longer than was meant.
+    if (parse_age(*request.keep_until, 's') &&
+        now.stamp.seconds() - now.trusted.seconds() > until.seconds() - now.stamp.seconds())
+      co_return fail(Code::kPrecondition,
+                     "the cluster's time is in doubt by more than {}; give --keep-until a date, or "
+                     "see: dogfs admin clock",
+                     *request.keep_until);
     wanted.keep_until = until;
   }
   CO_TRY(made, co_await nodes::create_tree_snapshot(context.client, wanted));
@@ -82,16 +89,22 @@ Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest
 Task<Result<void>> print_tree_snapshots(Context context, TreeSnapshotRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(parts, co_await nodes::snapshot_parts(context.client, path));
-  Table table({{"PATH"}, {"NAME"}, {"CREATED"}, {"ORIGIN"}, {"NOTE"}});
+  Result<nodes::ExclusiveSnapshotBytes> sizes;
+  if (!parts.empty()) sizes = co_await nodes::exclusive_snapshot_bytes(context.client);
+  if (!sizes && !sizes.error().is(Code::kDenied) && !sizes.error().is(Code::kUnsupported))
+    context.output.note("the sizes are unknown: " + sizes.error().message);
+  Table table({{"PATH"}, {"NAME"}, {"CREATED"}, {"ORIGIN"}, {"FREES"}, {"NOTE"}});
   for (const auto& [snapshot, top] : parts) {
-    const nlohmann::json row = nodes::snapshot_json(snapshot, utc);
+    nlohmann::json row = nodes::snapshot_json(snapshot, utc);
+    if (sizes) row["exclusive_bytes"] = (*sizes)[snapshot.number];
     context.output.object(row);
     std::string note = snapshot.keep_until ? "kept until " + utc(*snapshot.keep_until) : "";
     if (snapshot.unsealed_files > 0)
       note += fmt::format("{}lacks the last records of {}", note.empty() ? "" : "; ",
                           counted(snapshot.unsealed_files, "file"));
     table.add({printable(snapshot.path), snapshot.name, utc(snapshot.created),
-               row["origin"].get<std::string>(), note});
+               row["origin"].get<std::string>(),
+               sizes ? size_in_words((*sizes)[snapshot.number]) : "-", note});
   }
   if (table.empty())
     context.output.line("no snapshots; take one with: dogfs snapshot create PATH NAME");

@@ -65,6 +65,8 @@ const remedies = {
   LARGE_PACKETS_DROPPED: [run('ip link show')],
   OWN_LINK_FAULTY: [run('ip link show; ip route show')],
   GATEWAY_CUT_OFF: [run('dogfs status')],
+  CLOCK_IN_DOUBT: [run('dogfs admin clock')],
+  SNAPSHOTS_PILE_UP: [run('dogfs admin clock')],
   CLOCK_SKEW: [run('timedatectl set-ntp true')],
 };
 
