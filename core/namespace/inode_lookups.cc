@@ -95,7 +95,7 @@ void add_quota_headroom(const Tables& tables, InodeId directory, InodeFound& ans
     const auto row = tables.directory(above);
     if (!row || row->quota == Quota()) continue;
     const Use use = tables.use(above);
-    tighten(answer.bytes, row->quota.bytes, use.bytes);
+    tighten(answer.bytes, row->quota.bytes, use.charged_bytes());
     tighten(answer.entries, row->quota.entries, use.entries);
   }
 }
@@ -121,6 +121,7 @@ Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* a
         TRY_VOID(check_access(asker, attributes, kind, access, path));
     // One entry of an ACL has to give all of the rights.
     TRY_VOID(check_access(asker, attributes, kind, static_cast<Access>(query.access & 7), path));
+    hide_unreadable_labels(asker, kind, attributes);
     if (query.labels) answer.labels = std::move(attributes.labels);
   }
   answer.layout = write_layout(tables, found.directory, row);

@@ -1,11 +1,13 @@
 // The reads of StateMachine on names: stat, list and use.
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/user_xattrs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/images/image_reads.h"
 #include "core/namespace/rules/objects/native.h"
@@ -93,7 +95,9 @@ Result<Attributes> StateMachine::stat(std::string_view path, const Asker* asker)
   if (!target.entry) {
     return fail(Code::kNotFound, "there is no file or directory {}", shown(path));
   }
-  return attributes_of(*tables_, *target.entry, target.layout, target.level());
+  Attributes found = attributes_of(*tables_, *target.entry, target.layout, target.level());
+  hide_unreadable_labels(asker, found.kind, found.inode);
+  return found;
 }
 
 Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) const {
@@ -127,9 +131,13 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
     out.entries.push_back(
         {std::move(entry->name), attributes_of(*tables_, entry->dentry, layout, target.level() + 1,
                                                static_cast<bool>(query.directory))});
+    out.entries.back().lacks_xattrs =
+        query.directory &&
+        std::ranges::none_of(out.entries.back().attributes.inode.labels, is_user_xattr);
     extra += out.entries.back().attributes.link_target.size();
     extra += 2 * out.entries.back().attributes.inode.protection.bytes();  // may be sent twice
     extra += keep_labels(out.entries.back().attributes.inode.labels, query.labels);
+    hide_unreadable_labels(asker, entry->dentry.kind, out.entries.back().attributes.inode);
     auto& removed = out.entries.back().attributes.removed;
     if (!removed) continue;
     extra += removed->path.size();
@@ -147,6 +155,7 @@ Result<DirectoryUse> StateMachine::use(std::string_view path, const Asker* asker
     return DirectoryUse{.use = use_of(*tables_, *target.entry), .quota = {}};
   }
   Use sum = tables_->use(target.entry->id);
+  sum.bytes += std::exchange(sum.open_bytes, 0);
   sum.plain = sum.links = sum.unfinished = 0;  // cross-group totals would lack these
   return DirectoryUse{.use = sum, .quota = tables_->directory(target.entry->id)->quota};
 }

@@ -25,21 +25,26 @@
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/images/restore_entry.h"
 #include "core/namespace/rules/invariants.h"
+#include "core/namespace/rules/leases/lease_grants.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/buckets.h"
+#include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/multipart.h"
 #include "core/namespace/rules/objects/objects.h"
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/entries.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/mounts.h"
 #include "core/namespace/rules/posix/writes.h"
 #include "core/namespace/rules/rewriting/conversions.h"
+#include "core/namespace/rules/rewriting/mark_owners.h"
 #include "core/namespace/rules/rewriting/marks.h"
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/snapshots/file_parts.h"
 #include "core/namespace/rules/snapshots/held_blocks.h"
 #include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/rules/tree/contents.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/files.h"
@@ -100,7 +105,7 @@ Response respond(Tables& tables, LogIndex index, const Command& command) {
     TRY_VOID(check_not_importing(tables, command.operation));
     const EntryContext entry = context_of(index, command);
     return tables.local().partitioned() ? execute_in_group(tables, entry, command)
-                                        : execute_command(tables, entry, command);
+                                        : execute_unpartitioned(tables, entry, command);
   };
   if (!leader_operation(command.operation)) return apply_once(tables, command, execute);
   if (command.client) {

@@ -39,14 +39,18 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       expiry(shared.env, shared.options.expiry, group),
       deletion(shared.env, shared.options.deletion, group),
       append_tasks(shared.env, group),
-      rewrites(shared.env, shared.options.rewrites, group),
-      conversions(shared.env, group),
+      conversions(
+          shared.env, group,
+          [this](JointReader::Read read) { return reader.read(std::move(read), 1, false); }),
+      rewrites(shared.env, shared.options.rewrites, group, conversions.rates()),
       orphans(shared.env, group),
       reports(shared.env, shared.options.report_every),
       adoption(shared.env, group, reports),
       repair(shared.env, shared.options.repair, group, liveness, orphans),
       unreadable_files(shared.env, group, repair),
       trash(shared.env, group, deletion),
+      link_charges(shared.env, group),
+      retention_dates(shared.env, group),
       exports(shared.env, group),
       chunk_work(shared.env,
                  {group, deletion, append_tasks, rewrites, repair, orphans, adoption, rollback}),
@@ -60,13 +64,16 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       snapshot_taker(shared.env, group, snapshot_calls, snapshot_reader),
       snapshot_scheduler(shared.env, group, snapshot_taker),
       old_row_pruner(shared.env, group, shared.root, snapshot_reader, snapshot_taker),
-      held_blocks(shared.env, group, snapshot_calls),
-      snapshot_server({shared.env, group, coordinator, exports, snapshot_reader, held_blocks}),
+      held_blocks(shared.env, group, shared.root, snapshot_calls),
+      snapshot_census(shared.env, group, shared.root, snapshot_calls),
+      snapshot_server(
+          {shared.env, group, coordinator, exports, snapshot_reader, held_blocks, shared.root}),
       requests({shared.env, group, shared.directory, coordinator, reader, snapshot_reader,
                 snapshot_taker, expiry, rollback, shared.keys, state.users(), shared.root.state(),
                 shared.rpc}),
       shared_(shared),
       counted_at_(shared.env.now()) {
+  rewrites.set_advisor(std::bind_front(&SnapshotCensus::advise, &snapshot_census));
   snapshot_reader.set_answerer(std::bind_front(&RequestService::answer_at_snapshot, &requests));
   read_server.set_answerer(std::bind_front(&RequestService::share, &requests));
 }
@@ -88,10 +95,13 @@ Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(repair.run());
   children.spawn(unreadable_files.run());
   children.spawn(trash.run());
+  children.spawn(link_charges.run());
+  children.spawn(retention_dates.run());
   children.spawn(exports.run());
   if (group.id() == kRootGroup) children.spawn(snapshot_scheduler.run());
   children.spawn(old_row_pruner.run());
   children.spawn(held_blocks.run());
+  children.spawn(snapshot_census.run());
   children.spawn(requests.run(children));
   // A cluster with one group has no transactions.
   while (!group.state().tables().local().partitioned()) co_await group.stepped().wait();
@@ -189,6 +199,7 @@ void GroupReplica::describe_blocks(proto::GroupStatus& status) const {
   status.map_version = map.version();
   status.wants_heartbeats = chunk_work.wants_heartbeats() || reports.any_wanted();
   status.has_urgent_repairs = repair.has_urgent();
+  status.releasing_bytes = deletion.releasing_bytes();
   for (const auto& [node, changed] : repair.unneeded()) status.unneeded.push_back({node, changed});
   for (const auto& [id, node] : map.nodes()) {
     const proto::FreeingReport freeing = deletion.freeing(id);
@@ -210,6 +221,7 @@ void GroupReplica::hear(const proto::GroupNews& news) {
   for (const proto::ChunkServerNews& server : news.servers) {
     const NodeId node = server.node;
     liveness.heard(node, std::chrono::milliseconds(server.silent_ms));
+    group.space_pressure().note_waiting_writer(node, server.wanted_bytes, shared_.env.now());
     if (server.capacity_bytes > 0)
       repair.heard(node, {server.capacity_bytes, server.used_bytes}, server.serves_clients,
                    server.repair_bytes_per_second);

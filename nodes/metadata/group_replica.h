@@ -11,6 +11,8 @@
 #include "nodes/metadata/leader/exports.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/leader/orphans.h"
+#include "nodes/metadata/leader/protection/link_charges.h"
+#include "nodes/metadata/leader/protection/retention_dates.h"
 #include "nodes/metadata/leader/repair.h"
 #include "nodes/metadata/leader/rewriting/rewrites.h"
 #include "nodes/metadata/leader/rewriting/tree_conversions.h"
@@ -28,6 +30,7 @@
 #include "nodes/metadata/snapshots/old_row_pruner.h"
 #include "nodes/metadata/snapshots/schedules/snapshot_scheduler.h"
 #include "nodes/metadata/snapshots/snapshot_calls.h"
+#include "nodes/metadata/snapshots/snapshot_census.h"
 #include "nodes/metadata/snapshots/snapshot_reader.h"
 #include "nodes/metadata/snapshots/snapshot_server.h"
 #include "nodes/metadata/snapshots/snapshot_taker.h"
@@ -73,14 +76,16 @@ class GroupReplica {
   Expiry expiry;
   Deletion deletion;
   AppendTasks append_tasks;
-  Rewrites rewrites;
   TreeConversions conversions;
+  Rewrites rewrites;
   Orphans orphans;
   ShardReports reports;
   Adoption adoption;
   Repair repair;
   UnreadableFiles unreadable_files;
   Trash trash;
+  LinkCharges link_charges;
+  RetentionDates retention_dates;
   Exports exports;
   ChunkWork chunk_work;
   Participant participant;
@@ -93,6 +98,7 @@ class GroupReplica {
   SnapshotScheduler snapshot_scheduler;
   OldRowPruner old_row_pruner;
   HeldBlocks held_blocks;
+  SnapshotCensus snapshot_census;
   SnapshotServer snapshot_server;
   RequestService requests;
 

@@ -125,11 +125,15 @@ struct Use {
   uint64_t links = 0;          // further names of files with hard links
   uint64_t unfinished = 0;     // versions (rules/objects/unfinished_versions.h)
   uint64_t version_bytes = 0;  // of `bytes`; only a group's own sums have them
+  // Removed files that are still open, if the directory has a quota. They are not part of `bytes`.
+  uint64_t open_bytes = 0;
+
+  uint64_t charged_bytes() const { return bytes + open_bytes; }
   bool operator==(const Use&) const = default;
 };
 inline constexpr uint64_t Use::* kUseMembers[] = {
-    &Use::bytes, &Use::entries, &Use::locked,     &Use::versions,     &Use::keys,
-    &Use::plain, &Use::links,   &Use::unfinished, &Use::version_bytes};
+    &Use::bytes, &Use::entries, &Use::locked,     &Use::versions,      &Use::keys,
+    &Use::plain, &Use::links,   &Use::unfinished, &Use::version_bytes, &Use::open_bytes};
 
 struct DirectoryUse {
   Use use;
@@ -146,10 +150,12 @@ struct ListEntry {
   std::string name;
   Attributes attributes;
   std::vector<ImageFound> image = {};  // one, for ListQuery::verbatim; a list keeps entries small
+  bool lacks_xattrs = false;           // set only for a mount; older servers never set it
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "attributes", attributes);
     fields(75, "image", image, 1);
+    fields(90, "lacks_xattrs", lacks_xattrs);
   }
   bool operator==(const ListEntry&) const = default;
 };
@@ -162,6 +168,36 @@ struct Listing {
     fields(2, "more", more);
   }
   bool operator==(const Listing&) const = default;
+};
+
+// The state of a mount's leases on directories in one metadata group.
+struct DirectoryLeaseAnswer {
+  uint32_t first_slot = 0;
+  uint32_t last_slot = 0;
+  Incarnation incarnation = {};
+  Epoch epoch = {};  // the leases of any other epoch or incarnation have ended; 0: all have
+  Term term = {};
+  bool renews = false;
+  std::vector<RecalledLease> recalled = {};  // all recalls that the mount has not confirmed
+  uint64_t last_recall = 0;
+  // If the wanted lease is granted: the directory's status and its first names.
+  std::optional<InodeStatus> granted = {};
+  Listing page = {};
+  uint32_t refused_for_ms = 0;
+  void describe(auto& fields) {
+    fields(1, "first_slot", first_slot);
+    fields(2, "last_slot", last_slot);
+    fields(3, "incarnation", incarnation);
+    fields(4, "epoch", epoch);
+    fields(5, "term", term);
+    fields(6, "renews", renews);
+    fields(7, "recalled", recalled, kRecallsMax);
+    fields(8, "last_recall", last_recall);
+    fields(9, "granted", granted);
+    fields(10, "page", page);
+    fields(11, "refused_for_ms", refused_for_ms);
+  }
+  bool operator==(const DirectoryLeaseAnswer&) const = default;
 };
 
 // A stretch of a block.
@@ -188,14 +224,38 @@ struct BlockReferrers {
   LocatedBlock block;             // all of it
   std::vector<PackedFile> files;  // by id; at most limits::kReferrersPerAnswer
   InodeId last;
-  bool more = false;  // ask again after the last one
+  bool more = false;           // ask again after the last one
+  bool has_snapshots = false;  // snapshots may have further ranges: ask OldReferrersQuery
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "files", files, limits::kReferrersPerAnswer);
     fields(3, "last", last);
     fields(4, "more", more);
+    fields(5, "has_snapshots", has_snapshots);
   }
   bool operator==(const BlockReferrers&) const = default;
+};
+
+// Asks for the ranges of a block that earlier versions of files have in snapshots. The metadata
+// group that owns the file id `from` answers for its files from that id on.
+struct OldReferrersQuery {
+  BlockId block;
+  InodeId from = {};
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "from", from);
+  }
+  bool operator==(const OldReferrersQuery&) const = default;
+};
+
+struct OldReferrers {
+  std::vector<PackedFile> files = {};
+  InodeId next = {};  // OldReferrersQuery::from of the next page or group; 0: none
+  void describe(auto& fields) {
+    fields(1, "files", files, limits::kReferrersPerAnswer);
+    fields(2, "next", next);
+  }
+  bool operator==(const OldReferrers&) const = default;
 };
 
 // Groups send these to each other by position, so a new member goes to the end.

@@ -19,14 +19,15 @@ Quota quota_of(const Tables& tables, InodeId directory) {
   return found == tables.unguarded().usage().quotas().end() ? Quota() : found->second;
 }
 
-QuotaCredit quota_left_under(const Tables& tables, InodeId directory) {
+QuotaCredit quota_left_under(const Tables& tables, InodeId directory, bool with_open_files = true) {
   const Quota quota = quota_of(tables, directory);
   if (quota == Quota()) return {};
   const Use used = tables.use(directory);
   const auto room = [](std::optional<uint64_t> most, uint64_t taken) {
     return most ? *most - std::min(*most, taken) : 0;
   };
-  return {room(quota.bytes, used.bytes), room(quota.entries, used.entries)};
+  return {room(quota.bytes, with_open_files ? used.charged_bytes() : used.bytes),
+          room(quota.entries, used.entries)};
 }
 
 // Returns the other groups that share the directory's quota, locking all their shares in one round.
@@ -74,7 +75,8 @@ QuotaCredit growth_between(const Use& before, const Use& after) {
   const auto grown = [](uint64_t from, uint64_t to) {
     return static_cast<uint64_t>(std::max<int64_t>(0, static_cast<int64_t>(to - from)));
   };
-  return {grown(before.bytes, after.bytes), grown(before.entries, after.entries)};
+  return {grown(before.charged_bytes(), after.charged_bytes()),
+          grown(before.entries, after.entries)};
 }
 
 void settle_credits(JointView& view) {
@@ -116,9 +118,10 @@ void split_credits(Tables& tables, const std::map<InodeId, QuotaCredit>& credits
   }
 }
 
+// Removed open files are left out, because a split can take their rows out of a quota's scope.
 Result<> check_credits(const Tables& joined, const std::map<InodeId, QuotaCredit>& totals) {
   for (const auto& [directory, lent] : totals)
-    if (const QuotaCredit room = quota_left_under(joined, directory);
+    if (const QuotaCredit room = quota_left_under(joined, directory, false);
         lent.bytes > room.bytes || lent.entries > room.entries)
       return fail(Code::kCorrupt,
                   "the groups have credit for {} bytes and {} entries in directory {}, whose quota "

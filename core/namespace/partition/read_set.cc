@@ -154,9 +154,12 @@ void add_read_set(const Tables& tables, std::string_view key, std::string_view v
 
 void ReadSet::set_sums(const Tables& tables, const std::vector<Use>& parts) {
   sums = parts;
-  const auto has_more = [](const Use& use) { return use.plain + use.links + use.unfinished > 0; };
+  const auto has_more = [](const Use& use) {
+    return use.plain + use.links + use.unfinished + use.open_bytes > 0;
+  };
   if (!has_admission(tables) || std::ranges::none_of(parts, has_more)) return;
-  for (const Use& part : parts) sums.push_back({part.plain, part.links, part.unfinished});
+  for (const Use& part : parts)
+    sums.push_back({part.plain, part.links, part.unfinished, part.open_bytes});
 }
 
 Use ReadSet::sum(size_t index) const {
@@ -164,6 +167,7 @@ Use ReadSet::sum(size_t index) const {
   const Use more = second < sums.size() ? sums[second] : Use();
   Use out = sums[index];
   std::tie(out.plain, out.links, out.unfinished) = std::tie(more.bytes, more.entries, more.locked);
+  out.open_bytes = more.versions;
   return out;
 }
 

@@ -4,7 +4,7 @@ namespace dogfs::metadata {
 namespace {
 
 // Bits that say which members follow in the row.
-enum PosixBit : uint16_t {
+enum PosixBit : uint32_t {
   kHasChanged = 1,
   kHasPlace = 2,
   kHasPieces = 4,
@@ -20,8 +20,13 @@ enum PosixBit : uint16_t {
   kHasLockChanges = 8192,
   kHasLapsedLocks = 16384,
   kHasClaimedPath = 32768,
+  kHasDefaultRetention = 1 << 16,
+  kHasChargedQuotas = 1 << 17,
 };
 constexpr uint8_t kSealedPieceBit = 4;  // stored in the same byte as the PieceKind
+constexpr uint64_t kRetentionNumberMax = uint64_t{1} << 46;
+// A row with charged quotas ends with these bytes, since its head has no spare bit.
+constexpr std::string_view kChargedRowEnd = "\xc4\x51";
 
 uint64_t posix_bits(const FileRow& file) {
   const PosixRow& row = file.posix;
@@ -34,7 +39,9 @@ uint64_t posix_bits(const FileRow& file) {
          bit(!row.held.empty(), kHasHeld) | bit(row.writer != 0, kHasWriter) |
          bit(row.lock_changes > 0, kHasLockChanges) |
          bit(!row.lapsed_locks.empty(), kHasLapsedLocks) |
-         bit(!row.claimed_path.empty(), kHasClaimedPath);
+         bit(!row.claimed_path.empty(), kHasClaimedPath) |
+         bit(row.default_retention.mode != RetentionMode::kNone, kHasDefaultRetention) |
+         bit(!row.charged_quotas.empty(), kHasChargedQuotas);
 }
 
 void put_item(Encoder& out, const FileHandle& file) {
@@ -143,6 +150,22 @@ void read_item(RowReader& in, NamePlace& place) {
   place.removed = in.number_up_to(1) == 1;
 }
 
+void put_item(Encoder& out, InodeId directory) { put_id(out, directory); }
+
+void read_item(RowReader& in, InodeId& directory) { directory = in.id<InodeId>(); }
+
+void put_item(Encoder& out, const DefaultRetention& retention) {
+  out.u8(static_cast<uint8_t>(retention.mode));
+  for (const int64_t number : {retention.seconds, retention.started, retention.until})
+    put_number(out, static_cast<uint64_t>(number));
+}
+
+void read_item(RowReader& in, DefaultRetention& retention) {
+  retention.mode = in.choice(RetentionMode::kGovernance, RetentionMode::kCompliance);
+  for (int64_t* number : {&retention.seconds, &retention.started, &retention.until})
+    *number = static_cast<int64_t>(in.number_up_to(kRetentionNumberMax));
+}
+
 template <class Item>
 void put_items(Encoder& out, const std::vector<Item>& items) {
   if (items.empty()) return;
@@ -178,7 +201,12 @@ void put_posix(Encoder& out, const FileRow& file) {
   if (row.lock_changes > 0) put_number(out, row.lock_changes);
   put_items(out, row.lapsed_locks);
   if (!row.claimed_path.empty()) put_text(out, row.claimed_path);
+  if (bits & kHasDefaultRetention) put_item(out, row.default_retention);
+  put_items(out, row.charged_quotas);
+  if (bits & kHasChargedQuotas) out.raw(kChargedRowEnd);
 }
+
+bool may_have_charged_quotas(std::string_view file) { return file.ends_with(kChargedRowEnd); }
 
 void read_posix(RowReader& in, FileRow& file) {
   PosixRow& row = file.posix;
@@ -201,6 +229,12 @@ void read_posix(RowReader& in, FileRow& file) {
   if (bits & kHasLockChanges) row.lock_changes = in.number();
   if (bits & kHasLapsedLocks) read_items(in, limits::kLocksPerFileMax, row.lapsed_locks);
   if (bits & kHasClaimedPath) row.claimed_path = in.text(1, limits::kPathBytesMax);
+  if (bits & kHasDefaultRetention) read_item(in, row.default_retention);
+  if (bits & kHasChargedQuotas) {
+    read_items(in, limits::kPathDepthMax, row.charged_quotas);
+    for (const char byte : kChargedRowEnd)
+      if (in.plain().u8() != static_cast<uint8_t>(byte)) in.refuse();
+  }
   if (bits == 0 || bits != posix_bits(file) || (row.lingers && !file.awaits_readers)) in.refuse();
 }
 

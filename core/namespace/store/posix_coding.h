@@ -10,6 +10,8 @@ namespace dogfs::metadata {
 // Writes nothing for a file that has no pieces and a default PosixRow.
 void put_posix(Encoder& out, const FileRow& file);
 void read_posix(RowReader& in, FileRow& file);
+// Tests an encoded file row without decoding it. False: PosixRow::charged_quotas is empty.
+bool may_have_charged_quotas(std::string_view file);
 
 // Encodes the trailing fields of a session that belongs to a mount, or was evicted.
 void put_mount(Encoder& out, const SessionRow& session);

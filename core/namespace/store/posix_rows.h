@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/operations/mounts.h"
 #include "core/namespace/api/posix/inode_status.h"
 
@@ -68,6 +69,18 @@ struct HeldBytes {
   bool operator==(const HeldBytes&) const = default;
 };
 
+// The default retention that a version has got from its bucket. An unfinished version is promised
+// the period, which starts when the version is finished. Times are Unix seconds.
+struct DefaultRetention {
+  RetentionMode mode = RetentionMode::kNone;
+  int64_t seconds = 0;
+  int64_t started = 0;
+  int64_t until = 0;  // the date that the cluster last wrote into the label; 0: not started
+
+  bool is_promised() const { return mode != RetentionMode::kNone && until == 0; }
+  bool operator==(const DefaultRetention&) const = default;
+};
+
 struct PosixRow {
   FileType type = FileType::kRegular;
   uint64_t device = 0;
@@ -85,6 +98,9 @@ struct PosixRow {
   std::vector<FileLock> lapsed_locks = {};
   uint64_t lock_changes = 0;      // tells a mount whether other mounts have used the locks
   std::string claimed_path = {};  // for an open-file lease: the path, for display
+  DefaultRetention default_retention = {};
+  // For a removed file that is still open: the directories whose quotas pay for its bytes.
+  std::vector<InodeId> charged_quotas = {};
 
   bool is_linked() const { return link || !links.empty(); }
   bool operator==(const PosixRow&) const = default;

@@ -14,7 +14,7 @@ namespace {
 bool is_journaled(Tag tag) {
   return tag != Tag::kSession && tag != Tag::kLock && tag != Tag::kDecision && tag != Tag::kGroup &&
          tag != Tag::kSettings && tag != Tag::kNode && tag != Tag::kSlot && tag != Tag::kCredit &&
-         tag != Tag::kOldRow;
+         tag != Tag::kDirectoryLease && tag != Tag::kOldRow;
 }
 
 }  // namespace
@@ -33,7 +33,7 @@ key::Parsed RowStore::announce_change(const std::string& key,
   if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   if (indexes_.groups.partitioned() && is_journaled(parsed.tag)) journal_.note(key);
-  const bool saves = indexes_.snapshots.any() && !is_restoring_ && !settings_.importing;
+  const bool saves = indexes_.snapshots.any() && !skips_old_rows_ && !settings_.importing;
   if (saves && save_old_rows(*this, key, parsed, after)) indexes_.snapshots.is_steady = false;
   return parsed;
 }
@@ -83,12 +83,14 @@ void RowStore::account(const key::Parsed& parsed, std::string_view value, Act ac
     case Tag::kGroup:
     case Tag::kDecision: return indexes_.groups.account(parsed, value, sign);
     case Tag::kFile:
+      indexes_.usage.account_charges(value, sign, journal_.now());
       indexes_.posix.account_file(file_in(parsed), value, sign);
       return indexes_.leases.account_file(file_in(parsed), value, sign);
     case Tag::kDirectory: return account_directory(InodeId(parsed.id), value, sign);
     case Tag::kDentry:
       indexes_.posix.account_name(parsed, value, sign);
       return indexes_.objects.account_name(parsed, value, sign);
+    case Tag::kDirectoryLease: return indexes_.directory_leases.account(parsed, value, sign);
     case Tag::kOutbox: return indexes_.work.account_outbox(parsed, sign);
     case Tag::kBlock:
       indexes_.garbage.account(BlockId(parsed.id), value, sign);
@@ -165,6 +167,15 @@ void RowStore::begin_tree_snapshot(const TreeSnapshot& record) {
   indexes_.snapshots.begun_at = journal_.now();
 }
 
+void RowStore::relocate(const std::string& key, std::string_view value) {
+  // The guard may end the operation, but only at the first announcement of a write.
+  if (guard_ != nullptr) guard_->write(key, kOnlyRelocated);
+  skips_old_rows_ = true;
+  write(key, value);
+  skips_old_rows_ = false;
+  indexes_.snapshots.is_steady = false;
+}
+
 void RowStore::write_old_row(const std::string& key, std::string_view value) {
   const auto parsed = must_parse(key);
   rows_.put(key, value, [&](std::string_view old) { account(parsed, old, Act::kReplaced); });
@@ -178,9 +189,9 @@ void RowStore::erase_old_row(const std::string& key) {
 Result<> RowStore::restore(std::string_view key, std::string_view value) {
   TRY_VOID(check_stored_row(key, value));
   if (key::tag_of(key) == Tag::kNode) map_.restore(*placement::decode_node(value));
-  is_restoring_ = true;
+  skips_old_rows_ = true;
   write(std::string(key), value);
-  is_restoring_ = false;
+  skips_old_rows_ = false;
   return {};
 }
 
@@ -205,6 +216,8 @@ void RowStore::load(const std::string& key, std::string_view value) {
   write(key, value);
   if (key::tag_of(key) == Tag::kFile && peek_pin(value))
     indexes_.leases.account_pin(*decode<FileRow>(value)->holds, -1);
+  // Likewise, load_use() brings the charges of removed files.
+  if (key::tag_of(key) == Tag::kFile) indexes_.usage.account_charges(value, -1, journal_.now());
   guard_ = guard;
 }
 

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/open_file_charges.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/stored_rows.h"
@@ -178,9 +179,13 @@ void Tables::note_name(InodeId directory, std::string_view name, const DentryRow
   if (entry.kind != EntryKind::kFile) return;
   if (sign < 0) {
     name_changes_->unlinked.insert(entry.file());
-    return;
+    return charge_if_open(*this, directory, entry.file());
   }
   auto row = file(entry.file());
+  if (row && !entry.removed && !row->posix.charged_quotas.empty()) {
+    row->posix.charged_quotas.clear();
+    put(entry.file(), *row);
+  }
   if (!row || (!row->posix.place && !name_changes_->unlinked.contains(entry.file()))) return;
   row->posix.place = {directory, std::string(name), entry.removed || is_hidden_name(name)};
   put(entry.file(), *row);
@@ -193,6 +198,9 @@ void Tables::put(InodeId directory, std::string_view name, const DentryRow& row)
                [&](std::string_view old) { before = must_decode_dentry(old, directory); });
   if (before) store_.count_entry(directory, name, *before, -1);
   store_.count_entry(directory, name, row, 1);
+  if (name_changes_ != nullptr && before && before->kind == EntryKind::kFile &&
+      before->id != row.id)
+    charge_if_open(*this, directory, before->file());
   note_name(directory, name, row, 1);
 }
 void Tables::put(FileHandle file, const FileRow& row) {

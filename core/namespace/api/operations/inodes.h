@@ -1,6 +1,6 @@
 #pragma once
 // The operations of mounts (rules/posix/README.md). Plain values that come in a client's session,
-// except the leader's EndLingering. Each is one system call or one flush, and answers InodeChanged.
+// except the leader's own steps. Each is one system call or one flush, and answers InodeChanged.
 //
 // An operation on a name has its path, and the id of the directory that should hold the name. If
 // the path leads through another directory, the answer is kStale. Id 0 accepts any directory.
@@ -42,6 +42,7 @@ struct CreateEntry {
   uint64_t writer = 0;  // identifies the writer, whose writes form one object version
   uint32_t umask = 0;   // bits cleared from the mode, unless the directory has a default ACL
   std::vector<FileHandle> guards = {};
+  uint64_t lease_token = 0;  // the sender's own leases on directories are not recalled
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -56,6 +57,7 @@ struct CreateEntry {
     fields(10, "writer", writer);
     fields(30, "umask", umask);
     fields(36, "guards", guards, kGuardsMax);
+    fields(90, "lease_token", lease_token);
   }
   bool operator==(const CreateEntry&) const = default;
 };
@@ -66,12 +68,14 @@ struct LinkEntry {
   InodeId directory;
   InodeName linked;
   std::vector<FileHandle> guards = {};
+  uint64_t lease_token = 0;
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "directory", directory);
     fields(3, "linked", linked);
     fields(36, "guards", guards, kGuardsMax);
+    fields(90, "lease_token", lease_token);
   }
   bool operator==(const LinkEntry&) const = default;
 };
@@ -83,6 +87,7 @@ struct RemoveEntry {
   bool is_directory = false;
   bool forever = false;  // bypass the trash
   std::vector<FileHandle> guards = {};
+  uint64_t lease_token = 0;
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -90,6 +95,7 @@ struct RemoveEntry {
     fields(3, "is_directory", is_directory);
     fields(4, "forever", forever);
     fields(36, "guards", guards, kGuardsMax);
+    fields(90, "lease_token", lease_token);
   }
   bool operator==(const RemoveEntry&) const = default;
 };
@@ -102,6 +108,7 @@ struct MoveEntry {
   InodeId to_directory;
   bool no_replace = false;
   std::vector<FileHandle> guards = {};
+  uint64_t lease_token = 0;
 
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
@@ -110,6 +117,7 @@ struct MoveEntry {
     fields(4, "to_directory", to_directory);
     fields(5, "no_replace", no_replace);
     fields(36, "guards", guards, kGuardsMax);
+    fields(90, "lease_token", lease_token);
   }
   bool operator==(const MoveEntry&) const = default;
 };
@@ -237,6 +245,7 @@ struct WriteInode {
   uint64_t writer = 0;
   bool closes = false;
   std::vector<FileHandle> guards = {};
+  uint64_t lease_token = 0;
 
   void describe(auto& fields) {
     fields(1, "inode", inode);
@@ -248,6 +257,7 @@ struct WriteInode {
     fields(7, "writer", writer);
     fields(8, "closes", closes);
     fields(36, "guards", guards, kGuardsMax);
+    fields(90, "lease_token", lease_token);
   }
   bool operator==(const WriteInode&) const = default;
 };
@@ -292,6 +302,22 @@ struct EndLingering {
   bool operator==(const EndLingering&) const = default;
 };
 
+// Lets a hard link outside the trash pay for each file whose first name is in a removed tree.
+struct ChargeLiveLinks {
+  std::vector<FileHandle> files;
+
+  void describe(auto& fields) { fields(1, "files", files, limits::kLingeringPerEntry); }
+  bool operator==(const ChargeLiveLinks&) const = default;
+};
+
+// Corrects the dates of default retentions that started while the cluster's clock was ahead.
+struct RedateRetentions {
+  std::vector<FileHandle> files;
+
+  void describe(auto& fields) { fields(1, "files", files, limits::kLingeringPerEntry); }
+  bool operator==(const RedateRetentions&) const = default;
+};
+
 struct InodeChanged {
   Obstacle obstacle = Obstacle::kNone;
   std::string detail = {};  // human-readable reason for the refusal; may be empty
@@ -299,7 +325,9 @@ struct InodeChanged {
   WriteLayout layout = {};  // how to store the file's new bytes; for CreateEntry and WriteInode
   WallTime time = {};       // the time of the log entry
   FileHandle claim = {};
-  uint64_t copied = 0;  // bytes copied; for LockFile, the file's count of lock changes
+  // Bytes copied. For LockFile, the file's count of lock changes. For a new directory, the epoch of
+  // the sender's lease on it, or 0.
+  uint64_t copied = 0;
   std::vector<FileRange> crowded = {};  // fragmented ranges that should be merged
   std::string ticket = {};              // for a new file: authorises later requests by handle
   InodeId replaced = {};                // the inode that a MoveEntry replaced

@@ -473,6 +473,10 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   if (row.unsealed()) {
     Response joined = open_already(tables, target, operation.path);
     if (joined && drop_set_id_bits(tables, row.attributes)) tables.put(target.file, row);
+    const DefaultRetention promised = row.posix.default_retention;
+    promise_retention(tables, target.place.parent(), row);
+    if (joined && row.posix.default_retention != promised)
+      tables.resize(target.place.parent(), target.file, row);
     return joined;
   }
   TRY_VOID(check_may_grow(tables, target));
@@ -499,8 +503,11 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   drop_set_id_bits(tables, row.attributes);
   row.modified = entry.wall;
   row.posix.changed.reset();
-  if (target.key || target.change || row.posix.writer != 0)
+  if (row.posix.default_retention.is_promised())
+    row.posix.writer = kAppendWriter;
+  else if (target.key || target.change || row.posix.writer != 0)
     row.posix.writer = writer_of_appends(tables, target.place.parent());
+  promise_retention(tables, target.place.parent(), row);
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
   if (!row.extents.empty()) row.policy = weakest;
@@ -562,7 +569,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   TRY_VOID(check_fix(tables, found.block, operation));
   FileRow& row = found.row;
   ++row.changes;
-  row.modified = entry.wall;
+  if (!changes_protected_date(tables, row, entry.wall, kAppendWriter)) row.modified = entry.wall;
   if (operation.length == 0) {
     leave_file(tables, entry, operation.file, std::move(row));
     return Done{};

@@ -122,6 +122,13 @@ Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
     return fail(Code::kUnsupported,
                 "the export needs cluster version {}; first: dogfs admin upgrade",
                 kProtectionVersion);
+  if (parsed.tag == Tag::kFile && !fixes_protection(tables)) {
+    const PosixRow posix = decode<FileRow>(value).value_or(FileRow()).posix;
+    if (posix.default_retention != DefaultRetention() || !posix.charged_quotas.empty())
+      return fail(Code::kUnsupported,
+                  "the export needs cluster version {}; first: dogfs admin upgrade",
+                  kFixedProtectionVersion);
+  }
   const bool of_snapshots =
       parsed.tag == Tag::kTreeSnapshot || parsed.tag == Tag::kOldRow ||
       (parsed.tag == Tag::kBlock && decode<BlockRow>(value).value_or(BlockRow()).held_since != 0);
@@ -214,6 +221,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kLock:
     case Tag::kGroup:
     case Tag::kCredit:
+    case Tag::kDirectoryLease:
     case Tag::kDecision:
     case Tag::kSession:
     case Tag::kSlot:

@@ -92,7 +92,7 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
 
 void RestoredPlace::describe(FileHandle file, FileRow& row) const {
   row.attributes = attributes_;
-  row.modified = restored_->image.modified;
+  if (!keeps_date_) row.modified = restored_->image.modified;
   row.posix.changed = restored_->image.changed;
   set_fingerprint(file, row, restored_->fingerprint);
 }
@@ -109,6 +109,7 @@ bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
   if (old->row.posix.is_linked() && counts_as_locked(labels)) return false;
   Version file = old->resolve_hard_link(tables);
   ++file.row.changes;
+  keeps_date_ = changes_protected_date(tables, file.row, restored_->image.modified, 0);
   if (stays_current) {
     erase_label(labels, LabelKind::kXattr, kVersionLabel);
     if (old->id() != kNullVersion) set_label(labels, LabelKind::kXattr, kVersionLabel, old->id());
@@ -159,7 +160,7 @@ void RestoredPlace::link(Tables& tables, const EntryContext& entry, FileHandle f
   describe(file, row);
   if (key_ && restored_->mode == RestoreMode::kAsPut &&
       !has_label(row.attributes.labels, kMarkerLabel))
-    add_default_retention(tables, entry, tables.bucket(key_->bucket()), row.attributes.labels);
+    add_default_retention(tables, entry, tables.bucket(key_->bucket()), row);
   tables.put(file, row);
   if (replaced_)
     drop_for_restore(tables, entry, replaced_->directory, replaced_->name, replaced_->dentry);

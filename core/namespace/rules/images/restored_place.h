@@ -57,6 +57,7 @@ class RestoredPlace {
   std::string id_;                   // the version id; empty: the bucket chooses it
   std::optional<Version> current_;   // the file that is currently at the destination
   std::optional<Version> replaced_;  // the file or version that is permanently removed
+  bool keeps_date_ = false;          // a locked version is reused
 };
 
 }  // namespace dogfs::metadata

@@ -1,6 +1,7 @@
 #include "core/namespace/rules/objects/locks.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <tuple>
 
 #include "core/base/mutation.h"
@@ -17,6 +18,7 @@ namespace {
 // The cluster's clock advances in steps. This slack keeps a retention from outlasting its date.
 constexpr int64_t kCountSlackSeconds = 3;
 constexpr int64_t kLookAgainSecondsMax = 60;
+constexpr int64_t kCountLagSecondsMax = 60;  // the counted clock advances at least this often
 constexpr size_t kReleasesPerEntry = 1000;
 
 bool locks_hold(const Tables& tables) {
@@ -149,12 +151,24 @@ Result<InodeAttributes> attributes_of_new_file(const Tables& tables, const Entry
   return with_retention(tables, entry, std::nullopt, std::move(asked));
 }
 
+DefaultRetention due_retention(const BucketSettings& bucket, const FileRow& row) {
+  const DefaultRetention& promise = row.posix.default_retention;
+  if (!promise.is_promised()) return {bucket.retention, bucket.retention_seconds};
+  return {std::max(promise.mode, bucket.retention),
+          std::max(promise.seconds, bucket.retention_seconds)};
+}
+
 void add_default_retention(const Tables& tables, const EntryContext& entry,
-                           const BucketSettings& bucket, Labels& labels) {
-  if (bucket.retention == RetentionMode::kNone || retention_of(labels)) return;
-  set_retention(labels, RetentionLabel{.mode = bucket.retention,
-                                       .until = entry.wall.seconds() + bucket.retention_seconds,
-                                       .clock = clock_after(tables, bucket.retention_seconds)});
+                           const BucketSettings& bucket, FileRow& row) {
+  DefaultRetention due = due_retention(bucket, row);
+  if (row.posix.default_retention.is_promised()) row.posix.default_retention = {};
+  if (due.mode == RetentionMode::kNone || retention_of(row.attributes.labels)) return;
+  due.started = entry.wall.seconds();
+  due.until = due.started + due.seconds;
+  set_retention(row.attributes.labels, RetentionLabel{.mode = due.mode,
+                                                      .until = due.until,
+                                                      .clock = clock_after(tables, due.seconds)});
+  if (fixes_protection(tables) && due.started >= 0) row.posix.default_retention = due;
 }
 
 Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const EntryContext& entry,
@@ -191,6 +205,38 @@ InodeAttributes without_lock(const Tables& tables, InodeAttributes attributes) {
   return attributes;
 }
 
+std::optional<int64_t> corrected_retention_date(const Tables& tables, const FileRow& row,
+                                                WallTime now) {
+  const DefaultRetention& given = row.posix.default_retention;
+  const auto label = retention_of(row.attributes.labels);
+  // A date that a client has chosen is never corrected.
+  if (!label || label->released || label->mode != given.mode || label->until != given.until ||
+      now.seconds() < 0 || MUTANT("M7682", "a default retention keeps the date of a wrong clock"))
+    return std::nullopt;
+  const int64_t first_date = given.started + given.seconds;
+  if (given.started <= now.seconds() + kRedatingStepSeconds)
+    return label->until == first_date ? std::nullopt : std::optional(first_date);
+  const uint64_t left = label->clock - std::min(label->clock, tables.settings().trash_clock);
+  const int64_t date =
+      std::min(first_date, now.seconds() + static_cast<int64_t>(left) + kCountLagSecondsMax);
+  if (std::abs(date - label->until) <= kRedatingStepSeconds / 2) return std::nullopt;
+  return date;
+}
+
+// The date is in no index or sum, so the file's directory need not be known.
+Response apply(Tables& tables, const EntryContext& entry, const RedateRetentions& operation) {
+  for (const FileHandle file : operation.files) {
+    auto row = tables.file(file);
+    const auto date = row ? corrected_retention_date(tables, *row, entry.wall) : std::nullopt;
+    if (!date) continue;
+    auto retention = retention_of(row->attributes.labels);
+    retention->until = row->posix.default_retention.until = *date;
+    set_retention(row->attributes.labels, retention);
+    tables.put(file, *row);
+  }
+  return Done{};
+}
+
 // A retention whose date has not come yet is checked again later, so that it delays no others.
 void release_retentions(Tables& tables, const EntryContext& entry) {
   if (!locks_hold(tables)) return;
@@ -204,6 +250,7 @@ void release_retentions(Tables& tables, const EntryContext& entry) {
     auto retention = retention_of(row.attributes.labels);
     const int64_t left = seconds_retained(tables, entry, retention);
     retention->released = left == 0;
+    if (retention->released) row.posix.default_retention = {};
     retention->clock = clock_after(tables, std::min(left, kLookAgainSecondsMax));
     set_retention(row.attributes.labels, retention);
     tables.resize(directory, file, row);

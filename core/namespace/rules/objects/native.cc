@@ -271,6 +271,7 @@ void ChangedFile::begin_version(Tables& tables, const EntryContext& entry, FileR
   FileRow written = *tables.file(file);
   row.attributes = std::move(written.attributes);
   row.changes = written.changes;
+  row.posix.default_retention = written.posix.default_retention;
 }
 
 void ChangedFile::begin_version_as_copy(Tables& tables, const EntryContext& entry, FileHandle& file,

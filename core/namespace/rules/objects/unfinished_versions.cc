@@ -38,12 +38,29 @@ uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
   return retains ? kAppendWriter : 0;
 }
 
+void promise_retention(const Tables& tables, InodeId directory, FileRow& row) {
+  if (!fixes_protection(tables) || row.posix.writer == 0 || retention_of(row.attributes.labels) ||
+      MUTANT("M7680", "an unfinished version loses its retention with the bucket's default"))
+    return;
+  row.posix.default_retention = due_retention(bucket_above(tables, directory), row);
+}
+
+bool changes_protected_date(const Tables& tables, const FileRow& row,
+                            std::optional<WallTime> modified, uint64_t writer) {
+  if (!fixes_protection(tables) || modified.value_or(row.modified) == row.modified) return false;
+  const bool is_promised = row.posix.default_retention.is_promised() && row.posix.writer != writer;
+  return (is_promised || counts_as_locked(row.attributes.labels)) &&
+         !MUTANT("M7681", "a locked version gets another date");
+}
+
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
                     FileRow& row) {
   if (!has_admission(tables) || row.posix.writer == 0) return;
   if (row.posix.writer == kAppendWriter ||
       !MUTANT("M3002", "a mount's version escapes the default retention"))
-    add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
+    add_default_retention(tables, entry, bucket_above(tables, directory), row);
+  else
+    row.posix.default_retention = {};
   row.posix.writer = 0;
   tables.resize(directory, file, row);
 }
@@ -52,7 +69,7 @@ Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, c
                                       std::string_view path, bool bypass) {
   if (!has_admission(tables) || row.posix.writer == 0 || retention_of(row.attributes.labels))
     return {};
-  const RetentionMode mode = bucket_above(tables, directory).retention;
+  const RetentionMode mode = due_retention(bucket_above(tables, directory), row).mode;
   if (mode == RetentionMode::kNone || (bypass && mode == RetentionMode::kGovernance)) return {};
   return fail(Code::kDenied,
               "{} is locked: its {} retention begins when it is closed, replaced or removed",
@@ -63,7 +80,7 @@ void begin_awaited_retention(const Tables& tables, const EntryContext& entry, In
                              std::span<const LabelChange> changes, FileRow& row) {
   if (has_admission(tables) && row.posix.writer != 0 &&
       std::ranges::count(changes, kRetainLabel, &LabelChange::name) > 0)
-    add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
+    add_default_retention(tables, entry, bucket_above(tables, directory), row);
 }
 
 std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file) {

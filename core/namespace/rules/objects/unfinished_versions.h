@@ -1,8 +1,8 @@
 #pragma once
 // Unfinished versions: current versions that their writer still changes (PosixRow::writer). Such a
-// version gets its bucket's default retention when it is finished, however that happens, and cannot
-// be deleted before. Below kAdmissionVersion only its writer finishes it, and these functions do
-// nothing.
+// version is promised its bucket's default retention with each write. The period starts when the
+// version is finished, however that happens, and it cannot be deleted before. Below
+// kAdmissionVersion only its writer finishes it, and these functions do nothing.
 
 #include <span>
 #include <string_view>
@@ -22,6 +22,14 @@ inline constexpr int64_t kAppendPauseSeconds = 600;
 bool is_retained_after_pause(const Tables& tables, const EntryContext& entry, const FileRow& row);
 // The writer id for appended files: kAppendWriter under a default retention, otherwise 0.
 uint64_t writer_of_appends(const Tables& tables, InodeId directory);
+
+// Records the bucket's default retention in an unfinished version. A promise only grows.
+void promise_retention(const Tables& tables, InodeId directory, FileRow& row);
+
+// Whether the time of modification belongs to a protected version, and `modified` would change it.
+// `writer` may still date its own unfinished version.
+bool changes_protected_date(const Tables& tables, const FileRow& row,
+                            std::optional<WallTime> modified, uint64_t writer);
 
 // Closes a version that its writer left open, which starts the default retention. Writes `row`.
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,

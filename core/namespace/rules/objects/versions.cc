@@ -1,5 +1,7 @@
 #include "core/namespace/rules/objects/versions.h"
 
+#include <utility>
+
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/appends.h"
@@ -176,6 +178,8 @@ Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,
   const auto lost = place.keeps_versions() ? history.find(kNullVersion) : history.current();
   if (!lost || lost->is_directory()) return Use();
   TRY_VOID(check_unlocked(tables, entry, lost->dentry, place.name()));
+  if (lost->row.posix.default_retention.is_promised())
+    TRY_VOID(check_not_awaiting_retention(tables, place.bucket(), lost->row, place.name(), false));
   return Use{.bytes = quota_freed_by(tables, lost->dentry).bytes, .entries = 1};
 }
 
@@ -187,7 +191,8 @@ ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& p
   erase_label(labels, LabelKind::kXattr, kMarkerLabel);
   set_version_id(labels, id);
   if (version.lockable && !MUTANT("M174", "a new version gets no default retention"))
-    add_default_retention(tables, entry, tables.bucket(place.bucket()), labels);
+    add_default_retention(tables, entry, tables.bucket(place.bucket()), version.row);
+  promise_retention(tables, place.bucket(), version.row);
   tables.put(version.file, version.row);
   link_current(tables, place, version.file);
   return {.version = std::move(id), .modified = version.row.modified};
@@ -253,6 +258,7 @@ NewVersion take_original(Tables& tables, const EntryContext& entry, Version curr
   finish_version(tables, entry, current.directory, current.dentry.file(), current.row);
   copy.row.modified = current.row.modified;
   copy.row.attributes = current.row.attributes;
+  copy.row.posix.default_retention = std::exchange(current.row.posix.default_retention, {});
   set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, current.etag());
   tables.erase_dentry(current.directory, current.name);
   tables.put(copy.file, copy.row);

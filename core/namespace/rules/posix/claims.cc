@@ -8,8 +8,10 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/posix/removed_files.h"
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -18,7 +20,7 @@ bool keeps_lapsed_locks(const Tables& tables) {
   return tables.settings().settings.cluster_version >= kRegainedLocksVersion;
 }
 
-// Reads only the file's row, so taking a lease never needs the group of the file's name.
+// Reads only the row of a named file, so its lease never needs the group of its name.
 Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const InodeName& name) {
   auto row = tables.file(name.file);
   if (!row || !row->readable() || row->pack || row->posix.link)
@@ -38,6 +40,10 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
                             .posix = {.claimed_path =
                                           keeps_lapsed_locks(tables) ? name.opening.path : ""}});
   ++row->posix.claims;
+  const auto& place = row->posix.place;
+  if (row->state != FileState::kPublished ||
+      (place && place->removed && !is_hidden_name(place->name)))
+    charge_removed_file(tables, name.opening.path, *row);
   tables.put(name.file, *row);
   return InodeChanged{.status = status_of(name.file, *row), .claim = claim};
 }

@@ -15,6 +15,8 @@ void follow_link(const Tables& tables, Resolved& place);
 // Call it when a file loses a name. Returns true if another hard link keeps the file alive.
 bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
 
+Response apply(Tables& tables, const EntryContext& entry, const ChargeLiveLinks& operation);
+
 // Whether both entries are names of one file.
 bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& other);
 

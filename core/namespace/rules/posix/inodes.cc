@@ -21,13 +21,6 @@ InodeStatus status_with(const InodeAttributes& attributes, WallTime modified) {
           .protection = attributes.protection};
 }
 
-bool is_in_removal(const Tables& tables, InodeId directory) {
-  const std::vector<InodeId> above = directories_from(tables, directory);
-  if (above.back() != kRootDirectory) return true;
-  const auto trash = above.size() > 1 ? tables.dentry(kRootDirectory, kTrashName) : std::nullopt;
-  return trash && trash->id == above[above.size() - 2];
-}
-
 }  // namespace
 
 Result<FoundName> find_name(const Tables& tables, const Asker* asker, std::string_view path,
@@ -117,6 +110,13 @@ std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
   for (; directory && out.size() <= most; directory = tables.parent(directory))
     out.push_back(directory);
   return out;
+}
+
+bool is_in_removal(const Tables& tables, InodeId directory) {
+  const std::vector<InodeId> above = directories_from(tables, directory);
+  if (above.back() != kRootDirectory) return true;
+  const auto trash = above.size() > 1 ? tables.dentry(kRootDirectory, kTrashName) : std::nullopt;
+  return trash && trash->id == above[above.size() - 2];
 }
 
 BucketSettings bucket_above(const Tables& tables, InodeId directory) {

@@ -61,6 +61,8 @@ WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow*
 
 // Returns the directory and all its ancestors.
 std::vector<InodeId> directories_from(const Tables& tables, InodeId directory);
+// Whether the directory is in the trash, or in a tree that is being deleted.
+bool is_in_removal(const Tables& tables, InodeId directory);
 // The settings of the bucket that is or holds the directory; the defaults outside buckets.
 BucketSettings bucket_above(const Tables& tables, InodeId directory);
 

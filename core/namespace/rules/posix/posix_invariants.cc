@@ -108,10 +108,14 @@ bool agrees_with_span(const Piece& piece, const FileRow& span) {
 
 Result<> check_posix_rows(const Tables& tables, const FileRows& files) {
   const auto is_plain = [](const auto& file) {
-    const PosixRow& posix = file.second.posix;
+    PosixRow posix = file.second.posix;
+    posix.default_retention = {};
     return (posix == PosixRow() || posix == PosixRow{.writer = kAppendWriter}) &&
            file.second.pieces.empty();
   };
+  for (const auto& [file, row] : files)
+    if (row.posix.default_retention.is_promised() && row.posix.writer == 0)
+      return wrong_file(file, "is finished, and its promised retention has not started");
   if (!tables.settings().serves_mounts) {
     if (std::ranges::all_of(files, is_plain)) return {};
     return fail(Code::kCorrupt, "files have rows of mounts, and mounts are not enabled");

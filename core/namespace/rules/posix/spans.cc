@@ -47,7 +47,7 @@ std::optional<uint64_t> pin_contents(FileHandle file, FileRow& row, uint64_t con
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row) {
   if (pin_row.lease() == LeaseKind::kClaim) {
-    --row.posix.claims;
+    if (--row.posix.claims == 0) row.posix.charged_quotas.clear();
     if (!MUTANT("M505", "the locks of a dead mount stay")) end_locks(tables, entry, pin, row.posix);
     return true;
   }

@@ -15,6 +15,7 @@
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/posix/removed_files.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/posix/write_payload.h"
 #include "core/namespace/rules/tree/admission.h"
@@ -163,7 +164,20 @@ class FileWrite {
     if (operation_.change.mode) drop_foreign_set_id_bits(tables_, entry_.asker, attributes_);
     if (row_.posix.is_linked() && counts_as_locked(attributes_.labels))
       return Obstacle::kNotPermitted;
-    return operation_.bytes ? check_bytes(layout) : Obstacle::kNone;
+    return operation_.bytes ? check_bytes(layout) : check_date();
+  }
+
+  // A protected version keeps its date, so a new date needs a new version with the same bytes.
+  Result<Obstacle> check_date() {
+    if (is_noncurrent() ||
+        !changes_protected_date(tables_, row_, operation_.change.modified, operation_.writer))
+      return Obstacle::kNone;
+    if (!key_) return Obstacle::kNotPermitted;
+    if (row_.unsealed()) return Obstacle::kAppending;
+    TRY(version, ChangedFile::find(tables_, entry_, path_, found_.place));
+    TRY_VOID(check_quota(tables_, found_.name.directory, {.more = {row_.length(), 1}, .less = {}}));
+    version_ = std::move(version);
+    return Obstacle::kNone;
   }
 
   Result<Obstacle> check_bytes(const WriteLayout& layout) {
@@ -196,6 +210,8 @@ class FileWrite {
       version_ = *std::move(version);
     }
     const bool stays = version_ && version_->stays_as_noncurrent();
+    if (found_.standing != kNamed)
+      TRY_VOID(admit_growth_after_removal(tables_, row_, path_, length));
     if (is_counted())
       TRY_VOID(admit_growth(
           tables_, found_.name.directory, row_,
@@ -223,8 +239,9 @@ class FileWrite {
     const NamePlace& name = found_.name;
     finish_version(tables_, entry_, name.directory, file_, row_);
     DentryRow dentry = *tables_.dentry(name.directory, name.name);
-    const NewVersion copy = share_bytes(tables_, {.dentry = dentry, .row = row_}, name.directory,
-                                        visible_name(name.name));
+    NewVersion copy = share_bytes(tables_, {.dentry = dentry, .row = row_}, name.directory,
+                                  visible_name(name.name));
+    copy.row.posix.default_retention = row_.posix.default_retention;
     tables_.put(copy.file, copy.row);
     dentry.id = copy.file.file;
     dentry.home = copy.file.home;
@@ -268,10 +285,12 @@ class FileWrite {
       row_.attributes.mode = without_set_id_bits(*row_.attributes.mode);
     if (operation_.bytes && is_own_version_)
       renew_version_id(tables_, entry_, *key_, row_.attributes.labels);
-    if (!(is_own_version_ || began_version_) || (!operation_.closes && operation_.writer != 0))
-      return;
+    if (!is_own_version_ && !began_version_) return;
+    const bool only_dates = began_version_ && !operation_.bytes;
+    if (!operation_.closes && operation_.writer != 0 && !only_dates)
+      return promise_retention(tables_, key_->bucket(), row_);
     row_.posix.writer = 0;
-    add_default_retention(tables_, entry_, tables_.bucket(key_->bucket()), row_.attributes.labels);
+    add_default_retention(tables_, entry_, tables_.bucket(key_->bucket()), row_);
   }
 
   std::vector<FileRange> write_bytes(const WriteLayout& layout) {
@@ -302,6 +321,10 @@ class FileWrite {
   }
 
   void store_row() {
+    if (found_.standing == kNamed)
+      row_.posix.charged_quotas.clear();
+    else
+      charge_removed_file(tables_, path_, row_);
     is_counted() ? tables_.resize(found_.name.directory, file_, row_) : tables_.put(file_, row_);
   }
 

@@ -110,9 +110,9 @@ Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& ro
 
 Use quota_freed_by(const Tables& tables, const DentryRow& name) {
   Use freed = use_of(tables, name);
-  if (has_admission(tables) && name.kind == EntryKind::kFile &&
-      tables.file(name.file())->posix.is_linked())
-    freed.bytes = 0;
+  if (!has_admission(tables) || name.kind != EntryKind::kFile) return freed;
+  const PosixRow posix = tables.file(name.file())->posix;
+  if (posix.is_linked() || (posix.claims > 0 && fixes_protection(tables))) freed.bytes = 0;
   return freed;
 }
 

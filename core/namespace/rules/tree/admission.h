@@ -25,7 +25,8 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
 Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
                       const Growth& growth);
 
-// The usage that a quota regains when the name is removed. Hard links keep their file's bytes.
+// The usage that a quota regains when the name is removed. A file that has hard links, or is open
+// on a mount, keeps its bytes.
 Use quota_freed_by(const Tables& tables, const DentryRow& name);
 
 // Whether the bytes must not change, because the file has hard links and a name where versions are

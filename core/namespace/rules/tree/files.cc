@@ -1,5 +1,7 @@
 #include "core/namespace/rules/tree/files.h"
 
+#include <algorithm>
+
 #include "core/base/check.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
@@ -9,10 +11,12 @@
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -28,6 +32,32 @@ namespace {
 
 std::string version_text(const FileVersion& version) {
   return fmt::format("{:x}-{}", version.file.value, version.changes);
+}
+
+// A protected version keeps its date, so the changes go into a new version with the same bytes.
+// `row` has the changed attributes.
+Response change_as_new_version(Tables& tables, const EntryContext& entry,
+                               const SetAttributes& operation, const Resolved& target,
+                               FileRow row) {
+  const auto locks = [](const LabelChange& one) { return is_lock_label({one.kind, one.name, {}}); };
+  if (row.unsealed() || !versioned_place(tables, operation.path) ||
+      std::ranges::any_of(operation.labels, locks))
+    return fail(Code::kDenied, "{} is locked, and so is its time of modification; change a copy",
+                shown(operation.path));
+  TRY(change, ChangedFile::find(tables, entry, operation.path, target));
+  TRY_VOID(check_quota(tables, target.parent(), {.more = {row.length(), 1}, .less = {}}));
+  const InodeAttributes asked = row.attributes;
+  change.begin_version(tables, entry, row, false);
+  row = *tables.file(target.entry->file());
+  const auto id = find_label(row.attributes.labels, LabelKind::kXattr, kVersionLabel);
+  row.attributes = without_lock(tables, asked);
+  erase_label(row.attributes.labels, LabelKind::kXattr, kVersionLabel);
+  if (id) set_label(row.attributes.labels, LabelKind::kXattr, kVersionLabel, *id);
+  row.modified = *operation.modified;
+  if (tables.settings().serves_mounts) row.posix.changed = entry.wall;
+  add_default_retention(tables, entry, bucket_above(tables, target.parent()), row);
+  tables.resize(target.parent(), target.entry->file(), row);
+  return Done{};
 }
 
 }  // namespace
@@ -169,6 +199,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
     return Done{};
   }
   FileRow row = *tables.file(target.entry->file());
+  const bool needs_version = changes_protected_date(tables, row, operation.modified, 0);
   begin_awaited_retention(tables, entry, target.parent(), operation.labels, row);
   TRY(asked, changed_attributes(entry.asker, kind, row.attributes, operation));
   if (operation.mode)
@@ -179,6 +210,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   if (row.posix.is_linked() && counts_as_locked(changed.labels))
     TRY_VOID(check_ordinary_file(row, operation.path, "locked"));
   row.attributes = std::move(changed);
+  if (needs_version) return change_as_new_version(tables, entry, operation, target, std::move(row));
   row.modified = operation.modified.value_or(row.modified);
   if (tables.settings().serves_mounts) row.posix.changed = entry.wall;
   ++row.changes;

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
 #include "core/namespace/store/tables.h"
@@ -159,6 +160,17 @@ Result<> check_access(const Asker* asker, const InodeAttributes& attributes, Ent
   if (asker == nullptr || may(*asker, attributes, kind, access)) return {};
   return fail(Code::kDenied, "{} may not {} {}", shown(asker->user), access_name(access),
               shown(path));
+}
+
+void hide_unreadable_labels(const Asker* asker, EntryKind kind, InodeAttributes& attributes) {
+  if (asker == nullptr || attributes.labels.empty() ||
+      may(*asker, attributes, kind, Access::kRead) ||
+      MUTANT("M7687", "stat shows the labels of an unreadable file"))
+    return;
+  std::erase_if(attributes.labels, [](const Label& label) {
+    if (label.kind == LabelKind::kXattr) return !label.name.starts_with("s3.");
+    return label.kind != LabelKind::kHeader || label.name != kEtagLabel;
+  });
 }
 
 Result<> check_directory(const Tables& tables, const Asker* asker, InodeId directory, Access access,

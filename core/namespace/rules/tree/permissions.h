@@ -57,4 +57,7 @@ void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeA
 Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, InodeAttributes old,
                                            const SetAttributes& operation);
 
+// Removes the labels that users have set, unless the caller may read the inode, as in xattr(7).
+void hide_unreadable_labels(const Asker* asker, EntryKind kind, InodeAttributes& attributes);
+
 }  // namespace dogfs::metadata

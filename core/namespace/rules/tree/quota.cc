@@ -85,7 +85,7 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
                         more.entries - std::min(more.entries, less.entries)};
   if (has_credit(tables, directory, net)) return {};
   const Use used = tables.use(directory);
-  if (const auto need = excess(row->quota.bytes, used.bytes, more.bytes, less.bytes))
+  if (const auto need = excess(row->quota.bytes, used.charged_bytes(), more.bytes, less.bytes))
     return fail(refusal(tables, directory, bytes_text(need->most), bytes_text(need->used),
                         bytes_text(need->more)));
   if (const auto need = excess(row->quota.entries, used.entries, more.entries, less.entries))
@@ -114,6 +114,10 @@ Result<> check_quota(const Tables& tables, InodeId directory, const Growth& grow
     TRY_VOID(check_one(tables, here, growth));
   }
   return {};
+}
+
+Result<> check_own_quota(const Tables& tables, InodeId directory, const Growth& growth) {
+  return check_one(tables, directory, growth);
 }
 
 Result<> check_quota_of_moves(const Tables& tables, const std::vector<Move>& moves, InodeId to,

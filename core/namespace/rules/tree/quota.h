@@ -28,6 +28,9 @@ struct Move {
 Result<> check_quota_of_moves(const Tables& tables, const std::vector<Move>& moves, InodeId to,
                               const Use& less);
 
+// Checks only the quota of this directory, which must exist, and no quota above it.
+Result<> check_own_quota(const Tables& tables, InodeId directory, const Growth& growth);
+
 Response apply(Tables& tables, const EntryContext& entry, const SetQuota& operation);
 
 }  // namespace dogfs::metadata

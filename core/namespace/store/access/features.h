@@ -22,6 +22,12 @@ inline bool keeps_objects(const Tables& tables) {
 inline bool has_admission(const Tables& tables) {
   return has_cluster_version(tables, kAdmissionVersion);
 }
+inline bool fixes_protection(const Tables& tables) {
+  return has_cluster_version(tables, kFixedProtectionVersion);
+}
+inline bool has_snapshot_references(const Tables& tables) {
+  return has_cluster_version(tables, kSnapshotReferencesVersion);
+}
 inline bool shares_work(const Tables& tables) { return tables.unguarded().shares_work(); }
 // Whether one log entry may copy an object only if it has at most limits::kSharedPerEntry blocks.
 // A single group takes any number at once, because released gateways cannot copy in steps.

@@ -8,6 +8,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/posix_coding.h"
 #include "core/namespace/store/stored_rows.h"
 
 namespace dogfs::metadata {
@@ -22,10 +23,21 @@ void note_retention(Retentions& all, FileHandle file, const FileRow& row, InodeI
 
 void add_file_to_use(const FileRow& row, Use& use) {
   use.bytes += row.length();
-  use.locked += counts_as_locked(row.attributes.labels) ? 1 : 0;
+  use.locked +=
+      counts_as_locked(row.attributes.labels) || row.posix.default_retention.is_promised() ? 1 : 0;
   use.plain += !row.posix.link && row.has_plain_bytes() ? 1 : 0;
   use.links += row.posix.link ? 1 : 0;
   use.unfinished += row.posix.writer != 0 ? 1 : 0;
+}
+
+// The root's usage includes the trash, so the root pays only for files without any name.
+void count_open_bytes(std::map<InodeId, uint64_t>& sums, const FileRow& row, int sign) {
+  if (row.posix.claims == 0) return;
+  for (const InodeId directory : row.posix.charged_quotas) {
+    if (directory == kRootDirectory && row.state == FileState::kPublished) continue;
+    count(sums[directory], sign, row.length());
+    if (sums[directory] == 0) sums.erase(directory);
+  }
 }
 
 }  // namespace
@@ -39,6 +51,13 @@ const DirectorySummary& UsageIndex::summary(InodeId directory) const {
   static constexpr DirectorySummary kNone{};
   const DirectorySummary* found = find(directory);
   return found == nullptr ? kNone : *found;
+}
+
+Use UsageIndex::below(InodeId directory) const {
+  Use use = summary(directory).below;
+  const auto open = open_bytes_.find(directory);
+  use.open_bytes = open == open_bytes_.end() ? 0 : open->second;
+  return use;
 }
 
 uint32_t UsageIndex::depth(InodeId directory) const {
@@ -87,6 +106,15 @@ Use UsageIndex::account_file(InodeId directory, FileHandle file, const FileRow& 
   return amount;
 }
 
+void UsageIndex::account_charges(std::string_view file, int sign, LogIndex now) {
+  if (!may_have_charged_quotas(file)) return;
+  const auto row = must_decode<FileRow>(file);
+  count_open_bytes(open_bytes_, row, sign);
+  for (const InodeId directory : row.posix.charged_quotas)
+    if (const auto known = directories_.find(directory); known != directories_.end())
+      known->second.use_changed_at = now;
+}
+
 // The bound ends the walk when a mutant has made a loop.
 void UsageIndex::count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now,
                                RowGuard* guard) {
@@ -112,10 +140,13 @@ void UsageIndex::set_parent(InodeId directory, InodeId parent) {
 
 UsageRecount UsageIndex::recount(const BTreeView& rows, const GroupIndex& groups) const {
   UsageRecount out;
+  std::map<InodeId, uint64_t> open_bytes;
   for (auto at = rows.seek(""); at.valid(); at.next(), ++out.steps) {
     const auto parsed = must_parse(at.key());
     const InodeId id(parsed.id);
     if (parsed.tag == Tag::kDirectory) out.uses[id];
+    if (parsed.tag == Tag::kFile && may_have_charged_quotas(at.value()))
+      count_open_bytes(open_bytes, must_decode<FileRow>(at.value()), 1);
     if (parsed.tag != Tag::kDentry) continue;
     const DentryRow entry = must_decode_dentry(at.value(), id);
     if ((packs_ && entry.id == packs_) || !groups.counts_name(id, parsed.tail)) continue;
@@ -136,6 +167,8 @@ UsageRecount UsageIndex::recount(const BTreeView& rows, const GroupIndex& groups
     note_retention(out.retentions, entry.file(), *row, id);
   }
   out.steps += sum_upwards(out.uses);
+  for (const auto& [directory, bytes] : open_bytes)
+    if (out.uses.contains(directory)) out.uses[directory].open_bytes = bytes;
   return out;
 }
 
@@ -186,6 +219,7 @@ void UsageIndex::adopt(UsageRecount recounted) {
 void UsageIndex::load_use(InodeId directory, const Use& use) {
   const auto known = directories_.find(directory);
   if (known != directories_.end()) count(known->second.below, 1, use);
+  if (use.open_bytes != 0) open_bytes_[directory] += use.open_bytes;
 }
 
 void UsageIndex::load_retentions(const Retentions& retentions, size_t most) {

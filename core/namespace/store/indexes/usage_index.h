@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "core/namespace/store/btree.h"
@@ -66,7 +67,7 @@ class UsageIndex {
   const DirectorySummary* find(InodeId directory) const;
   // summary() and below() return the defaults if the directory has no row.
   const DirectorySummary& summary(InodeId directory) const;
-  Use below(InodeId directory) const { return summary(directory).below; }
+  Use below(InodeId directory) const;
   uint32_t depth(InodeId directory) const;
   // The id of /.packs, which is excluded from the root's usage; 0: it does not exist.
   InodeId packs() const { return packs_; }
@@ -85,6 +86,8 @@ class UsageIndex {
   // usage. `version`: whether the name is of a noncurrent version; absent if the name stays.
   Use account_file(InodeId directory, FileHandle file, const FileRow& row, int sign,
                    std::optional<bool> version);
+  // Adds or subtracts the bytes that an encoded file row charges to quotas after its removal.
+  void account_charges(std::string_view file, int sign, LogIndex now);
   // Adds or subtracts usage in the directory and all its ancestors. `guard` may be null.
   void count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now, RowGuard* guard);
   // Changes the ancestors that count_upwards() updates, without changing any usage total.
@@ -113,6 +116,8 @@ class UsageIndex {
   Retentions retentions_;
   // Noncurrent versions whose last append block was open: no other version changes its length.
   std::multiset<FileHandle> growing_versions_;
+  // Use::open_bytes by directory. A charge may outlast its directory, and is not summed upwards.
+  std::map<InodeId, uint64_t> open_bytes_;
   Totals totals_;
 };
 

@@ -9,6 +9,7 @@ namespace {
 
 using namespace metadata;
 
+constexpr std::array<std::string_view, 3> kRetentionModeKeys{"NONE", "GOVERNANCE", "COMPLIANCE"};
 constexpr std::array<std::string_view, 4> kPieceKinds{"hole", "extents", "inline", "span"};
 constexpr std::array<std::string_view, 3> kLockTypes{"", "shared", "exclusive"};
 
@@ -106,6 +107,13 @@ void add_posix(const PosixRow& from, json& line) {
   for (const HeldBytes& held : from.held)
     line["held"].push_back(json::array({held.cuts, held.pins, handle_to_json(held.span)}));
   if (from.writer != 0) line["writer"] = hex(InodeId(from.writer));
+  if (const DefaultRetention& given = from.default_retention; given != DefaultRetention())
+    line["default_retention"] = {{"mode", retention_mode_name(given.mode)},
+                                 {"seconds", given.seconds},
+                                 {"started", given.started},
+                                 {"until", given.until}};
+  for (const InodeId directory : from.charged_quotas)
+    line["charged_quotas"].push_back({{"of", hex(directory)}});
   if (from.lingers) line["lingers"] = true;
   if (from.sharers > 0) line["sharers"] = from.sharers;
 }
@@ -132,6 +140,15 @@ PosixRow posix_of(const Line& line) {
     out.held.push_back(
         {integer<uint64_t>(held.at(0)), integer<uint32_t>(held.at(1)), handle_of(held.at(2))});
   if (line.contains("writer")) out.writer = id_at<InodeId>(line, "writer").value;
+  if (line.contains("default_retention")) {
+    const json& given = line.at("default_retention");
+    out.default_retention = {name_of<RetentionMode>(given.at("mode"), kRetentionModeKeys),
+                             integer<int64_t>(given.at("seconds")),
+                             integer<int64_t>(given.at("started")),
+                             integer<int64_t>(given.at("until"))};
+  }
+  for (const json& quota : line.value("charged_quotas", json::array()))
+    out.charged_quotas.push_back(id_at<InodeId>(quota, "of"));
   out.lingers = line.value("lingers", false);
   out.sharers = optional_at<uint32_t>(line, "sharers").value_or(0);
   return out;
