@@ -23,12 +23,19 @@ bool replaces_file(const JournalStep& step) {
   return step.action >= Action::kPut && step.action <= Action::kCopy;
 }
 
-// Whether encryption changed during this put, which may then have to send its bytes again.
+// Whether the error of this put names a change of encryption that can have come during the put.
 bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step) {
   if (!replaces_file(step)) return false;
   const Timeline::Bounds encrypts =
       journal.during(Setting::kEncryption, directory_of(step.path), {step.began, step.ended});
-  return encrypts.least != encrypts.most;
+  if (encrypts.least == encrypts.most) return false;
+  const auto may_become = [&](uint64_t value) {
+    return journal.settings.at({Setting::kEncryption, directory_of(step.path)})
+        .may_become(value, {step.began, step.ended});
+  };
+  if (step.error.contains("came unencrypted") || step.error.contains("Encryption was turned on"))
+    return may_become(1);
+  return step.error.contains("its encryption changed") && may_become(0);
 }
 
 class StepEffect {
@@ -119,7 +126,7 @@ class StepEffect {
   bool fills_holes() const {
     if (new_->losses != kAnyLosses || new_->plain_bytes != new_->length) return false;
     if (step_.action != Action::kCopyRange) return step_.action == Action::kTruncate;
-    return source_ == nullptr || source_->plain_bytes < source_->length;
+    return new_->plain_bytes - new_->plain_zeros <= old_->plain_bytes - old_->plain_zeros;
   }
 
   // Checks the modification time. Skips native appends, which set it only when a block is sealed.
@@ -220,7 +227,8 @@ class StepEffect {
                             (source_ == nullptr ? 0 : source_->length);
     const auto may_exceed = [&](const std::string& directory) {
       const Inventory& all = *step_.before;
-      return all.bytes_below(directory, false) + all.bytes_below(directory, true) + needed >=
+      return all.bytes_below(directory, false) + all.bytes_below(directory, true) +
+                 std::max(all.removed_open_bytes, step_.after->removed_open_bytes) + needed >=
              setting(Setting::kQuota, directory).least;
     };
     demand("quota_refusal",

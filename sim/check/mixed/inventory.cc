@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 #include <utility>
 
 #include "core/namespace/api/objects/labels.h"
@@ -110,6 +111,8 @@ void add_item(const OwnedRows& rows, const NamedDentry& entry, std::string path,
       .mode = row.attributes.mode,
       .retained = has_label(labels, metadata::kRetentionLabel)};
   add_storage(rows, row, item);
+  if (item.plain_bytes == item.length)
+    item.plain_zeros = static_cast<uint64_t>(std::ranges::count(row.content, '\0'));
   items.push_back(std::move(item));
 }
 
@@ -165,6 +168,17 @@ Inventory take_inventory(const GroupTables& groups, std::span<const std::string>
           std::ranges::count(buckets, bucket_of(entry.dentry.removed->path)) > 0)
         add_item(rows, entry, "/.trash/" + entry.name, out.trash);
   }
+  std::set<metadata::FileHandle> open;
+  for (const metadata::Tables* group : groups)
+    for (const auto& [lease, upload] : group->local().leases().uploads()) {
+      if (upload.kind != metadata::LeaseKind::kClaim) continue;
+      const metadata::FileRow claim = *group->file(lease);
+      const auto row = group->file(*claim.holds);
+      if (row && out.current(claim.holds->file) == nullptr &&
+          std::ranges::count(buckets, bucket_of(claim.posix.claimed_path)) > 0 &&
+          open.insert(*claim.holds).second)
+        out.removed_open_bytes += row->length();
+    }
   return out;
 }
 

@@ -36,6 +36,7 @@ struct InventoryItem {
   std::optional<uint16_t> mode = {};
   uint32_t losses = kAnyLosses;  // chunk server losses that the weakest block tolerates
   uint64_t plain_bytes = 0;
+  uint64_t plain_zeros = 0;  // the zeros among those bytes, if the file is inline and wholly plain
   bool retained = false;
   bool operator==(const InventoryItem&) const = default;
 };
@@ -43,7 +44,8 @@ struct InventoryItem {
 struct Inventory {
   std::vector<InventoryItem> items;  // without delete markers
   std::vector<InventoryItem> trash =
-      {};  // files removed from these buckets, with their trash paths
+      {};                           // files removed from these buckets, with their trash paths
+  uint64_t removed_open_bytes = 0;  // of removed files on which a mount still holds a lease
 
   // These lookups return null if there is no such item.
   const InventoryItem* current(std::string_view path) const;

@@ -16,6 +16,7 @@ void add_version(const Version& version, Digest& digest) {
   digest.add(std::to_underlying(version.retention.mode)).add(ticks(version.retention.until));
   digest.add(version.legal_hold ? 1 : 0).add(version.marker ? 1 : 0);
   digest.add(ticks(version.made)).add(ticks(version.noncurrent_since));
+  digest.add(std::to_underlying(version.promised));
   digest.add(version.writers.size()).add(version.unfinished ? 1 : 0).add(version.sses.to_ulong());
   version.bytes.add_to(digest);
 }
@@ -71,9 +72,10 @@ const Version& BucketState::add(const std::string& key, Version version, Instant
 }
 
 Version BucketState::finished(Version version) const {
-  if (version.unfinished && version.retention.mode == LockMode::kNone &&
-      default_retention != LockMode::kNone)
-    version.retention = {default_retention, kDefaultRetentionEnds};
+  const LockMode due =
+      std::max(default_retention, std::exchange(version.promised, LockMode::kNone));
+  if (version.unfinished && version.retention.mode == LockMode::kNone && due != LockMode::kNone)
+    version.retention = {due, kDefaultRetentionEnds};
   version.unfinished = false;
   return version;
 }

@@ -46,7 +46,8 @@ struct Version {
   std::vector<uint64_t> writers = {};  // the writers that opened the version for appends
   Instant made{};
   Instant noncurrent_since{};
-  bool unfinished = false;  // created by appends, and awaits its default retention
+  bool unfinished = false;              // created by appends, and awaits its default retention
+  LockMode promised = LockMode::kNone;  // the strongest default under which writers opened it
 };
 
 struct Part {

@@ -23,7 +23,9 @@ void Evaluation::rewrite() {
   if (!certain_.empty()) return;
   if (moment_.joins) {
     refuse_if(current->writers.empty(), Status::kNoSuchKey);
-    return after_.keys[request_.key].versions.front().writers.push_back(request_.content_number);
+    Version& joined = after_.keys[request_.key].versions.front();
+    if (joined.unfinished) joined.promised = std::max(joined.promised, before_.default_retention);
+    return joined.writers.push_back(request_.content_number);
   }
   Version object = *current;
   if (verb == Verb::kTruncate) {

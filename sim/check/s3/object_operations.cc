@@ -52,6 +52,7 @@ void Evaluation::store(Version object) {
   // A version that is being appended to gets its retention when it is finished.
   object.unfinished =
       request_.verb == Verb::kOpenAppend && before_.default_retention != LockMode::kNone;
+  object.promised = object.unfinished ? before_.default_retention : LockMode::kNone;
   if (request_.verb != Verb::kOpenAppend && object.retention.mode == LockMode::kNone &&
       before_.default_retention != LockMode::kNone)
     object.retention = {before_.default_retention, kDefaultRetentionEnds};
@@ -196,6 +197,7 @@ void Evaluation::label() {
 // Extending a retention is always allowed. Other changes need the version to be deletable.
 void Evaluation::set_retention(Version& version) {
   version.retention = before_.finished(version).retention;
+  version.promised = LockMode::kNone;
   const Retention& asked = request_.retention;
   if (asked.mode != version.retention.mode || asked.until < version.retention.until) {
     const RightsVerdict bypass = right("s3:BypassGovernanceRetention", request_.key, nullptr);

@@ -31,6 +31,7 @@ constexpr Floor kFloors[] = {
     {"restarts_judged", 362, 10},
     {"drill_disks_replaced", 102},
     {"drill_servers_stopped", 59},
+    {"drill_protections", 12},
     {"drill_wrong_clocks", 25},
     {"drill_disks_filled", 16},
     {"drill_open_blocks_lost", 16},

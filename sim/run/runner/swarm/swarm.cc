@@ -438,15 +438,17 @@ void draw_operations(Random random, Scenario& scenario) {
 }
 
 // A prime, so that each drill follows every kind of run.
-constexpr uint64_t kDrillTurns = 41;
+constexpr uint64_t kDrillTurns = 43;
 
 // The drills take turns, so that no stretch of seeds misses a drill.
 Drill drill_in_turn(uint64_t seed) {
   constexpr std::pair<Drill, uint64_t> kTurns[] = {
-      {Drill::kMaintenance, 8}, {Drill::kDamage, 1}, {Drill::kRollback, 3},  {Drill::kRecovery, 3},
-      {Drill::kOrphans, 4},     {Drill::kLayout, 3}, {Drill::kLostGroup, 2}, {Drill::kBacklog, 2},
-      {Drill::kClock, 2},       {Drill::kMemory, 2}, {Drill::kLargeDisk, 2}, {Drill::kFullDisks, 2},
-      {Drill::kOpenBlock, 2},   {Drill::kWire, 3},   {Drill::kSites, 2}};
+      {Drill::kMaintenance, 8}, {Drill::kDamage, 1},    {Drill::kRollback, 3},
+      {Drill::kRecovery, 3},    {Drill::kOrphans, 4},   {Drill::kLayout, 3},
+      {Drill::kLostGroup, 2},   {Drill::kBacklog, 2},   {Drill::kClock, 2},
+      {Drill::kMemory, 2},      {Drill::kLargeDisk, 2}, {Drill::kFullDisks, 2},
+      {Drill::kOpenBlock, 2},   {Drill::kWire, 3},      {Drill::kSites, 2},
+      {Drill::kProtection, 2}};
   uint64_t turn = seed % kDrillTurns * 10 % kDrillTurns;  // neighbours get different drills
   for (const auto& [drill, turns] : kTurns) {
     if (turn < turns) return drill;

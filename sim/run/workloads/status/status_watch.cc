@@ -23,6 +23,7 @@ bool bears_on_shards(const nodes::Finding& finding) {
       "SERVER_SLOW",   "DISK_SLOW"};
   return std::ranges::count(kOthers, finding.code) == 0 && finding.code != "STAND_INS" &&
          finding.code != "CONVERTING" && finding.code != "GATEWAY_CUT_OFF" &&
+         finding.code != "CLOCK_IN_DOUBT" && finding.code != "SNAPSHOTS_PILE_UP" &&
          !finding.code.starts_with("MASTER_KEY_");
 }
 
