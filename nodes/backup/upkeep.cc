@@ -126,10 +126,13 @@ std::set<std::string> expired_backups(const Manifests& manifests, const PruneOpt
     if (manifest.is_complete() && manifest.number != options.remove)
       series[{manifest.cluster, manifest.path}].push_back(&manifest);
   }
-  for (const auto& [source, backups] : series) {
+  for (auto [source, backups] : series) {
+    // A backup that is dated after the newest stays, and counts for no rule.
+    const WallTime newest = backups.back()->taken;
+    std::erase_if(backups, [&](const Manifest* manifest) { return manifest->taken > newest; });
     std::vector<WallTime> taken;
     for (const Manifest* manifest : backups) taken.push_back(manifest->taken);
-    for (const size_t i : metadata::expired_indexes(options.keep, taken, taken.back()))
+    for (const size_t i : metadata::expired_indexes(options.keep, taken, newest))
       expired.insert(backups[i]->object);
   }
   for (const Manifest& manifest : manifests.intact) {
