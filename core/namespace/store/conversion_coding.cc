@@ -12,6 +12,47 @@ static_assert(kKeyNameBytesMax < kConversionTail);
 constexpr uint8_t kStandInTail = 1;
 constexpr uint8_t kMarkTail = 2;
 constexpr uint8_t kUncheckedTail = 3;
+constexpr uint8_t kMarkOwnerTail = 4;
+constexpr uint8_t kWeakeningWaitTail = 5;
+constexpr uint8_t kSnapshotsTail = 6;
+
+// Whether any member but the wait is set.
+bool has_snapshots_tail(const BlockSnapshots& part) {
+  return part != BlockSnapshots{.wait = part.wait};
+}
+
+void put_snapshots_tail(Encoder& out, const BlockSnapshots& part) {
+  for (const uint64_t number :
+       {part.bytes, part.reserved_after, part.moved_after, part.moved_until, part.weakenings})
+    put_number(out, number);
+  put_number(out, part.exclusive.size());
+  for (const auto& [snapshot, bytes] : part.exclusive) {
+    put_number(out, snapshot);
+    put_number(out, bytes);
+  }
+}
+
+void read_snapshots_tail(RowReader& in, BlockRow& row) {
+  BlockSnapshots& part = row.snapshots;
+  part.bytes = in.number_up_to(row.length);
+  for (uint64_t* number :
+       {&part.reserved_after, &part.moved_after, &part.moved_until, &part.weakenings})
+    *number = in.number();
+  for (uint64_t left = in.number_up_to(kTreeSnapshotsMax); left > 0 && in.good(); --left)
+    part.exclusive.push_back({in.number(), in.number_up_to(part.bytes)});
+  if (!has_snapshots_tail(part) || part.moved_after > part.moved_until) in.refuse();
+}
+
+void put_weakening_wait(Encoder& out, const WeakeningWait& wait) {
+  put_number(out, wait.until);
+  put_id(out, wait.holder.home);
+  put_id(out, wait.holder.file);
+  put_number(out, wait.is_deferred ? 1 : 0);
+}
+
+WeakeningWait read_weakening_wait(RowReader& in) {
+  return {in.number(), {in.id<InodeId>(), in.id<InodeId>()}, in.number_up_to(1) == 1};
+}
 
 TreeConversion read_tree_conversion(RowReader& in) {
   TreeConversion out{.serial = in.number()};
@@ -49,21 +90,30 @@ void read_directory_tail(RowReader& in, DirectoryRow& row) {
 }
 
 void put_block_tail(Encoder& out, const BlockRow& row) {
+  if (has_snapshots_tail(row.snapshots)) put_snapshots_tail(out.u8(kSnapshotsTail), row.snapshots);
+  if (row.snapshots.wait && row.unchecked_from)
+    put_weakening_wait(out.u8(kWeakeningWaitTail), *row.snapshots.wait);
+  if (row.converts_to && row.marked_by) put_id(out.u8(kMarkOwnerTail), row.marked_by);
   if (row.unchecked_from) put_id(out.u8(kUncheckedTail), *row.unchecked_from);
   if (row.converts_to) out.u8(kMarkTail).u16(row.converts_to->code());
   if (row.stands_in_for) out.u8(kStandInTail).u16(row.stands_in_for->code());
 }
 
 void read_block_tail(RowReader& in, BlockRow& row) {
-  for (uint8_t last = kUncheckedTail + 1; in.good() && in.plain().remaining() > 0;) {
+  for (uint8_t last = kSnapshotsTail + 1; in.good() && in.plain().remaining() > 0;) {
     const uint8_t tail = in.plain().u8();
     if (tail == 0 || tail >= last) in.refuse();
+    if (tail == kSnapshotsTail) read_snapshots_tail(in, row);
+    if (tail == kWeakeningWaitTail) row.snapshots.wait = read_weakening_wait(in);
+    if (tail == kMarkOwnerTail) row.marked_by = in.id<InodeId>();
+    if (tail == kMarkOwnerTail && !row.marked_by) in.refuse();
     if (tail == kUncheckedTail) row.unchecked_from = in.id<InodeId>();
     if (tail == kMarkTail) row.converts_to = in.policy();
     if (tail == kStandInTail) row.stands_in_for = in.policy();
     last = tail;
   }
-  if (row.unchecked_from && !row.converts_to) in.refuse();
+  if ((row.unchecked_from || row.marked_by) && !row.converts_to) in.refuse();
+  if (row.snapshots.wait && !row.unchecked_from) in.refuse();
 }
 
 bool peek_recoding(std::string_view bytes) {

@@ -17,6 +17,7 @@
 #include "core/namespace/api/queries.h"
 #include "core/namespace/api/slots.h"
 #include "core/namespace/store/posix_rows.h"
+#include "core/namespace/store/snapshots/block_snapshots.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -35,6 +36,7 @@ enum class Tag : char {
   kKnown = 'H',
   kVersionId = 'I',
   kSchedule = 'J',
+  kDirectoryLease = 'K',
   kLock = 'L',
   kTimes = 'M',
   kNode = 'N',
@@ -290,12 +292,23 @@ struct BlockRow {
   // The mark of a conversion. A weaker mark waits until the files from this id on have agreed.
   std::optional<placement::Policy> converts_to = std::nullopt;
   std::optional<InodeId> unchecked_from = std::nullopt;
+  // The top directory of the conversion that owns the mark (rules/rewriting/mark_owners.h).
+  InodeId marked_by = {};
 
+  BlockSnapshots snapshots = {};
+
+  // Whether the block keeps its storage policy, despite its mark, until some snapshots are deleted.
+  bool is_deferred() const { return snapshots.wait && snapshots.wait->is_deferred; }
+  // The counted bytes that only snapshots use. A file that has a whole block leaves no such byte.
+  uint64_t snapshot_bytes() const {
+    return state == BlockState::kSealed && (pack || held_since != 0) ? snapshots.bytes : 0;
+  }
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }
   // Its shards are append logs; of a sealed block a durable one holds all its bytes.
   bool has_log() const { return append && append->is_log(generation); }
   bool is_to_be_recoded() const {
+    if (stands_in_for && is_deferred()) return !has_log();
     return !has_log() && (converts_to || stands_in_for) && !unchecked_from;
   }
   bool awaits_conversion() const { return has_log() || (append && is_to_be_recoded()); }

@@ -17,6 +17,8 @@ Examples<metadata::Operation> rewriting_operation_examples() {
           {"convert_tree", metadata::ConvertTree{"/directory", 0}},
           {"convert_files", metadata::ConvertFiles{{step}}},
           {"convert_blocks", metadata::ConvertBlocks{{BlockId(1), BlockId(2)}, policy, true}},
+          {"cancel_conversion", metadata::CancelConversion{"/directory"}},
+          {"withdraw_marks", metadata::WithdrawMarks{InodeId(1), {BlockId(2)}}},
           {"check_demands", metadata::CheckDemands{BlockId(1)}},
           {"finish_conversion", metadata::FinishConversion{InodeId(1), 2, 3, 4}}};
 }

@@ -55,7 +55,7 @@ class Leader {
     expiry.emplace(env, ExpiryOptions{.session_silence = 20s, .lease_silence = lease}, *group);
     deletion.emplace(env, DeletionOptions{.grace = 10s}, *group);
     append_tasks.emplace(env, *group);
-    rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group);
+    rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group, rates.emplace(*group));
     co_await nursery(env, [&](Nursery& children) { return drive(children, script); });
   }
 
@@ -114,6 +114,7 @@ class Leader {
   std::optional<Expiry> expiry;
   std::optional<Deletion> deletion;
   std::optional<AppendTasks> append_tasks;
+  std::optional<ConversionRates> rates;
   std::optional<Rewrites> rewrites;
   bool finished = false;
 

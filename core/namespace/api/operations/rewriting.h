@@ -1,7 +1,7 @@
 #pragma once
 // Operations, queries and tasks of the rewriter, which compacts and re-encodes stored data
-// (rules/rewriting/README.md). Plain values. Only ConvertTree comes in a session. The other
-// operations are harmless when late or repeated.
+// (rules/rewriting/README.md). Plain values. Only ConvertTree and CancelConversion come in a
+// session. The other operations are harmless when late or repeated.
 
 #include <cstdint>
 #include <optional>
@@ -109,6 +109,25 @@ struct ConvertTree {
   bool operator==(const ConvertTree&) const = default;
 };
 
+// Ends the conversion of a tree at once. Converted blocks stay converted, and the directory keeps
+// its storage policy. kNotFound: no conversion was started at this path, or it has ended.
+struct CancelConversion {
+  std::string path;
+  void describe(auto& fields) { fields(1, "path", path, limits::kPathBytesMax); }
+  bool operator==(const CancelConversion&) const = default;
+};
+
+// Removes the marks that an ended conversion has left on these blocks.
+struct WithdrawMarks {
+  InodeId conversion;
+  std::vector<BlockId> blocks = {};
+  void describe(auto& fields) {
+    fields(1, "conversion", conversion);
+    fields(2, "blocks", blocks, limits::kConversionStepMax);
+  }
+  bool operator==(const WithdrawMarks&) const = default;
+};
+
 // The progress of converting a large file, which takes several steps.
 struct FileProgress {
   uint64_t offset = 0;   // file offset of the next step; 0: at the start, or past the end
@@ -129,12 +148,14 @@ struct FileStep {
   std::optional<placement::Policy> removed_from = {};
   bool shared_too = false;  // also convert shared blocks that are already durable enough
   FileProgress progress = {};
+  InodeId conversion = {};  // the top of the converted tree; 0 below cluster version 19
   void describe(auto& fields) {
     fields(1, "directory", directory);
     fields(2, "name", name, limits::kPathBytesMax);
     fields(3, "removed_from", removed_from);
     fields(4, "shared_too", shared_too);
     fields(5, "progress", progress);
+    fields(6, "conversion", conversion);
   }
   bool operator==(const FileStep&) const = default;
 };
@@ -152,10 +173,12 @@ struct ConvertBlocks {
   std::vector<BlockId> blocks;
   placement::Policy policy;
   bool shared_too = false;
+  InodeId conversion = {};  // as in FileStep
   void describe(auto& fields) {
     fields(1, "blocks", blocks, limits::kConversionStepMax);
     fields(2, "policy", policy);
     fields(3, "shared_too", shared_too);
+    fields(4, "conversion", conversion);
   }
   bool operator==(const ConvertBlocks&) const = default;
 };

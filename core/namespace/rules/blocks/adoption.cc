@@ -136,6 +136,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion&
   // The imported files require the storage policy that the block had at the export.
   if (!row->converts_to && policy.is_weaker_than(row->unmarked_policy()))
     row->converts_to = row->unmarked_policy();
+  if (policy.is_weaker_than(row->unmarked_policy())) row->marked_by = {};  // never withdrawn
   give_up_next(tables, append);
   std::erase_if(append.former,
                 [&](const FormerRow& former) { return former.generation == commit.generation; });

@@ -10,6 +10,7 @@
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/stale_work.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/resolve.h"
 #include "core/namespace/store/tables.h"
@@ -69,17 +70,30 @@ bool has_local_conversion(const Tables& tables, InodeId directory) {
                            tables.unguarded().groups().slots_of_tree(directory)) == 0;
 }
 
+bool is_removed_tree(const Tables& tables, InodeId directory) {
+  return directories_from(tables, directory).back() != kRootDirectory ||
+         top_name_above(tables, directory) == kTrashName;
+}
+
+// The groups with unconverted files divide the rate. Any other group may hold packs of those files.
+std::optional<uint64_t> share_of_rate(const Tables& tables, InodeId directory,
+                                      const TreeConversion& conversion) {
+  if (!conversion.bytes_per_second) return std::nullopt;
+  const uint64_t own = tables.local().slots().size();
+  uint64_t all = kSlots;
+  if (tables.local().rewrites().conversions().contains(directory) &&
+      has_local_conversion(tables, directory))
+    all = std::max<uint64_t>(
+        own, unconverted_slots(conversion, tables.unguarded().groups().slots_of_tree(directory)));
+  return (*conversion.bytes_per_second * own + all - 1) / all;
+}
+
 std::optional<uint64_t> conversion_rate(const Tables& tables) {
   std::optional<uint64_t> lowest;
-  for (const InodeId directory : tables.local().rewrites().conversions()) {
-    const TreeConversion conversion = *tables.directory(directory)->conversion;
-    if (!conversion.bytes_per_second) continue;
-    const uint64_t own = tables.local().slots().size();
-    const uint64_t all = std::max<uint64_t>(
-        own, unconverted_slots(conversion, tables.unguarded().groups().slots_of_tree(directory)));
-    const uint64_t share = (*conversion.bytes_per_second * own + all - 1) / all;
-    lowest = std::min(share, lowest.value_or(share));
-  }
+  for (const InodeId directory : tables.local().rewrites().conversions())
+    if (const auto share =
+            share_of_rate(tables, directory, *tables.directory(directory)->conversion))
+      lowest = std::min(*share, lowest.value_or(*share));
   return lowest;
 }
 
@@ -99,10 +113,10 @@ Result<ConversionListing> list_conversions(const Tables& tables, const Asker* as
       out.conversions.push_back({converted_path(tables, directory),
                                  layout_in(tables, directory).policy,
                                  tables.directory(directory)->conversion->bytes_per_second});
-  const RewriteIndex::Queue& marked = tables.local().rewrites().queue(RewriteReason::kMarked);
-  if (marked.empty()) return out;
-  const auto places = place_recoded(tables, *tables.block(BlockId(marked.begin()->first.id)), 0);
-  if (!places) out.obstacle = places.error().message;
+  for (const auto& [owner, marked] : tables.local().rewrites().marked()) {
+    const auto places = place_recoded(tables, *tables.block(BlockId(marked.begin()->first.id)), 0);
+    if (!places) out.obstacle = places.error().message;
+  }
   return out;
 }
 
@@ -131,12 +145,29 @@ Response apply(Tables& tables, const EntryContext& entry, const ConvertTree& ope
   return Done{};
 }
 
+// The leaders of the blocks' groups then withdraw the marks.
+Response apply(Tables& tables, const EntryContext& entry, const CancelConversion& operation) {
+  TRY_VOID(check_converter(entry.asker));
+  TRY(target, resolve(tables, operation.path));
+  auto row = target.entry && target.entry->kind == EntryKind::kDirectory
+                 ? tables.directory(target.entry->id)
+                 : std::nullopt;
+  if (!row || !row->conversion)
+    return fail(Code::kNotFound, "no conversion of {} is running; see: dogfs admin conversions",
+                shown(operation.path));
+  row->conversion.reset();
+  tables.put(target.entry->id, *row);
+  return Done{};
+}
+
 Response apply(Tables& tables, const EntryContext&, const FinishConversion& operation) {
   if (operation.first_slot > operation.last_slot || operation.last_slot >= kSlots)
     return fail(Code::kInvalid, "there are no slots from {} to {}", operation.first_slot,
                 operation.last_slot);
   auto row = tables.directory(operation.directory);
-  if (!row || !row->conversion || row->conversion->serial != operation.serial) return Done{};
+  if (is_stale(StaleWork::kConversionEnd,
+               !row || !row->conversion || row->conversion->serial != operation.serial))
+    return Done{};
   add_converted(row->conversion->done, {static_cast<uint16_t>(operation.first_slot),
                                         static_cast<uint16_t>(operation.last_slot)});
   if (unconverted_slots(*row->conversion,

@@ -13,19 +13,26 @@
 namespace dogfs::metadata {
 
 class Tables;
+struct TreeConversion;
 
 // The name of the directory's top-level ancestor, if this metadata group knows it.
 std::optional<std::string_view> top_name_above(const Tables& tables, InodeId directory);
 
 // Whether this metadata group still has to convert files below the directory to a new policy.
 bool has_local_conversion(const Tables& tables, InodeId directory);
-// This metadata group's share of the lowest rate limit among its policy conversions, if any.
+// Whether the directory is in the trash or being deleted, which ends its conversion.
+bool is_removed_tree(const Tables& tables, InodeId directory);
+// This metadata group's share of a conversion's rate limit, if the conversion has a limit.
+std::optional<uint64_t> share_of_rate(const Tables& tables, InodeId directory,
+                                      const TreeConversion& conversion);
+// The lowest share among this group's conversions. It limits the marks that have no owner.
 std::optional<uint64_t> conversion_rate(const Tables& tables);
 
 Result<ConversionListing> list_conversions(const Tables& tables, const Asker* asker,
                                            const ConversionsQuery& query);
 
 Response apply(Tables& tables, const EntryContext& entry, const ConvertTree& operation);
+Response apply(Tables& tables, const EntryContext& entry, const CancelConversion& operation);
 Response apply(Tables& tables, const EntryContext& entry, const FinishConversion& operation);
 
 }  // namespace dogfs::metadata

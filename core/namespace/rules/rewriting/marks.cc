@@ -8,6 +8,8 @@
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/rewriting/conversions.h"
+#include "core/namespace/rules/rewriting/mark_owners.h"
+#include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -31,15 +33,11 @@ placement::Policy policy_of_names(const Tables& tables, InodeId directory, const
   return policy;
 }
 
-// Abandons any recoding in progress, because it was for the previous target policy.
-void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
-                    std::optional<InodeId> unchecked_from) {
-  const bool needed = policy != block.unmarked_policy();
-  block.converts_to = needed ? std::optional(policy) : std::nullopt;
-  block.unchecked_from = needed ? unchecked_from : std::nullopt;
-  if (!block.append || block.has_log()) return;
-  give_up_next(tables, *block.append);
-  if (block.append->former.empty()) block.append.reset();
+// Below cluster version 19 nothing tells which snapshots have a shared block.
+bool snapshots_keep_shared_blocks(const Tables& tables) {
+  return tables.local().snapshots().any() &&
+         (!has_snapshot_references(tables) ||
+          MUTANT("M7605", "any snapshot keeps all packs from being weakened"));
 }
 
 class BlockMarker {
@@ -51,6 +49,7 @@ class BlockMarker {
   void mark(BlockId id, FileHandle holder, bool own) {
     auto block = tables_.block(id);
     if (!block || block->is_garbage() || block->state == BlockState::kOpen) return;
+    const BlockRow before = *block;
     const placement::Policy present = block->converts_to.value_or(block->unmarked_policy());
     if (present != policy_) {
       // Only a block's first file may weaken it, or each file would restart the check of all files.
@@ -59,18 +58,20 @@ class BlockMarker {
       const bool alone =
           first && (!block->shared || !tables_.first_referrer(id, InodeId(holder.file.value + 1)));
       const bool weakens = policy_.is_weaker_than(present);
-      // Never weaken a shared block while snapshots exist: their files may need its durability.
       const bool may_weaken =
-          may_weaken_ && first && !(block->shared && tables_.local().snapshots().any());
+          may_weaken_ && first && !(block->shared && snapshots_keep_shared_blocks(tables_));
       if (present.is_weaker_than(policy_) || ((alone || shared_too_) && (!weakens || may_weaken))) {
         const bool checks = block->shared && !alone &&
                             !MUTANT("M4101", "a shared block is weakened for one of its files") &&
                             (weakens || block->unchecked_from);
-        set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt);
+        set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt,
+                       holder);
         rows.blocks[id] = *block;
       }
     }
-    rows.progress.waiting = rows.progress.waiting || block->converts_to;
+    if (conversion) block->marked_by = owner_of_mark(tables_, conversion, before, *block);
+    if (block->marked_by != before.marked_by) rows.blocks[id] = *block;
+    rows.progress.waiting = rows.progress.waiting || (block->converts_to && !block->is_deferred());
   }
 
   // These methods resume at the offset `from`, and store the next step's offset in the progress.
@@ -123,6 +124,7 @@ class BlockMarker {
 
   MarkedRows rows;
   uint64_t from = 0;
+  InodeId conversion;
 
  private:
   const Tables& tables_;
@@ -143,6 +145,25 @@ FileProgress store_marked(Tables& tables, const MarkedRows& rows) {
 
 }  // namespace
 
+// Abandons any recoding in progress, because it was for the previous target policy.
+void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
+                    std::optional<InodeId> unchecked_from, FileHandle holder) {
+  const bool needed = policy != block.unmarked_policy();
+  block.converts_to = needed ? std::optional(policy) : std::nullopt;
+  block.unchecked_from = needed ? unchecked_from : std::nullopt;
+  block.snapshots.wait.reset();
+  // When the files have agreed to a weaker storage policy, the leader asks the snapshots.
+  if (!unchecked_from && policy.is_weaker_than(block.unmarked_policy()) &&
+      redirects_snapshots(tables) && !MUTANT("M7604", "a conversion weakens a snapshot's block")) {
+    block.unchecked_from = InodeId();
+    block.snapshots.wait = {.until = tables.local().snapshots().newest(), .holder = holder};
+    ++block.snapshots.weakenings;
+  }
+  if (!block.append || block.has_log()) return;
+  give_up_next(tables, *block.append);
+  if (block.append->former.empty()) block.append.reset();
+}
+
 MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   const auto name = tables.dentry(step.directory, step.name);
   if (!name || name->kind != EntryKind::kFile) return {};
@@ -155,6 +176,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   // A removed file may be restored to any place, so its blocks are never weakened.
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);
+  marker.conversion = step.conversion;
   // In-place writes keep offsets and add no weaker block, so they need not restart the conversion.
   FileProgress& progress = marker.rows.progress;
   progress.stamp = Digest()
@@ -176,6 +198,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
 
 MarkedRows rows_marked_by(const Tables& tables, const ConvertBlocks& operation) {
   BlockMarker marker(tables, operation.policy, false, operation.shared_too);
+  marker.conversion = operation.conversion;
   for (const BlockId block : operation.blocks) marker.mark(block, {}, false);
   return std::move(marker.rows);
 }
@@ -195,10 +218,12 @@ Response apply(Tables& tables, const EntryContext&, const ConvertBlocks& operati
 Response apply(Tables& tables, const EntryContext&, const CheckDemands& operation) {
   const BlockId id = operation.block;
   auto block = tables.block(id);
-  if (!block || block->is_garbage() || !block->unchecked_from) return Done{};
+  if (!block || block->is_garbage() || !block->unchecked_from || block->snapshots.wait)
+    return Done{};
   placement::Policy policy = *block->converts_to;
   // A snapshot taken since the marking may hold a removed file that needs the stronger policy.
-  if (tables.local().snapshots().any()) policy = stronger_policy(policy, block->unmarked_policy());
+  if (snapshots_keep_shared_blocks(tables))
+    policy = stronger_policy(policy, block->unmarked_policy());
   // Each file of another metadata group costs a round of the transaction.
   const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;
   auto file = tables.first_referrer(id, *block->unchecked_from);

@@ -4,6 +4,7 @@
 // change a row.
 
 #include <map>
+#include <optional>
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -12,6 +13,11 @@
 namespace dogfs::metadata {
 
 class Tables;
+
+// Marks the block for `policy`, or removes its mark if the block needs no recoding for `policy`.
+// `holder` is the file or span of an unshared block.
+void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
+                    std::optional<InodeId> unchecked_from, FileHandle holder = {});
 
 // The rows that one step of a storage-policy conversion would change.
 struct MarkedRows {

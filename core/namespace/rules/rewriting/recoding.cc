@@ -10,6 +10,7 @@
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/growth_room.h"
 #include "core/placement/placement.h"
 #include "core/placement/space_level.h"
 
@@ -22,7 +23,24 @@ uint32_t present_shards(const Tables& tables, const std::vector<ShardRow>& shard
   }));
 }
 
+// Plans the whole capacity of each server that a shard would take to SPACE_LOW, so that placement
+// passes the server over. Choice::exclude would count it as a holder of the block in its zone.
+placement::Planned fill_low_servers(const placement::ClusterMap& map, uint64_t shard_bytes) {
+  placement::Planned filled;
+  for (const auto& [id, node] : map.nodes())
+    if (node.kind == placement::NodeKind::kChunk && node.capacity_bytes > 0 &&
+        placement::growth_room(node) <= shard_bytes)
+      filled[id] = node.capacity_bytes;
+  return filled;
+}
+
 }  // namespace
+
+bool grows_by_conversion(const BlockRow& block) {
+  return block.marked_by && !block.stands_in_for &&
+         placement::takes_more_space(block.destined_policy(), block.policy) &&
+         !MUTANT("M7641", "a conversion grows on nearly full disks");
+}
 
 Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards, uint32_t needed) {
   const uint32_t present = present_shards(tables, shards);
@@ -41,18 +59,27 @@ uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
 // A rewrite that frees no space skips nearly full servers, leaving their space to clients.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target) {
   const uint64_t shard_bytes = target.length / target.policy.data_shards();
-  auto nodes = placement_strategy(tables).choose(tables.map(), {.count = target.policy.width(),
-                                                                .exclude = {},
-                                                                .seed = target.seed,
-                                                                .shard_bytes = shard_bytes,
-                                                                .only_with_room = true,
-                                                                .use = target.use});
+  const auto low =
+      target.grows ? fill_low_servers(tables.map(), shard_bytes) : placement::Planned();
+  auto nodes =
+      placement_strategy(tables).choose(tables.map(), {.count = target.policy.width(),
+                                                       .exclude = {},
+                                                       .seed = target.seed,
+                                                       .shard_bytes = shard_bytes,
+                                                       .planned = low.empty() ? nullptr : &low,
+                                                       .only_with_room = true,
+                                                       .use = target.use});
   std::erase_if(nodes, [&](NodeId id) {
     const placement::Node& node = *tables.map().find(id);
     return target.use == placement::SpaceUse::kNewData && node.capacity_bytes > 0 &&
            placement::space_level_on(node, shard_bytes, target.use) !=
                placement::SpaceLevel::kAmple;
   });
+  if (nodes.size() < target.needed && !low.empty())
+    return fail(Code::kUnavailable,
+                "{} needs {} live chunk servers that stay under {} % full, and has {}; add disks, "
+                "free space, or cancel the conversion",
+                target.policy.text(), target.needed, placement::kSpaceLowPercent, nodes.size());
   if (nodes.size() < target.needed)
     return fail(Code::kUnavailable,
                 "{} needs {} live chunk servers with room, and has {}; start servers or free space",
@@ -70,7 +97,8 @@ Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& 
                                   .length = block.length,
                                   .needed = shards_to_replace(tables, block, policy),
                                   .use = space_use_of_recoding(block.policy, policy),
-                                  .seed = seed});
+                                  .seed = seed,
+                                  .grows = grows_by_conversion(block)});
 }
 
 AppendRow& generations_of(BlockRow& block) {

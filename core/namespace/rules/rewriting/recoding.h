@@ -26,7 +26,11 @@ struct RewriteTarget {
   uint32_t needed = 0;  // the minimum number of servers that must get a shard
   placement::SpaceUse use = placement::SpaceUse::kNewData;
   uint64_t seed = 0;
+  bool grows = false;  // the shards may take no server to SPACE_LOW
 };
+
+// Whether a conversion's mark makes the block take more disk space.
+bool grows_by_conversion(const BlockRow& block);
 // Chooses a server for each shard, or 0. kUnavailable: too few live servers have free space.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target);
 // Chooses servers for re-encoding a block. kUnavailable: too few servers, or it cannot be read.

@@ -47,10 +47,13 @@ std::vector<BlockId> truncated_blocks(const BTreeView& rows, const FileRow& file
 }
 
 bool RewriteIndex::contains(RewriteReason reason, uint64_t id) const {
+  if (reason == RewriteReason::kMarked)
+    return std::ranges::any_of(marked_,
+                               [id](const auto& owned) { return owned.second.contains({0, id}); });
   if (reason != RewriteReason::kSparse) return queue(reason).contains({0, id});
   const auto found = counted_.find(BlockId(id));
   return found != counted_.end() && found->second.length > 0 &&
-         queue(reason).contains({found->second.live * 100 / found->second.length, id});
+         queue(reason).contains({found->second.used() * 100 / found->second.length, id});
 }
 
 uint64_t RewriteIndex::live_bytes(BlockId block) const {
@@ -61,6 +64,12 @@ uint64_t RewriteIndex::live_bytes(BlockId block) const {
 void RewriteIndex::note(RewriteReason reason, Key key, int sign, const Candidate& candidate) {
   Queue& queue = queues_[std::to_underlying(reason)];
   sign > 0 ? void(queue.insert_or_assign(key, candidate)) : void(queue.erase(key));
+}
+
+void RewriteIndex::note_marked(InodeId conversion, Key key, int sign, LogIndex now) {
+  Queue& queue = marked_[conversion];
+  sign > 0 ? void(queue.insert_or_assign(key, Candidate{now})) : void(queue.erase(key));
+  if (queue.empty()) marked_.erase(conversion);
 }
 
 // Queues a truncated block for counting its live bytes. An empty `file` dequeues the block.
@@ -99,32 +108,35 @@ void RewriteIndex::account_block(BlockId block, std::string_view value, int sign
   const auto row = must_decode<BlockRow>(value);
   const bool sealed = row.state == BlockState::kSealed;
   if (row.pack || !sealed) note(RewriteReason::kCut, key, -1, {});
-  if (sealed && !row.has_log() && (row.converts_to || row.stands_in_for))
-    note(row.stands_in_for ? RewriteReason::kStandIn : RewriteReason::kMarked, key, sign, {now});
+  if (sealed && !row.has_log() && row.stands_in_for)
+    note(RewriteReason::kStandIn, key, sign, {now});
+  else if (sealed && !row.has_log() && row.converts_to && !row.is_deferred())
+    note_marked(row.marked_by, key, sign, now);
   if (!row.pack || !sealed) return;
   Counted& counted = counted_[block];
   count(block, counted, -1, now);
   counted.length = sign > 0 ? row.length : 0;
+  counted.in_snapshots = sign > 0 ? row.snapshot_bytes() : 0;
   counted.policy = row.policy;
   counted.movable = row.compactable();
   counted.has_digest = row.digest.has_value();
   count(block, counted, 1, now);
 }
 
-// Blocks without live bytes are skipped: they are about to be garbage, or only snapshots use them.
+// Blocks without used bytes are skipped: they are about to be garbage, or to be counted.
 void RewriteIndex::count(BlockId block, Counted& counted, int sign, LogIndex now) {
-  if (counted.live == 0 || counted.length == 0) {
+  if (counted.used() == 0 || counted.length == 0) {
     if (sign > 0 && counted.live == counted.length) counted_.erase(block);
     return;
   }
-  const uint64_t dead = counted.length - std::min(counted.length, counted.live);
+  const uint64_t dead = counted.length - std::min(counted.length, counted.used());
   metadata::count(dead_bytes_, sign, dead);
-  const uint64_t percent = counted.live * 100 / counted.length;
+  const uint64_t percent = counted.used() * 100 / counted.length;
   const bool sparse = percent < limits::kScarceLivePercentMin;
   if (!sparse || !counted.sparse_since) counted.sparse_since = sparse ? now : LogIndex();
   if (!counted.movable) return;
   if (sparse) note(RewriteReason::kSparse, {percent, block.value}, sign, {counted.sparse_since});
-  if (counted.length < limits::kTinyBlockBytes && !counted.has_digest)
+  if (counted.length < limits::kTinyBlockBytes && !counted.has_digest && counted.live > 0)
     note(RewriteReason::kTiny, {0, block.value}, sign, {now});
 }
 

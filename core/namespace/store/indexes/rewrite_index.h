@@ -42,6 +42,9 @@ class RewriteIndex {
   using Queue = std::map<Key, Candidate>;
 
   const Queue& queue(RewriteReason reason) const { return queues_[std::to_underlying(reason)]; }
+  // The marked blocks, by BlockRow::marked_by. These queues take the place of queue(kMarked), so
+  // that each conversion has its own pace. No queue is empty.
+  const std::map<InodeId, Queue>& marked() const { return marked_; }
   bool contains(RewriteReason reason, uint64_t id) const;
   // The directories whose trees are being converted to another storage policy.
   const std::set<InodeId>& conversions() const { return conversions_; }
@@ -64,14 +67,17 @@ class RewriteIndex {
  private:
   struct Counted {
     uint64_t live = 0;
-    uint64_t length = 0;  // 0 unless the block is sealed
+    uint64_t in_snapshots = 0;  // the bytes that only snapshots use
+    uint64_t length = 0;        // 0 unless the block is sealed
     LogIndex sparse_since;
     placement::Policy policy;
     bool movable = false;
     bool has_digest = false;
+    uint64_t used() const { return live + in_snapshots; }
   };
 
   void account_block(BlockId block, std::string_view value, int sign, LogIndex now);
+  void note_marked(InodeId conversion, Key key, int sign, LogIndex now);
   void account_file(FileHandle file, std::string_view value, int sign, LogIndex now);
   void count(BlockId block, Counted& counted, int sign, LogIndex now);
   void note(RewriteReason reason, Key key, int sign, const Candidate& candidate);
@@ -81,6 +87,7 @@ class RewriteIndex {
   // Counts the files that use equal ranges, by block, range fingerprint and size.
   std::map<std::tuple<BlockId, uint32_t, uint64_t>, uint64_t> copies_;
   std::set<InodeId> conversions_;
+  std::map<InodeId, Queue> marked_;
   uint64_t dead_bytes_ = 0;
   uint64_t inline_bytes_ = 0;
 };

@@ -7,6 +7,45 @@
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::procedures::row_text {
+namespace {
+
+nlohmann::json block_snapshots_to_json(const metadata::BlockSnapshots& part) {
+  nlohmann::json out{{"bytes", part.bytes},
+                     {"reserved_after", part.reserved_after},
+                     {"moved_after", part.moved_after},
+                     {"moved_until", part.moved_until},
+                     {"weakenings", part.weakenings}};
+  for (const auto& [snapshot, bytes] : part.exclusive)
+    out["exclusive"].push_back({snapshot, bytes});
+  if (const auto& wait = part.wait)
+    out["wait"] = {{"until", wait->until},
+                   {"home", hex(wait->holder.home)},
+                   {"file", hex(wait->holder.file)},
+                   {"deferred", wait->is_deferred}};
+  return out;
+}
+
+metadata::BlockSnapshots block_snapshots_of(const nlohmann::json& value) {
+  const auto number = [&](const char* name) { return integer<uint64_t>(value.at(name)); };
+  metadata::BlockSnapshots part{.bytes = number("bytes"),
+                                .reserved_after = number("reserved_after"),
+                                .moved_after = number("moved_after"),
+                                .moved_until = number("moved_until"),
+                                .weakenings = number("weakenings")};
+  for (const nlohmann::json& pair : value.value("exclusive", nlohmann::json::array()))
+    part.exclusive.push_back({integer<uint64_t>(pair.at(0)), integer<uint64_t>(pair.at(1))});
+  if (!value.contains("wait")) return part;
+  const nlohmann::json& wait = value.at("wait");
+  const auto id = [&](const char* name) {
+    return InodeId(number_of(wait.at(name).get<std::string>()));
+  };
+  part.wait = {integer<uint64_t>(wait.at("until")),
+               {id("home"), id("file")},
+               wait.at("deferred").get<bool>()};
+  return part;
+}
+
+}  // namespace
 
 void add_conversion(const metadata::DirectoryRow& row, nlohmann::json& line) {
   if (!row.conversion) return;
@@ -17,7 +56,10 @@ void add_conversion(const metadata::DirectoryRow& row, nlohmann::json& line) {
 }
 
 void add_conversion(const metadata::BlockRow& row, nlohmann::json& line) {
+  if (row.snapshots != metadata::BlockSnapshots())
+    line["snapshots"] = block_snapshots_to_json(row.snapshots);
   if (row.converts_to) line["converts_to"] = row.converts_to->text();
+  if (row.marked_by) line["marked_by"] = hex(row.marked_by);
   if (row.unchecked_from) line["unchecked_from"] = hex(*row.unchecked_from);
 }
 
@@ -31,10 +73,12 @@ void read_conversion(const Line& line, metadata::DirectoryRow& row) {
 }
 
 void read_conversion(const Line& line, metadata::BlockRow& row) {
+  if (line.contains("snapshots")) row.snapshots = block_snapshots_of(line.at("snapshots"));
   if (!line.contains("converts_to")) return;
   const auto policy = placement::Policy::parse(line.at("converts_to").get<std::string>());
   if (!policy) throw Malformed{policy.error().message};
   row.converts_to = *policy;
+  if (line.contains("marked_by")) row.marked_by = id_at<InodeId>(line, "marked_by");
   if (line.contains("unchecked_from")) row.unchecked_from = id_at<InodeId>(line, "unchecked_from");
 }
 

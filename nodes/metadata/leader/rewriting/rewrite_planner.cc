@@ -13,8 +13,11 @@
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/rewriting/recoding.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/growth_room.h"
+#include "core/placement/reserve.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -22,6 +25,7 @@ namespace {
 using metadata::RewriteReason;
 
 constexpr Duration kPauseForEachCandidate = 2ms;
+constexpr Duration kHurriedPauseMax = 2s;
 constexpr Duration kRewriteRestMin = 500ms;
 constexpr Duration kRewriteRestMax = 30s;
 constexpr uint64_t kInlineTaskBytesMax = 4 * limits::kMiB;
@@ -31,13 +35,16 @@ uint64_t moved_block_bytes(const metadata::Tables& tables) {
   return std::min(limits::kMovedBlockBytesMax, tables.settings().settings.block_bytes);
 }
 
-// The length of a block whose shards take half of the free space that is left for them.
+// The length of a block whose shards take half of the free space that is left for them. They
+// also fit into the reserve, so that the block can be compacted again on full disks.
 uint64_t block_bytes_that_fit(const metadata::Tables& tables, const placement::Policy& policy) {
   std::vector<uint64_t> free;
   for (const auto& [id, node] : tables.map().nodes())
     if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive &&
         node.capacity_bytes > 0)
-      free.push_back(node.free_bytes());
+      free.push_back(std::min(node.free_bytes(),
+                              2 * placement::reserved_bytes_for(placement::SpaceUse::kNewData,
+                                                                node.capacity_bytes, node.disks)));
   if (free.size() < policy.width()) return UINT64_MAX;
   const auto last = free.begin() + policy.width() - 1;
   std::ranges::nth_element(free, last, std::greater());
@@ -47,8 +54,7 @@ uint64_t block_bytes_that_fit(const metadata::Tables& tables, const placement::P
 // Returns nothing if the new block could not be placed now.
 std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, RewriteReason reason,
                                            uint64_t id, metadata::RewriteTarget target) {
-  const bool frees = reason == RewriteReason::kSparse;
-  if (frees) target.use = placement::SpaceUse::kFreeing;
+  const bool frees = target.use == placement::SpaceUse::kFreeing;
   if (!metadata::place_rewritten(tables, target)) return std::nullopt;
   return PlannedRewrite{.reason = reason,
                         .task = {.target = {slot_of(BlockId(id)).value, target.policy,
@@ -57,12 +63,12 @@ std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, Rewri
                         .bytes = target.length};
 }
 
-// Guesses from the block's first file whether snapshots would keep the block after a move.
+// Below cluster version 19 a snapshot does not follow a move. Guesses from the block's first file
+// whether a snapshot would keep the block.
 bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
-  if (!tables.local().snapshots().any()) return false;
+  if (!tables.local().snapshots().any() || has_snapshot_references(tables)) return false;
   const auto file = tables.first_referrer(block, {});
-  if (!file || !tables.local().owns(file->file) ||
-      tables.local().snapshots().named_blocks.contains(block))
+  if (!file || !tables.local().owns(file->file) || is_in_old_rows(tables.store(), block))
     return true;
   const auto above = metadata::directories_from(tables, directory_of_file(tables.local(), *file));
   return would_keep(tables.local(), *file) &&
@@ -71,17 +77,26 @@ bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
          });
 }
 
-std::optional<PlannedRewrite> planned_emptying(const metadata::Tables& tables, RewriteReason reason,
-                                               BlockId id) {
+std::optional<PlannedRewrite> planned_emptying(const RewritePlanner::PlanningContext& moment,
+                                               RewriteReason reason, BlockId id, LogIndex since) {
+  const SnapshotAdvice advice = moment.advisor ? moment.advisor(id, since) : SnapshotAdvice::kMove;
+  if (advice == SnapshotAdvice::kWaitForCount) return std::nullopt;
+  const metadata::Tables& tables = moment.tables;
   const metadata::BlockRow block = *tables.block(id);
-  const uint64_t live = std::min(block.length, tables.local().rewrites().live_bytes(id));
+  const uint64_t live =
+      std::min(block.length, tables.local().rewrites().live_bytes(id) + block.snapshot_bytes());
   if (live * 100 >= block.length * limits::kHeldLivePercentMin &&
       would_stay_for_snapshots(tables, id))
     return std::nullopt;
   const placement::Policy policy = block.destined_policy();
+  using enum placement::SpaceUse;
+  const bool frees = reason == RewriteReason::kSparse && advice == SnapshotAdvice::kMove;
   auto planned = planned_move(tables, reason, id.value,
-                              {policy, live, metadata::shards_to_replace(tables, block, policy)});
-  if (planned) planned->task.emptied = {id};
+                              {policy, live, metadata::shards_to_replace(tables, block, policy),
+                               frees ? kFreeing : kNewData});
+  if (!planned) return planned;
+  planned->task.emptied = {id};
+  if (block.snapshots.wait) planned->deferred_policy = block.converts_to->code();
   return planned;
 }
 
@@ -162,13 +177,21 @@ std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
   return planned;
 }
 
+PlannedRewrite planned_recoding(RewriteReason reason, BlockId id, const metadata::BlockRow& block) {
+  PlannedRewrite planned{reason, {.recode = id}, {id.value}, block.length};
+  planned.conversion = block.marked_by;
+  if (metadata::grows_by_conversion(block))
+    planned.grown_bytes = placement::bytes_on_disks(block.length, block.destined_policy());
+  return planned;
+}
+
 bool is_worth_a_round(RewriteReason reason, const RewritePlanner::PlanningContext& moment) {
   const metadata::RewriteIndex& index = moment.tables.local().rewrites();
   if (reason == RewriteReason::kInline)
     return moment.cold && index.inline_bytes() >= moment.inline_batch_bytes;
   if (reason == RewriteReason::kTiny)
     return moment.settled && index.queue(reason).size() >= limits::kJoinedBlocksMin;
-  return reason != RewriteReason::kSparse || moment.settled;
+  return reason != RewriteReason::kSparse || moment.settled || moment.hurried_below_percent > 0;
 }
 
 }  // namespace
@@ -183,10 +206,19 @@ void RewritePlanner::plan(RewriteReason reason, const PlanningContext& moment,
   for (; budget.left() && forgotten_.has_due(moment.now); budget.spend())
     rests_.erase(*forgotten_.take_due(moment.now));
   Round& round = rounds_[std::to_underlying(reason)];
-  if (!round.after && (moment.now < round.next || !is_worth_a_round(reason, moment))) return;
-  const uint64_t live_percent_min =
+  if (!round.after) {
+    const bool hurries = reason == RewriteReason::kSparse && moment.hurried_below_percent > 0;
+    if (moment.now < (hurries ? round.next_early : round.next) || !is_worth_a_round(reason, moment))
+      return;
+    round.is_early = moment.now < round.next;
+  }
+  const uint64_t usual_percent =
       moment.scarce ? limits::kScarceLivePercentMin : limits::kPackLivePercentMin;
-  const metadata::RewriteIndex::Queue& queue = moment.tables.local().rewrites().queue(reason);
+  const uint64_t live_percent_min =
+      std::max(round.is_early ? 0 : usual_percent, moment.hurried_below_percent);
+  const metadata::RewriteIndex& index = moment.tables.local().rewrites();
+  const metadata::RewriteIndex::Queue& queue =
+      reason == RewriteReason::kMarked ? index.marked().at(plan.conversion) : index.queue(reason);
   for (auto at = round.after ? queue.upper_bound(*round.after) : queue.begin();
        at != queue.end() && at->first.live_percent < live_percent_min; ++at) {
     if (!budget.left() || plan.tasks.size() >= plan.tasks_max) return;
@@ -214,10 +246,10 @@ void RewritePlanner::consider(RewriteReason reason, uint64_t id,
     case RewriteReason::kStandIn:
     case RewriteReason::kMarked: {
       const metadata::BlockRow row = *tables.block(block);
-      if (row.unchecked_from)
+      if (row.unchecked_from && !row.snapshots.wait)
         plan.operations.emplace_back(metadata::CheckDemands{block});
-      else if (metadata::place_recoded(tables, row, id))
-        hand_over({reason, {.recode = block}, {id}, row.length}, plan);
+      else if (row.is_to_be_recoded() && metadata::place_recoded(tables, row, id))
+        hand_over(planned_recoding(reason, block, row), plan);
       return;
     }
     case RewriteReason::kCut: {
@@ -238,7 +270,10 @@ void RewritePlanner::consider(RewriteReason reason, uint64_t id,
       break;
     case RewriteReason::kSparse:
     case RewriteReason::kTiny:
-      if (candidate.since <= moment.settled) part = planned_emptying(tables, reason, block);
+      if (candidate.since <= moment.settled ||
+          (reason == RewriteReason::kSparse &&
+           rounds_[std::to_underlying(reason)].after->live_percent < moment.hurried_below_percent))
+        part = planned_emptying(moment, reason, block, candidate.since);
       break;
   }
   if (part) gather(*std::move(part), moment, plan);
@@ -250,7 +285,8 @@ void RewritePlanner::gather(PlannedRewrite part, const PlanningContext& moment, 
   const uint64_t room = block_bytes_that_fit(moment.tables, target.policy);
   part.takes_last_space = room < 4 * target.length;
   auto& gathered = rounds_[std::to_underlying(part.reason)].gathered;
-  const auto [known, is_new] = gathered.try_emplace(target.policy.code(), part);
+  const auto [known, is_new] =
+      gathered.try_emplace({target.policy.code(), part.deferred_policy, target.frees}, part);
   if (is_new) return;
   PlannedRewrite& batch = known->second;
   const uint64_t most = part.reason == RewriteReason::kInline ? kInlineTaskBytesMax : UINT64_MAX;
@@ -276,8 +312,10 @@ void RewritePlanner::end_round(RewriteReason reason, const PlanningContext& mome
       hand_over(std::move(batch), plan);
   }
   const Duration pause = std::min<Duration>(round.visited * kPauseForEachCandidate, 10min);
+  const Instant next = round.is_early ? round.next : moment.now + pause;
   round = {};
-  round.next = moment.now + pause;
+  round.next = next;
+  round.next_early = moment.now + std::min(pause, kHurriedPauseMax);
 }
 
 void RewritePlanner::hand_over(PlannedRewrite rewrite, const Plan& plan) {

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "core/namespace/store/indexes/rewrite_index.h"
 #include "core/namespace/store/row_budget.h"
 #include "nodes/metadata/leader/due_queue.h"
+#include "nodes/metadata/leader/rewriting/snapshot_advice.h"
 
 namespace dogfs::metadata {
 class Tables;
@@ -31,6 +33,10 @@ struct PlannedRewrite {
   std::vector<uint64_t> sources = {};  // ids of blocks or files
   uint64_t bytes = 0;
   bool takes_last_space = false;  // it needs the last free space, so it must run alone
+  Instant begun{};                // when a chunk server took it
+  InodeId conversion = {};        // the owner of the block's mark
+  uint64_t grown_bytes = 0;  // the bytes of the new shards, if a conversion makes the block grow
+  uint16_t deferred_policy = 0;  // the code of the storage policy that the sources wait for
 };
 
 class RewritePlanner {
@@ -44,11 +50,14 @@ class RewritePlanner {
     std::optional<LogIndex> cold;
     uint64_t inline_batch_bytes = 0;
     bool scarce = false;  // some chunk server is short of space
+    SnapshotAdvisor advisor = {};
+    uint64_t hurried_below_percent = 0;  // blocks with fewer live bytes need not be `settled`
   };
   struct Plan {
     std::deque<PlannedRewrite>& tasks;
     size_t tasks_max = 0;
     std::vector<metadata::Operation>& operations;  // for the leader to propose
+    InodeId conversion = {};                       // for kMarked: a key of RewriteIndex::marked()
   };
 
   // Continues the pass over the candidates for this kind of rewrite, and adds tasks to `plan`.
@@ -62,9 +71,12 @@ class RewritePlanner {
   using Source = std::pair<RewriteReason, uint64_t>;
   struct Round {
     std::optional<metadata::RewriteIndex::Key> after;
-    std::map<uint16_t, PlannedRewrite> gathered;  // unfinished tasks, by storage policy
+    // Unfinished tasks, by storage policy, deferred storage policy, and use of the reserve.
+    std::map<std::tuple<uint16_t, uint16_t, bool>, PlannedRewrite> gathered;
     int64_t visited = 0;
     Instant next{};
+    bool is_early = false;  // it began before `next`, and visits only the hurried blocks
+    Instant next_early{};
   };
 
   static Source source_of(RewriteReason reason, uint64_t id);

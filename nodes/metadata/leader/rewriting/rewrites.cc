@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <ranges>
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/growth_room.h"
+#include "core/placement/reserve.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -47,8 +49,14 @@ Task<> Rewrites::turn(Term) {
     using enum metadata::RewriteReason;
     const auto reason = static_cast<metadata::RewriteReason>(i);
     const size_t each = reason == kStandIn || reason == kMarked ? kRecodingsPerServer : 1;
-    planner_.plan(reason, now, budget, {ready_[i], each * servers_, operations});
+    if (reason != kMarked) {
+      planner_.plan(reason, now, budget, {ready_[i], each * servers_, operations});
+      continue;
+    }
+    for (auto& [owner, lane] : lanes_)
+      lane.planner.plan(reason, now, budget, {lane.ready, each * servers_, operations, owner});
   }
+  report_moves();
   if (!budget.left()) continue_soon();
   for (metadata::Operation& operation : operations) {
     if (!in_term()) co_return;
@@ -65,11 +73,13 @@ RewritePlanner::PlanningContext Rewrites::moment() {
          now - applied_[1].first >= std::max(options_.sparse_for, options_.inline_for))
     applied_.pop_front();
   bool scarce = false;
+  uint64_t hurried = 0;
   servers_ = 0;
   for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
     if (!is_live_chunk_server(&node)) continue;
     ++servers_;
     scarce = scarce || node.free_bytes() < node.capacity_bytes / 5;
+    hurried = std::max(hurried, hurried_below_percent(node));
   }
   const bool pressed = group_.memory_pressure() != MemoryPressure::kNone;
   return {.tables = group_.state().tables(),
@@ -77,7 +87,43 @@ RewritePlanner::PlanningContext Rewrites::moment() {
           .settled = applied_before(options_.sparse_for),
           .cold = pressed ? applied : applied_before(options_.inline_for),
           .inline_batch_bytes = options_.inline_batch_bytes,
-          .scarce = scarce};
+          .scarce = scarce,
+          .advisor = advisor_,
+          .hurried_below_percent = hurried};
+}
+
+// A move costs more the fuller its block is. So only the sparsest blocks skip their wait at first,
+// and garbage counts as free space. Other groups are assumed to have as much garbage as this group.
+uint64_t Rewrites::hurried_below_percent(const placement::Node& server) const {
+  constexpr uint64_t kFirstHurriedPercent = 25;
+  const auto& rows = group_.state().tables().local();
+  uint64_t free = server.free_bytes();
+  if (const auto found = rows.garbage().servers().find(server.id);
+      found != rows.garbage().servers().end())
+    free += (found->second.waiting_bytes + found->second.ordered_bytes) *
+            (metadata::kSlots / rows.slots().size());
+  const uint64_t needed =
+      placement::reserved_bytes_for(placement::SpaceUse::kNewData, server.capacity_bytes,
+                                    server.disks) +
+      group_.space_pressure().wanted_bytes(server.id, env_.now()) * std::max(server.disks, 1U);
+  const uint64_t spare = free - std::min(free, needed);
+  const uint64_t plenty = server.capacity_bytes / 5;
+  if (spare >= plenty || MUTANT("M7624", "compaction keeps its delay on full disks")) return 0;
+  return limits::kScarceLivePercentMin -
+         (limits::kScarceLivePercentMin - kFirstHurriedPercent) * spare / plenty;
+}
+
+void Rewrites::report_moves() {
+  constexpr auto kCompaction = metadata::RewriteReason::kSparse;
+  bool compacts = !ready_[std::to_underlying(kCompaction)].empty();
+  std::optional<Instant> oldest;
+  for (const auto& [node, tasks] : running_)
+    for (const PlannedRewrite& rewrite : tasks) {
+      compacts |= rewrite.reason == kCompaction;
+      if (!rewrite.task.recode) oldest = std::min(oldest.value_or(kNever), rewrite.begun);
+    }
+  group_.space_pressure().set_oldest_move(oldest);
+  if (compacts) group_.space_pressure().note_compaction(env_.now());
 }
 
 std::optional<LogIndex> Rewrites::applied_before(Duration age) const {
@@ -86,15 +132,21 @@ std::optional<LogIndex> Rewrites::applied_before(Duration age) const {
   return younger == applied_.begin() ? std::nullopt : std::optional(std::prev(younger)->second);
 }
 
-// Refills the token bucket of conversions. A block starts on any credit, and may overdraw it.
+// Refills the token bucket of each conversion. A block starts on any credit, and may overdraw it.
 void Rewrites::add_credit() {
   constexpr int64_t kSavedMs = 2000;
-  rate_ = metadata::conversion_rate(group_.state().tables());
-  const auto rate = static_cast<int64_t>(rate_.value_or(0));
   const auto passed_ms = std::min<int64_t>(to_ms(env_.now() - credited_at_), kSavedMs);
   credited_at_ = env_.now();
-  credit_bytes_ =
-      rate_ ? std::min(credit_bytes_ + rate * passed_ms / 1000, rate * kSavedMs / 1000) : 0;
+  const metadata::RewriteIndex& index = group_.state().tables().local().rewrites();
+  std::erase_if(lanes_, [&](const auto& lane) { return !index.marked().contains(lane.first); });
+  for (const InodeId owner : index.marked() | std::views::keys) {
+    Lane& lane = lanes_[owner];
+    lane.rate = rates_.rate_of(owner);
+    const auto rate = static_cast<int64_t>(lane.rate.value_or(0));
+    const int64_t earned = (rate * passed_ms + 999) / 1000;
+    lane.credit_bytes =
+        lane.rate ? std::min(lane.credit_bytes + earned, rate * kSavedMs / 1000) : 0;
+  }
 }
 
 void Rewrites::end_tasks(NodeId node, std::span<const uint64_t> unfinished) {
@@ -102,19 +154,55 @@ void Rewrites::end_tasks(NodeId node, std::span<const uint64_t> unfinished) {
   if (found == running_.end()) return;
   std::erase_if(found->second, [&](const PlannedRewrite& rewrite) {
     if (std::ranges::count(unfinished, rewrite.task.id) > 0) return false;
-    planner_.ended(rewrite, group_.state().tables(), env_.now());
+    if (rewrite.reason != metadata::RewriteReason::kMarked)
+      planner_.ended(rewrite, group_.state().tables(), env_.now());
+    else if (const auto lane = lanes_.find(rewrite.conversion); lane != lanes_.end())
+      lane->second.planner.ended(rewrite, group_.state().tables(), env_.now());
     return true;
   });
   if (found->second.empty()) running_.erase(found);
 }
 
 bool Rewrites::has_ready() const {
-  return std::ranges::any_of(
-      ready_, [this](const auto& tasks) { return !tasks.empty() && may_start(tasks.front()); });
+  const auto can_start = [this](const auto& tasks) {
+    return !tasks.empty() && may_start(tasks.front());
+  };
+  return std::ranges::any_of(ready_, can_start) ||
+         std::ranges::any_of(lanes_ | std::views::values, can_start, &Lane::ready);
+}
+
+// Returns the queue whose first task starts next, or null if no task may start.
+std::deque<PlannedRewrite>* Rewrites::next_ready(metadata::RewriteReason reason) {
+  const auto can_start = [this](const auto& tasks) {
+    return !tasks.empty() && may_start(tasks.front());
+  };
+  if (reason != metadata::RewriteReason::kMarked) {
+    auto& tasks = ready_[std::to_underlying(reason)];
+    return can_start(tasks) ? &tasks : nullptr;
+  }
+  auto lane = lanes_.upper_bound(last_lane_);
+  for (size_t left = lanes_.size(); left > 0; --left, ++lane) {
+    if (lane == lanes_.end()) lane = lanes_.begin();
+    if (can_start(lane->second.ready)) return &lane->second.ready;
+  }
+  return nullptr;
+}
+
+// The cluster map does not show the shards in flight, so they may take only half of the room.
+bool Rewrites::has_room_to_grow(const PlannedRewrite& rewrite) const {
+  if (rewrite.grown_bytes == 0) return true;
+  uint64_t in_flight = 0;
+  for (const PlannedRewrite& other : running_ | std::views::values | std::views::join)
+    in_flight += other.grown_bytes;
+  return in_flight == 0 || in_flight + rewrite.grown_bytes <=
+                               placement::growth_room(group_.state().cluster_map()) / 2;
 }
 
 bool Rewrites::may_start(const PlannedRewrite& rewrite) const {
-  if (rewrite.reason == metadata::RewriteReason::kMarked) return !rate_ || credit_bytes_ > 0;
+  if (rewrite.reason == metadata::RewriteReason::kMarked) {
+    const Lane& lane = lanes_.at(rewrite.conversion);
+    return (!lane.rate || lane.credit_bytes > 0) && has_room_to_grow(rewrite);
+  }
   return !rewrite.takes_last_space || std::ranges::none_of(running_, [](const auto& server) {
     return std::ranges::any_of(server.second, &PlannedRewrite::takes_last_space);
   });
@@ -141,15 +229,22 @@ std::vector<metadata::RewriteTask> Rewrites::take(NodeId node,
   end_tasks(node, unfinished);
   const placement::Node* server = group_.state().cluster_map().find(node);
   if (!is_live_chunk_server(server) || server->slow != placement::Slowness::kNone) return out;
-  for (std::deque<PlannedRewrite>& tasks : ready_) {
-    for (size_t share = 1 + tasks.size() / std::max<size_t>(1, servers_);
-         share > 0 && !tasks.empty() && unfinished.size() + out.size() < limits::kRewritesMax &&
-         may_start(tasks.front()) && has_time_for(node, tasks.front());
-         --share, tasks.pop_front()) {
-      PlannedRewrite& rewrite = running_[node].emplace_back(std::move(tasks.front()));
+  for (size_t i = 0; i < ready_.size(); ++i) {
+    const auto reason = static_cast<metadata::RewriteReason>(i);
+    auto* tasks = next_ready(reason);
+    if (tasks == nullptr) continue;
+    for (size_t share = 1 + tasks->size() / std::max<size_t>(1, servers_);
+         share > 0 && tasks != nullptr && unfinished.size() + out.size() < limits::kRewritesMax &&
+         has_time_for(node, tasks->front());
+         --share, tasks = next_ready(reason)) {
+      PlannedRewrite& rewrite = running_[node].emplace_back(std::move(tasks->front()));
+      tasks->pop_front();
       rewrite.task.id = env_.random().next();
-      if (rewrite.reason == metadata::RewriteReason::kMarked)
-        credit_bytes_ -= static_cast<int64_t>(rewrite.bytes);
+      rewrite.begun = env_.now();
+      if (reason == metadata::RewriteReason::kMarked) {
+        last_lane_ = rewrite.conversion;
+        lanes_.at(last_lane_).credit_bytes -= static_cast<int64_t>(rewrite.bytes);
+      }
       out.push_back(rewrite.task);
     }
   }

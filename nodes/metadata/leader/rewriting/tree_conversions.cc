@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
+#include <variant>
 
+#include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/rewriting/conversions.h"
@@ -15,6 +19,9 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kMarkedRowsPerEntry = 256;
+// Each block of another group may cost a round of a read or a transaction.
+constexpr size_t kRemoteBlocksPerBatch = 16;
+constexpr Duration kRatesRefreshedEvery = 500ms;
 // The only pass that changes shared blocks which are strong enough, after pass 0 has lowered all
 // files' storage policies. So two trees cannot re-encode one block back and forth for ever.
 constexpr uint32_t kPassOfSharedBlocks = 1;
@@ -27,14 +34,17 @@ bool is_outdated_upload(const metadata::Tables& tables, InodeId top,
          tables.file(upload.file)->policy != metadata::layout_in(tables, home).policy;
 }
 
-// Returns the rows that a conversion step would mark; nothing if it needs other metadata groups.
-template <class Step>
-std::optional<metadata::MarkedRows> marked_alone(const metadata::Tables& tables, const Step& step) {
-  metadata::MarkedRows rows;
-  if (metadata::read_in_single_group(tables,
-                                     [&] { rows = metadata::rows_marked_by(tables, step); }))
-    return std::nullopt;
-  return rows;
+metadata::MarkedRows rows_of_step(const metadata::Tables& tables,
+                                  const ConversionWalk::Found& work) {
+  if (const auto* file = std::get_if<metadata::FileStep>(&work))
+    return metadata::rows_marked_by(tables, *file);
+  return metadata::rows_marked_by(tables, std::get<metadata::ConvertBlocks>(work));
+}
+
+// Whether this group still has to recode blocks for the conversion.
+bool has_marked_blocks(const metadata::Tables& tables, InodeId top) {
+  const auto& marked = tables.local().rewrites().marked();
+  return marked.contains(top) || marked.contains(InodeId());
 }
 
 bool writes_few_own_rows(const metadata::Tables& tables, const metadata::MarkedRows& rows) {
@@ -47,6 +57,12 @@ bool writes_few_own_rows(const metadata::Tables& tables, const metadata::MarkedR
 
 Task<> TreeConversions::turn(Term) {
   if (group_.state().tables().settings().importing) co_return;
+  if (env_.now() >= next_refresh_ && !group_.state().tables().local().rewrites().marked().empty()) {
+    if (co_await rates_.refresh(read_))
+      continue_soon();
+    else
+      next_refresh_ = env_.now() + kRatesRefreshedEvery;
+  }
   const std::set<InodeId> tops = group_.state().tables().local().rewrites().conversions();
   std::erase_if(jobs_, [&](const auto& job) { return !tops.contains(job.first); });
   for (const InodeId top : tops) {
@@ -54,6 +70,12 @@ Task<> TreeConversions::turn(Term) {
     if (!in_term()) co_return;
     if (!metadata::has_local_conversion(tables, top)) continue;
     const uint64_t serial = tables.directory(top)->conversion->serial;
+    if (metadata::is_removed_tree(tables, top) &&
+        !MUTANT("M7644", "the conversion of a tree in the trash goes on")) {
+      std::ignore =
+          co_await group_.propose(metadata::FinishConversion{top, serial, 0, metadata::kSlots - 1});
+      continue;
+    }
     Job& job = jobs_[top];
     if (job.serial != serial) job = {.serial = serial};
     co_await advance(top, job);
@@ -64,19 +86,20 @@ Task<> TreeConversions::turn(Term) {
 Task<> TreeConversions::advance(InodeId top, Job& job) {
   auto budget = group_.budget();
   if (!job.walk && !begin_pass(top, job, budget)) co_return;
-  auto proposal = gather(job, budget);
-  if (proposal) {
-    const auto reply = co_await group_.propose(std::move(proposal->operation));
-    const auto* progress = reply ? std::get_if<metadata::FileProgress>(&*reply) : nullptr;
-    if (!reply) env_.log().info("conversion of directory {}: {}", top, reply.error());
-    if (proposal->is_of_step) follow(job, progress ? *progress : metadata::FileProgress());
-    job.failed = job.failed || progress == nullptr;
-    if (progress == nullptr) co_return;
-  }
-  continue_soon();
-  if (in_term() && job.walk->at_end() && job.step.index() == 0) co_await end_pass(top, job);
+  const bool had_failed = std::exchange(job.failed, false);
+  Batch batch = gather(top, job, budget);
+  std::vector<Step> remote = std::move(batch.remote);
+  co_await propose(job, std::move(batch));
+  if (!remote.empty() && in_term())
+    co_await propose(job, co_await compute_remote(job, std::move(remote)));
+  if (!job.failed) continue_soon();
+  job.failed = job.failed || had_failed;
+  if (in_term() && job.walk->at_end() && job.resumed.empty()) co_await end_pass(top, job);
 }
 
+// A file that moved to a weaker directory and its snapshot demand different storage policies for
+// one block. Passes over both would recode that block for ever. So the later passes finish the
+// files first, and then only strengthen blocks for snapshots.
 bool TreeConversions::begin_pass(InodeId top, Job& job, metadata::RowBudget& budget) {
   const metadata::Tables& tables = group_.state().tables();
   for (; job.uploads_after; budget.spend()) {
@@ -87,82 +110,144 @@ bool TreeConversions::begin_pass(InodeId top, Job& job, metadata::RowBudget& bud
     if (job.uploads_after && is_outdated_upload(tables, top, at->second))
       job.uploads.push_back(at->first);
   }
-  const bool recoded = job.awaits_blocks && tables.local().counters().converting_blocks == 0;
+  const bool recoded = job.awaits_blocks && !has_marked_blocks(tables, top);
   if (env_.now() < job.next_pass && !recoded) return false;
   while (!job.uploads.empty() && !tables.local().leases().uploads().contains(job.uploads.back()))
     job.uploads.pop_back();
   job.walk.emplace(tables, top);
-  if (job.files_converted) job.walk->skip_names();
+  if (job.files_converted)
+    job.walk->skip_names();
+  else if (job.passes > kPassOfSharedBlocks)
+    job.walk->skip_old_rows();
   job.visited = 0;
   job.failed = false;
-  job.unfinished = !job.uploads.empty();
   return true;
 }
 
-std::optional<TreeConversions::Proposal> TreeConversions::gather(Job& job,
-                                                                 metadata::RowBudget& budget) {
-  const metadata::Tables& tables = group_.state().tables();
-  metadata::ConvertFiles batch;
-  for (size_t written = 0; budget.left() && written < kMarkedRowsPerEntry &&
-                           batch.steps.size() < limits::kConversionStepMax;
-       ++job.visited, budget.spend()) {
-    if (job.step.index() == 0) order_snapshots_last(job);
-    if (job.step.index() == 0 && job.walk->at_end()) break;
-    if (job.step.index() == 0) job.step = job.walk->next(tables);
-    auto* file = std::get_if<metadata::FileStep>(&job.step);
-    auto* blocks = std::get_if<metadata::ConvertBlocks>(&job.step);
-    if (file == nullptr && blocks == nullptr) continue;
-    (file ? file->shared_too : blocks->shared_too) = job.passes == kPassOfSharedBlocks;
-    auto rows = file ? marked_alone(tables, *file) : marked_alone(tables, *blocks);
-    const bool writes = rows && rows->size() > 0;
-    job.unfinished = job.unfinished || writes;
-    if (!rows || (writes && (blocks || !writes_few_own_rows(tables, *rows)))) {
-      if (!batch.steps.empty()) break;
-      return Proposal{file ? metadata::Operation(metadata::ConvertFiles{{*file}}) : *blocks, true};
-    }
-    if (writes) batch.steps.push_back(*file);
-    written += rows->size();
-    // Count the marked blocks as unfinished, since the proposal that marks them may fail.
-    rows->progress.waiting = rows->progress.waiting || !rows->blocks.empty();
-    follow(job, rows->progress);
+// Returns nothing if the walk's next row needs no step in this pass.
+std::optional<TreeConversions::Step> TreeConversions::next_step(InodeId top, Job& job) const {
+  if (!job.resumed.empty()) {
+    Step step = std::move(job.resumed.back());
+    job.resumed.pop_back();
+    return step;
   }
-  if (batch.steps.empty()) return std::nullopt;
-  return Proposal{std::move(batch), false};
+  const metadata::Tables& tables = group_.state().tables();
+  const auto complete = [&](auto& work) {
+    work.shared_too = job.passes == kPassOfSharedBlocks;
+    if (group_.state().settings().cluster_version >= metadata::kSpacePressureVersion)
+      work.conversion = top;
+  };
+  Step step{job.walk->next(tables)};
+  if (auto* file = std::get_if<metadata::FileStep>(&step.work)) {
+    complete(*file);
+    const metadata::FileHandle handle = tables.dentry(file->directory, file->name)->file();
+    const auto row = tables.file(handle);
+    step.ids = {handle.file.value};
+    step.blocks = row && row->pieces.empty() && !row->posix.link ? row->extents.size()
+                                                                 : limits::kConversionStepMax;
+  } else if (auto* old = std::get_if<metadata::ConvertBlocks>(&step.work)) {
+    complete(*old);
+    for (const BlockId block : old->blocks) step.ids.push_back(block.value);
+    step.blocks = old->blocks.size();
+  }
+  if (step.ids.empty() || !job.unconverted.take(step.ids)) return std::nullopt;
+  return step;
 }
 
-// A file that moved to a weaker directory and its snapshot demand different storage policies for
-// one block. Passes over both would recode that block for ever. So the later passes finish the
-// files first, and then only strengthen blocks for snapshots.
-void TreeConversions::order_snapshots_last(Job& job) {
-  if (job.passes <= kPassOfSharedBlocks || job.files_converted || !job.walk->past_names()) return;
-  job.files_converted = !job.unfinished && !job.failed;
-  if (!job.files_converted) job.walk->skip_old_rows();
+TreeConversions::Batch TreeConversions::gather(InodeId top, Job& job,
+                                               metadata::RowBudget& budget) const {
+  const metadata::Tables& tables = group_.state().tables();
+  Batch batch;
+  const auto has_room = [&batch] {
+    return batch.written_rows < kMarkedRowsPerEntry && batch.single.empty() &&
+           batch.files.steps.size() < limits::kConversionStepMax &&
+           batch.remote_blocks < kRemoteBlocksPerBatch;
+  };
+  for (; budget.left() && has_room(); ++job.visited, budget.spend()) {
+    if (job.resumed.empty() && job.walk->at_end()) break;
+    auto step = next_step(top, job);
+    if (!step) continue;
+    metadata::MarkedRows rows;
+    if (metadata::read_in_single_group(tables, [&] { rows = rows_of_step(tables, step->work); })) {
+      batch.remote_blocks += std::max<size_t>(1, step->blocks);
+      batch.remote.push_back(*std::move(step));
+    } else {
+      follow(job, *std::move(step), rows, batch);
+    }
+  }
+  return batch;
 }
 
-void TreeConversions::follow(Job& job, const metadata::FileProgress& progress) {
-  job.unfinished = job.unfinished || progress.waiting;
-  auto* file = std::get_if<metadata::FileStep>(&job.step);
-  if (file != nullptr && progress.offset > 0)
-    file->progress = progress;
-  else
-    job.step = {};
+Task<TreeConversions::Batch> TreeConversions::compute_remote(Job& job, std::vector<Step> steps) {
+  std::vector<metadata::MarkedRows> rows(steps.size());
+  const auto read = co_await read_([&](const metadata::StateMachine& view) {
+    for (size_t i = 0; i < steps.size(); ++i) rows[i] = rows_of_step(view.tables(), steps[i].work);
+  });
+  Batch batch;
+  if (!read) {
+    env_.log().info("a conversion cannot read the rows of other groups: {}", read.error());
+    job.failed = true;
+    co_return batch;
+  }
+  for (size_t i = 0; i < steps.size(); ++i) follow(job, std::move(steps[i]), rows[i], batch);
+  co_return batch;
+}
+
+// Adds a step to the batch if it changes rows, and notes the work that it leaves.
+void TreeConversions::follow(Job& job, Step step, const metadata::MarkedRows& rows,
+                             Batch& batch) const {
+  auto* file = std::get_if<metadata::FileStep>(&step.work);
+  const bool writes = rows.size() > 0;
+  batch.written_rows += rows.size();
+  if (writes && file == nullptr)
+    batch.single.emplace_back(std::get<metadata::ConvertBlocks>(step.work));
+  else if (writes && writes_few_own_rows(group_.state().tables(), rows))
+    batch.files.steps.push_back(*file);
+  else if (writes)
+    batch.single.emplace_back(metadata::ConvertFiles{{*file}});
+  // A row without blocks, such as a delete marker, is converted by its one write.
+  if (rows.progress.waiting || (writes && step.blocks > 0)) job.unconverted.add(step.ids);
+  if (file == nullptr || rows.progress.offset == 0) return;
+  file->progress = rows.progress;
+  // Count the changed blocks as unconverted, since the proposal that changes them may fail.
+  file->progress.waiting = rows.progress.waiting || !rows.blocks.empty();
+  job.resumed.push_back(std::move(step));
+}
+
+Task<> TreeConversions::propose(Job& job, Batch batch) {
+  if (!batch.files.steps.empty())
+    batch.single.emplace(batch.single.begin(), std::move(batch.files));
+  for (metadata::Operation& operation : batch.single) {
+    if (!in_term()) co_return;
+    const auto reply = co_await group_.propose(std::move(operation));
+    if (!reply) env_.log().info("a step of a conversion has failed: {}", reply.error());
+    job.failed = job.failed || !reply || !std::holds_alternative<metadata::FileProgress>(*reply);
+  }
 }
 
 // The pause before the next pass grows with the tree, and ends early once its blocks are
 // re-encoded.
 Task<> TreeConversions::end_pass(InodeId top, Job& job) {
+  using enum UnconvertedSet::Next;
   const metadata::Tables& tables = group_.state().tables();
   job.walk.reset();
   if (!job.failed) ++job.passes;
-  if (!job.failed && job.passes <= kPassOfSharedBlocks) {
-    job.next_pass = {};
-    co_return;
+  UnconvertedSet::Next next = !job.failed && job.passes <= kPassOfSharedBlocks ? kPassNow : kWait;
+  // The set is complete only after a pass that missed no file, and left no shared block for later.
+  if (job.failed || !job.uploads.empty() || job.passes <= kPassOfSharedBlocks)
+    job.unconverted = {};
+  else
+    next = job.unconverted.end_pass();
+  if (next == kEnd) {
+    job.unconverted = {};
+    if (!std::exchange(job.files_converted, true)) next = kPassNow;
   }
-  job.awaits_blocks = tables.local().counters().converting_blocks > 0;
+  job.awaits_blocks = has_marked_blocks(tables, top);
   const Duration each = job.awaits_blocks ? 2000us : 100us;
-  job.next_pass =
-      env_.now() + std::min(job.passes + 1, 50u) * 100ms + static_cast<int64_t>(job.visited) * each;
-  if (job.failed || job.unfinished) co_return;
+  const Duration pause =
+      std::min(job.passes + 1, 50u) * 100ms + static_cast<int64_t>(job.visited) * each;
+  job.next_pass = next == kPassNow ? Instant() : env_.now() + pause;
+  if (next != kEnd || tables.local().rewrites().marked().contains(top)) co_return;
   const metadata::SlotRange slots = tables.local().slots();
   if (co_await group_.propose(metadata::FinishConversion{top, job.serial, slots.first, slots.last}))
     env_.log().info("this group's files below directory {} are converted", top);

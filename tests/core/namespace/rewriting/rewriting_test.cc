@@ -330,6 +330,39 @@ TEST_CASE("a move that was planned before a mark does not undo the conversion") 
   CHECK_EQ(fs.moved(move), 0u);
 }
 
+TEST_CASE("a cancelled conversion loses its marks, unless a faster conversion has taken them") {
+  RewriteFixture fs;
+  fs.set_policy("/a", "rs-2-1");
+  fs.done(fs.put("/a/f", {10}));
+  fs.set_policy("/a", "rs-4-2");
+  const InodeId paused = fs.machine.stat("/a")->id;
+  const BlockId block = fs.block_of("/a/f").block;
+  const auto visit = [&](InodeId conversion) {
+    fs.done(fs.lead(ConvertFiles{{{.directory = paused, .name = "f", .conversion = conversion}}}));
+  };
+  fs.done(fs.ask(ConvertTree{"/a", 0}));
+  visit(paused);
+  fs.done(fs.lead(WithdrawMarks{paused, {block}}));  // late, from an earlier run
+  fs.machine = *copy_through_snapshot(fs.machine, 1000);
+  CHECK(fs.machine.tables().local().rewrites().marked().contains(paused));
+  const CommitConversion commit = fs.written(fs.begin(block));
+  bool taken = false;
+  SUBCASE("alone") {}
+  SUBCASE("below a running conversion") {
+    fs.done(fs.ask(ConvertTree{"/", 5}));
+    visit(kRootDirectory);
+    visit(paused);
+    taken = true;
+  }
+  CHECK_EQ(outcome(ask_as(fs, {"alice", {}}, CancelConversion{"/a"})), "denied");
+  fs.done(fs.ask(CancelConversion{"/a"}));
+  CHECK(fs.ask(CancelConversion{"/a"}).error().is(Code::kNotFound));
+  fs.done(fs.lead(WithdrawMarks{paused, {block}}));
+  CHECK_EQ(fs.lead(commit).has_value(), taken);
+  CHECK_EQ(fs.row(block).policy.text(), std::string(taken ? "rs-4-2" : "rs-2-1"));
+  CHECK_EQ(fs.machine.counters().converting_blocks, 0u);
+}
+
 TEST_CASE("a conversion that was started again is not ended by the earlier run") {
   RewriteFixture fs;
   fs.done(fs.ask(ConvertTree{"/", 5}));
