@@ -55,6 +55,20 @@ class Cluster(ConsoleCase):
             expect(self.button("Try again")).to_be_visible()
         expect(self.names).to_have_count(12)
 
+    def test_3b_a_conversion_is_shown_and_cancelled(self) -> None:
+        self.store("/converted/<b>old/file", content=bytes(2 << 20))
+        self.gateway.run("admin", "policy", "/converted/<b>old", "--policy", "rs-2-1", "--existing",
+                         "--rate", "0")
+        self.visit("cluster")
+        table = self.page.get_by_role("table", name="Conversions")
+        expect(table).to_contain_text("/converted/<b>old")
+        expect(table).to_contain_text("paused")
+        self.press("Cancel the conversion of /converted/<b>old")
+        self.assertEqual(self.confirm("Stop converting"),
+                         "dogfs admin conversions --cancel '/converted/<b>old'")
+        expect(table).to_have_count(0)
+        self.gateway.run("rm", "-r", "--forever", "/converted")
+
     def test_4_without_a_quorum_the_silent_servers_are_named(self) -> None:
         page = self.page
         self.visit("cluster")

@@ -2,22 +2,47 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "core/base/mutation.h"
+#include "core/base/words.h"
+#include "core/env/nursery.h"
+#include "core/namespace/api/path.h"
 #include "core/namespace/api/slots.h"
+#include "core/placement/growth_room.h"
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::procedures {
 namespace {
 
+constexpr int kPlannedFilesAtOnce = 16;
+
 struct ConversionPlanner {
+  struct File {
+    nodes::StoredFile stored;
+    placement::Policy from;  // the storage policy in the file's row
+    placement::Policy to;
+    bool changes = false;
+    bool weakens = false;
+
+    void note(const placement::Policy& present) {
+      changes = changes || present != to;
+      weakens = weakens || to.is_weaker_than(present);
+    }
+  };
+
   nodes::Client& client;
   placement::Policy policy;
   uint32_t level = 0;  // the depth of the tree's top, as in LayoutLevels
   ConversionPlan plan = {};
+  std::set<BlockId> counted = {};
+  std::vector<File> queued = {};
+  Result<void> outcome = {};
 
   Task<Result<void>> add_page(std::vector<nodes::StoredFile> files) {
     std::optional<std::string> folder;
@@ -29,27 +54,78 @@ struct ConversionPlanner {
         directory = std::move(found);
         folder = above;
       }
-      placement::Policy stored = file.layout.policy.value_or(directory.policy);
-      if (file.object) {
-        const auto location = co_await client.locate(file.handle, 0);
-        if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
-        if (!location || location->blocks.empty()) continue;
-        if (!location->blocks.front().log) stored = location->blocks.front().policy;
-      }
-      add(file.length, stored, directory.layout_from.policy > level ? directory.policy : policy);
+      queued.push_back({file, file.layout.policy.value_or(directory.policy),
+                        directory.layout_from.policy > level ? directory.policy : policy});
     }
-    co_return Result<void>();
+    co_await nursery(client.put_parts().env, [this](Nursery& lanes) {
+      for (int i = 0; i < kPlannedFilesAtOnce; ++i) lanes.spawn(add_queued());
+      return lanes.join();
+    });
+    co_return outcome;
   }
 
-  void add(uint64_t bytes, const placement::Policy& from, const placement::Policy& to) {
-    if (from == to) return;
-    ++plan.files;
-    plan.bytes += bytes;
-    plan.weakened_files += to.is_weaker_than(from) ? 1 : 0;
-    plan.raw_bytes_before += bytes * from.width() / from.data_shards();
-    plan.raw_bytes_after += bytes * to.width() / to.data_shards();
+  Task<> add_queued() {
+    while (outcome && !queued.empty()) {
+      File file = std::move(queued.back());
+      queued.pop_back();
+      if (!file.stored.object) file.note(file.from);  // a listing of versions names no policy
+      const auto added = co_await add_blocks(file);
+      if (!added && !added.error().is(Code::kNotFound)) outcome = added;
+      if (!added || !file.changes) continue;
+      ++plan.files;
+      plan.bytes += file.stored.length;
+      plan.weakened_files += file.weakens ? 1 : 0;
+    }
+  }
+
+  Task<Result<void>> add_blocks(File& file) {
+    metadata::LocateQuery query{.reading = metadata::Reading::kStored, .knows_pieces = true};
+    if (file.stored.object)
+      query.file = file.stored.handle;
+    else
+      query.path = file.stored.path;
+    for (;;) {
+      CO_TRY(page, co_await client.ask_objects<metadata::FileLocation>(query));
+      const uint64_t begin = query.offset;
+      for (const metadata::LocatedBlock& block : page.blocks) {
+        add_block(file, block);
+        query.offset = block.file_offset + block.length;
+      }
+      if (!page.pieces.empty())
+        query.offset = page.pieces.back().offset + page.pieces.back().length;
+      if (!page.more || query.offset <= begin) co_return Result<void>();
+    }
+  }
+
+  // A block is recoded whole. An append log will get its file's storage policy, and may still grow.
+  void add_block(File& file, const metadata::LocatedBlock& block) {
+    const placement::Policy from = block.log ? file.from : block.policy;
+    file.note(from);
+    if (from == file.to || (!block.log && !counted.insert(block.block).second)) return;
+    const uint64_t bytes = block.log ? block.length : block.block_length;
+    plan.raw_bytes_before += placement::bytes_on_disks(bytes, from);
+    plan.raw_bytes_after += placement::bytes_on_disks(bytes, file.to);
   }
 };
+
+// Garbage counts as room, except for the part that only brings servers back to SPACE_LOW.
+Task<Result<uint64_t>> room_for_conversion(nodes::Client& client) {
+  CO_TRY(status, co_await client.cluster_status());
+  uint64_t garbage = status.counters.garbage_bytes;
+  for (const auto& [id, node] : status.map.nodes())
+    if (const uint64_t limit = placement::space_low_bytes(node); node.used_bytes > limit)
+      garbage -= std::min(garbage, node.used_bytes - limit);
+  co_return placement::growth_room(status.map) + garbage;
+}
+
+bool delays_weakening(const metadata::TreeSnapshot& snapshot, const std::string& path) {
+  const auto holds = [](const std::string& top, const std::string& inner) {
+    return top == "/" || (inner + '/').starts_with(top + '/');
+  };
+  return snapshot.origin != metadata::SnapshotOrigin::kExport &&
+         snapshot.origin != metadata::SnapshotOrigin::kBackup &&
+         (holds(snapshot.path, path) || holds(path, snapshot.path));
+}
 
 }  // namespace
 
@@ -58,8 +134,39 @@ Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string 
   const auto depth = path == "/" ? 0 : std::ranges::count(path, '/');
   ConversionPlanner planner{client, policy, static_cast<uint32_t>(depth + 1)};
   CO_TRY_VOID(co_await nodes::walk_stored_files(
-      client, std::move(path), {std::bind_front(&ConversionPlanner::add_page, &planner), {}}));
+      client, path, {std::bind_front(&ConversionPlanner::add_page, &planner), {}}));
+  CO_TRY(room, co_await room_for_conversion(client));
+  planner.plan.room_bytes = room;
+  if (planner.plan.weakened_files == 0) co_return planner.plan;
+  CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client));
+  for (const metadata::TreeSnapshot& snapshot : snapshots)
+    planner.plan.delaying_snapshots += delays_weakening(snapshot, path) ? 1 : 0;
   co_return planner.plan;
+}
+
+Task<Result<void>> check_conversion_fits(nodes::Client& client, std::string path,
+                                         placement::Policy policy) {
+  CO_TRY(room, co_await room_for_conversion(client));
+  CO_TRY(tree, co_await client.use(path));
+  if (tree.use.use.bytes <= room / policy.width() * policy.data_shards()) co_return Result<void>();
+  CO_TRY(running, co_await list_conversions(client));
+  for (const metadata::ListedConversion& listed : running.conversions)
+    if (listed.path == path && listed.policy == policy) co_return Result<void>();
+  CO_TRY(plan, co_await plan_conversion(client, path, policy));
+  if (plan.fits() || MUTANT("M7645", "a conversion that cannot fit is accepted"))
+    co_return Result<void>();
+  co_return fail(Code::kNoSpace,
+                 "converting {} to {} needs {} more, and the disks have room for {} until they are "
+                 "{} % full; add disks, remove files, or convert a smaller directory",
+                 metadata::shown(path), policy.text(),
+                 size_in_words(plan.raw_bytes_after - plan.raw_bytes_before),
+                 size_in_words(plan.room_bytes), placement::kSpaceLowPercent);
+}
+
+Task<Result<void>> cancel_conversion(nodes::Client& client, std::string path) {
+  CO_TRY_VOID(
+      co_await client.put_parts().session.execute(metadata::CancelConversion{std::move(path)}));
+  co_return Result<void>();
 }
 
 Task<Result<void>> convert_tree(nodes::Client& client, std::string path,

@@ -74,6 +74,9 @@ Task<Result<void>> split_metadata_group(RestCall& call);
 Task<Result<void>> move_metadata_group(RestCall& call);
 Task<Result<void>> automate_metadata_groups(RestCall& call);
 
+Task<Result<void>> list_conversions(RestCall& call);
+Task<Result<void>> cancel_conversion(RestCall& call);
+
 Task<Result<void>> list_mounts(RestCall& call);
 Task<Result<void>> evict_mount(RestCall& call);
 

@@ -108,6 +108,10 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "snapshots/restore", restore_snapshot_file, "admin:ManageSnapshots",
      {"", "path:string name:string of:string to:string replace:boolean"}},
 
+    {"GET", "conversions", list_conversions, "admin:SetStoragePolicy"},
+    {"POST", "conversions/cancel", cancel_conversion, "admin:SetStoragePolicy",
+     {"", "path:string"}},
+
     {"GET", "mounts", list_mounts, "admin:ManageMounts"},
     {"POST", "mounts/evict", evict_mount, "admin:ManageMounts", {"", "mount:string"}},
 

@@ -165,6 +165,21 @@ class Administration(BucketCase):
         self.ask("GET", question + name + "&condition=nonsense", status=400)
         self.ask("GET", question + name, status=403, **lister.rest)
 
+    def test_a_conversion_is_listed_and_cancelled(self) -> None:
+        self.gateway.run("mkdir", "/converted")
+        self.gateway.ask("PUT", "/files/converted/file", os.urandom(2 << 20))
+        convert = ("admin", "policy", "/converted", "--policy", "rep-3", "--existing")
+        self.gateway.run(*convert, "--rate", "0", "--force")
+        self.until(lambda: self.ask("GET", "/conversions").json["blocks_left"] > 0)
+        self.assertEqual(self.ask("GET", "/conversions").json["conversions"],
+                         [{"path": "/converted", "policy": "rep-3", "bytes_per_second": 0}])
+        for path, status in (("relative", 400), ("/", 404), ("/converted/file", 404),
+                             ("/converted", 200), ("/converted", 404)):
+            self.ask("POST", "/conversions/cancel", {"path": path}, status)
+        self.until(lambda: self.ask("GET", "/conversions").json["blocks_left"] == 0)
+        self.assertEqual(json.loads(self.gateway.run(*convert, "--dry-run", "--json"))["files"], 1)
+        self.gateway.run("rm", "-r", "--forever", "/converted")
+
     def test_only_a_listed_mount_is_evicted(self) -> None:
         self.assertEqual(self.ask("GET", "/mounts").json,
                          {"mounts": [], "locks": [], "incomplete": ""})

@@ -8,9 +8,12 @@
 #include "core/env/env.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
+#include "core/placement/growth_room.h"
 #include "core/placement/placement.h"
 #include "core/placement/reserve.h"
 #include "nodes/client/procedures/conversions.h"
+#include "nodes/health/conversions_json.h"
+#include "tools/dogfs/transfer/remote_path.h"
 
 namespace dogfs::tool {
 namespace {
@@ -18,6 +21,7 @@ namespace {
 struct ConversionsRequest {
   std::string cluster;
   bool wait = false;
+  std::optional<std::string> cancel;
 };
 
 std::string conversion_rate_text(std::optional<uint64_t> rate) {
@@ -26,17 +30,10 @@ std::string conversion_rate_text(std::optional<uint64_t> rate) {
 }
 
 void print_conversions(Output& output, const metadata::ConversionListing& all, uint64_t speed) {
-  nlohmann::json row{{"conversions", nlohmann::json::array()},
-                     {"blocks_left", all.blocks},
-                     {"bytes_left", all.bytes}};
-  for (const auto& [path, policy, rate] : all.conversions) {
-    row["conversions"].push_back({{"path", path}, {"policy", policy.text()}});
-    if (rate) row["conversions"].back()["bytes_per_second"] = *rate;
+  for (const auto& [path, policy, rate] : all.conversions)
     output.line(fmt::format("{} is being converted to {}{}", metadata::shown(path), policy.text(),
                             conversion_rate_text(rate)));
-  }
-  if (!all.obstacle.empty()) row["obstacle"] = all.obstacle;
-  output.object(row);
+  output.object(nodes::conversions_json(all));
   if (all.blocks == 0)
     return output.line(all.conversions.empty() ? "no conversion is running"
                                                : "checking the files, and waiting for older puts");
@@ -69,6 +66,19 @@ Task<Result<void>> show_conversions(Context context, ConversionsRequest request)
   }
 }
 
+Task<Result<void>> cancel_or_show_conversions(Context context, ConversionsRequest request) {
+  if (request.cancel) {
+    CO_TRY(path, remote_path(*request.cancel));
+    CO_TRY_VOID(co_await procedures::cancel_conversion(context.client, path));
+    context.output.object({{"cancelled", path}});
+    context.output.line(fmt::format(
+        "cancelled the conversion of {}; converted files and new files keep its storage policy",
+        metadata::shown(path)));
+    if (!request.wait) co_return Result<void>();
+  }
+  co_return co_await show_conversions(context, request);
+}
+
 }  // namespace
 
 Task<Result<void>> check_can_convert(Context context) {
@@ -97,7 +107,10 @@ Task<Result<void>> show_conversion_plan(Context context, std::string path, place
                  {"weakened_files", plan.weakened_files},
                  {"raw_bytes_before", plan.raw_bytes_before},
                  {"raw_bytes_after", plan.raw_bytes_after},
-                 {"free_bytes", free}});
+                 {"free_bytes", free},
+                 {"room_bytes", plan.room_bytes},
+                 {"fits", plan.fits()},
+                 {"delaying_snapshots", plan.delaying_snapshots}});
   output.line(
       fmt::format("would convert {}, {}", counted(plan.files, "file"), size_in_words(plan.bytes)));
   output.line(fmt::format("on disks: {} now, {} afterwards", size_in_words(plan.raw_bytes_before),
@@ -106,8 +119,14 @@ Task<Result<void>> show_conversion_plan(Context context, std::string path, place
     output.line("time: at least " + seconds_in_words(plan.bytes / *rate + 1));
   if (plan.weakened_files > 0)
     output.line(counted(plan.weakened_files, "file") + " would survive fewer lost servers");
-  if (plan.raw_bytes_after > plan.raw_bytes_before + free)
-    output.line(fmt::format("only {} are free: add disks first", size_in_words(free)));
+  if (plan.delaying_snapshots > 0)
+    output.line(
+        fmt::format("the tree is in {}; a snapshot's files keep their storage policy and their "
+                    "space until it is deleted",
+                    counted(plan.delaying_snapshots, "snapshot")));
+  if (!plan.fits())
+    output.line(fmt::format("only {} are free until the disks are {} % full: add disks first",
+                            size_in_words(plan.room_bytes), placement::kSpaceLowPercent));
   co_return Result<void>();
 }
 
@@ -123,9 +142,10 @@ Task<Result<void>> start_conversion(Context context, std::string path,
 
 void add_conversions_command(CLI::App& admin, Output& output) {
   auto made = add_client_command(admin, output, "conversions",
-                                 "Show the progress of conversions to other storage policies",
-                                 show_conversions);
-  made.command.flag("--wait", made.request->wait, "Show it until all conversions have ended");
+                                 "Show or cancel conversions to other storage policies",
+                                 cancel_or_show_conversions);
+  made.command.flag("--wait", made.request->wait, "Show it until all conversions have ended")
+      .option("--cancel", made.request->cancel, "Cancel the conversion of this directory");
 }
 
 }  // namespace dogfs::tool

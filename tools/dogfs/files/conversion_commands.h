@@ -1,6 +1,6 @@
 #pragma once
 // Re-encoding stored files under a new storage policy: the parts of `dogfs admin policy --existing`
-// that plan and start it, and `dogfs admin conversions`, which shows its progress.
+// that plan and start it, and `dogfs admin conversions`, which shows or cancels it.
 
 #include <cstdint>
 #include <optional>

@@ -7,7 +7,9 @@
 #include "core/namespace/api/encryption/key_names.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/sizes.h"
+#include "core/placement/placement.h"
 #include "nodes/client/encryption/existing_files.h"
+#include "nodes/client/procedures/conversions.h"
 #include "nodes/transport/directory_layouts.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -32,6 +34,7 @@ struct PolicyRequest {
   bool no_encrypt = false;
   bool existing = false;
   bool dry_run = false;
+  bool force = false;
   std::optional<uint64_t> rate;
   std::optional<std::string> key;
 };
@@ -95,6 +98,8 @@ Task<Result<ExistingWork>> existing_work(Context context, PolicyRequest request,
   const bool tuned = request.dry_run || request.rate;
   if (!request.existing && tuned)
     co_return fail(Code::kInvalid, "--dry-run and --rate need --existing");
+  if (!request.existing && request.force)
+    co_return fail(Code::kInvalid, "--force needs --existing");
   if (!request.existing) co_return ExistingWork();
   CO_TRY(ring, co_await context.client.key_ring());
   const bool asks_for_keys = request.encrypt || request.key;
@@ -107,14 +112,20 @@ Task<Result<ExistingWork>> existing_work(Context context, PolicyRequest request,
   co_return work;
 }
 
+// Shows the plan of a dry run. Otherwise refuses a conversion that cannot fit.
 Task<Result<void>> plan_existing(Context context, std::string path, PolicyRequest request,
                                  std::optional<placement::Policy> policy) {
-  if (request.inherit && path == "/" && !policy)
+  CO_TRY(status, co_await context.client.cluster_status());
+  if (request.inherit && path == "/" && !policy) {
+    if (!request.dry_run) co_return Result<void>();  // no client knows the policy that / inherits
     co_return fail(Code::kInvalid, "name the storage policy of the plan with --policy");
+  }
   const std::string parent = path.substr(0, std::max<size_t>(1, path.rfind('/')));
   CO_TRY(found, co_await context.client.attributes(request.inherit ? parent : path));
-  co_return co_await show_conversion_plan(context, path, policy.value_or(found.policy),
-                                          request.rate);
+  const placement::Policy target = policy.value_or(found.policy);
+  if (request.dry_run) co_return co_await show_conversion_plan(context, path, target, request.rate);
+  CO_TRY_VOID(placement::check_fits(status.map, target));
+  co_return co_await procedures::check_conversion_fits(context.client, path, target);
 }
 
 Task<Result<void>> policy(Context context, PolicyRequest request) {
@@ -124,6 +135,8 @@ Task<Result<void>> policy(Context context, PolicyRequest request) {
   if (request.existing) CO_TRY_VOID(co_await prepare_for_existing(context, path, request));
   CO_TRY(work, co_await existing_work(context, request, layout.policy || request.inherit));
   if (request.dry_run) co_return co_await plan_existing(context, path, request, layout.policy);
+  if (work.converts && !request.force)
+    CO_TRY_VOID(co_await plan_existing(context, path, request, layout.policy));
   CO_TRY(key, co_await key_to_set(context, request));
   layout.encryption_key = key;
   if (request.inherit || layout != metadata::Layout()) {
@@ -240,6 +253,7 @@ void add_policy_command(CLI::App& admin, Output& output) {
       .flag("--existing", made.request->existing,
             "Also convert or encrypt existing files, and renew older keys")
       .flag("--dry-run", made.request->dry_run, "Only show the plan of the conversion")
+      .flag("--force", made.request->force, "Start the conversion without checking that it fits")
       .size("--rate", made.request->rate, "Convert at most so many bytes a second; 0 pauses")
       .flag("--no-encrypt", made.request->no_encrypt, "Do not encrypt new files");
   made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");

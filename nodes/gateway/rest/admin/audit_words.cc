@@ -48,6 +48,7 @@ constexpr auto kRouteTitles = std::to_array<RouteTitle>({
     {"GET group", "Read metadata servers"},
     {"POST drain", "Drain"},
     {"POST drain/cancel", "Stop drain"},
+    {"POST conversions/cancel", "Cancel conversion"},
     {"POST mounts/evict", "Evict mount"},
     {"POST metadata-groups/split", "Split metadata group"},
     {"POST metadata-groups/move", "Move metadata group"},

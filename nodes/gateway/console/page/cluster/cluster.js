@@ -4,6 +4,7 @@
 import { events, get } from '../api.js';
 import { command, commandLine } from '../commands.js';
 import { actions, button, fill, h, pageTitle, quiet, state, update } from '../dom.js';
+import { conversionList, readConversions } from './conversions.js';
 import { cancelDrain, drain, giveUp } from './drain.js';
 import { findingItems, outageItem, startLine } from './health.js';
 import { metadataGroups, metadataServers } from './metadata.js';
@@ -71,18 +72,20 @@ export class Cluster {
     this.findings = h('section', { class: 'health', 'aria-label': 'Health' });
     this.servers = h('section', { 'aria-label': 'Chunk servers' });
     this.space = h('section', { 'aria-label': 'Space' });
+    this.conversions = h('section', { 'aria-label': 'Conversions' });
     this.members = h('section', { 'aria-label': 'Metadata servers' });
     this.groups = h('section', { 'aria-label': 'Metadata groups' });
     const graphs = h('div', { class: 'charts' }, charts());
     this.traffic = h('section', { 'aria-label': 'Traffic' }, h('h2', {}, 'Traffic'), graphs);
-    fill(place, h('div', { class: 'page cluster' }, pageTitle('Cluster'), this.findings, h('div', { class: 'parts' }, this.servers, this.space, this.members, this.groups, this.traffic)));
+    fill(place, h('div', { class: 'page cluster' }, pageTitle('Cluster'), this.findings, h('div', { class: 'parts' }, this.servers, this.space, this.conversions, this.members, this.groups, this.traffic)));
     events.addEventListener('traffic', () => fill(graphs, charts()), { signal });
     events.addEventListener('cluster', () => this.show(), { signal });
-    following(async () => {
-      [this.chunk, this.group, this.layout] = await Promise.all([get('/servers', {}, signal), get('/group', {}, signal),
-        get('/metadata-groups', {}, signal).catch(() => null)]);
+    this.read = async () => {
+      [this.chunk, this.group, this.layout, this.converting] = await Promise.all([get('/servers', {}, signal), get('/group', {}, signal),
+        get('/metadata-groups', {}, signal).catch(() => null), readConversions(signal)]);
       this.show();
-    }, signal);
+    };
+    following(this.read, signal);
     this.show();
   }
 
@@ -96,6 +99,8 @@ export class Cluster {
     this.servers.classList.toggle('stale', Boolean(outage));
     update(this.space, !outage && this.chunk && status?.space
       && spaceLedger(status.space, { incomplete: hasFinding('GROUP_NO_QUORUM'), oneMachine: this.chunk.one_machine }));
+    this.conversions.hidden = Boolean(outage) || !this.converting?.conversions.length;
+    update(this.conversions, !this.conversions.hidden && conversionList(this.converting, this.read));
     this.traffic.hidden = Boolean(outage);
     update(this.members, metadataServers(this.group));
     update(this.groups, metadataGroups(this.group, this.layout));
