@@ -14,9 +14,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr const char* kAgedDirectory = "/aged-files";
 constexpr const char* kAgedBucket = "aged-versions";
-constexpr Duration kAgedRetryPause = 300ms;
 constexpr int kAgedLanes = 16;
 constexpr int kAgedReadsMax = 10;
 
@@ -28,6 +26,19 @@ Task<> drain_queue(size_t& left, std::function<Task<>()> work) {
 }
 
 }  // namespace
+
+Task<> demand_aged_read(const RunContext& run, Env& env, std::string subject,
+                        std::function<Task<Result<void>>()> read) {
+  for (int reads = 1;; ++reads) {
+    const auto got = co_await read();
+    if (got || !run.scenario.expect.durable) co_return;
+    if (reads == kAgedReadsMax) {
+      run.violations.add(Oracle::kDurability, "{} cannot be read: {}", subject, got.error());
+      co_return;
+    }
+    co_await env.sleep(kAgedRetryPause);
+  }
+}
 
 AgedFiles::AgedFiles(const RunContext& run, OperatorClients desk)
     : run_(run),
@@ -44,8 +55,16 @@ Task<> AgedFiles::repeat(size_t times, std::function<Task<>()> work) {
   });
 }
 
-std::string AgedFiles::new_path() {
-  return fmt::format("{}/d{}/f{}", kAgedDirectory, random_.below(directories_), ++paths_);
+AgedFiles::File AgedFiles::new_file(uint64_t length, uint64_t number) {
+  const auto path =
+      fmt::format("{}/d{}/f{}", kAgedDirectory, random_.below(directories_), ++paths_);
+  contents_[path] = number;
+  return {path, length, number};
+}
+
+std::optional<uint64_t> AgedFiles::content_of(const std::string& path) const {
+  const auto found = contents_.find(path);
+  return found == contents_.end() ? std::nullopt : std::optional(found->second);
 }
 
 AgedFiles::File AgedFiles::take_random_file() {
@@ -77,7 +96,7 @@ Task<Result<void>> AgedFiles::put(File file, bool pack) {
 }
 
 Task<Result<void>> AgedFiles::store(uint64_t length, bool pack) {
-  File file{new_path(), length, random_.next()};
+  File file = new_file(length, random_.next());
   CO_TRY_VOID(co_await put(file, pack));
   files_.push_back(std::move(file));
   co_return Result<void>();
@@ -106,7 +125,7 @@ Task<> AgedFiles::change_any() {
     if (co_await client_.truncate(file.path, file.length)) files_.push_back(std::move(file));
     co_return;
   }
-  File copy{new_path(), file.length, file.number};
+  File copy = new_file(file.length, file.number);
   if (co_await client_.copy(file.path, copy.path, false)) files_.push_back(std::move(copy));
   files_.push_back(std::move(file));
 }
@@ -143,23 +162,19 @@ std::string AgedFiles::find_unconverted(const metadata::StateMachine& state) con
   return {};
 }
 
-Task<> AgedFiles::read(File file) {
-  for (int reads = 1;; ++reads) {
-    nodes::MemorySink sink;
-    const auto got = co_await client_.get(file.path, sink, {});
-    if (got && sink.bytes != make_bytes(file.length, file.number).text())
-      run_.violations.add(Oracle::kWrongBytes, "{} has other bytes than were stored", file.path);
-    if (got || !run_.scenario.expect.durable) co_return;
-    if (reads == kAgedReadsMax) {
-      run_.violations.add(Oracle::kDurability, "{} cannot be read: {}", file.path, got.error());
-      co_return;
-    }
-    co_await env_.sleep(kAgedRetryPause);
-  }
+Task<Result<void>> AgedFiles::read(File file) {
+  nodes::MemorySink sink;
+  CO_TRY_VOID(co_await client_.get(file.path, sink, {}));
+  if (sink.bytes != make_bytes(file.length, file.number).text())
+    run_.violations.add(Oracle::kWrongBytes, "{} has other bytes than were stored", file.path);
+  co_return Result<void>();
 }
 
 Task<> AgedFiles::read_all() {
-  return repeat(files_.size(), [this] { return read(take_random_file()); });
+  return repeat(files_.size(), [this] {
+    const File file = take_random_file();
+    return demand_aged_read(run_, env_, file.path, [this, file] { return read(file); });
+  });
 }
 
 }  // namespace dogfs::sim

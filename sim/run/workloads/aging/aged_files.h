@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +15,13 @@
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
+
+inline constexpr const char* kAgedDirectory = "/aged-files";
+inline constexpr Duration kAgedRetryPause = 300ms;
+
+// Tries a read a few times, and adds a violation if a durable cluster never serves it.
+Task<> demand_aged_read(const RunContext& run, Env& env, std::string subject,
+                        std::function<Task<Result<void>>()> read);
 
 class AgedFiles {
  public:
@@ -35,6 +43,10 @@ class AgedFiles {
   // Adds a violation for a file that has wrong bytes, or cannot be read.
   Task<> read_all();
 
+  // The seed of the bytes that were ever sent to this path. Copies and cut files keep their seed.
+  std::optional<uint64_t> content_of(const std::string& path) const;
+  std::optional<placement::Policy> converted_to() const { return converted_to_; }
+
  private:
   struct File {
     std::string path;
@@ -46,10 +58,10 @@ class AgedFiles {
   Task<> store_until_done();
   Task<> change_any();
   Task<> remove_any(bool forever);
-  Task<> read(File file);
+  Task<Result<void>> read(File file);
   Task<Result<void>> put(File file, bool pack);
   File take_random_file();
-  std::string new_path();
+  File new_file(uint64_t length, uint64_t number);
 
   const RunContext& run_;
   const Aging& aging_;
@@ -58,6 +70,7 @@ class AgedFiles {
   Random random_;
   const uint32_t directories_;
   std::vector<File> files_;
+  std::map<std::string, uint64_t> contents_;
   uint64_t paths_ = 0;
   std::optional<placement::Policy> converted_to_;
 };

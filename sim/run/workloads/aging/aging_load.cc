@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/chunk/shard_file.h"
 #include "core/namespace/store/tables.h"
@@ -11,6 +12,9 @@
 #include "nodes/health/space_ledger.h"
 #include "sim/check/storage/ledger_recount.h"
 #include "sim/run/workloads/aging/aged_files.h"
+#include "sim/run/workloads/aging/aged_services.h"
+#include "sim/run/workloads/aging/aged_snapshots.h"
+#include "sim/run/workloads/conversions/conversion_trials.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -39,7 +43,7 @@ class AgingLoad final : public WorkloadRun {
         fixed_bytes_(kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks) {}
 
   void start() override {
-    open_desk(run_.machines, "aging-checker", [this](OperatorClients desk) { return live(desk); });
+    open_desk(run_.machines, kAgingHost, [this](OperatorClients desk) { return live(desk); });
   }
   void stop() override { stopped_ = true; }
   void verify() override { verifying_ = true; }
@@ -54,31 +58,57 @@ class AgingLoad final : public WorkloadRun {
 
   Task<> live(OperatorClients desk) {
     AgedFiles files(run_, desk);
+    AgedSnapshots snapshots(run_, desk, files);
+    AgedServices services(run_, desk, figures_);
     co_await files.make_directories();
     co_await files.store_missing();
+    if (aging_.services) co_await services.begin();
+    if (aging_.snapshots > 0) co_await snapshots.begin();
     for (uint32_t month = 1; month <= aging_.months; ++month) {
       for (int i = 0; i < kSkipsPerMonth; ++i)
         co_await skip(desk.env, kAgingMonth / kSkipsPerMonth);
-      if (month == aging_.full_in) co_await live_with_full_disks(desk.env, files);
+      if (month == aging_.full_in) co_await live_with_full_disks(desk.env, files, snapshots);
       if (month == aging_.policy_in && !aging_.policy.empty()) {
         co_await files.convert(*placement::Policy::parse(aging_.policy));
         ++figures_["aging_conversions"];
       }
       co_await files.churn();
+      if (aging_.services) co_await services.work_month();
       ++figures_["aging_months"];
     }
     while (!verifying_) co_await desk.env.sleep(100ms);
     co_await demand(desk.env, [&] { return check_space_ledger(desk.client); });
+    co_await try_conversions(desk);
+    co_await demand(desk.env, [&] { return check_with_snapshots(snapshots); }, aging_.trash);
+    co_await services.read_all();
+    co_await snapshots.end();
     co_await demand(desk.env, [&] { return check_steady_state(desk.client, files); }, aging_.trash);
     co_await files.read_all();
     figures_["aging_runs_with_groups"] = cluster_.partitioned() ? 1 : 0;
     verified_ = true;
   }
 
+  // The trials need the trash, the disks and the conversions for themselves, as only these runs
+  // have.
+  Task<> try_conversions(OperatorClients desk) {
+    using enum ConversionTrials::Trial;
+    const auto usual = *placement::Policy::parse(cluster_.shape().policy);
+    const auto large = placement::Policy::parse(fmt::format("rep-{}", usual.parity_shards() + 2));
+    if (!large || !run_.scenario.lasting.empty() || !run_.scenario.expect.durable ||
+        run_.scenario.convert_every > 0s || run_.scenario.tree_snapshot_every > 0s)
+      co_return;
+    std::vector chosen{kBesideSnapshot, aging_.services ? kOwnRateAndCancel : kBusyClients};
+    if (!cluster_.partitioned()) chosen.push_back(kLowSpace);
+    if (aging_.trash > 0s) chosen.push_back(kRemovedTree);
+    ConversionTrials trials(run_, desk, usual, *large);
+    for (const ConversionTrials::Trial trial : chosen)
+      if (run_.violations.empty() && co_await trials.run(trial)) ++figures_["conversion_trials"];
+  }
+
   // Advances the clocks by `time`, but not while the run waits for all replicas to catch up.
   Task<> skip(Env& env, Duration time) {
     while (stopped_ && !verifying_) co_await env.sleep(100ms);
-    cluster_.world().trace().act("aging-checker", "lets {} hours pass", time / 1h);
+    cluster_.world().trace().act(kAgingHost, "lets {} hours pass", time / 1h);
     run_.simulation->injector.note_by_hand();
     cluster_.skip_time(time);
     co_await env.sleep(kWorkAfterSkip);
@@ -101,8 +131,8 @@ class AgingLoad final : public WorkloadRun {
 
   // Fills the disks, removes scattered files, and demands that their space is reclaimed. Other
   // programs take each freed byte, so compaction has only the reserved space to work in.
-  Task<> live_with_full_disks(Env& env, AgedFiles& files) {
-    co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
+  Task<> live_with_full_disks(Env& env, AgedFiles& files, AgedSnapshots& snapshots) {
+    co_await demand(env, [&] { return look_at_raw_bytes(snapshots, "before the disks fill up"); });
     limit_free_space(kFreeBeforeFull);
     const uint64_t room = raw_bytes() + kFreeBeforeFull * cluster_.chunk().size();
     for (uint64_t taken = 0; run_.violations.empty();) {
@@ -119,7 +149,9 @@ class AgingLoad final : public WorkloadRun {
     stays_full_ = true;
     keep_full();
     co_await files.remove_fraction(kRemovedWhenFullPercent);
-    co_await demand(env, [this] { return look_at_raw_bytes("after a removal from full disks"); });
+    co_await snapshots.make_room();
+    co_await demand(
+        env, [&] { return look_at_raw_bytes(snapshots, "after a removal from full disks"); });
     stays_full_ = false;
     for (Host* host : cluster_.chunk()) host->disk_image().remove_foreign_bytes();
     co_await env.sleep(kWorkAfterSkip);
@@ -149,14 +181,31 @@ class AgingLoad final : public WorkloadRun {
     return bytes;
   }
 
-  Task<std::string> look_at_raw_bytes(std::string when) {
-    const uint64_t needed = recount_ledger(census_.state().tables()).needed_bytes;
+  std::string find_excess(const std::string& when, uint64_t needed) const {
     const uint64_t raw = raw_bytes();
-    figures_["aging_needed_bytes"] = needed;
-    figures_["aging_raw_bytes"] = raw;
-    if (raw <= needed * aging_.raw_percent_max / 100 + fixed_bytes_) co_return "";
-    co_return fmt::format("{} the disks hold {} bytes, over {} % of the {} that the files need",
-                          when, raw, aging_.raw_percent_max, needed);
+    if (raw <= needed * aging_.raw_percent_max / 100 + fixed_bytes_) return "";
+    return fmt::format("{} the disks hold {} bytes, over {} % of the {} that the files need", when,
+                       raw, aging_.raw_percent_max, needed);
+  }
+
+  // Without snapshots the rows give a tighter count: they show inline files, and copies in the
+  // trash.
+  Task<std::string> look_at_raw_bytes(AgedSnapshots& snapshots, std::string when) {
+    if (!census_.state().tables().local().snapshots().any())
+      co_return find_excess(when, recount_ledger(census_.state().tables()).needed_bytes);
+    const auto needed = co_await snapshots.needed_bytes();
+    if (!needed) co_return "the files cannot be listed: " + needed.error().message;
+    figures_["aging_snapshots"] = snapshots.seen();
+    figures_["aging_needed_bytes_with_snapshots"] = *needed;
+    figures_["aging_raw_bytes_with_snapshots"] = raw_bytes();
+    co_return find_excess(when + ", with snapshots,", *needed);
+  }
+
+  // Waits for the trash, whose files would count again for each snapshot that has them.
+  Task<std::string> check_with_snapshots(AgedSnapshots& snapshots) {
+    if (census_.state().tables().local().space().trash_bytes > 0)
+      co_return "the trash is not emptied";
+    co_return co_await look_at_raw_bytes(snapshots, "in the end");
   }
 
   // Checks `dogfs df`. Each directory of a simulated server reports the usage of their shared disk.
@@ -192,7 +241,10 @@ class AgingLoad final : public WorkloadRun {
         state.tables().local().space().trash_bytes + state.counters().garbage_bytes;
     if (left > 0) co_return fmt::format("{} bytes of trash and garbage are not deleted", left);
     const std::string wrong = co_await check_space_ledger(client);
-    co_return wrong.empty() ? co_await look_at_raw_bytes("in the end") : wrong;
+    const uint64_t needed = recount_ledger(census_.state().tables()).needed_bytes;
+    figures_["aging_needed_bytes"] = needed;
+    figures_["aging_raw_bytes"] = raw_bytes();
+    co_return wrong.empty() ? find_excess("in the end", needed) : wrong;
   }
 
   const RunContext& run_;
@@ -214,6 +266,12 @@ std::vector<Mutant> aging_mutants() {
       {"M4201", space, "aging_full_disks"},
       {"M4202", space, "aging_months"},
       {"M4203", space, "aging_runs_with_groups"},
+      {"M7640", space, "conversion_trials"},
+      {"M7641", space, "conversion_trials"},
+      {"M7642", {Oracle::kRedundancy}, "conversion_trials"},
+      {"M7643", {Oracle::kRedundancy}, "conversion_trials"},
+      {"M7644", {Oracle::kRedundancy}, "conversion_trials"},
+      {"M7645", space, "conversion_trials"},
   };
 }
 
@@ -226,8 +284,15 @@ WorkloadKind aging_workload() {
           .verifies = "the months had passed, and the aged files were read",
           .verified_within = 3600s,
           .figures = {"aging_months", "aging_full_disks", "aging_conversions",
-                      "aging_runs_with_groups"},
-          .floors = {{"aging_months", 11}, {"aging_full_disks", 10}, {"aging_conversions", 7}},
+                      "aging_runs_with_groups", "aging_snapshots", "aging_objects",
+                      "aging_overwrites", "aging_backups", "conversion_trials"},
+          .floors = {{"aging_months", 11},
+                     {"aging_full_disks", 10},
+                     {"aging_conversions", 7},
+                     {"aging_snapshots", 7},
+                     {"aging_overwrites", 6},
+                     {"aging_backups", 6},
+                     {"conversion_trials", 10}},
           .mutants = {aging_mutants()}};
 }
 

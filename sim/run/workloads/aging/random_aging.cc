@@ -30,12 +30,14 @@ Scenario generate_aging_scenario(uint64_t seed) {
     shape.groups.early = random.chance(1, 2);
   }
   Aging& aging = scenario.aging;
-  aging.files = number(150, 300);
+  aging.files = number(120, 240);
   aging.size_min = random.chance(1, 2) ? 1 : 8 << 10;
   aging.size_max = uint64_t{16} << number(10, 11);
   aging.months = number(3, 5);
   aging.churn_percent = number(10, 40);
   if (random.chance(1, 2)) aging.trash = std::chrono::days(number(1, 40));
+  aging.snapshots = turn % 4 == 3 ? 0 : 2;
+  aging.services = turn % 3 != 1;
   // Any two consecutive aging runs together cover full disks and a conversion.
   if (turn % 5 != 4) aging.full_in = number(1, aging.months);
   if (turn % 3 != 2) {

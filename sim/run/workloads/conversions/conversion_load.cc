@@ -97,6 +97,9 @@ class ConversionLoad final : public WorkloadRun {
       else
         co_await convert(desk, kConvertedTree, generate_policy(random_.chance(1, 2)), rate);
       co_await desk.env.sleep(run_.scenario.convert_every);
+      if (random_.chance(1, 3) && co_await procedures::cancel_conversion(
+                                      desk.client, random_.chance(1, 3) ? "/" : kConvertedTree))
+        ++figures_["conversions_cancelled"];
       check_strength();
     }
     while (!verifying_) co_await desk.env.sleep(200ms);
@@ -192,7 +195,7 @@ class ConversionLoad final : public WorkloadRun {
       if (row.policy != policy) return fmt::format("{} is still {}", path, row.policy.text());
       for (const metadata::Extent& extent : row.extents)
         if (const auto block = tables().block(extent.block);
-            !block->shared && block->policy != policy)
+            !block->shared && !block->is_deferred() && block->policy != policy)
           return fmt::format("{} still has a block of {}", path, block->policy.text());
     }
     const auto log = run_.simulation->census.state().stat(kConvertedLog);
@@ -304,16 +307,17 @@ std::vector<Mutant> rewriter_mutants() {
 }  // namespace
 
 WorkloadKind conversions_workload() {
-  return {.name = "the conversions",
-          .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
-          .make = make_workload<ConversionLoad>,
-          .redraw = redraw_with_conversions,
-          .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved",
-                      "demands_checked", "aged_files_joined", "joins_with_recall"},
-          .floors = {{"conversions_judged", 34},
-                     {"blocks_recoded", 43, 10},
-                     {"inline_files_moved", 25}},
-          .mutants = {rewriter_mutants()}};
+  return {
+      .name = "the conversions",
+      .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
+      .make = make_workload<ConversionLoad>,
+      .redraw = redraw_with_conversions,
+      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
+                  "aged_files_joined", "joins_with_recall", "conversions_cancelled"},
+      .floors = {{"conversions_judged", 34},
+                 {"blocks_recoded", 43, 10},
+                 {"inline_files_moved", 25}},
+      .mutants = {rewriter_mutants()}};
 }
 
 }  // namespace dogfs::sim
