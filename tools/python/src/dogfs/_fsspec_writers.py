@@ -16,6 +16,7 @@ from typing import Any
 from fsspec.compression import compr
 from fsspec.spec import AbstractBufferedFile
 
+from dogfs import _workers
 from dogfs._unwinding import Outcome, failure_of_wrapper, opener_always_closes, warn
 from dogfs.errors import Killed
 from dogfs.files import Appender, TextWriter, Writer
@@ -26,6 +27,9 @@ _FLUSHED_BY_NEW_STREAM = ("bz2", "lzma", "xz")
 # layers reachable from here, under its id, until it has written its last bytes to them.
 _INNER_LAYERS: dict[int, object] = {}
 _UNFINISHED: "weakref.WeakSet[DogWriter]" = weakref.WeakSet()
+# A forked worker must not finish its parent's writers of pyarrow. They are kept by their ids.
+_INHERITED: dict[int, object] = {}
+_pid_of_inherited = 0
 
 
 class DeferredAppender(io.BufferedIOBase):
@@ -132,6 +136,7 @@ class DogWriter(_WrittenFile):
                          sink._outcome if isinstance(sink, Writer) else Outcome())
         self.loc = sink.tell()
         _UNFINISHED.add(self)
+        _note_inherited_writers()
 
     def __del__(self) -> None:
         self._abandon()
@@ -301,6 +306,16 @@ def _arrow_writers() -> list[Any]:
     return [each for kind in kinds for each in objects if type(each) is kind]
 
 
+def _note_inherited_writers() -> None:
+    """The writers that are older than a child's first file cannot write to its files."""
+    global _pid_of_inherited
+    if _workers.is_worker() and _pid_of_inherited != os.getpid():
+        _pid_of_inherited = os.getpid()
+        # A ParquetWriter that is just opening that file has no attribute `writer` yet.
+        _INHERITED.update((id(each), each) for each in _arrow_writers()
+                          if hasattr(each, "writer") or not getattr(each, "closed", True))
+
+
 def _finalize_owners(files: Sequence[object]) -> None:
     """An owner's __del__ or a suspended generator may still write a trailer.
 
@@ -327,6 +342,21 @@ def _program_has_crashed() -> bool:
     return trace is not None and trace.tb_frame.f_back is None and not hasattr(sys, "ps1")
 
 
+def _finish_open_files(has_crashed: bool) -> None:
+    files = [file for file in _UNFINISHED if file._pid == os.getpid()]
+    if has_crashed:
+        for file in files:
+            file._outcome.decide("the program ended with an exception before closing it")
+    elif files:
+        _finalize_owners(files)
+        _close_or_warn([each for each in _arrow_writers() if id(each) not in _INHERITED])
+    for file in files:
+        file._dealloc_warn(file)
+    _close_or_warn(_wrappers_of(files))
+    for file in files:
+        file._abandon()
+
+
 class _AfterExitHandlers:
     """Closes the remaining files while the interpreter still works.
 
@@ -335,18 +365,8 @@ class _AfterExitHandlers:
     """
 
     def __del__(self) -> None:
-        files = [file for file in _UNFINISHED if file._pid == os.getpid()]
-        if _program_has_crashed():
-            for file in files:
-                file._outcome.decide("the program ended with an exception before closing it")
-        elif files:
-            _finalize_owners(files)
-            _close_or_warn(_arrow_writers())
-        for file in files:
-            file._dealloc_warn(self)
-        _close_or_warn(_wrappers_of(files))
-        for file in files:
-            file._abandon()
+        _finish_open_files(_program_has_crashed())
 
 
 atexit.register(id, _AfterExitHandlers())
+_workers.EXIT_HANDLERS.append(_finish_open_files)

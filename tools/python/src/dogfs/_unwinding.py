@@ -8,8 +8,10 @@ file is stored.
 
 import dis
 import inspect
+import io
 import os
 import sys
+import traceback
 import warnings
 from collections.abc import Iterator
 from types import FrameType
@@ -17,6 +19,10 @@ from types import FrameType
 # No __exit__() of a file in these packages suppresses an exception.
 _WRAPPER_PACKAGES = {"dogfs", "fsspec", "pandas", "pyarrow", "gzip", "bz2", "lzma", "compression",
                      "zipfile", "tarfile", "codecs"}
+_WRITER_PACKAGES = _WRAPPER_PACKAGES | {"shutil", "json", "csv", "pickle", "numpy", "torch",
+                                        "joblib", "polars", "yaml"}
+# The methods of file systems that write a whole file.
+_COPIES = {"put_file", "pipe", "pipe_file", "write_text"}
 _CALLS_EXIT_WITH_EXCEPTION = dis.opmap.get("WITH_EXCEPT_START")
 
 
@@ -28,13 +34,37 @@ def warn(message: str) -> None:
         print(f"dogfs: {message}", file=sys.stderr)
 
 
-def _failure(error: BaseException | None) -> str | None:
-    """Closing a generator and exiting with status 0 also raise exceptions, but are no failures."""
+def _is_layer(value: object, outcome: "Outcome") -> bool:
+    if isinstance(value, io.TextIOWrapper):
+        value = value.buffer
+    return isinstance(value, io.IOBase) and getattr(value, "_outcome", None) is outcome
+
+
+def _interrupts_writer(error: BaseException, outcome: "Outcome | None") -> bool:
+    """Whether the file's block is a library's own, or a library was working on the file."""
+    for depth, (frame, _) in enumerate(traceback.walk_tb(error.__traceback__)):
+        if str(frame.f_globals.get("__name__")).partition(".")[0] not in _WRITER_PACKAGES:
+            continue
+        values = frame.f_locals.values()
+        if depth == 0 or (outcome and any(_is_layer(each, outcome) for each in values)):
+            return True
+    return False
+
+
+def _is_successful_exit(error: BaseException) -> bool:
+    if isinstance(error, SystemExit):
+        return error.code in (None, 0)
+    return type(error).__name__ == "Exit" and getattr(error, "exit_code", None) == 0  # Click, Typer
+
+
+def _failure(error: BaseException | None, outcome: "Outcome | None") -> str | None:
+    """Closing a generator and exiting with status 0 also raise exceptions, but are no failures.
+
+    An exit does fail in the middle of a library's write, as from a signal handler.
+    """
     if error is None or isinstance(error, GeneratorExit):
         return None
-    if isinstance(error, SystemExit) and error.code in (None, 0):
-        return None
-    if type(error).__name__ == "Exit" and getattr(error, "exit_code", None) == 0:  # Click, Typer
+    if _is_successful_exit(error) and not _interrupts_writer(error, outcome):
         return None
     return f"an exception ({type(error).__name__}) ended its `with` block"
 
@@ -52,20 +82,20 @@ def _exception_argument(frame: FrameType) -> BaseException | None:
     return next((each for each in arguments if isinstance(each, BaseException)), None)
 
 
-def failure_of_wrapper() -> str | None:
+def failure_of_wrapper(outcome: "Outcome | None" = None) -> str | None:
     """The failure, if the caller is a known wrapper that is leaving a failed `with` block."""
     for module, frame in _callers():
         code = frame.f_code
         # An __exit__() written in C, such as TextIOWrapper's, has no frame. Only the instruction
         # of its caller distinguishes it from a close() in an `except` clause.
         if code.co_code[frame.f_lasti] == _CALLS_EXIT_WITH_EXCEPTION:
-            return _failure(sys.exception())
+            return _failure(sys.exception(), outcome)
         is_wrapper = (module.partition(".")[0] in _WRAPPER_PACKAGES
                       or (module, code.co_qualname) == ("contextlib", "closing.__exit__"))
         if not is_wrapper or code.co_name == "__del__":
             break
         if code.co_name == "__exit__":
-            return _failure(_exception_argument(frame))
+            return _failure(_exception_argument(frame), outcome)
         # pandas also closes files in `finally` clauses, with the exception passing through.
         trace = sys.exc_info()[2]
         if module.startswith("pandas.io.") and trace is not None and trace.tb_frame is frame:
@@ -74,10 +104,12 @@ def failure_of_wrapper() -> str | None:
 
 
 def opener_always_closes() -> bool:
-    """Whether pandas or ParquetWriter is opening a file. They leave it open only if they fail."""
-    for module, _ in _callers():
+    """Whether a copy, pandas or ParquetWriter opens a file. Only a failure leaves it open."""
+    for module, frame in _callers():
         if module.partition(".")[0] not in ("dogfs", "fsspec") and module != "pyarrow.fs":
             return module.startswith(("pandas.io.", "pyarrow.parquet."))
+        if frame.f_code.co_name in _COPIES:
+            return True
     return False
 
 
@@ -96,8 +128,8 @@ class Outcome:
 
     def decide_at_exit(self, error: BaseException | None) -> None:
         child_exits = error is not None and self._pid != os.getpid()
-        self.decide("it belongs to the parent process" if child_exits else _failure(error))
+        self.decide("it belongs to the parent process" if child_exits else _failure(error, self))
 
     def decide_at_close(self) -> None:
         if not self._decided:
-            self.decide(failure_of_wrapper())
+            self.decide(failure_of_wrapper(self))

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import (IO, Any, Literal, NamedTuple, Self, TypeAlias, TypedDict, TypeVar, Unpack,
                     overload)
 
-from dogfs import _isolation, _native
+from dogfs import _isolation, _native, _workers
 from dogfs.errors import UnknownOutcome
 from dogfs.files import Appender, RawReader, Reader, TextWriter, Writer
 
@@ -298,8 +298,12 @@ class Client:
         else:
             file = Writer(self._connect(), _absolute(path), _for_c(options))
         text = TextWriter if isinstance(file, Writer) else io.TextIOWrapper
-        return file if form == "b" else text(file, encoding=encoding, errors=errors,
-                                             newline=newline)
+        if form == "b":
+            return file
+        wrapper = text(file, encoding=encoding, errors=errors, newline=newline)
+        if kind == "a":
+            _workers.watch(wrapper)
+        return wrapper
 
     def _open_appender(self, path: str, parents: bool) -> Appender:
         connection, size = self._connect(), None

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import Any
 
-from dogfs import _native
+from dogfs import _native, _workers
 from dogfs._unwinding import Outcome, failure_of_wrapper, warn
 from dogfs.errors import PreconditionFailed, UnknownOutcome
 
@@ -171,6 +171,7 @@ class Writer(io.BufferedIOBase):
         self._outcome = Outcome()
         with connection.begin("create", _native.encoded(path), _native.options(**options)) as call:
             self._handle = call.wait(path).number()
+        _workers.watch(self)
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
@@ -249,6 +250,7 @@ class Writer(io.BufferedIOBase):
         if self._handle and not self.closed:
             self._connection.release(self._handle)
         super().close()
+        _workers.note_close(self)
 
 
 class TextWriter(io.TextIOWrapper):
@@ -282,6 +284,11 @@ class Appender(io.BufferedIOBase):
         self._buffer = bytearray()
         self._end = size
         self._life, self._life_of_buffer = life, life()
+        _workers.watch(self)
+
+    def close(self) -> None:
+        super().close()
+        _workers.note_close(self)
 
     def __del__(self) -> None:
         try:

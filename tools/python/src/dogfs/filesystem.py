@@ -23,7 +23,7 @@ from fsspec.utils import other_paths
 
 from dogfs import _fsspec_options, _fsspec_urls, _isolation, _links
 from dogfs._fsspec_files import DogFile
-from dogfs._fsspec_transactions import DogTransaction
+from dogfs._fsspec_transactions import DogTransaction, current_block, open_blocks
 from dogfs._fsspec_writers import CompressingWriter, DeferredAppender, DogTextWriter, DogWriter
 from dogfs._native import Bytes
 from dogfs._unwinding import failure_of_wrapper, warn
@@ -197,6 +197,22 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
     @client.setter
     def client(self, client: Client) -> None:
         self._client, self._variables_of_client = client, None
+
+    @property
+    def transaction(self) -> DogTransaction:
+        return self.transaction_type(self)
+
+    def start_transaction(self) -> DogTransaction:
+        (transaction := self.transaction).start()
+        return transaction
+
+    @property
+    def _intrans(self) -> bool:
+        return bool(open_blocks(self))
+
+    @_intrans.setter
+    def _intrans(self, _: bool) -> None:
+        """fsspec sets this flag for all threads, so its value is ignored."""
 
     def __reduce__(self) -> Any:
         if _isolation.is_active():
@@ -591,6 +607,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Beside fsspec's options: those of Client.put() for a write, and `hold` for a read."""
         if "r" in mode:
             return super().open(path, mode, block_size, cache_options, compression, **kwargs)
+        current_block(self)  # raises before a file is opened, if its transaction is in doubt
         compression = get_compression(self._path(path), compression)
         binary_mode = mode if "b" in mode else mode.replace("t", "") + "b"
         file = super().open(path, binary_mode, block_size, cache_options, **kwargs)

@@ -138,6 +138,10 @@ def _number_of(kind: str, kinds: Any) -> int:
     return get_args(kinds).index(kind)
 
 
+class UncaughtKill(Killed, Exception):
+    """A Killed that has left its cluster. Hypothesis and other runners report only an Exception."""
+
+
 def _is_failure(error: BaseException) -> bool:
     """Test runners also end a test by exceptions, to skip it or to draw other values."""
     steers = type(error).__module__.startswith("hypothesis")
@@ -241,6 +245,10 @@ class Cluster:
                 self.check()
             elif _is_failure(error):
                 error.add_note(self.report(error))
+                if type(error) is Killed:
+                    failure = UncaughtKill(f"{error}; Cluster.run() lets a test outlive a kill")
+                    failure.__notes__ = error.__notes__
+                    raise failure.with_traceback(error.__traceback__) from None
         finally:
             self.close()
 
