@@ -1,11 +1,16 @@
 """Tests a mount whose kernel has cached data that another mount has just changed."""
 
+import errno
 import fcntl
 import os
+import pathlib
+import pwd
 import struct
 import time
+import unittest
 
 from mounted import MountCase
+from samba_share import HAS_SAMBA, shared_by_samba
 from workloads import shell
 
 NOBODY = "setpriv --reuid nobody --regid nogroup --clear-groups"
@@ -69,3 +74,59 @@ class ChangesElsewhere(MountCase):
                     fcntl.fcntl(file, fcntl.F_OFD_SETLK, lock)
                 in_the_way = fcntl.fcntl(other, fcntl.F_OFD_GETLK, lock)
                 self.assertEqual(struct.unpack("h", in_the_way[:2])[0], fcntl.F_UNLCK)
+
+    def test_one_mount_wins_the_rename_of_any_kind_of_job(self):
+        jobs = {"directory": "mkdir job", "linked": "touch job; ln job copy",
+                "symbolic": "ln -s nowhere job", "replacing": "touch job taken"}
+        for kind, making in jobs.items():
+            with self.subTest(kind):
+                shell(f"mkdir {kind}; cd {kind}; {making}", self.a)
+                os.listdir(self.b / kind)
+                os.rename(self.a / kind / "job", self.a / kind / "taken")
+                self.assert_errno(errno.ENOENT, os.rename, self.b / kind / "job",
+                                  self.b / kind / "taken")
+
+    def test_calls_in_a_replaced_directory_reach_the_new_directory(self):
+        calls = [os.mkdir, os.mkfifo, pathlib.Path.touch, lambda path: os.symlink("x", path),
+                 lambda path: os.link(self.b / "f", path),
+                 lambda path: os.rename(self.b / "f", path)]
+        (self.a / "f").touch()
+        for number, call in enumerate(calls):
+            with self.subTest(number):
+                (self.b / str(number)).mkdir()
+                shell(f"rmdir {number}; mkdir {number}", self.a)
+                call(self.b / str(number) / "new")
+                self.assertEqual(os.listdir(self.a / str(number)), ["new"])
+
+    def test_an_open_directory_that_was_removed_is_empty(self):
+        (self.b / "gone").mkdir()
+        gone = os.open(self.b / "gone", os.O_RDONLY)
+        self.addCleanup(os.close, gone)
+        (self.a / "gone").rmdir()
+        for pause in (0, 1.1):  # with cached attributes, and without
+            time.sleep(pause)
+            os.fstat(gone)
+            self.assert_errno(errno.ENOENT, lambda: os.stat("f", dir_fd=gone))
+            self.assert_errno(errno.ENOENT, lambda: os.mkdir("f", dir_fd=gone))
+            self.assert_errno(errno.ENOENT, lambda: os.open("f", os.O_CREAT, dir_fd=gone))
+        self.assertEqual((os.fstat(gone).st_nlink, os.listdir(gone)), (0, []))
+
+    def test_a_program_runs_once_it_is_executable(self):
+        (self.a / "f").write_text("#!/bin/sh\necho runs")
+        self.assertEqual(shell(f"cat f >/dev/null; chmod +x {self.a}/f; ./f", self.b), "runs\n")
+
+    @unittest.skipUnless(HAS_SAMBA, "needs the packages samba, samba-vfs-modules and smbclient")
+    def test_a_client_of_samba_and_another_mount_see_the_changes_of_each_other(self):
+        (place := self.cluster.place / "samba").mkdir()
+        (place / "report").write_bytes(report := os.urandom(300_000))
+        (place / "note").write_text("a stream")
+        os.chown(self.a, pwd.getpwnam("nobody").pw_uid, -1)
+        with shared_by_samba(self.a, place) as client:
+            client("mkdir box; put report draft; put note draft:note; rename draft box/report")
+            stored = self.b / "box/report"
+            self.assertEqual((stored.read_bytes(), stored.owner()), (report, "nobody"))
+            self.assertIn("security.NTACL", os.listxattr(stored))
+            (self.b / "box/reply").write_text("thanks")
+            client("cd box; get reply; get report:note stream; rm report")
+        self.assertEqual(shell("cat reply stream", place), "thanksa stream")
+        self.assertEqual(os.listdir(self.b / "box"), ["reply"])

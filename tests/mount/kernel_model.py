@@ -9,15 +9,19 @@ import itertools
 import mmap
 import os
 import pathlib
+import platform
 import re
 import signal
+import struct
 import subprocess
 import tempfile
 import time
+import unittest
 
 from mounted import PROGRAM, SMALL, MountCase, eventually, is_mounted
 from workloads import shell, together
 
+LINUX = tuple(map(int, re.findall(r"\d+", platform.release())[:2]))
 FLAGS = {"a": os.O_APPEND, "c": os.O_CREAT, "x": os.O_EXCL, "t": os.O_TRUNC}
 
 
@@ -53,6 +57,7 @@ class ScriptedMount:
         self.mount = mount
         self.files, self.mappings = {}, {}
         self.fetched = self.modified = 0
+        self.slow_reads = contextlib.ExitStack()
         self.chunk_servers = chunk_servers_of(mount.cluster)
 
     def call(self, name, *words):
@@ -68,7 +73,17 @@ class ScriptedMount:
             access = {"r": os.O_RDONLY, "w": os.O_WRONLY, "rw": os.O_RDWR}[words[2].rstrip("acxt")]
             flags = sum(FLAGS.get(flag, 0) for flag in words[2])
             self.files[words[0]] = os.open(top / words[1], access | flags)
-        elif name in ("mkdir", "link", "rename", "unlink", "rmdir"):
+        elif name == "open-path":
+            self.files[words[0]] = os.open(top / words[1], os.O_PATH)
+        elif name == "open-as-other":
+            os.seteuid(5001)
+            try:
+                os.close(os.open(top / words[0], os.O_RDONLY))
+            finally:
+                os.seteuid(0)
+        elif name == "chmod":
+            os.chmod(top / words[1], int(words[0], 8))
+        elif name in ("stat", "mkdir", "link", "rename", "unlink", "rmdir"):
             getattr(os, name)(*(top / word for word in words))
         else:
             values = (int(word) if word.isdigit() else expand(word) for word in words[1:])
@@ -81,7 +96,7 @@ class ScriptedMount:
                  "seek-hole": lambda offset: os.lseek(file, offset, os.SEEK_HOLE),
                  "size": lambda: os.fstat(file).st_size,
                  "truncate": lambda length: os.ftruncate(file, length),
-                 "flock": lambda: fcntl.flock(file, fcntl.LOCK_SH),
+                 "flock": lambda: fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB),
                  "fsync": lambda: os.fsync(file),
                  "close-duplicate": lambda: os.close(os.dup(file))}
         if name in calls:
@@ -90,6 +105,31 @@ class ScriptedMount:
 
     def write(self, file, offset, data):
         assert os.pwrite(file, data, offset) == len(data)
+
+    def writev(self, file, offset, data):
+        assert os.pwritev(file, [bytes([byte]) for byte in data], offset) == len(data)
+
+    def submit(self, file, offset, data):
+        setup, submit, events = {"x86_64": (206, 209, 208)}.get(platform.machine(), (0, 2, 4))
+        fcntl.fcntl(file, fcntl.F_SETFL, os.O_DIRECT)
+        call, one, context = ctypes.CDLL(None).syscall, ctypes.c_long(1), ctypes.c_ulong()
+        content, event = ctypes.create_string_buffer(data), (ctypes.c_int64 * 4)()
+        iocb = struct.pack("12xIHxxIQQq16x", os.RWF_DSYNC, 1, file, ctypes.addressof(content),
+                           len(data), offset)
+        assert call(setup, one, ctypes.byref(context)) == 0
+        assert call(submit, context, one, ctypes.byref(ctypes.c_char_p(iocb))) == 1
+        assert call(events, context, one, one, event, None) == 1 and event[2] == len(data)
+
+    def close_reading(self, file):
+        self.slow_reads.enter_context(frozen(self.chunk_servers))
+        os.posix_fadvise(file, 0, 0, os.POSIX_FADV_WILLNEED)
+        os.close(file)
+
+    def flock_exclusive(self, file):
+        """If Linux has not reused the closed file's address, the lock waits for the release."""
+        with self.slow_reads, contextlib.suppress(BlockingIOError):
+            return fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(file, fcntl.LOCK_EX)
 
     def set_append(self, file):
         fcntl.fcntl(file, fcntl.F_SETFL, os.O_APPEND)
@@ -125,7 +165,7 @@ class KernelModel(MountCase):
     OPTIONS = (*SMALL, "--gateway")
 
     def test_linux_gives_the_results_that_the_model_gives(self):
-        mounts = {name: ScriptedMount(self.own_mount()) for name in "ab"}
+        mounts = {name: ScriptedMount(self.own_mount("--shared")) for name in "ab"}
         script = pathlib.Path(__file__).with_name("kernel_calls.txt").read_text()
         for number, line in enumerate(script.splitlines(), 1):
             if not line or line.startswith("#"):
@@ -196,6 +236,27 @@ class KernelModel(MountCase):
         together(work, self.a, self.b)
         self.assertEqual(sorted(map(abridge, (self.a / "log").read_bytes().split())),
                          ["0*5001"] * 40 + ["1*5001"] * 40)
+
+    def test_appends_of_many_buffers_stay_whole(self):
+        def work(place, writer):
+            with open(os.open(place / "log", os.O_WRONLY | os.O_APPEND | os.O_DSYNC), "ab") as log:
+                for _ in range(10):
+                    os.writev(log.fileno(), [b"%d" % writer] * 1023 + [b"\n"])
+
+        (self.a / "log").touch()
+        together(work, self.a, self.b)
+        self.assertEqual(sorted(map(abridge, (self.a / "log").read_bytes().split())),
+                         ["0*1023"] * 10 + ["1*1023"] * 10)
+
+    @unittest.skipIf(LINUX < (6, 5), "needs Linux 6.5, which can expire cached names")
+    def test_a_run_of_locks_costs_a_few_queries_for_each_file(self):
+        for number in range(40):
+            os.mknod(self.a / str(number))
+        mount = self.own_mount("--no-leases")
+        for path in list(mount.directory.iterdir()):
+            with open(path, "rb") as file:
+                fcntl.flock(file, fcntl.LOCK_SH)
+        self.assertLessEqual(mount.metric("queries_total"), 40 * 6)
 
     def test_one_open_to_last_close_is_one_version(self):
         s3 = self.cluster.s3()

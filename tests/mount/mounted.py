@@ -20,10 +20,12 @@ import unittest
 import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "security"))
+from secure_cluster import PATIENCE as PATIENCE  # noqa: E402
 from secure_cluster import PROGRAM as PROGRAM  # noqa: E402
 from secure_cluster import SMALL as SMALL  # noqa: E402
-from secure_cluster import PATIENCE, Key, LocalCluster, MachineCase, free_address  # noqa: E402
+from secure_cluster import Key, LocalCluster, MachineCase  # noqa: E402
 from secure_cluster import eventually as eventually  # noqa: E402
+from secure_cluster import free_address as free_address  # noqa: E402
 
 
 def why_no_mounts() -> str:
