@@ -8,6 +8,8 @@
 #include "core/namespace/partition/group_import.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/partition/steps.h"
+#include "core/namespace/rules/leases/lease_conflicts.h"
+#include "core/namespace/rules/leases/lease_grants.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
@@ -32,6 +34,41 @@ bool is_of_root_group(const Operation& operation) {
                    RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount, CreateTreeSnapshot,
                    DeleteTreeSnapshot, ScheduleSnapshots, RemoveSchedule, RecordSnapshotRun,
                    RecordBackupRun>(operation);
+}
+
+// These operations need no RowGuard. They change only the group's own state, or check locks and
+// leases themselves.
+bool runs_unguarded(const Operation& operation) {
+  return is_of_root_group(operation) ||
+         is_one_of<StepGroup, StepTreeSnapshots, ExpireSession, FollowImport, EvictMount,
+                   GrantDirectoryLease, EndDirectoryLeases>(operation);
+}
+
+bool has_directory_leases(const Tables& tables) {
+  return !tables.local().directory_leases().holders().empty();
+}
+
+// The leases that the command has broken by the writes in `log`.
+std::vector<RecalledLease> leases_broken_in(const Tables& tables, const UndoLog& log,
+                                            const Command& command, const Response& response) {
+  if (!has_directory_leases(tables)) return {};
+  std::vector<ChangedRow> changes;
+  changes.reserve(log.earlier_rows().size());
+  for (const auto& [key, before] : log.earlier_rows())
+    changes.push_back({key, before.value, tables.local().tree().find(key)});
+  return leases_broken_by(tables.local(), changes, command.operation, response);
+}
+
+// The leases that the command would break by these writes.
+std::vector<RecalledLease> leases_broken_in(const Tables& tables,
+                                            const std::vector<RowWrite>& writes,
+                                            const Command& command, const Response& response) {
+  if (!has_directory_leases(tables)) return {};
+  std::vector<ChangedRow> changes;
+  changes.reserve(writes.size());
+  for (const RowWrite& write : writes)
+    changes.push_back({write.key, tables.local().tree().find(write.key), write.value});
+  return leases_broken_by(tables.local(), changes, command.operation, response);
 }
 
 // Runs the command, but makes a kTooLarge refusal wait for a pending change of the settings, which
@@ -103,7 +140,11 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
                   "{} changes too many rows of another metadata group at once; do it in parts",
                   operation_name(command.operation));
   }
+  if (auto leased = leases_broken_in(tables, done.writes.own, command, done.response);
+      !leased.empty())
+    return Unfinished{.leased = std::move(leased)};
   tables.store().install(done.writes.own);
+  follow_own_change(tables, command.operation, done.response);
   if (done.response) forget_counted_truncation(tables, command.operation);
   raise_order(tables, entry.index, done.order);
   if (shares_work(tables)) raise_stamp_clock(tables, done.clock);
@@ -115,13 +156,27 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
 
 }  // namespace
 
+Response execute_unpartitioned(Tables& tables, const EntryContext& entry, const Command& command) {
+  if (!has_directory_leases(tables) || runs_unguarded(command.operation))
+    return execute_command(tables, entry, command);
+  if (is_one_of<BeginImport>(command.operation))
+    return Unfinished{.leased = all_directory_leases(tables.local())};
+  UndoLog log(tables.store());
+  Response response = execute_command(tables, entry, command);
+  tables.store().set_guard(nullptr);
+  if (auto leased = leases_broken_in(tables, log, command, response); !leased.empty()) {
+    tables.store().install(log.take_undo_log());
+    return Unfinished{.leased = std::move(leased)};
+  }
+  follow_own_change(tables, command.operation, response);
+  return response;
+}
+
 Response execute_in_group(Tables& tables, EntryContext entry, const Command& command) {
   const Operation& operation = command.operation;
   const bool root = tables.local().slots().group() == kRootGroup;
   if (is_of_root_group(operation) && !root) return Elsewhere{};
-  if (is_of_root_group(operation) ||
-      is_one_of<StepGroup, StepTreeSnapshots, ExpireSession, FollowImport, EvictMount>(operation))
-    return execute_command(tables, entry, command);
+  if (runs_unguarded(operation)) return execute_command(tables, entry, command);
   if (auto imported = import_into_group(tables, entry, operation)) return *std::move(imported);
   if (is_one_of<BeginImport, ImportRows, FinishImport>(operation))  // sent by an earlier release
     return fail(Code::kPrecondition,
@@ -132,9 +187,19 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
   if (!command.transaction.empty()) return decide(tables, entry, command);
 
   Response response;
+  std::vector<RecalledLease> leased;
+  const auto breaks_no_lease = [&](const UndoLog& log) {
+    leased = leases_broken_in(tables, log, command, response);
+    return leased.empty();
+  };
   const auto conflict = write_alone(
-      tables, [&] { response = execute_unless_limit_changes(tables, tables, entry, command); });
-  if (!conflict) return response;
+      tables, [&] { response = execute_unless_limit_changes(tables, tables, entry, command); },
+      std::cref(breaks_no_lease));
+  if (!leased.empty()) return Unfinished{.leased = std::move(leased)};
+  if (!conflict) {
+    follow_own_change(tables, operation, response);
+    return response;
+  }
   if (conflict->elsewhere && command.route && command.route->referrals < Route::kReferralsMax)
     return *conflict->elsewhere;
   return Unfinished{conflict->locked};

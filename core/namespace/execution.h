@@ -17,6 +17,9 @@ class StateMachine;
 // Checks the command's preconditions and applies its operation to the given tables.
 Response execute_command(Tables& tables, const EntryContext& entry, const Command& command);
 
+// Applies a command in a cluster with one group. Answers Unfinished if it would break a lease.
+Response execute_unpartitioned(Tables& tables, const EntryContext& entry, const Command& command);
+
 // Applies a command in this metadata group. May answer with a redirect, or Unfinished for a retry.
 Response execute_in_group(Tables& tables, EntryContext entry, const Command& command);
 

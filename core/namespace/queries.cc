@@ -12,6 +12,7 @@
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/snapshots/file_parts.h"
 #include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/access/features.h"
@@ -90,10 +91,19 @@ struct QueryAnswerer {
   QueryResponse operator()(const ObjectsQuery& q) { return of_objects(tables, asker, q); }
   QueryResponse operator()(const UploadsQuery& q) { return of_objects(tables, asker, q); }
   QueryResponse operator()(const PartsQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const SnapshotSpaceQuery& q) {
+    return list_snapshot_space(tables, asker, q);
+  }
+  QueryResponse operator()(const OldReferrersQuery& q) {
+    return list_old_referrers(tables, asker, q);
+  }
   QueryResponse operator()(const TreeSnapshotsQuery& q) { return answer_query(tables, q); }
   QueryResponse operator()(const SnapshotFileQuery& q) { return of_objects(tables, asker, q); }
   QueryResponse operator()(const SnapshotChangesQuery&) {
     return fail(Code::kInvalid, "the query for changes names no snapshot");
+  }
+  QueryResponse operator()(const DirectoryLeaseQuery&) {
+    return fail(Code::kInvalid, "only the leader grants leases on directories; ask the leader");
   }
   QueryResponse operator()(const StatusQuery&) {
     return ClusterStatus{.settings = machine.settings_in_force(),

@@ -39,6 +39,7 @@ nlohmann::json mounts_json(const procedures::LeaseScan& survey, WallTime now, Ti
     if (lease.kind == metadata::LeaseKind::kClaim) ++claims[lease.session];
     locks[lease.session] += lease.lock_count;
   }
+  auto directories = survey.leased_directories;
   auto out = nlohmann::json::array();
   for (const metadata::ListedMount& mount : survey.mounts)
     out.push_back({{"mount", std::to_string(mount.session.value)},
@@ -49,7 +50,8 @@ nlohmann::json mounts_json(const procedures::LeaseScan& survey, WallTime now, Ti
                    {"state", mount_state_of(mount, now)},
                    {"last_seen", time(mount.heard)},
                    {"open_files", claims[mount.session]},
-                   {"locks", locks[mount.session]}});
+                   {"locks", locks[mount.session]},
+                   {"leased_directories", directories[mount.description.token]}});
   return out;
 }
 

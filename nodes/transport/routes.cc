@@ -21,9 +21,12 @@ RouteKey key_of_object(const metadata::ObjectName& name) {
 // A request goes to the group of the first row that it reads (core/namespace/partition/alone.cc).
 template <class Request>
 RouteKey key_of_request(const Request& request) {
-  if constexpr (std::is_same_v<Request, metadata::MovePacked>) {
+  if constexpr (std::is_same_v<Request, metadata::MovePacked> ||
+                std::is_same_v<Request, metadata::OldReferrersQuery>) {
     return {.slot = slot_of(request.from)};
   } else if constexpr (std::is_same_v<Request, metadata::ReserveBlock> ||
+                       std::is_same_v<Request, metadata::SnapshotSpaceQuery> ||
+                       std::is_same_v<Request, metadata::DirectoryLeaseQuery> ||
                        std::is_same_v<Request, metadata::ConversionsQuery>) {
     return {.slot = Slot(static_cast<uint16_t>(request.slot))};
   } else if constexpr (std::is_same_v<Request, metadata::InlineBytesQuery>) {

@@ -17,15 +17,10 @@ namespace dogfs::metadata {
 namespace {
 
 // Allows access to the unlocked rows that this group holds, and records how to undo writes.
-class SingleGroupGuard final : public RowGuard {
+class SingleGroupGuard final : public UndoLog {
  public:
   SingleGroupGuard(const Tables& tables, bool stale)
-      : tables_(tables), slots_(tables.local().slots()), stale_(stale) {
-    tables_.store().set_guard(this);
-  }
-  ~SingleGroupGuard() override { tables_.store().set_guard(nullptr); }
-  SingleGroupGuard(const SingleGroupGuard&) = delete;
-  SingleGroupGuard& operator=(const SingleGroupGuard&) = delete;
+      : UndoLog(tables.store()), tables_(tables), slots_(tables.local().slots()), stale_(stale) {}
 
   void read(const std::string& key) override {
     if (!stale_) require_readable(tables_, key);
@@ -67,15 +62,11 @@ class SingleGroupGuard final : public RowGuard {
     if (tables_.unguarded().shared(file)) throw_conflict({});
   }
 
-  void read_backlog() override {}
-
   void write(const std::string& key, InodeId resized_in) override {
     const key::Parsed parsed = *key::parse(key);
     if (parsed.tag != Tag::kSettings && !is_own(parsed)) throw_conflict({});
     at_home_ = true;
-    const auto [known, is_new] = undo_.try_emplace(key);
-    if (resized_in) known->second.resized_in = resized_in;
-    if (is_new) known->second.value = tables_.unguarded().tree().find(key);
+    UndoLog::write(key, resized_in);
   }
 
   void link(const DentryRow& entry) override {
@@ -91,7 +82,6 @@ class SingleGroupGuard final : public RowGuard {
     if (tables_.unguarded().lends(directory))
       uses_before_.try_emplace(directory, tables_.unguarded().usage().below(directory));
   }
-  void note_allocated_id(uint64_t, Tag) override {}
 
   // Charges all growth to this group's quota shares, even growth that is exempt from quota checks.
   void spend_credits(Tables& tables) const {
@@ -104,7 +94,7 @@ class SingleGroupGuard final : public RowGuard {
   // Runs after the operation, when the new values of the written rows are known.
   void check_writes() const {
     if (counted_locked_) throw_conflict({.locked = true});
-    for (const auto& [key, before] : undo_) {
+    for (const auto& [key, before] : earlier_rows()) {
       if (key::tag_of(key) == Tag::kSettings) {
         require_readable(tables_, key::tunables());
         if (shared_settings_differ(*decode<SettingsRow>(*before.value), tables_.settings()))
@@ -116,20 +106,7 @@ class SingleGroupGuard final : public RowGuard {
     }
   }
 
-  std::vector<RowWrite> take_undo_log() {
-    std::vector<RowWrite> writes;
-    writes.reserve(undo_.size());
-    for (auto& [key, before] : undo_)
-      writes.push_back({key, std::move(before.value), before.resized_in});
-    return writes;
-  }
-
  private:
-  struct UndoRecord {
-    std::optional<std::string> value;
-    InodeId resized_in;
-  };
-
   const SharedDirectory* mark_of(const key::Parsed& key) const {
     return is_name_key(key) ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;
   }
@@ -181,18 +158,19 @@ class SingleGroupGuard final : public RowGuard {
   std::vector<std::string> own_names_;
   bool counted_locked_ = false;
   std::map<InodeId, Use> uses_before_;  // initial usage of directories with a shared quota
-  std::map<std::string, UndoRecord> undo_;
 };
 
 }  // namespace
 
-std::optional<Conflict> write_alone(Tables& tables, const std::function<void()>& work) {
+std::optional<Conflict> write_alone(Tables& tables, const std::function<void()>& work,
+                                    const std::function<bool(const UndoLog&)>& may_stay) {
   SingleGroupGuard guard(tables, false);
   auto conflict = catch_conflict([&] {
     if (!tables.unguarded().groups().locks().empty()) require_readable(tables, key::settings());
     work();
     guard.spend_credits(tables);
     guard.check_writes();
+    if (may_stay && !may_stay(guard)) throw_conflict({});
   });
   tables.store().set_guard(nullptr);
   if (conflict) tables.store().install(guard.take_undo_log());

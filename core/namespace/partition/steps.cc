@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/namespace/partition/split.h"
+#include "core/namespace/rules/leases/lease_conflicts.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/groups/shared_settings.h"
@@ -45,6 +46,8 @@ Response take_step(Tables& tables, const EntryContext& entry, const LockRows& st
   for (const auto& [id, other] : tables.local().groups().locks())
     if (id != step.transaction && other.claim.conflicts_with(row.claim))
       return Unfinished{.locked = true};
+  if (auto leased = leases_broken_by(tables.local(), row.claim.exclusive); !leased.empty())
+    return Unfinished{.leased = std::move(leased)};
   if (const auto before = tables.local().groups().locks().find(step.transaction);
       before != tables.local().groups().locks().end()) {
     row.since = before->second.since;
@@ -83,6 +86,8 @@ Response take_step(Tables& tables, const EntryContext&, const ForgetDecision& st
 Response take_step(Tables& tables, const EntryContext&, const SplitGroup& step) {
   TRY_VOID(check_split(tables, step.at));
   if (!tables.local().groups().locks().empty()) return Unfinished{.locked = true};
+  if (auto leased = all_directory_leases(tables.local()); !leased.empty())
+    return Unfinished{.leased = std::move(leased)};
   split_tables(tables, step.at, step.stripe_names);
   return Done{};
 }

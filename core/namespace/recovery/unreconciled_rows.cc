@@ -64,6 +64,7 @@ void gather_row(UnreconciledRows& out, const key::Parsed& key, std::string_view 
     case Tag::kLock:
     case Tag::kGroup:
     case Tag::kCredit:
+    case Tag::kDirectoryLease:
     case Tag::kDecision:
     case Tag::kSession:
     case Tag::kSettings: break;

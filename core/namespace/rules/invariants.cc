@@ -83,6 +83,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kLock:
     case Tag::kGroup:
     case Tag::kCredit:
+    case Tag::kDirectoryLease:
     case Tag::kDecision: break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
     case Tag::kTreeSnapshot:
@@ -529,13 +530,16 @@ Result<> check_sparse(const Contents& all, const Tables& tables) {
       live[place.first] += bytes;
   }
   const RewriteIndex& index = tables.local().rewrites();
+  for (const auto& [id, block] : all.blocks)
+    if (block.pack && block.snapshot_bytes() > 0) live.try_emplace(id);
   size_t sparse = 0;
   uint64_t dead = 0;
   for (const auto& [id, bytes] : live) {
     const BlockRow& block = all.blocks.at(id);
     if (index.live_bytes(id) != bytes) return broken("live bytes of block {} miscounted", id);
-    dead += block.length - std::min(block.length, bytes);
-    if (!block.compactable() || bytes * 100 >= block.length * limits::kScarceLivePercentMin)
+    const uint64_t used = bytes + block.snapshot_bytes();
+    dead += block.length - std::min(block.length, used);
+    if (!block.compactable() || used * 100 >= block.length * limits::kScarceLivePercentMin)
       continue;
     if (!index.contains(RewriteReason::kSparse, id.value))
       return broken("sparse block {} is in no queue", id);

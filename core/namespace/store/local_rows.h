@@ -29,6 +29,7 @@ class LocalRows {
   const BTreeView& tree() const { return store_.tree(); }
   const UsageIndex& usage() const { return store_.indexes().usage; }
   const LeaseIndex& leases() const { return store_.indexes().leases; }
+  const DirectoryLeaseIndex& directory_leases() const { return store_.indexes().directory_leases; }
   const ObjectIndex& objects() const { return store_.indexes().objects; }
   const PosixIndex& posix() const { return store_.indexes().posix; }
   const GroupIndex& groups() const { return store_.indexes().groups; }

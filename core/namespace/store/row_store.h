@@ -20,6 +20,7 @@
 #include "core/namespace/store/btree.h"
 #include "core/namespace/store/groups/change_journal.h"
 #include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/indexes/directory_lease_index.h"
 #include "core/namespace/store/indexes/garbage_index.h"
 #include "core/namespace/store/indexes/group_index.h"
 #include "core/namespace/store/indexes/lease_index.h"
@@ -44,6 +45,7 @@ struct Indexes {
   UsageIndex usage;
   SpaceIndex space;
   LeaseIndex leases;
+  DirectoryLeaseIndex directory_leases;
   ObjectIndex objects;
   PosixIndex posix;
   GroupIndex groups;
@@ -108,6 +110,9 @@ class RowStore {
 
   // --- Tree snapshots ---
   void begin_tree_snapshot(const TreeSnapshot& record);
+  // Writes the row of a file whose bytes have only moved. Snapshots that share the row follow it.
+  // The operation must not write the row in any other way.
+  void relocate(const std::string& key, std::string_view value);
   // Write and erase the row versions preserved for snapshots, without checking locks.
   void write_old_row(const std::string& key, std::string_view value);
   void erase_old_row(const std::string& key);
@@ -157,7 +162,7 @@ class RowStore {
   placement::ClusterMap map_;
   ChangeJournal journal_;
   uint64_t user_changes_ = 0;
-  bool is_restoring_ = false;
+  bool skips_old_rows_ = false;
   std::shared_ptr<ImportCheck> import_check_;
   std::optional<BTreeView> split_off_;
   const RowStore* own_ = nullptr;

@@ -21,6 +21,8 @@ Task<Result<uint32_t>> scan_group_leases(nodes::Session& session, uint32_t slot,
     const metadata::LeaseListing& page = answer.value;
     survey.mounts.insert(survey.mounts.end(), page.mounts.begin(), page.mounts.end());
     survey.leases.insert(survey.leases.end(), page.leases.begin(), page.leases.end());
+    for (const metadata::ListedLeaseHolder& holder : page.holders)
+      survey.leased_directories[holder.mount] += holder.directories;
     if (!page.mounts.empty()) query.after_mount = page.mounts.back().session;
     if (!page.leases.empty()) query.after = page.leases.back().lease;
     if (!page.more) co_return std::max(slot, page.last_slot) + 1;

@@ -2,6 +2,7 @@
 // Lists the mounts, leases and locks of all metadata groups, and evicts a mount. Both need an
 // administrator's or a gateway's key.
 
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@ struct LeaseScan {
   std::vector<metadata::ListedLease> leases;
   std::vector<uint32_t> groups;  // the first slot of each group that has answered
   std::optional<Error> gap;      // why the leases of some group are missing
+  std::map<uint64_t, uint64_t> leased_directories = {};  // their count, by MountDescription::token
 };
 
 // Fails only if the root group does not answer.

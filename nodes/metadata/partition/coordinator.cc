@@ -362,7 +362,8 @@ Task<Result<std::optional<Committed>>> Coordinator::try_command(Plan& plan, Deci
   if (decided)
     for (const metadata::CommittedWrites& outcome : decided->outcomes) asked.erase(outcome.group);
   running.asked = std::move(asked);
-  if (const auto why = unfinished_in(committed); why && why->unread.empty()) co_return std::nullopt;
+  if (const auto why = unfinished_in(committed); why && why->unread.empty() && why->leased.empty())
+    co_return std::nullopt;
   if (decided) co_await install(id);
   co_return committed;
 }

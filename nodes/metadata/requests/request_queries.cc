@@ -42,6 +42,9 @@ void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Que
   if (auto founded = check_bootstrapped(); !founded)
     return respond(fail(std::move(founded).error()));
   ++served_;
+  if (children_ != nullptr && std::holds_alternative<metadata::DirectoryLeaseQuery>(question.query))
+    return children_->spawn(
+        respond_about_leases(std::move(peer), std::move(respond), std::move(question)));
   // For a query of several groups, each does its own read barrier, all in parallel.
   if (children_ != nullptr && is_spread(peer, question))
     return children_->spawn(

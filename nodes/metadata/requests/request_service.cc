@@ -72,8 +72,7 @@ Task<> RequestService::run(Nursery& children) {
     Nursery*& children;
     ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
-  Event never(parts_.env);
-  co_await never.wait();
+  co_await parts_.group.leases().run(children);
 }
 
 rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool with_groups) const {
@@ -254,6 +253,8 @@ void RequestService::refer(Pending pending, const std::optional<metadata::Elsewh
 
 void RequestService::resume_later(Pending pending, metadata::Unfinished why, LogIndex tried_at) {
   if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
+  if (!why.leased.empty())
+    return children_->spawn(wait_for_leases(std::move(pending), std::move(why.leased)));
   if (!why.unread.empty())
     return children_->spawn(recall(std::move(pending), std::move(why.unread)));
   children_->spawn(why.locked ? wait_for_locks(std::move(pending))
@@ -264,6 +265,14 @@ Task<> RequestService::wait_for_readers(Pending pending) {
   WriteHolds& holds = parts_.group.holds();
   co_await holds.wait_for(holds.readers_blocking(pending->command.operation));
   pending->was_held = true;
+  execute_again(std::move(pending));
+}
+
+Task<> RequestService::wait_for_leases(Pending pending,
+                                       std::vector<metadata::RecalledLease> leases) {
+  co_await parts_.group.leases().recall(std::move(leases), parts_.env.now() + waits::kCommit);
+  pending->current = pending->was_held = false;
+  pending->locked_since.reset();
   execute_again(std::move(pending));
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 // RequestService: the commands and queries of clients and chunk servers. The Gatekeeper authorises
 // each request, and its answer gets keys and capabilities. Owned by the GroupReplica; one thread.
-// Commands are in request_service.cc, queries in request_queries.cc.
+// Commands are in request_service.cc, queries in request_queries.cc, and leases on directories in
+// request_leases.cc.
 
 #include <functional>
 #include <memory>
@@ -89,6 +90,7 @@ class RequestService {
   Task<> wait_for_readers(Pending pending);
   Task<> wait_for_clock(Pending pending);
   Task<> wait_for_locks(Pending pending);
+  Task<> wait_for_leases(Pending pending, std::vector<metadata::RecalledLease> leases);
   Task<> take_snapshot(Pending pending);
   Task<> recall(Pending pending, std::vector<metadata::RecalledRange> ranges);
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
@@ -107,6 +109,12 @@ class RequestService {
   metadata::QueryResponse answer(const metadata::StateMachine& view, const rpc::Peer& peer,
                                  metadata::Question question);
   Result<void> identify(rpc::Peer& peer, const metadata::Question& question);
+
+  Task<> respond_about_leases(rpc::Peer peer, rpc::Responder respond, metadata::Question question);
+  Task<metadata::QueryResponse> answer_about_leases(rpc::Peer peer, metadata::Question question);
+  Task<Result<void>> grant_lease(rpc::Peer peer, metadata::Question question);
+  Result<void> read_wanted_directory(rpc::Peer peer, const metadata::Question& question,
+                                     uint32_t names, metadata::DirectoryLeaseAnswer& out);
 
   bool partitioned() const { return parts_.group.state().tables().local().partitioned(); }
   // Builds the leader's reply. `with_groups` adds all group ids, for a caller that may lack some.

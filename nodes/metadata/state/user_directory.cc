@@ -57,6 +57,7 @@ void UserDirectory::applied(const metadata::Operation& operation) {
 
 void UserDirectory::changed(std::string_view path) {
   if (!path.starts_with(kUsersHome) || MUTANT("M222", "cached users are never refreshed")) return;
+  ++version_;
   if (path.contains(kPolicyKind) &&
       MUTANT("M5305", "cached verdicts outlive the change of a policy"))
     return;
@@ -69,6 +70,7 @@ void UserDirectory::changed(std::string_view path) {
 }
 
 void UserDirectory::forget() {
+  ++version_;
   indexed_ = false;
   access_keys_.clear();
   public_keys_.clear();

@@ -37,6 +37,8 @@ class UserDirectory {
   void applied(const metadata::Operation& operation);
   // Drops all cached records, as is needed when the whole state was replaced.
   void forget();
+  // Rises whenever a record may have changed.
+  uint64_t version() const { return version_; }
 
  private:
   void changed(std::string_view path);
@@ -47,6 +49,7 @@ class UserDirectory {
 
   const metadata::StateMachine& machine_;
   bool indexed_ = false;
+  uint64_t version_ = 0;
   std::map<crypto::Key, std::string> access_keys_;
   std::map<std::string, crypto::Key> public_keys_;  // the inverse of access_keys_
   std::set<std::string> changed_keys_;  // access keys changed since the index was updated

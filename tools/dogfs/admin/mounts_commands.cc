@@ -84,7 +84,8 @@ void add_mounts_commands(CLI::App& admin, Output& output) {
       admin, output,
       {"mounts",
        "List the mounts of all machines",
-       {"mount", "host", "mount_point", "path", "user", "state", "open_files", "locks"},
+       {"mount", "host", "mount_point", "path", "user", "state", "open_files", "locks",
+        "leased_directories"},
        [](const MountScan& survey, WallTime now) { return nodes::mounts_json(survey, now, utc); }});
   add_holder_list(admin, output,
                   {"locks",

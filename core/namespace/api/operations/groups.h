@@ -8,6 +8,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/limits.h"
+#include "core/namespace/api/posix/directory_leases.h"
 #include "core/namespace/api/recalled_range.h"
 
 namespace dogfs::metadata {
@@ -64,9 +65,11 @@ struct Referral {
 struct Unfinished {
   bool locked = false;  // true: a needed row is locked; false: the command needs a transaction
   std::vector<RecalledRange> unread = {};  // ranges that the leader must read for the command
+  std::vector<RecalledLease> leased = {};  // leases that the leader must recall first
   void describe(auto& fields) {
     fields(1, "locked", locked);
     fields(2, "unread", unread, kRecalledRangesMax);
+    fields(90, "leased", leased, kRecallsMax);
   }
   bool operator==(const Unfinished&) const = default;
 };

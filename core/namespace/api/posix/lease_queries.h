@@ -8,6 +8,7 @@
 
 #include "core/namespace/api/leases.h"
 #include "core/namespace/api/operations/mounts.h"
+#include "core/namespace/api/posix/directory_leases.h"
 
 namespace dogfs::metadata {
 
@@ -72,13 +73,15 @@ struct LeaseListing {
   std::vector<ListedMount> mounts = {};
   std::vector<ListedLease> leases = {};
   bool more = false;
-  uint32_t last_slot = 0;  // the last slot of the answering group
+  uint32_t last_slot = 0;                       // the last slot of the answering group
+  std::vector<ListedLeaseHolder> holders = {};  // of leases on directories; on the last page
 
   void describe(auto& fields) {
     fields(1, "mounts", mounts, kLeasesPerPage);
     fields(2, "leases", leases, kLeasesPerPage);
     fields(3, "more", more);
     fields(4, "last_slot", last_slot);
+    fields(90, "holders", holders, kLeaseHoldersMax);
   }
   bool operator==(const LeaseListing&) const = default;
 };

@@ -1,5 +1,6 @@
 #include "core/namespace/rules/posix/entries.h"
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -11,6 +12,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
@@ -184,6 +186,11 @@ Result<InodeChanged> move_entry(Tables& tables, const EntryContext& entry,
   auto done = apply(tables, entry, Rename{operation.from, operation.to, operation.no_replace});
   if (done) {
     note_move(tables, entry, out.status);
+    // A mount with leases caches the status, so it gets the status after the move.
+    if (const FileHandle moved = out.status.file;
+        operation.lease_token != 0 && has_cluster_version(tables, kDirectoryLeasesVersion))
+      out.status =
+          moved.home ? status_of(moved, *tables.file(moved)) : status_of(tables, moved.file);
     return out;
   }
   const Error& error = done.error();

@@ -153,6 +153,10 @@ Result<LeaseListing> list_leases(const Tables& tables, const Asker* asker,
     if (tables.local().owns_slot(slot_of(at->first.file)))
       out.leases.push_back(listed_lease(tables, at->first, at->second.kind));
   out.more = std::max(out.mounts.size(), out.leases.size()) == kLeasesPerPage;
+  if (out.more) return out;
+  const DirectoryLeaseIndex& leases = tables.local().directory_leases();
+  for (const auto& [holder, row] : leases.holders())
+    out.holders.push_back({row.mount, leases.rows_of(holder).leased});
   return out;
 }
 

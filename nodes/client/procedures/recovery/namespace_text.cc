@@ -650,6 +650,7 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kLock:
     case Tag::kGroup:
     case Tag::kCredit:
+    case Tag::kDirectoryLease:
     case Tag::kDecision:
     case Tag::kSession:
     case Tag::kSlot:

@@ -1,0 +1,209 @@
+#include "nodes/metadata/state/lease_recalls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/rpc/waits.h"
+#include "nodes/metadata/state/metadata_group.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kContentionPauseMin = 10s;
+constexpr Duration kContentionPauseMax = 320s;
+constexpr size_t kContendedDirectoriesMax = 16'384;
+constexpr Duration kLeaseEndRetry = 100ms;
+// The rows of a mount that is idle or dead are kept for this long, unless a writer needs them.
+constexpr Duration kIdleHolderKeptFor = 1h;
+
+}  // namespace
+
+const metadata::DirectoryLeaseIndex& LeaseRecalls::index() const {
+  return group_.state().tables().local().directory_leases();
+}
+
+void LeaseRecalls::follow_term() {
+  if (!group_.leading() || term_ == group_.term()) return;
+  term_ = group_.term();
+  elected_ = env_.now();
+  elected_at_index_ = group_.host().core().last().index;
+  holders_.clear();
+}
+
+Task<> LeaseRecalls::watch_terms() {
+  for (;; co_await group_.host().role_changed().wait()) {
+    follow_term();
+    changed_.notify();
+  }
+}
+
+// The previous leader may have renewed the leases just before the election.
+LeaseRecalls::Holder& LeaseRecalls::holder(Epoch epoch) {
+  follow_term();
+  Instant until = elected_ + metadata::kDirectoryLeaseSilence;
+  if (MUTANT("M7741", "a new leader does not wait for the holders of leases")) until = elected_;
+  if (epoch.value > elected_at_index_.value) until = env_.now();
+  return holders_.try_emplace(epoch, Holder{until}).first->second;
+}
+
+bool LeaseRecalls::is_held(const metadata::RecalledLease& lease) const {
+  return lease.whole ? index().holders().contains(lease.holder)
+                     : index().row(lease.holder, lease.directory).is_leased;
+}
+
+void LeaseRecalls::begin_recall(Holder& from, InodeId directory) {
+  if (from.recalls.size() + 1 >= metadata::kRecallsMax) directory = {};
+  if (from.recalls.contains(directory)) return;
+  from.recalls[directory] = from.last_recall = ++last_recall_;
+  changed_.notify();
+}
+
+void LeaseRecalls::note_contention(const metadata::RecalledLease& lease) {
+  const Instant now = env_.now();
+  if (contended_.size() >= kContendedDirectoriesMax) contended_.clear();
+  Contention& known = contended_[lease.directory];
+  if (now >= known.until) {
+    const bool is_repeated = now < known.until + known.pause;
+    const Duration pause =
+        is_repeated ? std::min(2 * known.pause, kContentionPauseMax) : kContentionPauseMin;
+    known = {now + pause, pause};
+  }
+  known.whole |= lease.whole;
+}
+
+Task<> LeaseRecalls::recall(std::vector<metadata::RecalledLease> leases, Instant deadline) {
+  if (!group_.leading()) co_return;
+  const Term term = group_.term();
+  for (const metadata::RecalledLease& lease : leases) {
+    note_contention(lease);
+    if (is_held(lease))
+      begin_recall(holder(lease.holder), lease.whole ? InodeId() : lease.directory);
+  }
+  const auto lasts = [this](const metadata::RecalledLease& lease) { return is_held(lease); };
+  while (group_.leads(term) && std::ranges::any_of(leases, lasts))
+    if (!co_await changed_.wait_until(deadline)) co_return;
+}
+
+// A holder that has not confirmed loses all its leases, since no later leader could tell it which
+// lease has ended.
+metadata::EndDirectoryLeases LeaseRecalls::due_ends(Instant& next_due) {
+  metadata::EndDirectoryLeases ends;
+  const bool is_crowded = 2 * index().holders().size() > metadata::kLeaseHoldersMax ||
+                          2 * index().row_count() > metadata::kLeaseRowsMax;
+  const Duration kept_for = is_crowded ? waits::kClaimSilence : kIdleHolderKeptFor;
+  for (const auto& [epoch, row] : index().holders()) {
+    Holder& known = holder(epoch);
+    const Instant due = known.relies_until + (known.owes_confirmation() ? Duration() : kept_for);
+    next_due = std::min(next_due, due);
+    known.is_ending |= due <= env_.now();
+    if (known.is_ending) ends.leases.push_back({.holder = epoch, .whole = true});
+    for (const auto& [directory, number] : known.recalls)
+      if (number <= known.confirmed) ends.leases.push_back({epoch, directory, !directory});
+  }
+  ends.leases.resize(std::min(ends.leases.size(), metadata::kRecallsMax));
+  return ends;
+}
+
+Task<> LeaseRecalls::run(Nursery& children) {
+  children.spawn(watch_terms());
+  for (;;) {
+    co_await group_.leadership();
+    const Term term = group_.term();
+    Instant next_due = kNever;
+    const metadata::EndDirectoryLeases ends = due_ends(next_due);
+    if (ends.leases.empty() && !index().next_to_erase()) {
+      if (next_due == kNever)
+        co_await changed_.wait();
+      else
+        co_await changed_.wait_until(next_due);
+      continue;
+    }
+    const auto done = co_await group_.propose(ends);
+    if (!done || !group_.leads(term)) {
+      co_await env_.sleep(kLeaseEndRetry);
+      continue;
+    }
+    for (const metadata::RecalledLease& lease : ends.leases)
+      holder(lease.holder).recalls.erase(lease.directory);
+    std::erase_if(holders_,
+                  [this](const auto& known) { return !index().holders().contains(known.first); });
+    changed_.notify();
+  }
+}
+
+bool LeaseRecalls::hear(const metadata::DirectoryLeaseQuery& query, uint64_t rights_version) {
+  const Epoch epoch = index().holder_of(query.token);
+  if (!epoch) return false;
+  Holder& known = holder(epoch);
+  const bool is_first = !known.rights_version;
+  // A new leader does not know which rights a user had when its leases were granted.
+  const bool may_have_other_rights =
+      is_first ? epoch.value <= elected_at_index_.value : known.rights_version != rights_version;
+  known.rights_version = rights_version;
+  if ((may_have_other_rights && index().holders().at(epoch).is_user) ||
+      index().rows_of(epoch).directories.size() >= metadata::kLeaseRowsPerHolderMax)
+    begin_recall(known, {});
+
+  const uint64_t confirmed = query.term == term_ ? std::min(query.confirmed, known.last_recall) : 0;
+  const bool confirms = confirmed > known.confirmed;
+  if (confirms) known.confirmed = confirmed;
+  if (query.pauses && query.term == term_ && query.sequence > known.last_query) {
+    known.paused_by = query.sequence;
+    known.relies_until = env_.now();
+  }
+  known.last_query = std::max(known.last_query, query.sequence);
+  known.is_ending |= query.ends;
+  if (is_first || confirms || query.pauses || query.ends) changed_.notify();
+  // A mount that is heard, but hears no answer, must not hold a writer up for ever.
+  if (known.is_ending || query.pauses || query.sequence <= known.paused_by ||
+      (known.owes_confirmation() && !confirms))
+    return false;
+  known.relies_until = env_.now() + metadata::kDirectoryLeaseSilence;
+  return true;
+}
+
+Task<> LeaseRecalls::await_recall(uint64_t token) {
+  const Term term = group_.term();
+  const Epoch epoch = index().holder_of(token);
+  const Instant deadline = env_.now() + metadata::kRenewalHeldFor;
+  while (group_.leads(term) && index().holders().contains(epoch) &&
+         !holder(epoch).owes_confirmation())
+    if (!co_await changed_.wait_until(deadline)) co_return;
+}
+
+metadata::DirectoryLeaseAnswer LeaseRecalls::answer_for(uint64_t token) {
+  const metadata::SlotRange slots = group_.state().tables().local().slots();
+  metadata::DirectoryLeaseAnswer answer{.first_slot = slots.first,
+                                        .last_slot = slots.last,
+                                        .incarnation = group_.state().settings().incarnation,
+                                        .term = group_.term()};
+  const Epoch epoch = index().holder_of(token);
+  if (!epoch || holder(epoch).is_ending) return answer;
+  const Holder& known = holder(epoch);
+  answer.epoch = epoch;
+  answer.last_recall = known.last_recall;
+  for (const auto& [directory, number] : known.recalls)
+    if (number > known.confirmed) answer.recalled.push_back({epoch, directory, !directory});
+  return answer;
+}
+
+Duration LeaseRecalls::refusal_time(uint64_t token, InodeId directory) {
+  Duration longest{};
+  if (const Epoch epoch = index().holder_of(token)) {
+    const Holder& known = holder(epoch);
+    if (known.is_ending || known.recalls.contains({}) || known.recalls.contains(directory))
+      longest = metadata::kRenewalHeldFor;
+  }
+  const metadata::LocalRows rows = group_.state().tables().local();
+  InodeId above = directory;
+  for (uint64_t left = rows.levels_max() + 1; above && left > 0; --left) {
+    const auto found = contended_.find(above);
+    if (found != contended_.end() && (above == directory || found->second.whole))
+      longest = std::max(longest, found->second.until - env_.now());
+    above = rows.usage().summary(above).traits.parent;
+  }
+  return longest;
+}
+
+}  // namespace dogfs::nodes
