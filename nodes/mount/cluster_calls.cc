@@ -1,8 +1,10 @@
 #include "nodes/mount/cluster_calls.h"
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/read/append_tail.h"
+#include "nodes/mount/caches/own_change.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/open_state.h"
 #include "nodes/transport/session.h"
@@ -44,6 +46,11 @@ bool commits_upload(const metadata::Operation& operation) {
 
 }  // namespace
 
+bool MountParts::takes_leases() const {
+  return options.leases && cluster_version >= metadata::kDirectoryLeasesVersion &&
+         puts.session.snapshot() == 0;
+}
+
 std::unexpected<MountFailure> ClusterCalls::failure(std::string_view path,
                                                     const Error& error) const {
   const int number = errno_of(error);
@@ -84,7 +91,12 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
   for (Backoff backoff = kOutageBackoff;;) {
     ++parts_.counts.entries;
     const Instant asked = parts_.env.now();
+    OwnChange own(parts_, operation);
     auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
+    if (done && done->value.obstacle == Obstacle::kNone)
+      own.applied(done->value);
+    else if (done || !done.error().is(Code::kUnknown))
+      own.refused();
     if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
     if (commits_upload(operation)) co_return fail(std::move(done).error());
@@ -97,16 +109,32 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
 Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found,
                                        RequestTime asked) {
   if (!found.opening.ticket.empty()) inode->ticket = found.opening;
+  bool lacks_end = false;
   if (found.status.appending) {
     const metadata::LocateQuery end{
         .file = inode->file, .offset = UINT64_MAX, .length = 0, .opening = found.opening};
-    auto tail = co_await nodes::locate_with_tail(parts_.client.read_path().calls,
-                                                 parts_.puts.session, end, parts_.options.timeout);
+    auto tail = co_await nodes::locate_reachable(parts_.client.read_path().calls,
+                                                 parts_.puts.session, end, parts_.options.timeout,
+                                                 nodes::TailWait::kWhileServersLive);
     if (!tail && !tail.error().is(Code::kDenied)) co_return failure(inode->path(), tail.error());
-    if (tail) found.status.data_bytes = found.status.length = tail->second.length;
+    if (tail) found.status.data_bytes = found.status.length = tail->location.length;
+    lacks_end = tail && tail->unknown_end;
     found.location.reset();
   }
-  parts_.inodes.accept(*inode, found.status, asked);
+  // A file with an unknown end gets one more byte, which cannot be read. So a program that reads to
+  // the end fails, and makes no short copy.
+  const bool is_same = inode->status && inode->status->changes == found.status.changes;
+  const uint64_t known_length =
+      is_same ? inode->status->length - (inode->has_unknown_end ? 1 : 0) : 0;
+  if (lacks_end)
+    found.status.data_bytes = found.status.length = std::max(found.status.length, known_length) + 1;
+  if (is_same && inode->has_unknown_end && !lacks_end) {
+    inode->status->length = known_length;
+    inode->has_unknown_end = false;
+    parts_.inodes.note_foreign_change(*inode);
+  }
+  if (parts_.inodes.accept(*inode, found.status, asked)) inode->has_unknown_end = lacks_end;
+  if (lacks_end) inode->fresh_until = {};
   parts_.inodes.accept(*inode, found.layout, asked);
   if (!found.target.empty()) inode->target = found.target;
   settle_caches_soon(inode);
@@ -118,8 +146,12 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
   // A directory is found by its id alone, also where moves have buried it too deep.
   query.inode = inode->full_name();
   if (query.inode.opening.path.size() > limits::kPathBytesMax) query.inode.opening = {"/"};
+  // The mount notices an upgrade of the cluster, and then takes leases.
+  query.asker |=
+      parts_.cluster_version < metadata::kDirectoryLeasesVersion && inode->is_directory();
   const RequestTime asked = parts_.inodes.now();
   auto found = co_await ask(query);
+  if (found) parts_.cluster_version = std::max(parts_.cluster_version, found->cluster_version);
   const bool tries_ticket = !found && may_be_stale(found.error()) &&
                             !inode->ticket.ticket.empty() && query.inode.opening != inode->ticket;
   if (tries_ticket) {
@@ -171,6 +203,8 @@ Task<MountResult<bool>> ClusterCalls::refresh_any_inode_path(std::vector<InodePo
 }
 
 Task<MountResult<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
+  if (const auto leased = parts_.leased.find(*directory, name))
+    co_return *leased ? MountResult<InodePointer>(*leased) : refuse(Obstacle::kMissing);
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     if (is_too_long(*directory, name)) co_return refuse(ENAMETOOLONG);
     const RequestTime asked = parts_.inodes.now();
@@ -183,8 +217,11 @@ Task<MountResult<InodePointer>> ClusterCalls::look_up(InodePointer directory, st
       CO_TRY_VOID(co_await take(inode, *found, asked));
       if (found->status.partial && !parts_.inodes.is_fresh(*inode))
         std::ignore = co_await inspect(inode);  // on failure, older times are shown
+      parts_.leased.keep_name(*directory, name, inode, asked);
       co_return inode;
     }
+    if (found && found->obstacle == Obstacle::kMissing)
+      parts_.leased.keep_name(*directory, name, nullptr, asked);
     if (found && found->obstacle != Obstacle::kStale) co_return refuse(found->obstacle);
     if (!found && !may_be_stale(found.error())) co_return failure(path, found.error());
     CO_TRY_VOID(co_await refresh_any_inode_path({directory}));
@@ -195,13 +232,19 @@ Task<MountResult<InodePointer>> ClusterCalls::look_up(InodePointer directory, st
 
 Task<MountResult<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
                                                         uint32_t count) {
+  if (auto leased = parts_.leased.find_page(*directory, after, count)) co_return *std::move(leased);
   Backoff backoff = kOutageBackoff;
   for (int attempt = 0; attempt < kPathAttemptsMax;) {
     if (is_too_long(*directory)) co_return refuse(ENAMETOOLONG);
     const std::string path = directory->path();
     ++parts_.counts.queries;
+    const RequestTime asked = parts_.inodes.now();
     auto page = co_await parts_.client.list(
         {.path = path, .after = after, .limit = count, .directory = directory->file.file});
+    if (page && directory->lease) {
+      parts_.leased.keep_page(directory, after, page->listing, asked);
+      settle_caches_soon(page->listing);
+    }
     if (page) co_return std::move(page->listing);
     if (co_await wait_if_transient(page.error(), &backoff)) continue;
     ++attempt;
@@ -286,6 +329,12 @@ void ClusterCalls::settle_caches_soon(const InodePointer& inode) {
   if ((inode->open || parts_.options.takes_over) &&
       inode->foreign_changes != inode->invalidated_changes)
     parts_.spawn(settle_caches(inode));
+}
+
+void ClusterCalls::settle_caches_soon(const metadata::Listing& page) {
+  for (const metadata::ListEntry& listed : page.entries)
+    if (const InodePointer inode = parts_.inodes.find(listed.attributes.id); inode && inode->open)
+      settle_caches_soon(inode);
 }
 
 Task<> ClusterCalls::settle_caches(InodePointer inode) {

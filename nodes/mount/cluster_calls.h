@@ -11,6 +11,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/read_path.h"
+#include "nodes/mount/caches/leased_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_records.h"
 #include "nodes/mount/inode_table.h"
@@ -30,6 +31,7 @@ struct MountParts {
   Handover& handover;
   FileRecords records{handover};
   KernelNames kernel_names{handover, env.now() + options.cache_for};
+  LeasedNames leased{env, inodes, options.memory_bytes};
   MountCounts counts = {};
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks
@@ -38,6 +40,7 @@ struct MountParts {
 
   // Whether this is an ordinary user's mount, where the cluster checks modes and not the kernel.
   bool is_users() const { return user && !user->root; }
+  bool takes_leases() const;
   void spawn(Task<> task) const {
     if (background != nullptr) background->spawn(std::move(task));
   }
@@ -67,6 +70,7 @@ class ClusterCalls {
   Task<> settle_caches(InodePointer inode);
   // Runs settle_caches() in the background, if a program may have the file open.
   void settle_caches_soon(const InodePointer& inode);
+  void settle_caches_soon(const metadata::Listing& page);
 
   // On a hard mount, backs off after a transient error. Returns true if the request should be
   // resent.

@@ -11,6 +11,7 @@ namespace {
 constexpr uint64_t kLocatedBytes = 8 * limits::kMiB;
 // The limit on read attempts that return no byte because others keep changing the file.
 constexpr int kReadAttemptsMax = 16;
+constexpr uint64_t kKernelPageBytes = 4 * limits::kKiB;
 constexpr Duration kReadPause = 200ms;
 
 }  // namespace
@@ -40,8 +41,8 @@ Task<MountResult<FileReads::Places>> FileReads::locate(InodePointer inode, uint6
     // The file is being appended to, and only a chunk server knows its end.
     const metadata::LocateQuery query{
         .file = inode->file, .offset = offset, .opening = found.opening};
-    auto opened =
-        co_await nodes::FilePlaces::open(parts_.client.read_path(), parts_.puts.session, query);
+    auto opened = co_await nodes::FilePlaces::open(parts_.client.read_path(), parts_.puts.session,
+                                                   query, {}, nodes::TailWait::kWhileServersLive);
     if (!opened) co_return calls_.failure(inode->path(), opened.error());
     places = *std::move(opened);
   }
@@ -76,6 +77,8 @@ Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer i
       deadline = parts_.env.now() + parts_.options.timeout;
     }
     if (inode->open && inode->open->places == places) inode->open->places = nullptr;
+    // The kernel's readahead must not wait for an open block. After the error it asks page by page.
+    if (places->unknown_end() && delivered >= kKernelPageBytes) co_return refuse(EIO);
     places = nullptr;
     const Error& error = got.error();
     if (error.is(Code::kInvalid)) co_return refuse(EACCES);  // the file needs a customer key
@@ -135,6 +138,11 @@ Task<MountResult<FileReads::Version>> FileReads::read_version(
 }
 
 Task<MountResult<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
+  if (const metadata::InodeStatus& known = *inode->status;
+      parts_.inodes.is_fresh(*inode) && !known.appending) {
+    if (offset >= known.length) co_return refuse(ENXIO);
+    if (known.data_bytes == known.length) co_return to_data ? offset : known.length;
+  }
   for (;;) {
     CO_TRY(found, co_await calls_.inspect(inode, {.locate = {{offset, limits::kFileBytesMax}}}));
     const metadata::InodeStatus& status = found.status;

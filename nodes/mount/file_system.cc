@@ -140,6 +140,7 @@ MountCounts FileSystem::counts() const {
   MountCounts out = parts_.counts;
   out.dirty_bytes = writes_.dirty_bytes();
   out.open_files = descriptions_.size();
+  out.leased_directories = parts_.leased.directories();
   out.inodes = parts_.inodes.size();
   return out;
 }

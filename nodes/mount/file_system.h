@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "nodes/mount/caches/dentry_cache.h"
+#include "nodes/mount/caches/lease_keeper.h"
 #include "nodes/mount/kernel/path_retries.h"
 #include "nodes/mount/locks/file_locks.h"
 #include "nodes/mount/locks/mount_registration.h"
@@ -165,7 +166,8 @@ class FileSystem {
                                                          ClusterCalls::OperationFactory make);
   Task<MountResult<InodePointer>> create_entry(Caller caller, NodeNumber directory,
                                                std::string name, NewInode inode, uint64_t writer);
-  void note_name_change(const InodePointer& directory, WallTime time, int subdirectories);
+  void note_name_change(const InodePointer& directory, const std::string& name, WallTime time,
+                        int subdirectories);
   void note_unlinked(InodeId id, bool was_last);
   Task<> pass_on_time(InodePointer directory);
   Task<MountResult<>> drain_named(InodePointer directory, std::string name);
@@ -177,6 +179,7 @@ class FileSystem {
                            InodePointer& inode);
 
   Task<MountResult<std::string>> get_protection(InodePointer inode, std::string name);
+  Task<MountResult<std::vector<metadata::Label>>> user_xattrs(InodePointer inode, uint32_t access);
   Task<MountResult<>> check_keeps_protection(InodePointer inode);
   Task<MountResult<>> set_acl(InodePointer inode, bool is_default, std::string value,
                               Caller caller);
@@ -190,6 +193,7 @@ class FileSystem {
   MountResult<Description> description(HandleNumber handle) const;
   MountResult<Description> writable(HandleNumber handle);
   MountResult<Description> writer_of_pages(HandleNumber handle);
+  Task<bool> may_open_unasked(InodePointer inode, OpenMode mode, bool retry);
   Task<MountResult<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                        bool retry);
   Task<MountResult<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
@@ -214,6 +218,7 @@ class FileSystem {
   const std::unique_ptr<Handover> own_handover_;  // used if MountOptions::handover is null
   MountParts parts_;
   ClusterCalls calls_;
+  LeaseKeeper leases_{parts_, calls_};
   OwnerMapping owners_;
   InodeNumbers numbers_;
   LockTable lock_table_{parts_.handover};

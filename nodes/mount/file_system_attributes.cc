@@ -23,6 +23,8 @@ constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 // Tolerates a missing inode that this mount removed: it may be open as a directory or by O_PATH.
 Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
   if (parts_.inodes.is_fresh(*inode)) co_return MountResult<>();
+  co_await leases_.resume(inode);
+  if (parts_.inodes.is_fresh(*inode)) co_return MountResult<>();
   const auto found = co_await calls_.inspect(inode);
   if (!found && (!found.error().is(metadata::Obstacle::kStale) || !inode->removed))
     co_return refuse(found.error());
@@ -32,7 +34,7 @@ Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
 // Asks the cluster if the kernel may be about to refuse the caller by a cached mode.
 Task<MountResult<>> FileSystem::renew_refused_mode(Caller caller, InodePointer inode) {
   if (parts_.options.keep_for > Duration() || !parts_.inodes.is_fresh(*inode) ||
-      MUTANT("M7726", "an open is refused by a cached mode"))
+      parts_.inodes.is_leased(*inode) || MUTANT("M7726", "an open is refused by a cached mode"))
     co_return MountResult<>();
   // On a user's mount the kernel checks only what it checks for root.
   const uint32_t rights = doubtful_rights(needs_kernel_checks() ? caller.uid : 0, stat_of(*inode),
@@ -224,7 +226,13 @@ Task<MountResult<FileSystemSpace>> FileSystem::cluster_space(placement::Policy p
 
 Task<ErrnoResult<FileSystemSpace>> FileSystem::space(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
-  CO_TRY(found, co_await calls_.inspect(inode, {.room = true}));
+  metadata::InodeFound found;
+  if (inode->layout && !inode->layout->has_quota && parts_.leased.has_layout(*inode)) {
+    found.layout = *inode->layout;
+  } else {
+    CO_TRY(inspected, co_await calls_.inspect(inode, {.room = true}));
+    found = std::move(inspected);
+  }
   CO_TRY(out, co_await cluster_space(found.layout.policy));
   if (found.bytes) {
     out.bytes = found.bytes->most;

@@ -70,12 +70,26 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
   return {record.handle, is_direct(mode)};
 }
 
+// A lease does not cover a user's rights, which may depend on the time and on other groups' rows.
+Task<bool> FileSystem::may_open_unasked(InodePointer inode, OpenMode mode, bool retry) {
+  if (!mode.writes && !retry && parts_.options.keep_for > Duration() &&
+      co_await may_reopen(parts_, calls_, inode))
+    co_return true;
+  if (parts_.user) co_return false;
+  const RequestTime begun = parts_.inodes.now();
+  co_await leases_.resume(inode);
+  if (!parts_.inodes.is_leased(*inode) || (begun.when < inode->suspect_until && !retry) ||
+      (mode.writes && !parts_.leased.has_layout(*inode)))
+    co_return false;
+  if (mode.reads) inode->last_open = begun;
+  co_return true;
+}
+
 Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                                  bool retry) {
   if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
   const RequestTime begun = parts_.inodes.now();
-  if (!mode.writes && !retry && parts_.options.keep_for > Duration() &&
-      co_await may_reopen(parts_, calls_, inode)) {
+  if (co_await may_open_unasked(inode, mode, retry)) {
     const Opened opened = add_handle(caller, inode, mode);
     co_await calls_.settle_caches(inode);
     co_return opened;

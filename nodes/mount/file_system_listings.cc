@@ -56,7 +56,7 @@ Task<ErrnoResult<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
     CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
     directory->last_open = asked;
   } else if (parts_.options.keep_for > Duration() && !directory->removed &&
-             parts_.env.now() >= directory->fresh_until) {
+             !parts_.inodes.is_leased(*directory) && parts_.env.now() >= directory->fresh_until) {
     // A cached name may lead to a directory that was replaced, and would be listed as empty. Only
     // during the open does ESTALE make the kernel walk the path again.
     const auto kept = names_.find_page(*directory, "");
@@ -92,9 +92,11 @@ Task<MountResult<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uin
   if (!listing->holds(index) && index < listing->count)
     co_return co_await refetch_page(listing, std::prev(listing->pages.upper_bound(index))->first);
   while (!listing->holds(index) && listing->has_more) {
-    const RequestTime now = parts_.inodes.now();
+    RequestTime now = parts_.inodes.now();
     auto answer = names_.find_page(*listing->directory, listing->last);
-    if (!answer) {
+    if (!answer || parts_.inodes.valid_lease(*listing->directory) != nullptr) {
+      co_await leases_.acquire(listing->directory);
+      now = parts_.inodes.now();
       CO_TRY(listed,
              co_await calls_.list(listing->directory, listing->last,
                                   listing->count == 0 ? kFirstPageEntries : limits::kListPageMax));
@@ -161,6 +163,7 @@ KernelEntry FileSystem::listed_entry(const Listing& listing, const metadata::Lis
   inode = std::move(found);
   parts_.inodes.find_at(*inode, listing.directory, listed.name);
   parts_.inodes.accept(*inode, *attributes.status, listing.asked);
+  if (listed.lacks_xattrs) parts_.inodes.accept_xattrs(*inode, {}, listing.asked);
   if (!attributes.link_target.empty()) inode->target = attributes.link_target;
   if (PageCache::hides_remote_change(*inode)) {
     calls_.settle_caches_soon(std::exchange(inode, nullptr));

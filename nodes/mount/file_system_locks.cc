@@ -103,6 +103,7 @@ Task<ErrnoResult<std::optional<metadata::FileLock>>> FileSystem::test_lock(
 
 Task<> FileSystem::leave_cluster() {
   co_await claims_.release_all();
+  co_await leases_.release_all();
   co_await registration_.end();
 }
 

@@ -28,12 +28,14 @@ std::optional<DentryCache::Answer> FileSystem::kept_name(const Caller& caller,
                                                          const Inode& directory,
                                                          const std::string& name) const {
   auto kept = names_.find_name(directory, name);
-  if (!kept || retries_.is_retrying(caller.thread)) return {};
+  if (!kept || retries_.is_retrying(caller.thread) || parts_.leased.find(directory, name))
+    return {};
   if (has_unknown_threads_ && kept->inode && !kept->inode->is_directory()) return {};
   return kept;
 }
 
 Task<MountResult<InodePointer>> FileSystem::ask_for_name(InodePointer directory, std::string name) {
+  co_await leases_.acquire(directory);
   const RequestTime asked = parts_.inodes.now();
   auto found = co_await calls_.look_up(directory, name);
   const bool is_missing = !found && found.error() == ENOENT;
@@ -88,9 +90,10 @@ Task<MountResult<metadata::InodeChanged>> FileSystem::change_names(
 }
 
 // The cached status follows the change, so that the next path through the directory needs no query.
-void FileSystem::note_name_change(const InodePointer& directory, WallTime time,
-                                  int subdirectories) {
+void FileSystem::note_name_change(const InodePointer& directory, const std::string& name,
+                                  WallTime time, int subdirectories) {
   parts_.inodes.note_own_change(*directory);
+  names_.forget_name(*directory, name);
   metadata::InodeStatus& status = *directory->status;
   status.modified = status.changed = time;
   if (status.links > 1) status.links = std::max(2U, status.links + subdirectories);
@@ -152,12 +155,13 @@ Task<MountResult<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumb
            return operation;
          }));
   InodePointer child = parts_.inodes.get(made.status.file);
-  InodeTable::place(*child, parent, std::move(name));
+  InodeTable::place(*child, parent, name);
   child->ticket = {std::move(operation.path), std::move(made.ticket)};
   child->target = std::move(inode.target);
   parts_.inodes.accept(*child, std::move(made.status), asked);
   if (!inode.is_directory) parts_.inodes.accept(*child, std::move(made.layout), asked);
-  note_name_change(parent, made.time, inode.is_directory ? 1 : 0);
+  parts_.inodes.accept_xattrs(*child, {}, asked);
+  note_name_change(parent, name, made.time, inode.is_directory ? 1 : 0);
   std::ignore = co_await learn_owners(child);
   co_return child;
 }
@@ -204,7 +208,7 @@ Task<ErrnoResult<KernelEntry>> FileSystem::link(Caller caller, NodeNumber node,
   parts_.inodes.find_at(*inode, parent, name);
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), {asked, parts_.inodes.now().own_changes});
-  note_name_change(parent, made.time, 0);
+  note_name_change(parent, name, made.time, 0);
   co_return barrier_.lend(directory, std::move(name), entry_for_kernel(inode), asked);
 }
 
@@ -219,7 +223,7 @@ Task<ErrnoResult<>> FileSystem::remove(Caller caller, NodeNumber directory, std:
          }));
   barrier_.note_removal(directory, name);
   note_unlinked(removed.status.file.file, is_directory || removed.status.links <= 1);
-  note_name_change(parent, removed.time, is_directory ? -1 : 0);
+  note_name_change(parent, name, removed.time, is_directory ? -1 : 0);
   co_return ErrnoResult<>();
 }
 
@@ -232,6 +236,8 @@ Task<ErrnoResult<>> FileSystem::rename(Caller caller, NodeNumber directory, std:
   CO_TRY_VOID(co_await drain_named(from, name));
   CO_TRY(to, directory_to_change(to_directory, to_name));
   CO_TRY_VOID(co_await drain_named(to, to_name));
+  const RequestTime asked = parts_.inodes.now();
+  const bool gets_new_status = parts_.takes_leases();
   const auto moved = co_await change_names(caller.uid, {from, to}, [&]() -> metadata::Operation {
     return metadata::MoveEntry{from->path_of(name), from->file.file, to->path_of(to_name),
                                to->file.file, no_replace};
@@ -249,12 +255,18 @@ Task<ErrnoResult<>> FileSystem::rename(Caller caller, NodeNumber directory, std:
                   is_directory || !replaced->status || replaced->status->links <= 1);
   if (const InodePointer inode = parts_.inodes.find(moved->status.file.file)) {
     // Another client may have moved the inode to the source, from a name that the kernel still has.
-    parts_.inodes.find_at(*inode, from, std::move(name));
-    InodeTable::place(*inode, to, std::move(to_name));
+    parts_.inodes.find_at(*inode, from, name);
+    InodeTable::place(*inode, to, to_name);
+    const bool is_current =
+        gets_new_status && asked.own_changes >= inode->own_change && !moved->status.appending;
     parts_.inodes.outdate(*inode);
+    if (is_current) {
+      parts_.inodes.accept(*inode, moved->status, {asked.when, inode->own_change});
+      calls_.settle_caches_soon(inode);
+    }
   }
-  note_name_change(to, moved->time, is_directory && !moved->replaced ? 1 : 0);
-  note_name_change(from, moved->time, is_directory ? -1 : 0);
+  note_name_change(to, to_name, moved->time, is_directory && !moved->replaced ? 1 : 0);
+  note_name_change(from, name, moved->time, is_directory ? -1 : 0);
   co_return ErrnoResult<>();
 }
 

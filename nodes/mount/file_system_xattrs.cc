@@ -1,10 +1,12 @@
-// FileSystem: the requests on extended attributes. "user.*" are labels, and each request for them
-// asks the cluster. ACLs and "security.*" are part of an inode's status, and are cached with it.
+// FileSystem: the requests on extended attributes. "user.*" are labels, which are cached only under
+// a lease or --cache. ACLs and "security.*" are part of an inode's status, and are cached with it.
 
 #include <algorithm>
+#include <functional>
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/posix/acl.h"
+#include "core/namespace/api/posix/user_xattrs.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 #include "nodes/mount/translation/acl_xattr.h"
@@ -17,7 +19,6 @@ constexpr std::string_view kSecurityNamespace = "security.";
 constexpr std::string_view kAccessAclName = "system.posix_acl_access";
 constexpr std::string_view kDefaultAclName = "system.posix_acl_default";
 
-bool is_shown_label(std::string_view name) { return !name.starts_with("s3."); }
 bool is_acl_name(std::string_view name) {
   return name == kAccessAclName || name == kDefaultAclName;
 }
@@ -28,7 +29,7 @@ ErrnoResult<std::string> label_of(std::string_view name) {
   name.remove_prefix(kUserNamespace.size());
   if (name.empty()) return refuse(EINVAL);
   if (name.size() > limits::kLabelNameBytesMax) return refuse(ERANGE);
-  if (!is_shown_label(name)) return refuse(EPERM);
+  if (!metadata::is_user_xattr_name(name)) return refuse(EPERM);
   return std::string(name);
 }
 
@@ -61,6 +62,25 @@ Task<MountResult<std::string>> FileSystem::get_protection(InodePointer inode, st
   co_return co_await acl_to_xattr(owners_, std::move(acl));
 }
 
+// Also makes the inode's status current. The cluster checks the rights `access`, unless they are 0.
+Task<MountResult<std::vector<metadata::Label>>> FileSystem::user_xattrs(InodePointer inode,
+                                                                        uint32_t access) {
+  const InodeTable& inodes = parts_.inodes;
+  const auto& known = inode->xattrs_asked;
+  // A user's access policy decides which values are shown, so only their absence is cached.
+  if (access == 0 && known && (!parts_.user || inode->xattrs.empty())) {
+    if (inodes.is_fresh(*inode) && inodes.keeps(*inode, *known)) co_return inode->xattrs;
+    co_await leases_.resume(inode);
+    if (known && inodes.is_leased(*inode) && inodes.is_leased_since(*inode, known->when))
+      co_return inode->xattrs;
+  }
+  const RequestTime asked = inodes.now();
+  CO_TRY(found, co_await calls_.inspect(inode, {.access = access, .labels = true}));
+  std::erase_if(found.labels, std::not_fn(metadata::is_user_xattr));
+  inodes.accept_xattrs(*inode, found.labels, asked);
+  co_return std::move(found.labels);
+}
+
 Task<ErrnoResult<std::string>> FileSystem::get_xattr(NodeNumber node, std::string name) {
   if (lacks_xattr(node, name)) co_return refuse(ENODATA);
   CO_TRY(inode, parts_.inodes.held(node));
@@ -68,27 +88,23 @@ Task<ErrnoResult<std::string>> FileSystem::get_xattr(NodeNumber node, std::strin
     co_return co_await get_protection(std::move(inode), std::move(name));
   const auto label = label_of(name);
   if (!label) co_return refuse(name.starts_with("system.") ? EOPNOTSUPP : ENODATA);
-  metadata::InodeQuery query{.labels = true};
-  if (parts_.is_users()) query.access = 4;  // xattr(7) demands the right to read
-  CO_TRY(found, co_await calls_.inspect(inode, std::move(query)));
-  for (metadata::Label& one : found.labels)
-    if (one.kind == metadata::LabelKind::kXattr && one.name == *label)
-      co_return std::move(one.value);
+  // xattr(7) demands the right to read.
+  CO_TRY(labels, co_await user_xattrs(inode, parts_.is_users() ? 4 : 0));
+  for (metadata::Label& one : labels)
+    if (one.name == *label) co_return std::move(one.value);
   co_return refuse(ENODATA);
 }
 
 Task<ErrnoResult<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
-  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
+  CO_TRY(labels, co_await user_xattrs(inode, 0));
   std::vector<std::string> names;
   const auto add = [&names](std::string_view prefix, const std::string& name) {
     if (!name.contains('\0') && prefix.size() + name.size() <= limits::kLabelNameBytesMax)
       names.push_back(std::string(prefix) + name);
   };
-  for (const metadata::Label& label : found.labels)
-    if (label.kind == metadata::LabelKind::kXattr && is_shown_label(label.name))
-      add(kUserNamespace, label.name);
-  const metadata::Protection& protection = found.status.protection;
+  for (const metadata::Label& label : labels) add(kUserNamespace, label.name);
+  const metadata::Protection& protection = inode->status->protection;
   for (const auto& attribute : protection.security) add(kSecurityNamespace, attribute.name);
   if (!protection.acl.empty()) names.emplace_back(kAccessAclName);
   if (!protection.default_acl.empty()) names.emplace_back(kDefaultAclName);

@@ -7,6 +7,11 @@
 #include "nodes/mount/open_state.h"
 
 namespace dogfs::mount {
+namespace {
+
+constexpr size_t kCachedXattrBytesMax = 1024;  // per inode
+
+}  // namespace
 
 std::string Inode::path() const { return parent ? parent->path_of(name) : own_path; }
 
@@ -60,7 +65,10 @@ void InodeTable::forget(NodeNumber node, uint64_t lookups) {
   const auto found = held_.find(node);
   if (found == held_.end()) return;
   found->second->lookups -= std::min(lookups, found->second->lookups);
-  if (found->second->lookups == 0) held_.erase(found);
+  if (found->second->lookups > 0) return;
+  if (!found->second->removed)
+    forgotten_change_ = std::max(forgotten_change_, found->second->own_change);
+  held_.erase(found);
 }
 
 // Avoids a cycle: after other clients' moves, the cached new parent may seem to be below the inode.
@@ -103,6 +111,7 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, RequestTime 
     if (status.links < known->links) inode.suspect_until = env_.now() + cache_for_;
     if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
   }
+  if (!inode.status && asked.own_changes < forgotten_change_) inode.doubted_until = env_.now();
   inode.fresh_until = status.partial ? Instant() : asked.when + cache_for_;
   inode.status = std::move(status);
   return true;
@@ -119,7 +128,59 @@ void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, RequestTime 
   inode.layout_asked = asked.when;
 }
 
+void InodeTable::accept_xattrs(Inode& inode, std::vector<metadata::Label> xattrs,
+                               RequestTime asked) const {
+  size_t bytes = 0;
+  for (const metadata::Label& label : xattrs)
+    bytes += sizeof(label) + label.name.size() + label.value.size();
+  if (asked.own_changes < inode.own_change) return;
+  inode.xattrs_asked.reset();
+  if (bytes > kCachedXattrBytesMax) return;
+  inode.xattrs = std::move(xattrs);
+  inode.xattrs_asked = asked;
+}
+
+const DirectoryLease* InodeTable::valid_lease(const Inode& directory) const {
+  const DirectoryLease* lease = directory.lease.get();
+  if (lease == nullptr || !lease->group->is_valid(env_)) return nullptr;
+  lease->group->used = env_.now();
+  if (on_lease_use_)
+    on_lease_use_(lease->group->token, directory.file.file, env_.now() - lease->since);
+  return lease;
+}
+
+bool InodeTable::is_name_leased_since(const Inode& inode, Instant asked) const {
+  const DirectoryLease* lease = inode.parent ? valid_lease(*inode.parent) : nullptr;
+  if (lease == nullptr || asked < lease->since || inode.parent->changing_names.contains(inode.name))
+    return false;
+  const auto named = lease->names.find(inode.name);
+  return named != lease->names.end() && named->second.get() == &inode;
+}
+
+// A file's row stays in its home, the directory in which the file was made.
+bool InodeTable::is_leased_since(const Inode& inode, Instant asked) const {
+  if (!inode.status || inode.removed || inode.status->appending || inode.status->striped ||
+      asked <= inode.doubted_until)
+    return false;
+  const auto has_lease = [&](const Inode* directory) {
+    const DirectoryLease* lease = directory != nullptr ? valid_lease(*directory) : nullptr;
+    return lease != nullptr && asked >= lease->since;
+  };
+  if (inode.is_directory())
+    return has_lease(&inode) ||
+           (is_name_leased_since(inode, asked) &&
+            inode.parent->lease->group->slots.contains(slot_of(inode.file.file)));
+  return is_name_leased_since(inode, asked) &&
+         (inode.file.home == inode.parent->file.file || has_lease(find(inode.file.home).get()) ||
+          MUTANT("M7742", "a moved file is cached under the lease of its new directory alone"));
+}
+
+bool InodeTable::is_leased(const Inode& inode) const {
+  return inode.fresh_until != Instant() && is_leased_since(inode, status_asked(inode));
+}
+
 Duration InodeTable::cache_ttl(const Inode& inode) const {
+  if (is_leased(inode)) return cache_for_;
   const Instant asked = status_asked(inode);
   if (inode.fresh_until == Instant() || !may_cache(asked)) return {};
   const bool is_written = inode.open && inode.open->writing_handles > 0;
@@ -148,6 +209,7 @@ bool InodeTable::keeps(const Inode& inode, RequestTime asked) const {
 
 void InodeTable::outdate(Inode& inode) {
   note_own_change(inode);
+  inode.unknown_change = inode.own_change;
   inode.fresh_until = {};
 }
 

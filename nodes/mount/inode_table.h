@@ -5,9 +5,12 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "core/env/env.h"
+#include "nodes/mount/caches/directory_lease.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/requests.h"
 
@@ -40,6 +43,7 @@ struct Inode {
   std::string own_path = {};
   metadata::Opening ticket = {};  // proves to the cluster that a user has opened the file
   bool removed = false;
+  bool has_unknown_end = false;  // its open append block is out of reach; see ClusterCalls::take()
 
   std::optional<metadata::InodeStatus> status = {};
   Instant fresh_until = {};
@@ -56,7 +60,16 @@ struct Inode {
   Instant suspect_until = {};
   KernelView in_kernel = {};
   std::optional<RequestTime> last_open = {};  // the last open for reading that the cluster allowed
-  Instant files_renewed = {};  // when a listing last refreshed its files (caches/kept_opens.h)
+  Instant files_renewed = {};   // when a listing last refreshed its files (caches/kept_opens.h)
+  uint64_t unknown_change = 0;  // the last `own_change` whose effect the mount does not know
+
+  std::unique_ptr<DirectoryLease> lease = nullptr;
+  Instant lease_refused_until = {};
+  // A status from up to this time may count a concurrent own change twice, or not at all.
+  Instant doubted_until = Instant::min();
+  std::multiset<std::string> changing_names = {};  // names that this mount is changing right now
+  std::vector<metadata::Label> xattrs = {};  // the "user.*" attributes, if `xattrs_asked` is set
+  std::optional<RequestTime> xattrs_asked = {};
 
   uint64_t lock_changes = 0;  // the file's count of lock changes after this mount's last one
   // How often other mounts may have used its locks, and how many of those uses the caches reflect.
@@ -79,7 +92,8 @@ class InodeTable {
       : env_(env),
         cache_for_(options.cache_for),
         keep_for_(options.keep_for),
-        takes_over_(options.takes_over) {}
+        takes_over_(options.takes_over),
+        on_lease_use_(options.on_lease_use) {}
   ~InodeTable();
   InodeTable(const InodeTable&) = delete;
   InodeTable& operator=(const InodeTable&) = delete;
@@ -119,6 +133,17 @@ class InodeTable {
   // Whether a reply is recent enough to also serve the program's next system call.
   bool is_recent(Instant asked) const;
 
+  // Caches the inode's "user.*" attributes, unless they are large or may be outdated.
+  void accept_xattrs(Inode& inode, std::vector<metadata::Label> xattrs, RequestTime asked) const;
+
+  // --- Leases on directories (caches/README.md) ---
+  // The directory's lease, if it is valid now. Asking counts as a use, which keeps it renewed.
+  const DirectoryLease* valid_lease(const Inode& directory) const;
+  // Whether no other client can have changed the inode or its name from `asked` until now.
+  bool is_leased_since(const Inode& inode, Instant asked) const;
+  // Whether the cached status is as current as an answer of the cluster would be.
+  bool is_leased(const Inode& inode) const;
+
   // --- For MountOptions::keep_for (caches/README.md) ---
   // How much longer the reply to a query sent at `asked` may be cached; 0 without that option.
   Duration extended_cache_ttl(Instant asked) const;
@@ -129,15 +154,19 @@ class InodeTable {
  private:
   using Known = std::map<InodeId, std::weak_ptr<Inode>>;
 
+  bool is_name_leased_since(const Inode& inode, Instant asked) const;
+
   Env& env_;
   const Duration cache_for_;
   const Duration keep_for_;
   const bool takes_over_;
+  const MountOptions::LeaseObserver on_lease_use_;
   // All inodes in memory, by id. Each removes its entry when it is destroyed.
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;
   uint64_t own_changes_ = 0;
+  uint64_t forgotten_change_ = 0;  // the last own change of an inode that the kernel has forgotten
   Instant cached_from_ = {};
   Instant kept_after_ = {};
 };

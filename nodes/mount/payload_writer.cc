@@ -37,7 +37,8 @@ Task<MountResult<uint32_t>> PayloadWriter::inline_bytes() {
 
 // Refreshes an old encryption setting, since bytes reach a pack before the leader can refuse them.
 Task<MountResult<PayloadWriter::Key>> PayloadWriter::choose_key(InodePointer inode) {
-  if (!inode->layout || parts_.env.now() - inode->layout_asked >= nodes::kLayoutLifetime)
+  if (!inode->layout || (parts_.env.now() - inode->layout_asked >= nodes::kLayoutLifetime &&
+                         !parts_.leased.has_layout(*inode)))
     CO_TRY_VOID(co_await calls_.inspect(inode));
   const std::string name = inode->layout->key_name;
   if (name.empty()) co_return std::nullopt;
@@ -50,12 +51,13 @@ Task<MountResult<PayloadWriter::Key>> PayloadWriter::choose_key(InodePointer ino
 }
 
 Task<MountResult<StoredPayload>> PayloadWriter::store(InodePointer inode, std::vector<Buffer> bytes,
-                                                      StorageMethod first) {
+                                                      StorageMethod first, bool waits_for_space) {
   CO_TRY(key, co_await choose_key(inode));
   uint64_t length = 0;
   for (const Buffer& piece : bytes) length += piece.size();
   BuffersSource source(std::move(bytes));
-  const nodes::StoreOptions options{.pack = !inode->layout->dedup, .size = length};
+  const nodes::StoreOptions options{
+      .pack = !inode->layout->dedup, .size = length, .waits_for_space = waits_for_space};
   nodes::StagedBytes staged(parts_.puts, source, options);
   if (first != StorageMethod::kUpload)  // reading from memory cannot fail
     std::ignore = co_await staged.read_if_small(first == StorageMethod::kInline ? length : 0);

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -206,11 +207,15 @@ struct MountOptions {
   // The host and the mount point, as shown in the cluster's list of mounts.
   std::string host = {};
   std::string mount_point = {};
+  bool leases = true;  // false: the mount takes no leases on directories
+  // For checkers: hears whenever the mount relies on a lease that it has held for `age`.
+  using LeaseObserver = std::function<void(uint64_t token, InodeId directory, Duration age)>;
+  LeaseObserver on_lease_use = nullptr;
 
   Duration wait_limit() const { return hard ? kEndlessWait : timeout; }
 };
 
-// Counters since the mount began. The last three are current values instead.
+// Counters since the mount began. The last four are current values instead.
 struct MountCounts {
   uint64_t queries = 0;
   uint64_t entries = 0;  // log entries, without those of uploads
@@ -222,11 +227,14 @@ struct MountCounts {
   uint64_t regained_locks = 0;  // these two count an owner's locks in a file as one
   uint64_t lost_locks = 0;
   uint64_t invalidations = 0;
+  uint64_t lease_renewals = 0;  // queries for which no program waits
+  uint64_t recalled_leases = 0;
   uint64_t read_bytes = 0;
   uint64_t written_bytes = 0;
   uint64_t dirty_bytes = 0;
   uint64_t open_files = 0;
   uint64_t inodes = 0;
+  uint64_t leased_directories = 0;
 };
 
 }  // namespace dogfs::mount

@@ -19,12 +19,12 @@
 
 #include "core/base/limits.h"
 #include "tools/client/profile.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/dogfs/server/service_notice.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
@@ -55,6 +55,7 @@ struct MountRequest {
   bool numeric_ids = false;
   bool read_only = false;
   bool no_trash = false;
+  bool no_leases = false;
   bool hard = false;
   bool foreground = false;
   std::string memory = "512MiB";
@@ -114,7 +115,8 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
                              .memory_bytes = *memory,
                              .keep_for = std::chrono::seconds(*kept),
                              .timeout = std::chrono::seconds(*seconds),
-                             .hard = request.hard};
+                             .hard = request.hard,
+                             .leases = !request.no_leases};
 }
 
 Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& target) {
@@ -211,6 +213,8 @@ void add_mount_command(CLI::App& app, Output& output) {
       .flag("--read-only", request->read_only, "Refuse all changes")
       .option("--snapshot", request->snapshot, "Show --path as it is in this snapshot, read-only")
       .flag("--no-trash", request->no_trash, "Removed files bypass the cluster's trash")
+      .flag("--no-leases", request->no_leases,
+            "Lease no directories, so that no writer ever waits for this mount")
       .option("--memory", request->memory, "Memory for caches and buffers [default: 512MiB]")
       .option("--cache", request->cache,
               "Time to cache missing names, listings and opens for reading [default: 0s]")

@@ -18,6 +18,12 @@ std::string mount_metrics_text(const FuseDispatcher& shell) {
     metrics.add("dogfs_mount", counts, metric_label("operation", name));
   const mount::MountCounts now = shell.files.counts();
   metrics.add("dogfs_mount_queries_total", "Queries of the metadata.", now.queries);
+  metrics.add("dogfs_mount_leased_directories", "Directories that are served from the cache.",
+              now.leased_directories);
+  metrics.add("dogfs_mount_lease_renewals_total", "Renewals of those leases in the background.",
+              now.lease_renewals);
+  metrics.add("dogfs_mount_recalled_leases_total", "Leases that were given up for a writer.",
+              now.recalled_leases);
   metrics.add("dogfs_mount_entries_total", "Changes of the metadata, without uploads.",
               now.entries);
   metrics.add("dogfs_mount_commits_total", "Batches of changes that were committed.", now.commits);

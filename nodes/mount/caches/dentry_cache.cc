@@ -17,7 +17,7 @@ std::optional<DentryCache::Answer> DentryCache::find(const Inode& directory, Kin
                                                      const std::string& name) const {
   if (places_.empty()) return {};
   const auto found = places_.find({directory.file.file, kind, name});
-  if (found == places_.end() || !inodes_.keeps(directory, found->second->answer.asked)) return {};
+  if (found == places_.end() || !is_kept(*found->second)) return {};
   return found->second->answer;
 }
 
@@ -79,9 +79,22 @@ void DentryCache::keep(const InodePointer& directory, Kind kind, const std::stri
   names_ += 1 + answer.page.entries.size();
   while (!oldest_first_.empty()) {
     const Kept& oldest = oldest_first_.front();
-    if (names_ <= names_max_ && inodes_.keeps(*oldest.directory, oldest.answer.asked)) return;
+    if (names_ <= names_max_ && is_kept(oldest)) return;
     drop(oldest_first_.begin());
   }
+}
+
+bool DentryCache::is_kept(const Kept& kept) const {
+  RequestTime asked = kept.answer.asked;
+  if (kept.answer.inode && asked.own_changes >= kept.directory->unknown_change)
+    asked.own_changes = kept.directory->own_change;
+  return inodes_.keeps(*kept.directory, asked);
+}
+
+void DentryCache::forget_name(const Inode& directory, const std::string& name) {
+  if (places_.empty()) return;
+  const auto found = places_.find({directory.file.file, Kind::kName, name});
+  if (found != places_.end()) drop(found->second);
 }
 
 void DentryCache::drop(Place place) {

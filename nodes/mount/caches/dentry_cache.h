@@ -28,6 +28,8 @@ class DentryCache {
   // Returns a cached lookup. Names are escaped as the cluster stores them (stored_name()).
   std::optional<Answer> find_name(const Inode& directory, const std::string& name) const;
   void keep_name(const InodePointer& directory, const std::string& name, const Answer& answer);
+  // After an own change of this name. The other existing names of the directory stay cached.
+  void forget_name(const Inode& directory, const std::string& name);
   // Returns the cached listing page that follows the name `after`.
   std::optional<Answer> find_page(const Inode& directory, const std::string& after) const;
   void keep_page(const InodePointer& directory, const std::string& after, const Answer& answer);
@@ -45,6 +47,7 @@ class DentryCache {
   std::optional<Answer> find(const Inode& directory, Kind kind, const std::string& name) const;
   void keep(const InodePointer& directory, Kind kind, const std::string& name,
             const Answer& answer);
+  bool is_kept(const Kept& kept) const;
   void drop(Place place);
 
   const InodeTable& inodes_;

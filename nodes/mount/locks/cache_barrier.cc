@@ -102,6 +102,9 @@ Task<> CacheBarrier::check_name(Name name, Cached cached) {
   parts_.kernel.outdate(cached.node);
   const auto directory = parts_.inodes.held(name.first);
   if (name.second.empty() || !directory) co_return;
+  if (const InodePointer leased = parts_.leased.find(**directory, name.second).value_or(nullptr);
+      leased && parts_.inodes.number_of(*leased) == cached.node)
+    co_return;
   if (cached.is_checked && parts_.kernel.can_expire_names())
     co_return co_await expire_name(std::move(name), cached);
   if (const auto latest = cached_.find(name);
@@ -157,7 +160,7 @@ Task<> CacheBarrier::check_open_files(InodePointer current) {
 // Waits for a running commit, during which another mount's change looks like this mount's own.
 Task<> CacheBarrier::check_open_file(InodePointer inode,
                                      std::map<InodeId, InodePointer>* unchecked) {
-  if (!co_await calls_.inspect(inode)) co_return;
+  if (!parts_.inodes.is_leased(*inode) && !co_await calls_.inspect(inode)) co_return;
   if (inode->open && inode->open->is_committing && !co_await writes_.drain(inode)) co_return;
   unchecked->erase(inode->file.file);
 }

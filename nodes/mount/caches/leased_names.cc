@@ -1,0 +1,169 @@
+#include "nodes/mount/caches/leased_names.h"
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/objects/key_path.h"
+
+namespace dogfs::mount {
+namespace {
+
+// One name is kept per this much mount memory.
+constexpr size_t kBudgetBytesPerLeasedName = 8 * limits::kKiB;
+// With more entries of unknown status, one listing is cheaper than their lookups.
+constexpr size_t kUnleasedEntriesMax = 1;
+
+// Whether no own change of a name can have crossed the query.
+bool is_unchanged_since(const Inode& directory, RequestTime asked) {
+  return directory.changing_names.empty() && asked.own_changes >= directory.own_change;
+}
+
+// A listing may leave a reserved name out, although a lookup finds it.
+bool would_be_listed(const DirectoryLease& lease, const std::string& name) {
+  return lease.is_listed(name) && !name.starts_with(metadata::kReservedName);
+}
+
+}  // namespace
+
+LeasedNames::LeasedNames(Env& env, InodeTable& inodes, size_t memory_bytes)
+    : env_(env),
+      inodes_(inodes),
+      names_max_(memory_bytes / kBudgetBytesPerLeasedName),
+      token_(env.random().next() | 1) {}
+
+bool LeasedNames::begin(const InodePointer& directory, std::shared_ptr<GroupLeases> group,
+                        Instant asked) {
+  if (directory->lease || directory->removed) return false;
+  if (asked <= group->recalled && !MUTANT("M7743", "a lease begins although its recall came first"))
+    return false;
+  directory->lease = std::make_unique<DirectoryLease>(std::move(group), env_.now());
+  oldest_first_.emplace(std::pair(env_.now(), directory->file.file), directory);
+  return true;
+}
+
+void LeasedNames::drop(InodeId directory) {
+  const InodePointer inode = inodes_.find(directory);
+  if (!inode || !inode->lease) return;
+  names_ -= inode->lease->names.size();
+  oldest_first_.erase({inode->lease->since, directory});
+  inode->lease = nullptr;
+}
+
+void LeasedNames::drop_all(const GroupLeases* group) {
+  for (auto next = oldest_first_.begin(); next != oldest_first_.end();) {
+    const Inode& directory = *next++->second;
+    if (group == nullptr || directory.lease->group.get() == group) drop(directory.file.file);
+  }
+}
+
+void LeasedNames::abandon() {
+  drop_all(nullptr);
+  token_ += 2;  // it stays odd, and so never becomes 0
+}
+
+std::optional<InodePointer> LeasedNames::find(const Inode& directory,
+                                              const std::string& name) const {
+  const DirectoryLease* lease = inodes_.valid_lease(directory);
+  if (lease == nullptr || directory.changing_names.contains(name)) return std::nullopt;
+  const auto found = lease->names.find(name);
+  if (found == lease->names.end())
+    return would_be_listed(*lease, name) ? std::optional(InodePointer()) : std::nullopt;
+  // An open validates only the name under which the inode was last seen.
+  const InodePointer& inode = found->second;
+  if (inode &&
+      (inode->parent.get() != &directory || inode->name != name || !inodes_.is_leased(*inode)))
+    return std::nullopt;
+  return inode;
+}
+
+std::optional<metadata::Listing> LeasedNames::find_page(const Inode& directory,
+                                                        const std::string& after,
+                                                        size_t count) const {
+  const DirectoryLease* lease = inodes_.valid_lease(directory);
+  if (lease == nullptr || !directory.changing_names.empty()) return std::nullopt;
+  metadata::Listing page;
+  size_t unleased = 0;
+  auto next = lease->names.upper_bound(after);
+  for (; next != lease->names.end() && lease->is_listed(next->first) && page.entries.size() < count;
+       ++next) {
+    const auto& [name, inode] = *next;
+    if (!inode) continue;
+    const bool is_current = inodes_.is_leased(*inode);
+    unleased += is_current ? 0 : 1;
+    if (!inode->status || unleased > kUnleasedEntriesMax) return std::nullopt;
+    metadata::ListEntry& entry = page.entries.emplace_back();
+    entry.name = name;
+    entry.attributes.kind =
+        inode->is_directory() ? metadata::EntryKind::kDirectory : metadata::EntryKind::kFile;
+    entry.attributes.id = inode->file.file;
+    entry.attributes.type = inode->status->type;
+    if (is_current) entry.attributes.status = *inode->status;
+  }
+  page.more = !lease->is_complete || next != lease->names.end();
+  if (page.more && page.entries.empty()) return std::nullopt;
+  return page;
+}
+
+// A file's layout follows from the directories above all its names.
+bool LeasedNames::has_layout(const Inode& inode) const {
+  return inode.layout && inode.layout_asked > last_move_ && inodes_.is_leased(inode) &&
+         inodes_.is_leased_since(inode, inode.layout_asked) &&
+         (inode.is_directory() || inode.status->links == 1);
+}
+
+void LeasedNames::put(DirectoryLease& lease, const std::string& name, InodePointer inode) {
+  if (!inode && would_be_listed(lease, name))
+    names_ -= lease.names.erase(name);
+  else if (lease.names.insert_or_assign(name, std::move(inode)).second)
+    ++names_;
+}
+
+// May drop the lease `grown`, too. A huge directory starts again, and spares the other directories.
+void LeasedNames::trim(DirectoryLease& grown) {
+  if (grown.names.size() > names_max_ / 2) {
+    names_ -= grown.names.size();
+    grown = {grown.group, grown.since};
+  }
+  while (names_ + oldest_first_.size() > names_max_) drop(oldest_first_.begin()->first.second);
+}
+
+void LeasedNames::set_name(Inode& directory, const std::string& name, InodePointer inode,
+                           Instant asked) {
+  if (!directory.lease || asked < directory.lease->since) return;
+  put(*directory.lease, name, std::move(inode));
+  trim(*directory.lease);
+}
+
+void LeasedNames::keep_name(Inode& directory, const std::string& name, InodePointer inode,
+                            RequestTime asked) {
+  if (is_unchanged_since(directory, asked)) set_name(directory, name, std::move(inode), asked.when);
+}
+
+void LeasedNames::keep_page(const InodePointer& directory, const std::string& after,
+                            const metadata::Listing& page, RequestTime asked,
+                            bool came_with_grant) {
+  DirectoryLease* lease = directory->lease.get();
+  if (lease == nullptr || (asked.when < lease->since && !came_with_grant) ||
+      !lease->is_listed(after) || !is_unchanged_since(*directory, asked))
+    return;
+  for (const metadata::ListEntry& listed : page.entries) {
+    const auto& status = listed.attributes.status;
+    if (!status) return;
+    const InodePointer inode = inodes_.get(status->file);
+    put(*lease, listed.name, inode);
+    if (status->appending || inodes_.number_of(*inode) == kRootNode) continue;
+    RequestTime true_at = asked;
+    const bool is_covered = inode->is_directory() ? !status->partial && !status->striped
+                                                  : inode->file.home == directory->file.file;
+    if (came_with_grant && is_covered) true_at.when = lease->since;
+    const bool has_other_name = !inode->is_directory() && status->links > 1 && inode->status;
+    if (!has_other_name) inodes_.find_at(*inode, directory, listed.name);
+    inodes_.accept(*inode, *status, true_at);
+    if (listed.lacks_xattrs) inodes_.accept_xattrs(*inode, {}, true_at);
+    if (!listed.attributes.link_target.empty()) inode->target = listed.attributes.link_target;
+  }
+  lease->is_complete |= !page.more;
+  if (!page.entries.empty() && !lease->is_listed(page.entries.back().name))
+    lease->listed_through = page.entries.back().name;
+  trim(*lease);
+}
+
+}  // namespace dogfs::mount
