@@ -44,6 +44,7 @@ class CacheWatcher {
 
   mount::MountOptions with_cache(mount::MountOptions options) {
     options.keep_for = std::chrono::seconds(random_.between(1, 4));
+    options.leases = options.leases && random_.chance(1, 3);  // a lease hides the age of answers
     return options;
   }
 

@@ -15,6 +15,7 @@
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/mounts/cache_watcher.h"
 #include "sim/run/workloads/mounts/kernel_races.h"
+#include "sim/run/workloads/mounts/lease_race.h"
 #include "sim/run/workloads/mounts/lock_fault_case.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
@@ -284,6 +285,10 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
   options.shared = !is_users_mount(number);
   options.uid = options.gid = options.shared ? 0 : kMountUserId;
   options.hard = load_.hard;
+  options.leases = env.random().chance(5, 6);
+  options.on_lease_use = [this](uint64_t token, InodeId directory, Duration age) {
+    record_->leases.note_use(token, directory, age, machines_.now());
+  };
   options.trash = env.random().chance(2, 3);
   // Some mounts get so little memory that they flush early, and never upload blocks of their own.
   if (env.random().chance(1, 4)) options.memory_bytes = 256 << 10;
@@ -294,6 +299,8 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
     const auto served = co_await kernel.serve([&] {
       return nursery(env, [&](Nursery& children) {
         children.spawn(run_processes(env, kernel, number));
+        children.spawn(posix::run_lease_race(env, client, kernel, number, *record_,
+                                             [this] { return is_over(); }));
         children.spawn(posix::run_sole_writer(env, client, options, &scenario_, *record_,
                                               [this] { return is_over(); }));
         if (number == 0)
@@ -344,6 +351,7 @@ Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
     counts_[traits.mount] = {{"mount_commits", counts.commits},
                              {"mount_commits_failed", counts.failed_commits},
                              {"mount_merges", counts.merges},
+                             {"mount_leases_recalled", counts.recalled_leases},
                              {"mount_claims_lost", counts.lost_claims},
                              {"mount_locks_regained", counts.regained_locks},
                              {"mount_locks_lost", counts.lost_locks},
@@ -397,6 +405,7 @@ void MountLoad::find_violations(const RunEvidence& evidence) {
   if (run_.simulation == nullptr) return;
   const std::vector<CommittedCommand>& commands = *evidence.commands;
   Tally& tally = record_->tally;
+  tally["mount_leased_changes"] = record_->leases.find_violations(commands, record_->violations);
   tally["mount_seeds_judged"] = posix::check_segment_seeds(commands, record_->violations);
   for (const auto* hosts :
        {&run_.simulation->cluster.metadata(), &run_.simulation->cluster.chunk()})
@@ -461,6 +470,9 @@ constexpr Floor kMountFloors[] = {
     {"mount_looks_outdated", 130, 6},
     {"mount_looks_after_expiry", 130, 4},
     {"mount_looks_after_lock", 124},
+    {"mount_opens_leased", 100, 10},
+    {"mount_leases_recalled", 100, 2},
+    {"mount_leased_changes", 100, 4},
     {"mount_holes", 157, 2},
     {"mount_truncations", 155},
     {"mount_merges", 155},

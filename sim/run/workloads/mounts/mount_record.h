@@ -18,6 +18,7 @@
 #include "sim/check/floors.h"
 #include "sim/check/posix/acl_model.h"
 #include "sim/check/posix/file_model.h"
+#include "sim/check/posix/lease_model.h"
 #include "sim/check/posix/lock_model.h"
 #include "sim/check/posix/log_model.h"
 #include "sim/check/posix/name_model.h"
@@ -97,6 +98,15 @@ struct NameTestDirectory : TestPath {
   std::map<uint64_t, std::string> targets = {};  // the targets of symbolic links, by inode
 };
 
+// A directory with one empty file. One mount keeps opening the file, until another changes it once.
+struct LeasedDirectory : TestPath {
+  uint32_t machine = 0;  // of the reader
+  Instant due;           // when the change should come
+  Instant last_read;
+  Instant began = kNever;  // like `confirmed`, a time of the change
+  Instant confirmed = kNever;
+};
+
 class MountRecord {
  public:
   MountRecord(const RunClock& clock, const Scenario& scenario, Random random, Violations& found);
@@ -132,6 +142,8 @@ class MountRecord {
   std::deque<AclDirectory> guarded;
   bool keeps_acls = true;  // the cluster version supports ACLs from the start
   NotesFile notes;
+  std::deque<LeasedDirectory> leased_directories;
+  LeaseModel leases;
 
  private:
   TestPath new_place(std::string_view stem, uint64_t buckets = 3);
