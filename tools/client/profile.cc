@@ -10,6 +10,7 @@
 
 #include "core/base/saved_text.h"
 #include "tools/client/private_file.h"
+#include "tools/client/shell_word.h"
 #include "tools/client/user_directories.h"
 
 namespace dogfs {
@@ -118,7 +119,7 @@ Result<Profile> Profile::read(const fs::path& file) {
     return fail(Code::kDenied,
                 "other users have access to the profile {0}, so it is not used; close it with: "
                 "chmod 600 {0}",
-                file.string());
+                tool::as_shell_word(file.string()));
   Profile profile{.file = file};
   TRY_VOID(read_lines(profile));
   if (profile.credentials.access_key.empty() || profile.credentials.secret.empty())

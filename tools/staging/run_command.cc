@@ -16,11 +16,11 @@
 
 #include "core/base/words.h"
 #include "sim/run/runner/run.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/init_signals.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/dogfs/cli/text/table.h"
 #include "tools/staging/left_out.h"
 #include "tools/staging/scenario_file.h"

@@ -11,6 +11,7 @@
 #include "tools/c/client/handles.h"
 #include "tools/c/client/options.h"
 #include "tools/c/client/process_exit.h"
+#include "tools/client/shell_word.h"
 #include "tools/client/thread_worker.h"
 #include "tools/client/user_directories.h"
 
@@ -46,7 +47,7 @@ Result<ClientSetup> local_setup(const fs::path& directory) {
   if (!file)
     return fail(Code::kInvalid,
                 "{0} holds no cluster that can be read; make one with: dogfs cluster up --dir {0}",
-                directory.string());
+                tool::as_shell_word(directory.string()));
   ClientSetup setup;
   Result<void> taken;
   try {

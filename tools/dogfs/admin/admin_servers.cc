@@ -11,9 +11,9 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/health/examination.h"
 #include "nodes/health/servers_json.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/entry_text.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/dogfs/cli/text/table.h"
 
 namespace dogfs::tool {

@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/settings/text_file.h"
@@ -146,9 +147,10 @@ void show_gateway(Output& output, const LocalGateway& gateway) {
                  {"secret_key", gateway.key.secret}});
   output.line(fmt::format("S3 is served on {}", url));
   output.line(fmt::format("The web console is at {}/ (log in with the key below)", url));
-  output.line(fmt::format("export AWS_ENDPOINT_URL={} AWS_DEFAULT_REGION=us-east-1", url));
-  output.line(fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}", gateway.key.id,
-                          gateway.key.secret));
+  output.line(
+      fmt::format("export AWS_ENDPOINT_URL={} AWS_DEFAULT_REGION=us-east-1", as_shell_word(url)));
+  output.line(fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}",
+                          as_shell_word(gateway.key.id), as_shell_word(gateway.key.secret)));
 }
 
 // For a log that others may collect.
@@ -184,7 +186,7 @@ Result<void> up(Output& output, const ClusterRequest& request) {
   output.object({{"up", place}, {"founded", founded}});
   const std::string done = founded ? "a new cluster was created in " + place
                                    : fmt::format("the cluster in {} is up", place);
-  output.line(fmt::format("{}: export DOGFS_CLUSTER={}", done, place));
+  output.line(fmt::format("{}: export DOGFS_CLUSTER={}", done, as_shell_word(place)));
   if (founded && request.secure) {
     output.object({{"profile", admin_profile_file(cluster).string()},
                    {"recovery_file", recovery_file(cluster).string()}});

@@ -10,6 +10,7 @@
 
 #include "core/env/await_both.h"
 #include "core/env/env.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
 #include "tools/dogfs/cluster_commands/cluster_log.h"
@@ -67,7 +68,7 @@ Error process_not_known(const LocalCluster& cluster, const LocalNode& node) {
   return {Code::kPrecondition,
           fmt::format("a process that {}/pid does not name uses the data of {}; stop it by hand "
                       "(fuser {}/data shows its number)",
-                      directory, node.name, directory)};
+                      directory, node.name, as_shell_word(directory))};
 }
 
 // Waits for one that was asked to stop, and kills it when `left` is over; tells how it ended.

@@ -18,6 +18,7 @@
 #include "nodes/client/stored_policy.h"
 #include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -223,7 +224,7 @@ Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool 
     co_return fail(
         Code::kNotFound,
         "{} is not a directory, and several sources need a directory; make it with: dogfs mkdir {}",
-        path, path);
+        path, as_shell_word(path));
   co_return target;
 }
 
@@ -321,12 +322,12 @@ Task<Result<void>> move_directory(Context context, std::string from, std::string
     co_return fail(Code::kPrecondition,
                    "{} has a quota or a policy of its own, which would be lost if {} took its "
                    "place; to move it into that directory: dogfs mv {} {}/",
-                   to, from, from, to);
+                   to, from, as_shell_word(from), as_shell_word(to));
   CO_TRY(warning, co_await nodes::check_plain_move(context.client, from, to));
   auto moved = co_await context.client.rename(metadata::Rename{from, to});
   if (!moved && moved.error().is(Code::kPrecondition))
     co_return fail(Code::kPrecondition, "{}; to move it into that directory: dogfs mv {} {}/",
-                   moved.error().message, from, to);
+                   moved.error().message, as_shell_word(from), as_shell_word(to));
   if (!moved) co_return fail(std::move(moved).error());
   show_moved(context.output, from, to, warning);
   co_return Result<void>();
@@ -436,7 +437,7 @@ Task<Result<void>> remove_path(Context context, FileRequest request, std::string
     const auto found = co_await context.client.stat(path);
     if (found && is_directory(*found))
       co_return fail(Code::kPrecondition, "{}; to remove it with its contents: dogfs rm -r {}",
-                     removed.error().message, path);
+                     removed.error().message, as_shell_word(path));
   }
   if (!removed) co_return fail(std::move(removed).error());
   context.output.object({{"removed", path}});

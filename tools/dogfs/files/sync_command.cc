@@ -14,6 +14,7 @@
 #include "core/base/words.h"
 #include "nodes/client/procedures/continued_put.h"
 #include "nodes/client/procedures/part_name.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -237,7 +238,8 @@ class Sync {
       co_return fail(Code::kExists, "{} is a file, but a directory is needed there", sides_.to());
     co_return fail(Code::kInvalid,
                    "{} is a file, and sync is for directories; for a single file: dogfs {} {} {}",
-                   sides_.from(), sides_.upload ? "put" : "get", sides_.from(), sides_.to());
+                   sides_.from(), sides_.upload ? "put" : "get", as_shell_word(sides_.from()),
+                   as_shell_word(sides_.to()));
   }
 
   // Compares the contents of equally long files, and adds differing files to the copy list.

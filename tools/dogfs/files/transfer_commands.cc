@@ -11,6 +11,7 @@
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/policy_option.h"
@@ -135,7 +136,7 @@ Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, boo
     co_return fail(
         Code::kNotFound,
         "{} is not a directory, and several sources need a directory; make it with: dogfs mkdir {}",
-        place.path, place.path);
+        place.path, as_shell_word(place.path));
   co_return place;
 }
 
@@ -150,7 +151,7 @@ void tell_place(Output& output, const Put& request, const std::string& local,
   output.note(
       fmt::format("stored as {}. A local file {} exists, too; to store both files, add a directory "
                   "of the cluster: dogfs put {} {} /",
-                  path, typed, local, typed));
+                  path, typed, as_shell_word(local), as_shell_word(typed)));
 }
 
 // Tells, when a put that can go on ends without its file, that it need not begin anew. Also when it

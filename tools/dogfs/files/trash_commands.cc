@@ -10,6 +10,7 @@
 #include "core/env/env.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/procedures/restore.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/text/table.h"
@@ -147,7 +148,8 @@ Task<Result<void>> put_back(Context context, TrashRestore what) {
     co_return fail(Code::kExists,
                    "{} already exists; to keep both, name another place: "
                    "dogfs trash restore {} --to PATH{}",
-                   what.to, what.from, directories ? "; or join the two with --merge" : "");
+                   what.to, as_shell_word(what.from),
+                   directories ? "; or join the two with --merge" : "");
   }
   if (!moved) co_return fail(std::move(moved).error());
   Row row{{"restored", what.to}, {"from", what.from}};

@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
@@ -19,7 +20,7 @@ Result<DirectoryLock> DirectoryLock::take(const std::filesystem::path& directory
     return fail(
         Code::kUnavailable,
         "{} is in use by another dogfs process; try again when that has ended (fuser {} shows it)",
-        directory.string(), directory.string());
+        directory.string(), as_shell_word(directory.string()));
   return fail_errno(errno, directory.string());
 }
 

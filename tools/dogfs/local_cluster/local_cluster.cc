@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/api/path.h"
 #include "core/placement/policy.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/companion.h"
 #include "tools/dogfs/cli/settings/settings_file.h"
 #include "tools/dogfs/cli/settings/text_file.h"
@@ -236,7 +237,7 @@ Result<LocalCluster> LocalCluster::read(const fs::path& directory) {
   if (!file && holds_cluster(directory)) return fail(file.error());
   if (!file)
     return fail(Code::kNotFound, "{} holds no cluster; make one with: dogfs cluster up --dir {}",
-                directory.string(), directory.string());
+                directory.string(), as_shell_word(directory.string()));
   const Settings settings = (*file)->root();
   if (const uint64_t format = settings.number("format", {.min = kFormat}); format != kFormat)
     return fail(Code::kUnsupported,

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/saved_text.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -47,7 +48,8 @@ Result<RootKey> make_key(const fs::path& file) {
 void warn_if_others_read(const fs::path& file) {
   std::error_code error;
   if ((fs::status(file, error).permissions() & fs::perms::others_read) != fs::perms::none)
-    warn(fmt::format("all users may read {0}; close it: chmod 600 {0}", file.string()));
+    warn(fmt::format("all users may read {0}; close it: chmod 600 {0}",
+                     as_shell_word(file.string())));
 }
 
 Result<RootKey> read_key_directory(const fs::path& directory) {

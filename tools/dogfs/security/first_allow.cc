@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/trust/root_keys.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
@@ -39,7 +40,7 @@ Result<void> check_named_root_key(const std::string& file, const trust::State& s
   return fail(Code::kDenied,
               "the cluster has another root key than the key in {0}. To change to that key: dogfs "
               "admin root-key replace {0} --existing",
-              file);
+              as_shell_word(file));
 }
 
 // Loads the gateways' root key. Users' secrets are encrypted with it, so a new key is generated

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tools/client/shell_word.h"
+
 namespace dogfs::tool {
 namespace fs = std::filesystem;
 
@@ -31,7 +33,7 @@ std::string owned_by_another(const fs::path& directory) {
   const auto text = [&](const fs::path& path, uid_t owner) {
     return fmt::format("{} belongs to {}, and this server runs as {}: chown -R {} {}",
                        path.string(), user_name(owner), user_name(::geteuid()), ::geteuid(),
-                       directory.string());
+                       as_shell_word(directory.string()));
   };
   if (const auto owner = blocking_owner(directory)) return text(directory, *owner);
   std::error_code error;

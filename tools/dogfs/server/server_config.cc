@@ -2,6 +2,7 @@
 
 #include "core/base/limits.h"
 #include "net/disk/file_system.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/origin_directory.h"
 #include "tools/dogfs/cli/settings/settings_file.h"
 #include "tools/dogfs/cli/settings/text_file.h"
@@ -62,7 +63,7 @@ Result<void> check_home(const OriginDirectory& home, const ServerConfig& config,
   return fail(Code::kPrecondition,
               "it was copied from {}, and names that server's data and ports; start the servers of "
               "a copied cluster with: dogfs cluster up --dir {}",
-              home.path, directory.parent_path().string());
+              home.path, as_shell_word(directory.parent_path().string()));
 }
 
 Result<ServerConfig> read_config_file(SettingsFile& file, const std::filesystem::path& path,

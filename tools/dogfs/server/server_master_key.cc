@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/env/compute.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/server/server_config.h"
 
 namespace dogfs::tool {
@@ -22,8 +23,8 @@ Result<void> settle_master_key(ServerConfig& config) {
                 place.file);
   const fs::perms mode = fs::status(file, error).permissions();
   if (!error && (mode & fs::perms::others_read) != fs::perms::none)
-    config.warnings.push_back(
-        fmt::format("all users can read the master key; run: chmod o= {}", place.file));
+    config.warnings.push_back(fmt::format("all users can read the master key; run: chmod o= {}",
+                                          as_shell_word(place.file)));
   return {};
 }
 

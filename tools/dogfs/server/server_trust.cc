@@ -7,6 +7,7 @@
 #include "core/trust/changes.h"
 #include "nodes/metadata/membership/group_recovery.h"
 #include "nodes/server/trust_file.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -19,7 +20,8 @@ void warn_if_exposed(const std::string& file, ServerConfig& config) {
   using std::filesystem::perms;
   std::error_code error;
   if ((std::filesystem::status(file, error).permissions() & perms::others_read) != perms::none)
-    config.warnings.push_back(fmt::format("all users may read {0}; close it: chmod 600 {0}", file));
+    config.warnings.push_back(
+        fmt::format("all users may read {0}; close it: chmod 600 {0}", as_shell_word(file)));
 }
 
 Result<void> apply_token(const TrustSettings& settings, bool metadata, ServerConfig& config) {
@@ -70,7 +72,7 @@ Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config)
     config.warnings.push_back(fmt::format(
         "{0} is new and holds all keys of this cluster. Log in with: dogfs login --root-key {0}; "
         "then move the file to a safe place",
-        file));
+        as_shell_word(file)));
   } else if (settings.secure && !has_own_key(config.data_directory)) {
     config.warnings.push_back(
         fmt::format("{} exists already, so its cluster is brought back with its keys; a new "

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "tools/client/profile_members.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
@@ -71,7 +72,7 @@ Error ClusterTarget::explain(Error error) const {
   if (running > voters / 2) return error;
   error.message +=
       fmt::format("; {} of {} metadata servers run, {} are needed: dogfs cluster up --dir {}",
-                  running, voters, voters / 2 + 1, local->directory().string());
+                  running, voters, voters / 2 + 1, as_shell_word(local->directory().string()));
   return error;
 }
 

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "nodes/client/procedures/restoring/restore_rules.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/text/entry_text.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 
 namespace dogfs::tool {
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -238,7 +239,7 @@ Task<Result<void>> RootKeyReplacement::finish(Env& env, nodes::SecurityAdmin& ad
   output_.line(
       fmt::format("next: restart each gateway with the new key; then: dogfs admin root-key retire "
                   "--root-key {}",
-                  options_.file));
+                  as_shell_word(options_.file)));
   co_return co_await wait_until_followed(env, admin, output_, options_.no_wait || !recovery);
 }
 
