@@ -224,6 +224,14 @@ def test_a_paused_program_writes_after_its_lease_has_run_out(cluster):
     assert cluster.now() > 30
 
 
+def test_a_kill_that_leaves_its_cluster_is_a_failure_that_runners_report(tmp_path):
+    with pytest.raises(dogfs.Killed) as raised, Cluster(7, page=tmp_path / "run.html") as cluster:
+        files = cluster.client()
+        cluster.inject(ProgramFault("kill"))
+        files.put("/a", b"x")
+    assert isinstance(raised.value, Exception) and "run.html" in raised.value.__notes__[0]
+
+
 def test_heal_withdraws_the_faults_of_programs(cluster):
     files = cluster.client()
     cluster.inject(ProgramFault("kill"), ProgramFault("lost_reply", after_calls=1))
