@@ -5,8 +5,8 @@
 #include "net/limits/cores.h"
 #include "sim/run/runner/mutants.h"
 #include "sim/run/runner/swarm/swarm.h"
+#include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/command.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/staging/scenario_file.h"
 
@@ -37,13 +37,17 @@ std::string SelectedRun::command(std::string_view name, uint64_t with_seed) cons
   return mutant.empty() ? text : text + " --mutant " + mutant;
 }
 
+Result<void> check_mutant_name(const std::string& mutant) {
+  if (mutant.empty() || mutant == sim::canary().id ||
+      std::ranges::count(sim::mutants(), mutant, &sim::Mutant::id) > 0)
+    return {};
+  return fail(Code::kInvalid,
+              "there is no mutant {:?}; in the source, git grep -w MUTANT lists them", mutant);
+}
+
 Result<void> check_mutant(const std::string& mutant) {
-  if (mutant.empty()) return {};
-  if (mutant != sim::canary().id &&
-      std::ranges::count(sim::mutants(), mutant, &sim::Mutant::id) == 0)
-    return fail(Code::kInvalid, "there is no mutant {:?}; dogfs sim mutants --help lists them",
-                mutant);
-  if (!kBugsCanBePlanted)
+  TRY_VOID(check_mutant_name(mutant));
+  if (!mutant.empty() && !kBugsCanBePlanted)
     return fail(
         Code::kInvalid,
         "this build has no mutants; make one that has: tools/build mutants dogfs dogfs-sim");

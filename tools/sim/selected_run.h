@@ -26,7 +26,9 @@ struct SelectedRun {
   std::string command(std::string_view name, uint64_t with_seed) const;
 };
 
-// kInvalid for a name that no mutant has, and in a build without mutants. Empty is fine.
+// kInvalid for a name that no mutant has. Empty is fine.
+Result<void> check_mutant_name(const std::string& mutant);
+// The same, and kInvalid in a build without mutants.
 Result<void> check_mutant(const std::string& mutant);
 
 // The worker count for --jobs. If it is 0 or absent, one worker per usable CPU.

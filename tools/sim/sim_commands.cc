@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -102,6 +101,7 @@ LogLevel level_of(const std::string& name) {
 // is over, so a replay learns the moments to mark from a run before. That one has a process of its
 // own: if it crashes, the replay still shows the way there.
 Result<void> replay_command_run(Output& output, const SimOptions& options) {
+  TRY_VOID(check_mutant_name(options.mutant));
   // A replay line from a build with mutants also works in a build without.
   const std::string mutant = kBugsCanBePlanted ? options.mutant : "";
   TRY(capsule, (SelectedRun{options.scenario, options.seed, mutant}.load()));
@@ -170,6 +170,7 @@ void print_mutants(Output& output, const std::vector<HuntedMutant>& mutants) {
 }
 
 Result<void> mutants_command(Output& output, const SimOptions& options) {
+  for (const std::string& mutant : options.only) TRY_VOID(check_mutant_name(mutant));
   if (!kBugsCanBePlanted)
     return fail(Code::kInvalid,
                 "no bugs can be planted in this build: tools/build mutants dogfs "
@@ -219,12 +220,6 @@ void add_step_option(CLI::App& command, SimOptions& options) {
       ->check(CLI::PositiveNumber);
 }
 
-std::set<std::string> mutant_ids() {
-  std::set<std::string> ids = {std::string(sim::canary().id)};
-  for (const sim::Mutant& mutant : sim::mutants()) ids.emplace(mutant.id);
-  return ids;
-}
-
 using Action = Result<void> (*)(Output&, const SimOptions&);
 
 CLI::App* add_command(CLI::App& parent, Output& output, const std::shared_ptr<SimOptions>& options,
@@ -261,8 +256,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
       ->check(CLI::IsMember({"debug", "info", "warning"}))
       ->capture_default_str();
   replay->add_flag("--figures", options->figures, "Also print all counters of the run");
-  replay->add_option("--mutant", options->mutant, "Enable this mutant (needs the mutants build)")
-      ->check(CLI::IsMember(mutant_ids()));
+  replay->add_option("--mutant", options->mutant, "Enable this mutant (needs the mutants build)");
 
   CLI::App* mutants =
       add_command(app, output, options, "mutants",
@@ -276,8 +270,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
   add_step_option(*mutants, *options);
   mutants->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   mutants->add_option("--only", options->only, "Only these mutants, such as M1,M5, and the canary")
-      ->delimiter(',')
-      ->check(CLI::IsMember(mutant_ids()));
+      ->delimiter(',');
 }
 
 }  // namespace dogfs::tool

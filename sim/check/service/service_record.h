@@ -29,7 +29,7 @@ struct ServiceRecord {
   };
   std::vector<Sample> samples;
   std::vector<FaultWindow> faults;  // the same list in every run of a scenario
-  std::vector<std::string> misses;  // describes each fault that hit no host or had no effect
+  std::vector<std::string> misses;  // describes each fault that did not go as the scenario says
   std::vector<Election> elections;
 
   // Returns the start of the first fault, or kNever if none was injected.

@@ -1,7 +1,7 @@
 #pragma once
 // FaultLog: when the faults of a scenario really began and ended, in the simulator or on real
-// servers. It derives the time windows in which service is measured, and lists faults that had no
-// effect.
+// servers. It derives the time windows in which service is measured, and lists the faults that had
+// no effect, ended early or met no client.
 
 #include <cstddef>
 #include <vector>
@@ -24,7 +24,7 @@ class FaultLog {
   void had_no_effect(size_t strike) { strikes_.at(strike).effect = false; }
   bool empty() const { return strikes_.empty(); }
 
-  // Adds the faults' time windows to `record`, and a note for each fault that had no effect.
+  // Adds the faults' time windows to `record`, and those notes. Call with its samples complete.
   void describe_in(ServiceRecord& record) const;
 
  private:
@@ -34,7 +34,8 @@ class FaultLog {
     bool effect = true;
   };
   TimeWindow window_of(const InjectedFault& strike) const;
-  void add(const Fault& fault, FaultWindow& window, ServiceRecord& record) const;
+  void add(const Fault& fault, TimeWindow watched, FaultWindow& window,
+           ServiceRecord& record) const;
 
   const Scenario& scenario_;
   std::vector<InjectedFault> strikes_;

@@ -17,6 +17,9 @@ namespace {
 
 // A few such syncs in a row make a leader take its disk for hung (core/raft/README.md).
 constexpr Duration kCrawlingSync = 200ms;
+// A leader hands over for no less than these (nodes/metadata/raft/README.md).
+constexpr uint64_t kCrawlingRoundTripMs = 25;
+constexpr uint64_t kCrawlingProcessorFactor = 6;
 
 bool spoils_bytes(FaultKind kind) {
   return kind == FaultKind::kBitRot || kind == FaultKind::kSectorErrors ||
@@ -37,8 +40,11 @@ bool goes_down(FaultKind kind) { return kind == FaultKind::kKill || kind == Faul
 bool makes_crawl(const Fault& fault, Host& host) {
   if (fault.kind == FaultKind::kDiskSlow)
     return static_cast<int64_t>(fault.amount) * host.disk_model().timing().sync >= kCrawlingSync;
-  if (fault.kind == FaultKind::kClog) return fault.peer.empty() || fault.peer.starts_with("meta");
-  return fault.kind == FaultKind::kDiskStall || fault.kind == FaultKind::kSlowProcessor;
+  if (fault.kind == FaultKind::kClog)
+    return (fault.peer.empty() || fault.peer.starts_with("meta")) &&
+           fault.amount * (fault.direction == Direction::kBoth ? 2 : 1) >= kCrawlingRoundTripMs;
+  if (fault.kind == FaultKind::kSlowProcessor) return fault.amount >= kCrawlingProcessorFactor;
+  return fault.kind == FaultKind::kDiskStall;
 }
 
 // How long a machine that is to go down at a disk operation is waited for.
@@ -201,7 +207,10 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (has(cluster_.metadata(), host)) note_disturbance();
   const bool trap = fault.amount > 0 && goes_down(fault.kind);
   const auto duration = trap ? std::optional(kTrapPatience) : fault.duration;
-  if (duration) world_.after(*duration, [this, number] { finish(number); });
+  if (!duration) return;
+  world_.after(*duration, [this, number] {
+    if (active_.contains(number) && !active_.at(number).has_sprung) finish(number);
+  });
 }
 
 void Injector::on_fault(Begun begun) {
@@ -507,6 +516,7 @@ Injector::End Injector::begin_trap(const Fault& fault, Host& host, uint64_t numb
   host.disk_model().set_trap(fault.amount, [this, &host, number, power, down] {
     add(injected_, power ? "power_loss" : "kill", 1);
     add(injected_, power ? "power_loss_in_disk_operation" : "kill_in_disk_operation", 1);
+    if (active_.contains(number)) active_.at(number).has_sprung = true;
     power ? host.power_off() : host.crash();
     note_disturbance();
     world_.after(down, [this, number] { finish(number); });

@@ -69,7 +69,8 @@ class Injector {
     FaultKind kind;
     bool impairs;  // counts against the budget
     End end;
-    bool crawls = false;  // a leader with this fault may give way at any time
+    bool crawls = false;      // a leader with this fault may give way at any time
+    bool has_sprung = false;  // a trap has struck, and the duration counts from then
   };
 
   void arm_or_inject(const Fault& fault);

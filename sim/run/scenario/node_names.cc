@@ -51,6 +51,14 @@ std::vector<std::string> numbered_names(const Scenario& scenario) {
   return names;
 }
 
+// Whether `name` spells `role` another way, as "meta:leader" or "chunks-any" do.
+bool is_spelling_of_role(std::string_view name, std::string_view role) {
+  const size_t gap = name.find_last_of(":-_. "), colon = role.find(':');
+  if (gap == std::string_view::npos || colon == std::string_view::npos) return false;
+  return name.substr(gap + 1) == role.substr(colon + 1) &&
+         (role.starts_with(name.substr(0, gap)) || name.starts_with(role.substr(0, colon)));
+}
+
 std::string hint_for_name(const Scenario& scenario, const std::string& name,
                           const std::vector<std::string>& known) {
   const size_t digits = name.find_last_not_of("0123456789") + 1;
@@ -67,7 +75,8 @@ std::string hint_for_name(const Scenario& scenario, const std::string& name,
     const bool numbered = number.empty() || each.ends_with("-" + number) || each.contains(':');
     const bool spelt_out = !number.empty() && each.ends_with("-" + number) &&
                            name.starts_with(each.substr(0, each.find('-')));  // as "metadata-2"
-    if (shortened || spelt_out) return did_you_mean(each, {each});
+    if (shortened || spelt_out || is_spelling_of_role(name, each))
+      return did_you_mean(each, {each});
     if (numbered) alike.push_back(each);
   }
   return did_you_mean(name, alike);

@@ -504,6 +504,27 @@ TEST_CASE("a short run heals at its end unless the file says otherwise") {
   CHECK(read->faults_until == 8s);
 }
 
+TEST_CASE("the default ends of faults, clients and run make room for a long fault") {
+  const auto read = [](const std::string& fault) {
+    return parse_scenario(
+        R"({"name": "long", "cluster": {"metadata": 3, "chunk": 1, "policy": "rep-1"},
+            "workload": [{"clients": 1, "mix": {"put": 1}}], "objects": {"clients": 1},
+            "faults": [{"at": "30s", )" +
+            fault + "}]}",
+        "x.json");
+  };
+  const Scenario outage = read(R"("kill": "meta-1", "for": "2m")").value();
+  CHECK(outage.faults_until == 150s);
+  CHECK(outage.until == 170s);
+  CHECK(outage.workload.front().until == 150s);
+  CHECK(outage.objects.until == 160s);
+  CHECK((parse_scenario(format_scenario(outage), "x.json").value() == outage));
+  CHECK(read(R"("kill": "all", "for": "1s", "every": "1m", "times": 3)")->faults_until == 151s);
+  CHECK(read(R"("kill": "all", "for": "1s", "every": "1m", "until": "2m")")->faults_until == 91s);
+  for (const std::string slip : {"meta:leader", "meta-leader", "metadata_server:leader"})
+    CHECK(read(R"("kill": ")" + slip + '"').error().message.ends_with("\"metadata:leader\"?"));
+}
+
 TEST_CASE("a scenario is written so that it is read as the same one") {
   std::vector<Scenario> scenarios = {*parse_scenario(kWhole, "whole")};
   CHECK(scenarios.front().cluster.deletion_grace == 1500ms);

@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <memory>
+#include <set>
 
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
@@ -64,6 +65,8 @@ class CampaignProgress {
 
   void add(const sim::RunResult& result) {
     ++done_;
+    for (const auto& [note, runs] : result.service.misses)
+      if (notes_.insert(note).second) output_.note(fmt::format("seed {}: {}", result.seed, note));
     if (!result.ok()) {
       ++failed_;
       output_.line(fmt::format("seed {} FAILED: {}", result.seed,
@@ -90,6 +93,7 @@ class CampaignProgress {
   const uint64_t seeds_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point told_ = began_;
+  std::set<std::string> notes_;  // about faults that did not go as the scenario says
   uint64_t done_ = 0;
   uint64_t failed_ = 0;
 };
@@ -154,6 +158,7 @@ Result<uint64_t> run_part(Output& output, const SeedRunsOptions& options,
                                   line.result.violations};
         ledger.add(line, entry);
         progress.add(line.result);
+        line.result.service = {};
         written = file.write(line, entry);
         return written.has_value();
       }));
@@ -175,6 +180,7 @@ Result<void> run_campaign(Output& output, const CampaignRequest& request) {
   if (!terms.scenario.empty()) {
     TRY(scenario, sim::parse_scenario(terms.scenario, request.directory));
     options.scenario = std::move(scenario);
+    options.service_table = true;
   }
   LedgerFile file;
   TRY_VOID(file.open(request.directory, part.name()));

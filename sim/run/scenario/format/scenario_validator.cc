@@ -268,7 +268,8 @@ class ScenarioValidator {
       return Mismatch{path + peer, "a node, or a role that needs no step",
                       fmt::format("\"{}\"", fault.peer)};
     if (fault.at >= scenario_.faults_until)
-      return Mismatch{path + ".at", "a time before faults_until", "a later one"};
+      return Mismatch{path + ".at", "a time before faults_until", "a later one",
+                      "make faults_until and until later"};
     return validate_repetition(fault, path);
   }
   std::optional<Mismatch> validate_repetition(const Fault& fault, const std::string& path) const {

@@ -206,5 +206,20 @@ TEST_CASE("faults of one time share a window, as do flaps, and a fault that miss
   CHECK(record.misses[1].ends_with("had no victim"));
 }
 
+TEST_CASE("a fault that ends early or outlasts the clients is named") {
+  Scenario scenario;
+  scenario.faults = {{.at = 2s, .victim = "chunk-1", .peer = {}, .duration = 1s},
+                     {.at = 30s, .victim = "chunk-2", .peer = {}, .duration = 2min}};
+  FaultLog log(scenario);
+  log.end(log.begin(scenario.faults[0], Instant(2s)), Instant(3s));
+  log.end(log.begin(scenario.faults[1], Instant(30s)), Instant(40s));
+  ServiceRecord record = record_of_puts({{0s, 35s}});
+  log.describe_in(record);
+  CHECK(record.faults.back().name.starts_with("at 30s for 10s"));
+  REQUIRE_EQ(record.misses.size(), 2);
+  CHECK(record.misses[0].contains("was cut short"));
+  CHECK(record.misses[1].contains("no client worked"));
+}
+
 }  // namespace
 }  // namespace dogfs::sim
