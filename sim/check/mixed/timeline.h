@@ -46,6 +46,13 @@ class Timeline {
     return bounds;
   }
 
+  // Whether a request for `value` may have taken effect within `time`.
+  bool may_become(uint64_t value, Interval time) const {
+    return std::ranges::any_of(changes_, [&](const Change& change) {
+      return change.value == value && change.began <= time.until && change.confirmed >= time.from;
+    });
+  }
+
  private:
   std::deque<Change> changes_;
 };

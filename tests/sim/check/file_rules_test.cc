@@ -1,5 +1,6 @@
 // Tests the oracles for files shared by native, S3 and mounted clients, on hand-made journals.
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -74,7 +75,8 @@ class ForgedJournal {
 };
 
 // The honest form of the journal must pass, and the faulty form must break this rule.
-void check_forgery(const std::string& rule, void (*forge)(ForgedJournal&, bool faulty)) {
+void check_forgery(const std::string& rule,
+                   const std::function<void(ForgedJournal&, bool faulty)>& forge) {
   for (const bool faulty : {false, true}) {
     ForgedJournal forged;
     forge(forged, faulty);
@@ -143,6 +145,21 @@ TEST_CASE("a plain inline file in an encrypted directory may grow by a hole, but
     file.modified = run.soon();
     run.add(faulty ? JournalStep{.action = Action::kAppend, .handle = handle, .records = {2}}
                    : JournalStep{.action = Action::kTruncate, .handle = handle, .count = 2});
+  });
+  check_forgery("encryption", [](ForgedJournal& run, bool faulty) {
+    InventoryItem& file = run.new_file(kForgedFile);
+    file.plain_bytes = 1;
+    run.put(1);
+    run.set(Setting::kEncryption, "/b/p", 1);
+    const size_t handle = run.open();
+    file.plain_bytes = file.length = 2;
+    file.plain_zeros = faulty ? 0 : 1;
+    file.modified = run.soon();
+    run.add({.action = Action::kCopyRange,
+             .handle = handle,
+             .origin = handle,
+             .offset = 1,
+             .count = 1});
   });
 }
 
@@ -307,15 +324,19 @@ TEST_CASE("a step may fail only in an outage, and be refused only for a reason")
 TEST_CASE("encryption excuses a failed upload only if it can have begun during the upload") {
   check_forgery("refusal", [](ForgedJournal& run, bool faulty) {
     Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
-    const JournalStep& upload = run.add({.action = Action::kMultipart}, StepOutcome::kRefused);
+    const JournalStep& upload = run.add(
+        {.action = Action::kMultipart, .error = "Encryption was turned on"}, StepOutcome::kRefused);
     if (!faulty) change.confirmed = upload.ended;
   });
-  check_forgery("service", [](ForgedJournal& run, bool faulty) {
-    run.surroundings.calm_from = Instant();
-    Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
-    const JournalStep& put = run.put(1, StepOutcome::kFailed);
-    if (!faulty) change.confirmed = put.ended;
-  });
+  for (const std::string_view flaw : {"time", "direction", "error"})
+    check_forgery("service", [flaw](ForgedJournal& run, bool faulty) {
+      run.surroundings.calm_from = Instant();
+      Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
+      JournalStep put{.action = Action::kPut, .records = {1}, .error = "bytes came unencrypted"};
+      if (faulty && flaw != "time") put.error = flaw == "error" ? "busy" : "its encryption changed";
+      const Instant ended = run.add(put, StepOutcome::kFailed).ended;
+      if (!faulty || flaw != "time") change.confirmed = ended;
+    });
 }
 
 }  // namespace
