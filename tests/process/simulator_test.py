@@ -149,6 +149,15 @@ class Campaigns(Case):
         self.assertRegex("\n".join(verdict["out_of_bounds"]),
                          r": elections reached \d+ in 0 of the seeds 201\.\.400")
 
+    def test_only_a_long_campaign_fails_for_its_gaps(self):
+        for seeds in 999, 1000:
+            self.forge_campaign([99] * seeds)
+            *lines, verdict = self.dogfs("sim", "campaign", "merge", ".", exit_code=1)
+            gaps = {line["figure"]: line["excuse"] for line in lines if line["type"] == "gap"}
+            self.assertEqual(gaps["committed.rename"], "")
+            self.assertEqual(verdict["failing_gaps"],
+                             list(gaps.values()).count("") if seeds == 1000 else 0)
+
     def test_floors_are_set_from_a_campaign_whatever_its_richest_seed(self):
         ledger = self.forge_campaign([10 ** 6] + [50] * 199 + [0] * 200)
         source = self.place / "load.cc"

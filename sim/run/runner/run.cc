@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/rules/stale_work.h"
 #include "sim/check/expectations.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/service/service_record.h"
@@ -14,6 +15,7 @@
 #include "sim/run/faults/fault_watch.h"
 #include "sim/run/faults/stalls.h"
 #include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/gaps.h"
 #include "sim/run/runner/witness/run_observer.h"
 #include "sim/run/workloads/workloads.h"
 #include "sim/world/host.h"
@@ -71,6 +73,8 @@ class Run {
     injector_.count(result.tally);
     count_hold_ups(cluster_, result.tally);
     workloads_.count(result.tally);
+    count_committed_requests(watch_, result.tally);
+    take_stale_work(result.tally);
     result.tally["runs_on_named_networks"] = scenario_.cluster.network ? 1 : 0;
     result.tally["runs_with_product_settings"] = scenario_.cluster.scaled ? 0 : 1;
     result.operations = result.tally["client_operations.done"];
@@ -224,6 +228,7 @@ class Run {
 
 RunResult run_scenario(const Scenario& scenario, uint64_t seed, const RunOptions& options) {
   RunResult result;
+  metadata::stale_work_counts = {};
   if (!options.drill_alone) result = Run(scenario, seed, options).run(seed);
   result.seed = seed;
   if (result.ok() && scenario.drill != Drill::kNone)

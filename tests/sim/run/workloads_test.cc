@@ -8,6 +8,7 @@
 
 #include "sim/record/recording.h"
 #include "sim/run/runner/floors.h"
+#include "sim/run/runner/gaps.h"
 #include "sim/run/runner/run.h"
 #include "sim/run/runner/swarm/swarm.h"
 #include "sim/run/scenario/format/scenario_json.h"
@@ -64,6 +65,23 @@ TEST_CASE("a scenario that expects a loss does not wait for lost objects and rec
   const RunResult result = run_scenario(*scenario, 1, {});
   for (const Violation& violation : result.violations) FAIL_CHECK(describe(violation));
   CHECK_GT(result.tally.at("object_buckets"), 0);
+}
+
+TEST_CASE("a kill at a disk operation lasts its whole time, and the run names its gaps") {
+  const auto scenario = parse_scenario(
+      R"({"name": "trap", "cluster": {"metadata": 1, "chunk": 1, "policy": "rep-1"},
+          "workload": [{"clients": 1, "mix": {"put": 1}, "think": "500ms"}], "until": "17s",
+          "faults": [{"at": "2s", "kill": "meta-1", "disk_operation": 1, "for": "12s"}]})",
+      "trap.json");
+  const RunResult result = run_scenario(scenario.value(), 1, {.service_table = true});
+  CHECK(result.ok());
+  CHECK(result.service.misses.empty());
+  std::set<std::string> gaps;
+  for (const CoverageGap& gap : find_gaps(result.tally)) gaps.insert(gap.figure);
+  for (const char* never : {"committed.lock_file", "committed.publish.key", "stale.repair"})
+    CHECK(gaps.contains(never));
+  for (const char* met : {"committed.publish", "committed.make_directory.parents"})
+    CHECK_FALSE(gaps.contains(met));
 }
 
 TEST_CASE("within 200 seeds one relay is killed and another loses power") {

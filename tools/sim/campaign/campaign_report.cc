@@ -8,6 +8,7 @@
 
 #include "core/base/words.h"
 #include "sim/run/runner/floors.h"
+#include "sim/run/runner/gaps.h"
 #include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
@@ -84,6 +85,21 @@ void report_group(Output& output, SelectedRun subject, const FailureGroup& group
   output.object(out);
 }
 
+// Returns how many gaps fail the campaign.
+size_t report_gaps(Output& output, const Totals& totals) {
+  size_t unexcused = 0;
+  for (const auto& [figure, excuse] : sim::find_gaps(totals.figures)) {
+    unexcused += excuse.empty() ? 1 : 0;
+    output.object({{"type", "gap"}, {"figure", figure}, {"excuse", excuse}});
+    output.line(
+        fmt::format("never met: {}{}{}", figure, excuse.empty() ? "" : "; excused: ", excuse));
+  }
+  if (unexcused > 0)
+    output.line(fmt::format("{} without an excuse; such a gap fails a campaign of {} seeds or more",
+                            counted(unexcused, "gap"), sim::kGapSeedsMin));
+  return totals.seeds >= sim::kGapSeedsMin ? unexcused : 0;
+}
+
 }  // namespace
 
 Result<void> report_campaign(Output& output, const Ledger& ledger, const CampaignReport& report) {
@@ -119,13 +135,16 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
       bounds.push_back(fmt::format("{} is {}, above its ceiling of {}", figure.figure,
                                    figure.reached, figure.allowed));
   }
-  const bool ok = failed + missing + bounds.size() == 0;
+  const size_t gaps =
+      terms.scenario.empty() && missing == 0 ? report_gaps(output, ledger.totals()) : 0;
+  const bool ok = failed + missing + gaps + bounds.size() == 0;
   output.object({{"type", "campaign"},
                  {"ok", ok},
                  {"seeds", ledger.seeds().size()},
                  {"failed", failed},
                  {"causes", groups.size()},
                  {"missing", missing},
+                 {"failing_gaps", gaps},
                  {"builds", builds.size()},
                  {"out_of_bounds", bounds}});
   if (!groups.empty()) output.line("");

@@ -14,6 +14,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/snapshots/held_blocks.h"
+#include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/recoded_generation.h"
@@ -405,7 +406,8 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
     auto block = tables.block(id);
     // Looked at again here: since the leader proposed it the block may have gone, and what a file
     // refers to is never deleted.
-    if (!block || block->state != BlockState::kGarbage) continue;
+    if (is_stale(StaleWork::kDeletionOrder, !block || block->state != BlockState::kGarbage))
+      continue;
     if (has_referrers(tables, id) && !MUTANT("M23")) continue;
     block->state = BlockState::kOrdered;
     tables.put(id, *block);

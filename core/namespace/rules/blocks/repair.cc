@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/mutation.h"
+#include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
@@ -18,7 +19,7 @@ Result<BlockRow> repairable_block_row(const Tables& tables, const CommitRepair& 
                     row->generation == operation.generation &&
                     (row->placement_version == operation.placement ||
                      MUTANT("M19", "a repair commits over a changed placement"));
-  if (same) return *std::move(row);
+  if (!is_stale(StaleWork::kRepair, !same)) return *std::move(row);
   return fail(Code::kPrecondition,
               "block {} has changed since its repair began: it is at generation {}, placement {}",
               operation.block, row->generation, row->placement_version);
@@ -29,7 +30,7 @@ Result<> check_rebuilt_on(const Tables& tables, const RebuiltShard& shard) {
   const auto* node = tables.map().find(shard.node);
   const bool there = node != nullptr && node->kind == placement::NodeKind::kChunk &&
                      node->state <= placement::NodeState::kSuspect;
-  if (there) return {};
+  if (!is_stale(StaleWork::kRepairTarget, !there)) return {};
   return fail(Code::kPrecondition, "node {} is no chunk server that takes shards", shard.node);
 }
 
@@ -116,7 +117,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderStrays& operation
   StraysOrdered out;
   for (StrayShard shard : operation.shards) {
     const auto until = orphan_until(tables, operation.node, shard);
-    if (!until) continue;
+    if (is_stale(StaleWork::kOrphanOrder, !until)) continue;
     shard.until = *until;
     out.shards.push_back(shard);
   }

@@ -8,6 +8,7 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/stale_work.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -47,7 +48,7 @@ Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& e
   TRY(found,
       object ? rewritten_version(tables, object->name) : rewritten_at(tables, entry, wanted.path));
   const Version& old = found.old;
-  if ((old.file_version() != wanted.version &&
+  if ((is_stale(StaleWork::kEncryption, old.file_version() != wanted.version) &&
        !MUTANT("M384", "a rewrite replaces a file that was changed meanwhile")) ||
       old.row.unsealed())
     return changed_during_rewrite(wanted.path);

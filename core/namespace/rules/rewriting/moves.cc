@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,9 @@
 #include "core/namespace/rules/posix/block_transfer.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/snapshots/held_blocks.h"
+#include "core/namespace/rules/snapshots/references.h"
+#include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -65,8 +69,9 @@ bool has_inline_range(const Tables& tables, const FileRow& row, const MovedRange
 Result<BlockRow> filled_block(const Tables& tables, const MoveBytes& operation) {
   const BlockId id = operation.block;
   auto block = tables.block(id);
-  if (block && block->compactable() && block->generation == Generation(1) && !block->converts_to &&
-      has_referrers(tables, id))
+  if (block && block->compactable() && block->generation == Generation(1) &&
+      (redirects_snapshots(tables) ? (!block->converts_to || block->unchecked_from)
+                                   : (!block->converts_to && has_referrers(tables, id))))
     return *std::move(block);
   if (!block || block->state != BlockState::kGarbage ||
       tables.outbox(slot_of(id), OutboxKind::kGarbage, id.value)->waste != Waste::kReserved)
@@ -94,8 +99,9 @@ Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const M
   uint32_t needed = target.policy.width();
   if (range.from) {
     const auto source = tables.block(range.from);
-    if (!source || source->state != BlockState::kSealed || source->append ||
-        target.policy != source->destined_policy())
+    if (is_stale(StaleWork::kMoveSource, !source || source->state != BlockState::kSealed ||
+                                             source->append ||
+                                             target.policy != source->destined_policy()))
       return false;
     needed = shards_to_replace(tables, *source, target.policy);
   }
@@ -110,7 +116,7 @@ std::vector<Extent> extents_after_move(const FileRow& row, const RangesByBlock& 
   std::vector<Extent> out;
   for (Extent rest : row.extents) {
     const auto ranges = moved.find(rest.block);
-    if (ranges == moved.end()) {
+    if (ranges == moved.end() || rest.length == 0) {
       out.push_back(rest);
       continue;
     }
@@ -142,13 +148,17 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
                                  BlockId to, const placement::Policy& policy) {
   if (const auto in_memory = moved.find(BlockId()); in_memory != moved.end()) {
     const MovedRange& range = in_memory->second.begin()->second;
-    if (!has_inline_range(tables, row, range) || policy != row.policy) return std::nullopt;
+    if (is_stale(StaleWork::kMovedInlineBytes, !has_inline_range(tables, row, range)) ||
+        policy != row.policy)
+      return std::nullopt;
     row.content.clear();
     row.extents = {{0, range.length, to, range.to_offset}};
     return row;
   }
   std::vector<Extent> extents = extents_after_move(row, moved, to);
-  if (extents == row.extents || extents.size() > limits::kFileBlocksMax) return std::nullopt;
+  if (is_stale(StaleWork::kMovedFile, extents == row.extents) ||
+      extents.size() > limits::kFileBlocksMax)
+    return std::nullopt;
   row.extents = std::move(extents);
   if (MUTANT("M4104", "a move changes the version of a file")) ++row.changes;
   return row;
@@ -156,7 +166,10 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
 
 void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, const FileRow& before,
                  const FileRow& after, const RangesByBlock& moved, BlockId to) {
-  tables.put(file, after);
+  if (has_snapshot_references(tables) && !MUTANT("M7600", "a move saves an old row"))
+    tables.store().relocate(key::file(file), encode(after, true));
+  else
+    tables.put(file, after);
   if (before.block_count() != after.block_count()) update_links(tables, file, after);
   BlockTransfer transfer;
   std::set<BlockId> left;
@@ -170,10 +183,61 @@ void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, con
   bool copied = false;
   for (const BlockId block : left) {
     note_moved(tables, block);
+    if (redirects_snapshots(tables) && before.state != FileState::kDropped)
+      keep_moved_block_for_exports(tables, block, file, UINT64_MAX);
     copied = copied || tables.referrer(block, file.file).value_or(ReferrerRow()).ranges != 0;
   }
   transfer.settle(tables, entry, Waste::kMoved);
   if (copied) note_packed(tables, file, after, to, true);
+}
+
+// Points the file's old rows at the new block. Returns whether any old row had a moved byte.
+bool redirect_old_rows(Tables& tables, FileHandle file, const RangesByBlock& moved, BlockId to) {
+  if (!redirects_snapshots(tables) || MUTANT("M7602", "a move leaves old rows behind"))
+    return false;
+  std::map<SnapshotNumber, std::vector<BlockId>> sources;
+  for (const auto& [block, ranges] : moved)
+    for (const SnapshotNumber number : old_rows_in_block(tables, file, block))
+      sources[number].push_back(block);
+  bool any = false;
+  for (const auto& [number, blocks] : sources) {
+    OldRow old = row_at(tables.local(), number, key::file(file));
+    FileRow row = *decode<FileRow>(old.value);
+    std::vector<Extent> extents = extents_after_move(row, moved, to);
+    if (extents == row.extents || extents.size() > limits::kFileBlocksMax) continue;
+    row.extents = std::move(extents);
+    old.value = encode(row, true);
+    tables.store().write(key::old_row(key::file(file), number), encode(old));
+    for (const BlockId block : blocks) {
+      note_moved(tables, block);
+      keep_moved_block_for_exports(tables, block, file, number);
+    }
+    any = true;
+  }
+  return any;
+}
+
+// A move changes who uses its blocks. So the leaders' running searches for users, which would free
+// or weaken a block, must not count any more.
+void restart_block_checks(Tables& tables, const EntryContext& entry,
+                          const std::set<BlockId>& sources, BlockId to) {
+  BlockRow target = *tables.block(to);
+  for (const BlockId id : sources) {
+    BlockRow source = *tables.block(id);
+    if (source.held_since != 0)
+      hold_for_snapshots(tables, entry, id, source, Waste::kMoved);
+    else
+      tables.put(id, source);  // makes the leader count the block again
+    if (!source.snapshots.wait || target.converts_to) continue;
+    target.converts_to = source.converts_to;
+    target.marked_by = source.marked_by;
+  }
+  if (target.converts_to) target.unchecked_from = InodeId();
+  target.snapshots.wait.reset();
+  if (!has_referrers(tables, to) && hold_for_snapshots(tables, entry, to, target, Waste::kMoved))
+    return;
+  target.held_since = 0;
+  tables.put(to, target);
 }
 
 }  // namespace
@@ -190,7 +254,8 @@ bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row)
          row.posix.type == FileType::kRegular && row.posix.claims == 0 &&
          !top_name_above(tables, directory_of_file(tables.unguarded(), file))
               .value_or("")
-              .starts_with(kUsersDirectory.substr(1));
+              .starts_with(kUsersDirectory.substr(1)) &&
+         !is_stronger_in_snapshot(tables, file, row.policy);
 }
 
 bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file) {
@@ -255,6 +320,8 @@ Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& op
                  .length = operation.length,
                  .shards = {}};
   for (const NodeId node : nodes) block.shards.push_back({.node = node});
+  if (redirects_snapshots(tables) && tables.local().owns_slot(slot))
+    block.snapshots.reserved_after = tables.local().snapshots().newest();
   const BlockId id = allocate_block_id(tables, slot);
   tables.put(id, block);
   tables.put(slot, OutboxKind::kGarbage, id.value,
@@ -268,6 +335,9 @@ Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& op
 Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& operation) {
   TRY_VOID(check_rewriter(entry.asker));
   const BlockId id = operation.block;
+  // Only a file's own metadata group has its old rows. This read refers the request to that group.
+  if (redirects_snapshots(tables) && !in_transaction(tables) && !operation.ranges.empty())
+    std::ignore = tables.slot(slot_of(operation.ranges.front().file.file));
   TRY(target, filled_block(tables, operation));
   std::map<FileHandle, RangesByBlock> files;
   for (const MovedRange& range : operation.ranges) {
@@ -275,17 +345,23 @@ Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& opera
     if (movable && range.from != id) files[range.file][range.from][range.offset] = range;
   }
   StepTaken taken;
+  std::set<BlockId> sources;
   for (const auto& [file, moved] : files) {
     const auto before = tables.file(file);
-    if (!before || !keeps_packed_bytes(tables, *before)) continue;
-    const auto after = moved_row(tables, *before, moved, id, target.policy);
-    if (!after) continue;
+    const auto after = before && keeps_packed_bytes(tables, *before)
+                           ? moved_row(tables, *before, moved, id, target.policy)
+                           : std::nullopt;
+    if (!redirect_old_rows(tables, file, moved, id) && !after) continue;
     if (++taken.entries == 1 && tables.block(id)->is_garbage()) {
       tables.erase(key::outbox(slot_of(id), OutboxKind::kGarbage, id.value));
       tables.put(id, target);
     }
-    store_moved(tables, entry, file, *before, *after, moved, id);
+    if (after) store_moved(tables, entry, file, *before, *after, moved, id);
+    for (const auto& [block, ranges] : moved)
+      if (block) sources.insert(block);
   }
+  if (taken.entries > 0 && redirects_snapshots(tables))
+    restart_block_checks(tables, entry, sources, id);
   return taken;
 }
 

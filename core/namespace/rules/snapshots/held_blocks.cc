@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -18,7 +19,7 @@ bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, B
   if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = {};
   block.shared = true;
-  block.held_since = std::max<uint64_t>({entry.order, entry.index.value, 1});
+  block.held_since = std::max<uint64_t>({entry.order, entry.index.value, block.held_since + 1});
   tables.put(id, block);
   return true;
 }
@@ -28,7 +29,8 @@ Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& 
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
-    if ((block->held_since == 0 || block->held_since != since || has_referrers(tables, id)) &&
+    if (is_stale(StaleWork::kHeldBlock, block->held_since == 0 || block->held_since != since ||
+                                            has_referrers(tables, id)) &&
         !MUTANT("M4510", "freeing ignores a copy out of a snapshot"))
       continue;
     block->held_since = 0;
