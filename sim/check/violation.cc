@@ -51,6 +51,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kDataPath: return "data_path";
     case Oracle::kBackground: return "background";
     case Oracle::kFalseAlarm: return "false_alarm";
+    case Oracle::kErrors: return "errors";
     case Oracle::kSituation: return "situation";
     case Oracle::kDeterminism: return "determinism";
     case Oracle::kCrash: return "crash";
@@ -107,6 +108,7 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kDataPath: return "the status was wrong about a port that drops large packets";
     case Oracle::kBackground: return "background work grew with the stored rows";
     case Oracle::kFalseAlarm: return "a sound leader handed over as if it were slow";
+    case Oracle::kErrors: return "an operation failed, and no fault explains its error";
     case Oracle::kSituation: return "the scenario did not reach the situation that it is about";
     case Oracle::kDeterminism: return "the same seed gave two different runs";
     case Oracle::kCrash: return "a server or client crashed";

@@ -63,6 +63,7 @@ enum class Oracle : uint8_t {
   kDataPath,             // the status names a port that drops large packets, and no other
   kBackground,           // turns are short, and rows that only wait cost no work
   kFalseAlarm,           // without a fault no leader hands over for slowness
+  kErrors,               // every error has a cause
   kSituation,            // a scenario reaches the situation that it is about
   kDeterminism,          // the same capsule, the same trace hash
   kCrash,                // the product's own CHECK, or a signal

@@ -4,6 +4,7 @@
 
 #include "sim/check/history.h"
 #include "sim/record/recording.h"
+#include "sim/run/workloads/error_judge.h"
 
 namespace dogfs::sim {
 
@@ -26,6 +27,7 @@ void OperationLog::end(size_t number, Sample::End how, std::string answer) {
 }
 
 void OperationLog::end(size_t number, const Error& error) {
+  errors_.judge_outage(entries_.at(number).text, entries_.at(number).sample.began, error);
   const auto failed = error.is(Code::kUnknown) ? Sample::End::kUnknown : Sample::End::kRefused;
   end(number, is_right_answer(error.code) ? Sample::End::kDeclined : failed,
       std::string(code_name(error.code)));

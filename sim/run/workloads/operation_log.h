@@ -16,6 +16,7 @@
 
 namespace dogfs::sim {
 
+class ErrorJudge;
 class Recording;
 
 class OperationLog {
@@ -27,7 +28,7 @@ class OperationLog {
     std::string text;  // the viewer's label, such as "fsync /bucket/table-1"
   };
 
-  explicit OperationLog(const RunClock& clock) : clock_(clock) {}
+  OperationLog(const RunClock& clock, ErrorJudge& errors) : clock_(clock), errors_(errors) {}
 
   // Returns the number for end(). An operation that never ends, because its client died, is shown
   // but not measured.
@@ -61,6 +62,7 @@ class OperationLog {
   };
 
   const RunClock& clock_;
+  ErrorJudge& errors_;
   std::vector<Entry> entries_;
 };
 

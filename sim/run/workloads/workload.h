@@ -22,6 +22,7 @@
 #include "sim/run/cluster/cluster_sampler.h"
 #include "sim/run/faults/injector.h"
 #include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/error_judge.h"
 #include "sim/run/workloads/operation_log.h"
 
 namespace dogfs::sim {
@@ -42,6 +43,7 @@ struct RunContext {
   Machines& machines;
   Violations& violations;
   OperationLog& operations;
+  ErrorJudge& errors;
   const Simulation* simulation = nullptr;  // null when the servers are real
 };
 

@@ -28,7 +28,18 @@ const std::vector<WorkloadKind>& workload_kinds() {
 
 Workloads::Workloads(const Scenario& scenario, Machines& machines, Violations& violations,
                      const Simulation* simulation)
-    : operations_(machines), context_{scenario, machines, violations, operations_, simulation} {
+    : errors_(scenario, machines, violations),
+      operations_(machines, errors_),
+      context_{scenario, machines, violations, operations_, errors_, simulation} {
+  if (simulation != nullptr) {
+    simulation->injector.on_fault(
+        [this](const Fault& fault, const Host*, bool) { return errors_.note_fault(fault.kind); });
+  } else {
+    // A real machine may be slow or full at any time.
+    errors_.allow(kOutageCodes);
+    errors_.allow(Code::kNoSpace);
+    for (const Fault& fault : scenario.faults) errors_.note_fault(fault.kind);
+  }
   for (const WorkloadKind& kind : workload_kinds())
     if (kind.is_in(scenario) && (simulation != nullptr || kind.on_real_servers))
       entries_.push_back({&kind, kind.make(context_)});
@@ -105,6 +116,7 @@ void Workloads::count(Tally& tally) const {
     for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);
   for (const Entry& entry : entries_) entry.run->count(tally);
   const std::vector<Sample> all = samples();
+  tally["errors_explained"] = errors_.explained();
   tally["client_operations"] = all.size();
   tally["client_operations.done"] =
       static_cast<uint64_t>(std::ranges::count(all, Sample::End::kDone, &Sample::end));

@@ -55,6 +55,7 @@ class Workloads {
   };
   void notify_workloads(void (WorkloadRun::*phase)());
 
+  ErrorJudge errors_;
   OperationLog operations_;
   const RunContext context_;
   std::vector<Entry> entries_;

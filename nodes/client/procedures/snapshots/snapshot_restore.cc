@@ -104,7 +104,9 @@ class SnapshotRestorer {
           return fail(Code::kInvalid, "{} holds the cluster's own records, which are not restored",
                       metadata::shown(path));
     }
-    if (metadata::is_at_or_below(request_.path, request_.snapshot.path)) return {};
+    if (metadata::is_at_or_below(request_.path, request_.snapshot.path) &&
+        !(request_.to != request_.path && MUTANT("M7700", "a restore to another path is refused")))
+      return {};
     return fail(Code::kInvalid, "snapshot {} has only {}; name a path in that directory",
                 request_.snapshot.name, metadata::shown(request_.snapshot.path));
   }

@@ -101,6 +101,19 @@ Task<> AppendLoad::client_main(Env& env, uint32_t number) {
   });
 }
 
+template <class Answer>
+Task<Answer> AppendLoad::timed(uint32_t number, std::string verb, std::string path,
+                               Task<Answer> task) {
+  const Instant began = machines_.now();
+  const size_t logged =
+      run_.operations.begin({host(number), "append_other", false, verb + ' ' + path});
+  Answer answer = co_await std::move(task);
+  answer ? run_.operations.end(logged, Sample::End::kDone)
+         : run_.operations.end(logged, answer.error());
+  if (stranded_.has(path, began)) run_.operations.leave_out(logged);
+  co_return answer;
+}
+
 Task<> AppendLoad::run_lanes(Env& env, nodes::Client& client, uint32_t number) {
   co_await nursery(env, [&](Nursery& lanes) {
     for (uint32_t lane = 0; lane < load_.at_once; ++lane)
@@ -121,8 +134,7 @@ Task<> AppendLoad::run_lane(Env& env, nodes::Client& client, uint32_t number, ui
     } else {
       auto& appender = open[file];
       if (!appender) {
-        auto opened = co_await run_.operations.timed(
-            {host(number), "append_other", false, "open " + file}, client.open_append(file, {}));
+        auto opened = co_await timed(number, "open", file, client.open_append(file, {}));
         if (opened) appender = std::move(*opened);
       }
       const auto size = random.between(kRecordBytesMin, load_.size_max);
@@ -150,12 +162,14 @@ Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::strin
   const auto offset = co_await appender.append(make_record(name, size));
   AppendedOperation& told = history_.appends[index];
   told.ended = machines_.now();
+  if (stranded_.has(told.path, told.began)) run_.operations.leave_out(logged);
   if (offset) {
     told.outcome = Outcome::kDone;
     told.offset = *offset;
     run_.operations.end(logged, Sample::End::kDone, fmt::format("at offset {}", *offset));
     if (run_.simulation != nullptr) run_.simulation->census.follow();
   } else {
+    run_.errors.judge("an append", told.began, offset.error());
     const bool unknown = offset.error().is(Code::kUnknown);
     run_.operations.end(logged, unknown ? Sample::End::kUnknown : Sample::End::kRefused);
     if (!unknown) told.outcome = Outcome::kRefused;
@@ -167,8 +181,7 @@ Task<bool> AppendLoad::read(nodes::Client& client, uint32_t number, std::string 
   AppendedRead read{
       .path = path, .began = machines_.now(), .ended = {}, .wrong = {}, .records = {}};
   nodes::MemorySink sink;
-  const auto got = co_await run_.operations.timed(
-      {host(number), "append_other", false, "get " + path}, client.get(path, sink, {}));
+  const auto got = co_await timed(number, "get", path, client.get(path, sink, {}));
   if (!got && !got.error().is(Code::kNotFound)) co_return false;
   read.ended = machines_.now();
   uint64_t where = 0;

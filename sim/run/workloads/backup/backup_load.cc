@@ -13,7 +13,6 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr int kLastBackupAttempts = 5;
 constexpr std::array kBackedUpTrees{"tree", "bucket", "homes"};
 
 // Removes the workload's trees and snapshots, so that the final space checks find nothing left.
@@ -49,60 +48,40 @@ class BackupLoad final : public WorkloadRun {
 
  private:
   Task<> administer(OperatorClients desk, std::string tree) {
-    BackupSite site(desk, tree + "-backups", run_.violations, tally_);
+    BackupSite site(desk, tree + "-backups", run_, tally_);
     const std::string top = "/backed-up-" + tree;
     const auto rounds =
         tree == "homes" ? home_rounds(site, top) : standby_rounds(site, top, tree == "bucket");
     co_await nursery(desk.env, [&](Nursery& children) {
       children.spawn(site.proxy.serve(children));
-      return run_rounds(desk.env, *rounds, top);
+      return run_rounds(site, *rounds, top);
     });
-    while (!co_await remove_backed_up_trees(desk.client, top)) co_await desk.env.sleep(1s);
+    co_await run_.errors.insist(desk.env, "the removal of backed-up trees",
+                                [&] { return remove_backed_up_trees(desk.client, top); });
     ++ended_;
   }
 
-  // Until enough chunk servers have joined, the cluster is too small for its storage policy.
-  bool is_cluster_forming() {
-    if (has_formed_ || run_.simulation == nullptr) return false;
-    const auto& map = run_.simulation->census.state().cluster_map();
-    has_formed_ = map.registered(placement::NodeKind::kChunk) >=
-                  placement::Policy::parse(run_.scenario.cluster.policy)->width();
-    return !has_formed_;
-  }
-
-  Task<> run_rounds(Env& env, BackupRounds& rounds, std::string top) {
-    const bool can_heal = run_.scenario.lasting.empty();
-    for (Result<void> played; !is_healed_; co_await env.sleep(run_.scenario.backup_every)) {
+  Task<> run_rounds(BackupSite& site, BackupRounds& rounds, std::string top) {
+    for (Result<void> played; !is_healed_; co_await site.env.sleep(run_.scenario.backup_every)) {
       if (is_stopped_) continue;
-      const bool in_doubt = !played && backup::is_transient(played.error());
-      const bool began_early = is_cluster_forming();
-      played = co_await rounds.play(in_doubt);
-      if (played) continue;
-      const Error& error = played.error();
       // After a failed round, its delayed changes may create or remove a name during this round.
-      const bool is_conflict =
-          error.is(Code::kExists) || error.is(Code::kNotFound) || error.is(Code::kPrecondition);
-      if (backup::is_transient(error) || error.is(Code::kNoSpace) || (in_doubt && is_conflict) ||
-          (began_early && error.is(Code::kPrecondition)))
-        env.log().info("a round of backups ends early: {}", error);
-      else if (can_heal)
-        run_.violations.add(Oracle::kBackup, "no fault explains an error of {}: {}", top, error);
+      const bool in_doubt = !played && kOutageCodes.has(played.error().code);
+      const ExpectedCodes expected = in_doubt ? kPathConflicts : ExpectedCodes();
+      played = co_await run_.errors.watch("a round of backups", rounds.play(in_doubt), expected);
     }
-    auto last = co_await rounds.finish();
-    for (int attempt = 1;
-         !last && backup::is_transient(last.error()) && attempt < kLastBackupAttempts; ++attempt) {
-      co_await env.sleep(5s);
-      last = co_await rounds.finish();
-    }
-    if (!last && can_heal)
-      run_.violations.add(Oracle::kBackup,
-                          "the healed cluster fails a backup or a restore of {}: {}", top,
-                          last.error());
+    co_await run_.errors.insist(site.env, "the repair of a store", [&] { return rounds.heal(); });
+    co_await site.check_store();
+    int copies = 0;
+    for (const auto& backup : site.acknowledged())
+      co_await run_.errors.insist(site.env, "a restore after healing", [&] {
+        return rounds.restore_elsewhere(backup.first, fmt::format("{}-copy-{}", top, ++copies));
+      });
+    co_await run_.errors.insist(site.env, "the last round of backups",
+                                [&] { return rounds.finish(); });
   }
 
   const RunContext& run_;
   Tally tally_;
-  bool has_formed_ = false;
   bool is_stopped_ = false;
   bool is_healed_ = false;
   size_t ended_ = 0;
@@ -120,7 +99,7 @@ void redraw_with_backups(uint64_t seed, Scenario& scenario) {
 }
 
 std::vector<Mutant> backup_mutants() {
-  const std::vector<Oracle> oracle = {Oracle::kBackup};
+  const std::vector<Oracle> oracle = {Oracle::kBackup, Oracle::kErrors};
   return {{"M4700", oracle, "backups"},
           {"M4701", oracle, "backup_races"},
           {"M4702", oracle, "backup_races"},

@@ -38,11 +38,12 @@ BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
   site.proxy.inject(faults.proxy ? *faults.proxy : ProxyFault::generate(site.env.random()));
 }
 
-BackupSite::BackupSite(OperatorClients desk, const std::string& host, Violations& found,
+BackupSite::BackupSite(OperatorClients desk, const std::string& host, const RunContext& run,
                        Tally& figures)
     : env(desk.env),
       client(desk.client),
-      violations(found),
+      violations(run.violations),
+      errors(run.errors),
       tally(figures),
       bucket(env.random()),
       proxy(env, host, bucket, tally) {}
@@ -58,13 +59,15 @@ Task<Result<backup::BackupSummary>> BackupSite::back_up(std::string path, uint32
   backup::BackupSummary done;
   backup::RotationOptions options{
       .backup = {path}, .on_backup = [&](const backup::BackupSummary& stored) { done = stored; }};
+  Result<void> of_file;
+  options.backup.observer.fails = [&](const Error& error) { of_file = fail(error); };
   if (keep > 0) {
     options.keep = metadata::KeepRules{{.count = keep}};
     allow_pruning(path, keep);
   }
   kept_max_.erase(path);
   const auto outcome = co_await backup::back_up_and_prune(connection.repository, client, options);
-  if (!done.manifest.is_complete()) co_return fail(outcome.error().as(Code::kUnavailable));
+  if (!done.manifest.is_complete()) co_return fail(of_file ? outcome.error() : of_file.error());
   if (done.manifest.number != 0) {
     acknowledged_[done.manifest.number] = path;
     ++tally["backups"];

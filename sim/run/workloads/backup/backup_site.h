@@ -13,6 +13,7 @@
 #include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/backup/faulty_proxy.h"
 #include "sim/run/workloads/backup/interrupted_store.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
@@ -23,7 +24,7 @@ struct CommandFaults {
 
 class BackupSite {
  public:
-  BackupSite(OperatorClients desk, const std::string& host, Violations& found, Tally& figures);
+  BackupSite(OperatorClients desk, const std::string& host, const RunContext& run, Tally& figures);
 
   // One backup command's connection to the store, with the faults injected into that command.
   struct Connection {
@@ -32,7 +33,7 @@ class BackupSite {
     backup::Repository repository;
   };
 
-  // Backs up `path`, then prunes to `keep` backups (0: no prune). kUnavailable: incomplete backup.
+  // Backs up `path`, then prunes to `keep` backups (0: no prune). An incomplete backup is an error.
   Task<Result<backup::BackupSummary>> back_up(std::string path, uint32_t keep = 0,
                                               CommandFaults faults = {});
   Task<Result<void>> prune(uint32_t keep, CommandFaults faults = {});
@@ -49,6 +50,7 @@ class BackupSite {
   Env& env;
   nodes::Client& client;
   Violations& violations;
+  ErrorJudge& errors;
   Tally& tally;
   ForeignBucket bucket;
   FaultyProxy proxy;
@@ -68,7 +70,11 @@ class BackupRounds {
   virtual ~BackupRounds() = default;
   // Runs one round. If `in_doubt`, a change of the previous, failed round may still take effect.
   virtual Task<Result<void>> play(bool in_doubt) = 0;
-  // Restores and compares every acknowledged backup. Call after all faults have ended.
+  // Makes up for the damage that a round has done to the store on purpose.
+  virtual Task<Result<void>> heal() { co_return Result<void>(); }
+  // Restores a backup to the new path `to`, and compares it. Leaves the source as it is.
+  virtual Task<Result<void>> restore_elsewhere(uint64_t number, std::string to) = 0;
+  // Runs the last round, which also restores over existing trees. Call after all faults have ended.
   virtual Task<Result<void>> finish() = 0;
 };
 

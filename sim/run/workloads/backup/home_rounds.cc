@@ -37,8 +37,22 @@ class HomeRounds final : public BackupRounds {
         std::next(known.begin(), static_cast<ptrdiff_t>(random_.below(known.size())))->first);
   }
 
+  Task<Result<void>> restore_elsewhere(uint64_t number, std::string to) override {
+    CO_TRY_VOID(co_await site_.restore(number, {.to = to}));
+    if (!saved_.contains(number)) co_return Result<void>();
+    const std::string path = site_.acknowledged().at(number);
+    CO_TRY(found, co_await read_home_tree(client_, to));
+    HomeTree wanted;
+    for (const auto& [name, entry] : home_subtree(saved_[number], path))
+      wanted[to + name.substr(path.size())] = entry;
+    wanted[to].mode &= found[to].mode;  // the root is narrowed to make up for a more open parent
+    if (home_subtree(found, to) != wanted)
+      violations_.add(Oracle::kBackup, "backup {} of {} differs from its copy {}", number, path,
+                      to);
+    co_return Result<void>();
+  }
+
   Task<Result<void>> finish() override {
-    CO_TRY_VOID(co_await heal());
     CO_TRY_VOID(co_await change_home_tree(random_, client_, top_));
     CO_TRY_VOID(co_await fill_store());
     CO_TRY_VOID(co_await client_.set_attributes(home_policy_change(top_, true)));
@@ -129,7 +143,7 @@ class HomeRounds final : public BackupRounds {
     co_return co_await heal();
   }
 
-  Task<Result<void>> heal() {
+  Task<Result<void>> heal() override {
     if (is_damaged_) CO_TRY_VOID(co_await back_up(top_, 0));
     is_damaged_ = false;
     co_return Result<void>();

@@ -39,6 +39,12 @@ class StandbyRounds final : public BackupRounds {
     co_return co_await restore_as_mirror(std::next(described_.rbegin(), back)->first);
   }
 
+  Task<Result<void>> restore_elsewhere(uint64_t number, std::string to) override {
+    CO_TRY_VOID(co_await site_.restore(number, {.to = to, .mirror = true}));
+    if (described_.contains(number)) CO_TRY_VOID(co_await compare(number, described_[number], to));
+    co_return Result<void>();
+  }
+
   Task<Result<void>> finish() override {
     CO_TRY_VOID(co_await change());
     CO_TRY(tree, co_await describe_tree(client_, top_));
@@ -79,7 +85,7 @@ class StandbyRounds final : public BackupRounds {
                                      random_.chance(1, 5) ? "Suspended" : "Enabled"));
     for (int i = 0; i < kSourceChangesPerRound; ++i) {
       const auto changed = co_await change_source_tree(site_.env, client_, top_);
-      if (!changed && backup::is_transient(changed.error())) co_return changed;
+      if (!changed && kOutageCodes.has(changed.error().code)) co_return changed;
     }
     co_return Result<void>();
   }
@@ -91,23 +97,26 @@ class StandbyRounds final : public BackupRounds {
       if (number > previous) described_[number] = tree;
   }
 
-  // Reports an error that no fault explains. A racing command may lose its lock, snapshot and data.
-  void check_explained(const Error& error) {
-    const bool has_lost = error.is(Code::kPrecondition) || backup::is_damage(error);
-    if (!backup::is_transient(error) && !error.is(Code::kNoSpace) && !(is_racing_ && has_lost))
-      violations_.add(Oracle::kBackup, "no fault explains a failed command on the store of {}: {}",
-                      top_, error);
+  // A racing command may lose its lock, its snapshot and its data.
+  template <class Value>
+  Task<> judge_command(Task<Result<Value>> command, StoreInterruption interruption) {
+    const Instant began = site_.errors.now();
+    const auto done = co_await std::move(command);
+    ExpectedCodes expected;
+    if (interruption.is_full) expected.add(Code::kNoSpace);
+    if (interruption.at.empty()) expected.add(Code::kUnavailable);  // the command is killed
+    if (is_racing_)
+      expected.add({Code::kUnavailable, Code::kPrecondition, Code::kCorrupt, Code::kNotFound});
+    if (!done) site_.errors.judge("an interrupted backup or prune", began, done.error(), expected);
   }
 
-  Task<> try_backup(StoreInterruption interruption = {}) {
-    const auto done = co_await site_.back_up(top_, 0, {std::move(interruption)});
-    if (!done) check_explained(done.error());
+  Task<> try_backup(const StoreInterruption& interruption = {}) {
+    return judge_command(site_.back_up(top_, 0, {interruption}), interruption);
   }
 
-  Task<> try_prune(StoreInterruption interruption = {}) {
+  Task<> try_prune(const StoreInterruption& interruption = {}) {
     const auto keep = static_cast<uint32_t>(random_.between(1, 3));
-    const auto done = co_await site_.prune(keep, {std::move(interruption)});
-    if (!done) check_explained(done.error());
+    return judge_command(site_.prune(keep, {interruption}), interruption);
   }
 
   Task<> run_interrupted_commands() {

@@ -63,10 +63,10 @@ Task<> KeyLoad::main(Env& env) {
 Task<> KeyLoad::run_operator(OperatorClients desk) {
   Env& env = desk.env;
   nodes::Client& client = desk.client;
-  while (!set_up_) {
-    set_up_ = (co_await set_up(client)).has_value();
-    if (!set_up_) co_await env.sleep(kKeyLoadStep);
-  }
+  ErrorJudge& errors = record_.errors;
+  if (!set_up_)
+    co_await errors.insist(env, "the first encrypted put", [&] { return set_up(client); });
+  set_up_ = true;
   for (; !verifying_; co_await env.sleep(kKeyLoadStep)) {
     if (world_.now() >= Instant(until_)) continue;
     const uint64_t act = env.random().below(9);
@@ -82,7 +82,8 @@ Task<> KeyLoad::run_operator(OperatorClients desk) {
       co_await probe_encryption(env, cluster_.client_options(), record_);
     }
   }
-  while (record_.durable && !co_await read_first_file(client)) co_await env.sleep(kKeyLoadStep);
+  if (record_.durable)
+    co_await errors.insist(env, "the last encrypted get", [&] { return read_first_file(client); });
   verified_ = true;
 }
 

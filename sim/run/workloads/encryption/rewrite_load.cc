@@ -34,8 +34,7 @@ class RewriteRound {
         top_(fmt::format("{}-rewritten-{}", model::kOpenedDirectory, ++record.last_number)) {}
 
   Task<> play() {
-    if (const auto played = co_await play_steps(); !played)
-      env_.log().info("the round of {} ends early: {}", top_, played.error());
+    (void)co_await record_.errors.watch("a round of encryptions", play_steps());
     (void)co_await client_.remove(top_, true, true);
   }
 

@@ -49,6 +49,7 @@ Task<size_t> User::perform(Operation operation, Buffer bytes) {
   told.code = code;
   told.outcome = code == Code::kUnknown ? Outcome::kUnknown : Outcome::kRefused;
   env_.log().info("{}: {}", describe(told), position.error());
+  if (record_.on_error) record_.on_error(told, position.error());
   // A refusal that no server pronounced names no position.
   const bool answered = client_.answers() != before;
   if (told.outcome == Outcome::kRefused && answered) told.position = client_.last_position();

@@ -31,6 +31,7 @@ struct Record {
   uint64_t gets_guessed = 0;                      // during which guessed bytes were confirmed
   uint64_t blocks_below_width = 0;                // committed with less than full width
   std::function<void(const Operation&)> on_done;  // called when a client was told so, if given
+  std::function<void(const Operation&, const Error&)> on_error;  // likewise
 };
 
 class User {

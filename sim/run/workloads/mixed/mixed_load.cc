@@ -37,9 +37,7 @@ mixed::SharedRunFacts surroundings_of(const Scenario& scenario, WallTime wall_st
       if (fault.kind == FaultKind::kWallClock)
         out.clock_error +=
             std::chrono::milliseconds(fault.amount * times_of(fault, scenario.faults_until).size());
-  if (scenario.lasting.empty() && scenario.expect.durable)
-    out.calm_from =
-        Instant(scenario.faults.empty() ? 0s : scenario.faults_until + kMixedSettleTime);
+  out.calm_from = calm_from(scenario);
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "sim/check/content.h"
 #include "sim/check/encryption/secrecy.h"
+#include "sim/run/workloads/error_judge.h"
 
 namespace dogfs::sim::posix {
 namespace {
@@ -13,25 +14,13 @@ namespace {
 // The versioned bucket comes last, so that new_place() can leave it out.
 constexpr std::string_view kBuckets[] = {kPlainBucket, kEncryptedBucket, kVersionedBucket};
 constexpr uint64_t kJournalBytesMax = 24 << 10;
-// Allows for an election, a client's timeout on an unresponsive server, and a lease's expiry.
-constexpr Duration kSettleAfterHealing = 8s;
-
-Instant fault_free_from(const Scenario& scenario) {
-  if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
-  // Replacing metadata servers counts as a fault: its election delays the expiry of mounts' leases.
-  const bool undisturbed = scenario.faults.empty() && scenario.cluster.successors == 0;
-  return undisturbed ? Instant() : Instant(scenario.faults_until + kSettleAfterHealing);
-}
 
 }  // namespace
 
 // The four in-place files test inline data, truncation, merged fragments, and a tree of extents.
 MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random random,
                          Violations& found)
-    : violations(found),
-      clock_(clock),
-      random_(random),
-      fault_free_from_(fault_free_from(scenario)) {
+    : violations(found), clock_(clock), random_(random), fault_free_from_(calm_from(scenario)) {
   tables.push_back({new_place("table"), 400, true});
   tables.push_back({new_place("table"), 80 << 10, true});
   tables.push_back({new_place("table"), 96 << 10});

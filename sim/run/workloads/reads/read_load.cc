@@ -42,6 +42,7 @@ ReadLoad::ReadLoad(const RunContext& run)
       record_{.violations = run.violations,
               .clock = machines_,
               .operations = run.operations,
+              .errors = run.errors,
               .deletion_grace = run.scenario.cluster.deletion_grace,
               .durable = run.scenario.expect.durable && run.scenario.within_budget,
               .usual_cell_bytes = run.scenario.cluster.cell_bytes,

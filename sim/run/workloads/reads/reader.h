@@ -15,6 +15,7 @@
 #include "sim/check/floors.h"
 #include "sim/check/reads/pins.h"
 #include "sim/check/violation.h"
+#include "sim/run/workloads/error_judge.h"
 #include "sim/run/workloads/operation_log.h"
 #include "sim/world/run_clock.h"
 
@@ -25,6 +26,7 @@ struct ReadRecord {
   Violations& violations;
   const RunClock& clock;
   OperationLog& operations;
+  ErrorJudge& errors;
   Duration deletion_grace{};
   bool durable = true;
   uint32_t usual_cell_bytes = 0;

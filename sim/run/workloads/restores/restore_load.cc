@@ -37,17 +37,29 @@ class RestoreLoad final : public WorkloadRun {
  private:
   using Numbers = std::set<metadata::SnapshotNumber>;
 
+  RestoreTestCase next_case(OperatorClients desk) {
+    const uint64_t number = cases_++;
+    return {desk,
+            fmt::format("{}/{}", top_, number),
+            run_.machines.random("restores", number),
+            run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0,
+            run_.violations,
+            tally_,
+            promised_};
+  }
+
   Task<> work(OperatorClients desk) {
-    while (!co_await set_schedules(desk)) co_await desk.env.sleep(1s);
-    for (uint64_t round = 0; !stopping_; ++round) {
-      const auto tried = co_await run_restore_test_case(
-          {desk, fmt::format("{}/{}", top_, round), run_.machines.random("restores", round),
-           run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0, run_.violations,
-           tally_});
-      if (!tried) desk.env.log().info("a trial of a restore ends early: {}", tried.error());
-      (void)co_await check_schedules(desk);
-      co_await desk.env.sleep(run_.scenario.restore_every);
+    ErrorJudge& errors = run_.errors;
+    co_await errors.insist(desk.env, "a new schedule", [&] { return set_schedules(desk); });
+    for (; !stopping_; co_await desk.env.sleep(run_.scenario.restore_every)) {
+      (void)co_await errors.watch("a round of restores", run_restore_test_case(next_case(desk)));
+      (void)co_await errors.watch("a list of snapshots", check_schedules(desk));
     }
+    awaited_ = "the restore of its remaining snapshots";
+    if (!run_.scenario.expect.durable) promised_.clear();
+    for (const auto& kept : promised_)
+      co_await errors.insist(desk.env, "a restore after healing",
+                             [&] { return restore_promised_tree(next_case(desk), kept.second); });
     awaited_ = "new scheduled snapshots, and the deletion of old snapshots";
     while (!co_await check_schedules(desk)) co_await desk.env.sleep(1s);
     const size_t seen = seen_[pruned_].size();
@@ -56,7 +68,7 @@ class RestoreLoad final : public WorkloadRun {
       co_await desk.env.sleep(1s);
     tally_["scheduled_snapshots"] = seen_[pruned_].size() + seen_[unpruned_].size();
     awaited_ = "the deletion of its snapshots";
-    while (!co_await clean_up(desk)) co_await desk.env.sleep(1s);
+    co_await errors.insist(desk.env, "the deletion of snapshots", [&] { return clean_up(desk); });
     awaited_.clear();
   }
 
@@ -120,6 +132,8 @@ class RestoreLoad final : public WorkloadRun {
   const std::string unpruned_ = top_ + "/unpruned";
   std::map<std::string, Numbers> seen_;  // scheduled snapshots, by path
   std::string awaited_ = "the end of its trials";
+  std::map<metadata::SnapshotNumber, PromisedTree> promised_;
+  uint64_t cases_ = 0;
   Tally tally_;
   bool stopping_ = false;
 };

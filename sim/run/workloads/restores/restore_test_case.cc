@@ -13,9 +13,6 @@
 namespace dogfs::sim {
 namespace {
 
-// Maps each relative path to its attributes as text, and its bytes.
-using TreeListing = std::map<std::string, std::pair<std::string, std::string>>;
-
 // Describes a tree without the queries that the restore itself uses for comparing.
 Task<Result<TreeListing>> tree_listing_of(Env& env, nodes::Client& client, std::string top) {
   std::map<std::string, metadata::Attributes> entries;
@@ -59,11 +56,13 @@ class RestoreTestRun : RestoreTestCase {
     CO_TRY_VOID(co_await build());
     CO_TRY(then, co_await tree_listing_of(desk.env, desk.client, tree_));
     CO_TRY(made, co_await nodes::create_tree_snapshot(desk.client, {tree_, "good"}));
+    promised[made.number] = {{made.number, "good", tree_}, then};
     CO_TRY_VOID(co_await make_mistakes());
     CO_TRY(spoiled, co_await tree_listing_of(desk.env, desk.client, tree_));
     procedures::SnapshotRestore asked{{made.number, "good", tree_}, tree_, tree_};
     asked.removes = random.chance(2, 3);
     CO_TRY(saved, co_await restore(asked, then));
+    if (saved) promised[saved->number] = {*saved, spoiled};
     if (saved && random.chance(1, 2)) {
       CO_TRY_VOID(co_await restore(
           {.snapshot = *saved, .path = tree_, .to = tree_, .saves_target = false}, spoiled));
@@ -72,8 +71,14 @@ class RestoreTestRun : RestoreTestCase {
     asked.to = top + "/clone";
     CO_TRY_VOID(co_await restore(asked, then));
     // Deletes the snapshot and the original tree. The clone must keep the blocks that it shares.
+    promised.erase(made.number);
     CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, made.number));
     CO_TRY_VOID(co_await desk.client.remove(tree_, true, true));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> restore_to_top(PromisedTree kept) {
+    CO_TRY_VOID(co_await restore({kept.snapshot, kept.snapshot.path, top}, kept.tree));
     co_return Result<void>();
   }
 
@@ -150,6 +155,11 @@ class RestoreTestRun : RestoreTestCase {
 Task<Result<void>> run_restore_test_case(RestoreTestCase test_case) {
   RestoreTestRun running(std::move(test_case));
   co_return co_await running.run();
+}
+
+Task<Result<void>> restore_promised_tree(RestoreTestCase test_case, PromisedTree kept) {
+  RestoreTestRun running(std::move(test_case));
+  co_return co_await running.restore_to_top(std::move(kept));
 }
 
 }  // namespace dogfs::sim

@@ -1,5 +1,6 @@
 // The operator who takes, reads, compares and deletes tree snapshots while faults come (README.md).
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/workloads/snapshots/snapshot_reads.h"
+#include "sim/run/workloads/snapshots/snapshot_space.h"
 #include "sim/run/workloads/workload.h"
 #include "sim/world/host.h"
 
@@ -66,20 +68,30 @@ class SnapshotLoad final : public WorkloadRun {
 
   Task<> work(OperatorClients desk) {
     for (; !stopping_; co_await desk.env.sleep(run_.scenario.tree_snapshot_every))
-      if (const auto done = co_await round(desk); !done)
-        desk.env.log().info("a round of snapshots ends early: {}", done.error());
+      (void)co_await errors_.watch("a round of snapshots", round(desk));
     ended_ = true;
     // Keeps the snapshots while other workloads await repairs, which must cover their blocks, too.
     while (!verifying_) co_await desk.env.sleep(500ms);
-    while (!co_await read_all(desk)) co_await desk.env.sleep(1s);
+    for (const KeptSnapshot& kept : kept_)
+      co_await errors_.insist(desk.env, "a restore after healing",
+                              [&] { return read_and_restore(desk, kept); });
     // A barrier: the leader takes snapshots serially, so none is in flight after this snapshot.
-    while (!co_await take(desk, "/")) co_await desk.env.sleep(1s);
-    while (!co_await delete_all(desk)) co_await desk.env.sleep(1s);
+    co_await errors_.insist(desk.env, "the last snapshot", [&] { return take(desk, "/"); });
+    co_await errors_.insist(desk.env, "the deletion of snapshots",
+                            [&] { return delete_all(desk); });
+    if (can_check_snapshot_space(run_) && random_.chance(1, 2)) {
+      const auto checked = co_await check_snapshot_space(desk, run_, top_ + "/space");
+      if (!checked) desk.env.log().info("the snapshots' space is not judged: {}", checked.error());
+      tally_["snapshot_sizes"] = checked ? 1 : 0;
+      co_await errors_.insist(desk.env, "the deletion of snapshots",
+                              [&] { return delete_all(desk); });
+    }
     co_await await_space(desk);
     verified_ = true;
   }
 
   Step round(OperatorClients desk) {
+    CO_TRY_VOID(co_await desk.client.make_directory(top_ + "/in", true, {}));
     for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
     if (has_hard_links() && random_.chance(1, 3)) CO_TRY_VOID(co_await truncate_linked_file(desk));
     if (run_.scenario.convert_every > 0s && random_.chance(1, 2))
@@ -136,10 +148,17 @@ class SnapshotLoad final : public WorkloadRun {
                      metadata::RestoreEntry{.path = top_ + "/in/link",
                                             .step = metadata::RestoreStep::kLink,
                                             .linked_path = path});
-    const auto done =
-        co_await desk.client.put_parts().session.execute(changes[random_.below(changes.size())]);
+    const metadata::Operation operation = changes[random_.below(changes.size())];
+    ExpectedCodes expected = kPathConflicts;
+    // A file may be shorter than its truncation, and be copied onto itself.
+    if (std::holds_alternative<metadata::Truncate>(operation) ||
+        std::holds_alternative<metadata::Copy>(operation))
+      expected.add(Code::kInvalid);
+    const auto done = co_await errors_.watch(
+        "a change beside snapshots", desk.client.put_parts().session.execute(operation), expected);
     if (done || !done.error().is(Code::kNotFound)) co_return Result<void>();
-    co_return co_await put(desk, path, random_.chance(1, 3));
+    co_return co_await errors_.watch("a put beside snapshots",
+                                     put(desk, path, random_.chance(1, 3)));
   }
 
   // Renames a file across groups while a snapshot is taken, which must see no half-done rename.
@@ -193,7 +212,7 @@ class SnapshotLoad final : public WorkloadRun {
       run_.violations.add(Oracle::kTreeSnapshot, "snapshot {} is older than its call", made.number);
     auto then = log().snapshots().moment(made.number);
     if (!then) co_return fail(Code::kUnavailable, "the merged log has not come so far");
-    kept_.push_back({made.number, std::move(path), std::move(then)});
+    kept_.push_back({made.number, std::move(path), std::move(then), &log().snapshots().origins()});
     ++tally_["tree_snapshots"];
     tally_["tree_snapshots_of_groups"] += log().partitioned() ? 1 : 0;
     tally_["tree_snapshots_with_links"] += kept_.back().then->stat(top_ + "/in/link") ? 1 : 0;
@@ -268,7 +287,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // The file has more redundancy than its directory, so a conversion weakens the snapshot's block.
+  // The file has more redundancy than its directory, so a conversion asks to weaken its block.
   Step weaken_file(OperatorClients desk) {
     const auto usual = *placement::Policy::parse(run_.scenario.cluster.policy);
     const auto strong = *placement::Policy::parse(
@@ -287,7 +306,6 @@ class SnapshotLoad final : public WorkloadRun {
   Step truncate_linked_file(OperatorClients desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
-    CO_TRY_VOID(co_await desk.client.make_directory(top_ + "/in", true, {}));
     const metadata::RestoreEntry link{
         .path = top_ + "/in/link", .step = metadata::RestoreStep::kLink, .linked_path = path};
     CO_TRY_VOID(co_await desk.client.put_parts().session.execute(link));
@@ -309,9 +327,11 @@ class SnapshotLoad final : public WorkloadRun {
     hold_up_leaders(kFreeingHeldUp, 2 * kSnapshotHoldUp);
     CO_TRY_VOID(co_await desk.client.truncate(path, 0));
     co_await desk.env.sleep(kSnapshotHoldUp);
-    CO_TRY_VOID(co_await desk.client.put_parts().session.execute(
-        metadata::CopyFromSnapshot{.path = path, .part = part.value}));
-    ++tally_["late_snapshot_copies"];
+    const metadata::CopyFromSnapshot copy{.path = path, .part = part.value};
+    if (co_await errors_.watch("a copy from a deleted snapshot",
+                               desk.client.put_parts().session.execute(copy),
+                               {Code::kNotFound, Code::kUnavailable}))
+      ++tally_["late_snapshot_copies"];
     co_return Result<void>();
   }
 
@@ -335,10 +355,13 @@ class SnapshotLoad final : public WorkloadRun {
 
   // --- The final checks ---
 
-  Step read_all(OperatorClients desk) {
-    for (const KeptSnapshot& kept : kept_)
-      for (int i = 0; i < 4; ++i)
-        CO_TRY_VOID(co_await read_in_snapshot(desk, kept, run_.violations));
+  // Of a snapshot of "/", restores only the operator's own tree, whose bytes are known.
+  Step read_and_restore(OperatorClients desk, KeptSnapshot kept) {
+    for (int i = 0; i < 4; ++i) CO_TRY_VOID(co_await read_in_snapshot(desk, kept, run_.violations));
+    if (!run_.scenario.expect.durable) co_return Result<void>();
+    const std::string path = kept.path == "/" ? top_ : kept.path;
+    CO_TRY_VOID(co_await check_restored_snapshot(desk, kept, path, new_name(), run_.violations));
+    ++tally_["tree_snapshots_restored"];
     co_return Result<void>();
   }
 
@@ -366,6 +389,7 @@ class SnapshotLoad final : public WorkloadRun {
   }
 
   const RunContext& run_;
+  ErrorJudge& errors_ = run_.errors;
   Random random_;
   const std::string top_{model::kSnapshotsDirectory};
   std::string token_ = top_ + "/n0";
@@ -387,8 +411,9 @@ void redraw_with_tree_snapshots(uint64_t seed, Scenario& scenario) {
   if (shape.older_build || shape.version || shape.groups.upgrade_at || shape.groups.names > 0)
     return;
   const bool has_more_to_tear = shape.groups.count > 1 || scenario.mounts.clients > 0;
-  if (random.chance(1, has_more_to_tear ? 4 : 12))
-    scenario.tree_snapshot_every = 1ms * static_cast<int>(random.between(1500, 4000));
+  if (!random.chance(1, has_more_to_tear ? 4 : 12)) return;
+  scenario.tree_snapshot_every = 1ms * static_cast<int>(random.between(1500, 4000));
+  scenario.cluster.compact_after = std::min<Duration>(shape.compact_after, 1s);
 }
 
 std::vector<Mutant> tree_snapshot_mutants() {
@@ -413,7 +438,15 @@ std::vector<Mutant> tree_snapshot_mutants() {
       {"M4513", {Oracle::kRights}, "denied.right_of_then"},
       {"M4514", torn, kAny},
       {"M4515", {Oracle::kSpace}, kAny},
-      {"M5702", {Oracle::kDurability}, "blocks_recoded"},
+      {"M7700", {Oracle::kErrors}, kAny},
+      {"M7600", {Oracle::kSpace}, "snapshot_sizes"},
+      {"M7601", {Oracle::kSpace}, "snapshot_sizes"},
+      {"M7602", {Oracle::kSpace}, "snapshot_sizes"},
+      {"M7603", {Oracle::kDurability}, "snapshot_sizes"},
+      {"M7604", {Oracle::kDurability}, "snapshot_sizes"},
+      {"M7605", {Oracle::kSpace}, "snapshot_sizes"},
+      {"M7606", {Oracle::kSpace}, "tree_snapshots_with_links"},
+      {"M7607", {Oracle::kSpace}, "snapshot_sizes"},
       {"M5703", {Oracle::kDurability}, kAny},
   };
 }
@@ -428,6 +461,7 @@ WorkloadKind tree_snapshot_workload() {
           .redraw = redraw_with_tree_snapshots,
           .floors = {{"tree_snapshots", 39, 4},
                      {"tree_snapshots_of_groups", 23},
+                     {"snapshot_sizes", 8},
                      {"snapshot_reads", 39, 7}},
           .mutants = {tree_snapshot_mutants()}};
 }

@@ -10,6 +10,8 @@
 
 #include "core/namespace/api/objects/labels.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/directories.h"
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
@@ -38,10 +40,12 @@ void add_tree_of_moment(const metadata::StateMachine& then, const std::string& p
 // Strips from an answer what snapshots do not preserve; with `of_moment`, also open append blocks.
 struct SnapshotPromise {
   bool of_moment;
+  const ByteOrigins& origins;
 
   void operator()(metadata::Attributes& found) const {
     found.names.reset();
     if (of_moment && std::exchange(found.appending, false)) --found.blocks;
+    if (origins.was_moved(found.id)) found.blocks = 0;
   }
   // Ignores `more` where only the hidden directory of packs may follow the page.
   void operator()(metadata::Listing& page) const {
@@ -53,24 +57,25 @@ struct SnapshotPromise {
     if (!page.more) page.last_id.clear();
   }
   void operator()(metadata::FileLocation& location) const {
-    metadata::FileLocation kept{
-        .file = location.file, .length = location.length, .content = location.content};
+    metadata::FileLocation kept{.file = location.file, .length = location.length};
+    std::vector<metadata::Extent> extents;
     for (const metadata::LocatedBlock& block : location.blocks)
       if (!of_moment || !block.open_end())
-        kept.blocks.push_back({.file_offset = block.file_offset,
-                               .length = block.length,
-                               .block_offset = block.block_offset,
-                               .block = block.block});
+        extents.push_back({block.file_offset, block.length, block.block, block.block_offset});
+    for (const metadata::Extent& extent : origins.trace(location.file, location.content, extents))
+      kept.blocks.push_back({.file_offset = extent.file_offset,
+                             .length = extent.length,
+                             .block_offset = extent.block_offset,
+                             .block = extent.block});
     location = std::move(kept);
   }
   void operator()(auto&) const {}
 };
 
-// A conversion lowers the storage policies in a snapshot. The SnapshotWatch checks them.
-void take_lowered_policies(const metadata::Answer& found, metadata::Answer& expected) {
+// A conversion changes the storage policies in a snapshot. The SnapshotWatch checks them.
+void take_converted_policies(const metadata::Answer& found, metadata::Answer& expected) {
   const auto take = [](const metadata::Attributes& now, metadata::Attributes& then) {
-    if (now.kind == metadata::EntryKind::kFile && now.policy.is_weaker_than(then.policy))
-      then.policy = now.policy;
+    if (now.kind == metadata::EntryKind::kFile) then.policy = now.policy;
   };
   if (found.index() != expected.index()) return;
   if (const auto* file = std::get_if<metadata::Attributes>(&found))
@@ -93,9 +98,9 @@ struct SnapshotReading {
     auto found = co_await past.put_parts().session.query(query);
     if (!found && !found.error().is(Code::kNotFound) && !found.error().is(Code::kPrecondition))
       co_return fail(found.error());
-    std::visit(SnapshotPromise{true}, expected);
-    if (found) std::visit(SnapshotPromise{false}, found->value);
-    if (found) take_lowered_policies(found->value, expected);
+    std::visit(SnapshotPromise{true, *kept.origins}, expected);
+    if (found) std::visit(SnapshotPromise{false, *kept.origins}, found->value);
+    if (found) take_converted_policies(found->value, expected);
     if (!found || found->value != expected)
       violations.add(Oracle::kTreeSnapshot, "{} of {} in snapshot {} of {} answers {}",
                      metadata::query_name(query), path, kept.number, kept.path,
@@ -181,6 +186,35 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
   co_return co_await reading.keys(
       {.range = {.delimiter = random.chance(1, 2) ? "/" : "", .limit = limit},
        .versions = random.chance(1, 2)});
+}
+
+Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot kept,
+                                           std::string path, std::string to,
+                                           Violations& violations) {
+  const procedures::SnapshotRestore request{{kept.number, "kept", kept.path}, path, to};
+  CO_TRY(done, co_await procedures::restore_tree_snapshot(desk.env, desk.client, request));
+  if (done.failure) co_return fail(*done.failure);
+  TreeOfMoment wanted, found;
+  add_tree_of_moment(*kept.then, path, wanted);
+  wanted.erase(path);
+  CO_TRY_VOID(co_await procedures::walk_tree(
+      desk.env, desk.client, to, [&](const auto& name, const auto& entry) {
+        return found.emplace(fmt::format("{}/{}", path, name), entry).second;
+      }));
+  const auto report = [&](const std::string& name) {
+    violations.add(Oracle::kTreeSnapshot, "the restore of snapshot {} to {} is wrong about {}",
+                   kept.number, to, name);
+  };
+  for (const auto& [name, then] : wanted) {
+    const auto copy = found.extract(name);
+    if (!copy || copy.mapped().kind != then.kind || copy.mapped().inode != then.inode)
+      report(name);
+    else
+      CO_TRY_VOID(
+          co_await check_filled_file(desk.client, to + name.substr(path.size()), then, violations));
+  }
+  if (!found.empty()) report(found.begin()->first);
+  co_return Result<void>();
 }
 
 // Applied to the earlier tree, the changes must give the later tree.

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/namespace/state_machine.h"
+#include "sim/check/snapshots/byte_origins.h"
 #include "sim/check/violation.h"
 #include "sim/run/cluster/operator_clients.h"
 
@@ -20,6 +21,7 @@ struct KeptSnapshot {
   metadata::SnapshotNumber number = 0;
   std::string path;
   std::shared_ptr<const metadata::StateMachine> then;
+  const ByteOrigins* origins = nullptr;
 };
 
 // Checks a random entry: its attributes, and its blocks and bytes or its names and keys.
@@ -28,6 +30,10 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
 // Checks the reported differences between two snapshots, if they have a directory in common.
 Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations);
+// Restores the directory `path` of a snapshot to the new path `to`, and compares every entry.
+Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot kept,
+                                           std::string path, std::string to,
+                                           Violations& violations);
 // Checks the bytes of a file that has kFillLabel. `client` may read from a snapshot.
 Task<Result<void>> check_filled_file(nodes::Client& client, std::string path,
                                      metadata::Attributes expected, Violations& violations);
