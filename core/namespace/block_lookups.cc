@@ -16,6 +16,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/rewriting/inline_recall.h"
+#include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -242,7 +243,8 @@ Result<BlockReferrers> StateMachine::referrers(BlockId id, InodeId after,
       .block = located(*tables_,
                        {.file_offset = 0, .length = block->length, .block = id, .block_offset = 0}),
       .files = {},
-      .last = after};
+      .last = after,
+      .has_snapshots = redirects_snapshots(*tables_)};
   size_t seen = 0;
   for (; const auto next = tables_->first_referrer(id, InodeId(out.last.value + 1)); ++seen) {
     out.more = seen >= limits::kReferrersPerAnswer;

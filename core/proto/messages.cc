@@ -4,6 +4,7 @@
 #include "core/proto/cluster_messages.h"
 #include "core/proto/group_news.h"
 #include "core/proto/raft_codec.h"
+#include "core/proto/snapshot_messages.h"
 #include "core/proto/wire_reader.h"
 #include "core/proto/wire_writer.h"
 

@@ -9,6 +9,7 @@
 #include "core/proto/namespace_codec.h"
 #include "core/proto/namespace_fields.h"
 #include "core/proto/raft_codec.h"
+#include "core/proto/snapshot_messages.h"
 
 namespace dogfs::schema {
 namespace {

@@ -5,6 +5,7 @@
 #include "core/namespace/partition/conflict.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/snapshots/file_parts.h"
+#include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -28,9 +29,19 @@ void read_ahead_of_sweep(const Tables& view, uint32_t limit) {
 
 void read_ahead_of_move(const Tables& view, const MoveBytes& move) {
   Conflict all;
-  for (const MovedRange& range : move.ranges)
-    if (auto missing = catch_conflict([&] { view.file(range.file); }))
+  const auto want = [&](const auto& read) {
+    if (auto missing = catch_conflict(read))
       std::ranges::move(missing->wants, std::back_inserter(all.wants));
+  };
+  for (const MovedRange& range : move.ranges) {
+    want([&] { view.file(range.file); });
+    if (!redirects_snapshots(view)) continue;
+    for (const BlockId block : {move.block, range.from}) {
+      if (!block) continue;
+      want([&] { view.block(block); });
+      want([&] { view.referrer(block, range.file.file); });
+    }
+  }
   if (!all.wants.empty()) throw_conflict(std::move(all));
 }
 

@@ -64,9 +64,11 @@ std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& grou
     any = true;
   }
   if (!any) return lost;
+  for (const auto& [id, block] : rows.blocks)
+    if (block.snapshots.moved_until != 0) rows.in_snapshots.insert(id);
   for (const Tables* group : groups) {
-    for (const auto& [block, extents] : group->local().snapshots().named_blocks)
-      rows.in_snapshots.insert(block);
+    for (const auto& [extent, numbers] : group->local().snapshots().old_extents)
+      rows.in_snapshots.insert(extent.block);
     for (Cursor at = group->local().tree().seek(""); at.valid(); at.next()) {
       if (key::tag_of(at.key()) != Tag::kFile || !is_in_snapshots(Tag::kFile, at.value())) continue;
       const FileRow file = *decode<FileRow>(at.value());

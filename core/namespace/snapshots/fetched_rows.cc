@@ -88,7 +88,7 @@ class SnapshotRowSender {
     const std::string named =
         entry.kind == EntryKind::kFile ? key::file(entry.file()) : key::directory(entry.id);
     if (const OldRow held = row_at(tables_.unguarded(), snapshot, named);
-        held.exists() && knows_policy_of(tables_.unguarded(), named, held))
+        held.exists() && is_reliable_row(tables_.store(), named, held))
       add(snapshot, named, held, levels);
   }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/namespace/api/slots.h"
@@ -64,6 +65,10 @@ struct FetchedRows {
   };
   std::map<GroupId, Group> groups;
   std::map<SnapshotNumber, std::map<std::string, OldRow>> rows;
+  // The rows of all groups that name a span, by the span and by the newest snapshot that was
+  // complete before the groups were asked.
+  using SpanInSnapshots = std::pair<FileHandle, SnapshotNumber>;
+  std::map<SpanInSnapshots, std::vector<FileHandle>> span_parents;
   uint32_t rounds = 0;
 
   // Records a group's slots. Drops all fetched rows if a group has split, as names may have moved.

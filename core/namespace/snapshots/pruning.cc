@@ -5,6 +5,9 @@
 #include <set>
 
 #include "core/base/mutation.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/groups/holding_groups.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -33,14 +36,49 @@ void UnneededRowFinder::collect_unneeded(const OldKey& from, std::vector<std::st
   }
 }
 
+std::set<SnapshotNumber> UnneededRowFinder::users_of_old_row(FileHandle file,
+                                                             SnapshotNumber number) {
+  const LocalRows own = source_.own().local();
+  const std::string key = key::file(file);
+  const OldRow row = row_at(own, number, key);
+  const SnapshotNumber before = previous_old_row(own, key, number);
+  std::set<SnapshotNumber> users;
+  const auto& records = own.snapshots().records;
+  for (auto at = records.upper_bound(before);
+       at != records.end() && at->first <= number && users.size() < 2; ++at)
+    if (needs(at->first, *key::parse(key), row)) users.insert(at->first);
+  const auto& exports = exports_of_deleted();
+  for (auto at = exports.upper_bound(before); at != exports.end() && at->first <= number; ++at)
+    users.insert(at->second);
+  return users;
+}
+
+bool UnneededRowFinder::demands_present_row(FileHandle file, SnapshotNumber until) {
+  const LocalRows own = source_.own().local();
+  const std::string key = key::file(file);
+  const OldRow row = row_at(own, UINT64_MAX, key);
+  if (!row.exists()) return false;
+  const auto& records = root_.local().snapshots().records;
+  for (auto at = records.upper_bound(previous_old_row(own, key));
+       at != records.end() && at->first <= until; ++at)
+    if (at->second.directory && at->second.origin != SnapshotOrigin::kExport &&
+        at->second.origin != SnapshotOrigin::kBackup && needs(at->first, *key::parse(key), row))
+      return true;
+  return false;
+}
+
+// Maps each deleted snapshot that an import would revive to the snapshots of those exports.
+const std::multimap<SnapshotNumber, SnapshotNumber>& UnneededRowFinder::exports_of_deleted() {
+  if (exported_) return *exported_;
+  exported_.emplace();
+  for (const auto& [number, record] : root_.local().snapshots().records)
+    for (const SnapshotNumber deleted : record.deleted_since) exported_->emplace(deleted, number);
+  return *exported_;
+}
+
 // Whether an export has a snapshot in (after, last] that was deleted since.
 bool UnneededRowFinder::is_exported_between(SnapshotNumber after, SnapshotNumber last) {
-  if (!exported_) {
-    exported_.emplace();
-    for (const auto& [number, record] : root_.local().snapshots().records)
-      exported_->insert(record.deleted_since.begin(), record.deleted_since.end());
-  }
-  return exported_->upper_bound(after) != exported_->upper_bound(last);
+  return exports_of_deleted().upper_bound(after) != exports_of_deleted().upper_bound(last);
 }
 
 bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
@@ -55,11 +93,53 @@ bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, c
     return record.path.contains(key.tail) &&
            (record.path + '/').contains('/' + std::string(key.tail) + '/');
   }
-  // Keep extent-tree rows and hard-linked files, which any directory may refer to.
-  if (peek_file_state(row.value) == FileState::kSpan || was_below(record, row.directory))
-    return true;
-  return decode<FileRow>(row.value)->posix.is_linked() &&
-         !MUTANT("M4506", "pruning ignores hard links");
+  // Below cluster version 19 other groups cannot be asked for the files of an extent-tree row.
+  const bool may_have_any =
+      !has_snapshot_references(source_.own()) || record.directory == kRootDirectory ||
+      MUTANT("M7606", "a snapshot keeps the spans and hard links of other trees");
+  if (peek_file_state(row.value) == FileState::kSpan)
+    return may_have_any || has_span(record, file_in(key));
+  if (was_below(record, row.directory)) return true;
+  const FileRow file = *decode<FileRow>(row.value);
+  if (!file.posix.is_linked() || MUTANT("M4506", "pruning ignores hard links")) return false;
+  return may_have_any || has_hard_link(record, file);
+}
+
+// A parent whose old row was pruned shows a later value, but the snapshot does not have that
+// parent.
+bool UnneededRowFinder::has_span(const TreeSnapshot& record, FileHandle span) {
+  const auto [known, is_new] = reached_.try_emplace({record.number, span}, true);
+  if (!is_new) return known->second;
+  const auto& records = root_.local().snapshots().records;
+  const auto newest_complete =
+      std::find_if(records.rbegin(), records.rend(),
+                   [](const auto& other) { return static_cast<bool>(other.second.directory); });
+  const auto leads_to_span = [&](FileHandle parent) {
+    const std::string key = key::file(parent);
+    const auto row = source_.try_row(record.number, key);
+    return row && row->exists() &&
+           std::ranges::count(decode<FileRow>(row->value)->spans(), span) > 0 &&
+           needs(record.number, *key::parse(key), *row);
+  };
+  known->second =
+      std::ranges::any_of(source_.span_parents(span, newest_complete->first), leads_to_span);
+  return known->second;
+}
+
+// Whether any name of the file was in the snapshot's tree. `file` is the row of any of its names.
+bool UnneededRowFinder::has_hard_link(const TreeSnapshot& record, const FileRow& file) {
+  if (file.posix.link) {
+    const auto [known, is_new] = reached_.try_emplace({record.number, file.posix.link->file}, true);
+    if (!is_new) return known->second;
+    const std::string key = key::file(file.posix.link->file);
+    const auto linked = source_.try_row(record.number, key);
+    known->second = linked && linked->exists() && needs(record.number, *key::parse(key), *linked);
+    return known->second;
+  }
+  return std::ranges::any_of(file.posix.links, [&](FileHandle link) {
+    const auto name = source_.try_row(record.number, key::file(link));
+    return name && name->exists() && was_below(record, name->directory);
+  });
 }
 
 // Whether the directory was in the snapshot's tree. False while a row is unfetched, so that the

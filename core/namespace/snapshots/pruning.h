@@ -26,7 +26,16 @@ class UnneededRowFinder {
   // invalid if the source then reports missing rows.
   void collect_unneeded(const OldKey& from, std::vector<std::string>& unneeded);
 
+  // The snapshots that need a file's old row, in order. Beyond the first two, some are left out.
+  std::set<SnapshotNumber> users_of_old_row(FileHandle file, SnapshotNumber number);
+  // Whether a snapshot up to `until` shares the file's present row, and demands the storage policy
+  // of its blocks. Snapshots of exports and backups follow the conversions of their files.
+  bool demands_present_row(FileHandle file, SnapshotNumber until);
+
  private:
+  bool has_span(const TreeSnapshot& record, FileHandle span);
+  bool has_hard_link(const TreeSnapshot& record, const FileRow& file);
+  const std::multimap<SnapshotNumber, SnapshotNumber>& exports_of_deleted();
   bool is_exported_between(SnapshotNumber after, SnapshotNumber last);
   bool needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row);
   bool was_below(const TreeSnapshot& record, InodeId directory);
@@ -34,7 +43,8 @@ class UnneededRowFinder {
   SnapshotSource& source_;
   const Tables& root_;
   std::map<std::pair<SnapshotNumber, InodeId>, bool> below_;
-  std::optional<std::set<SnapshotNumber>> exported_;
+  std::map<std::pair<SnapshotNumber, FileHandle>, bool> reached_;  // spans, and hard-linked files
+  std::optional<std::multimap<SnapshotNumber, SnapshotNumber>> exported_;
 };
 
 }  // namespace dogfs::metadata

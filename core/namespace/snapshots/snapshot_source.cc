@@ -49,8 +49,7 @@ std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std
   if (snapshot == 0 && parsed.tag != Tag::kBlock) require_readable(own_, key);
   OldRow held = snapshot == 0 ? OldRow{std::string(own_.unguarded().tree().find(key).value_or(""))}
                               : row_at(own_.unguarded(), snapshot, key);
-  if (!own_.local().partitioned() ||
-      (held.exists() && knows_policy_of(own_.unguarded(), key, held)))
+  if (!own_.local().partitioned() || (held.exists() && is_reliable_row(own_.store(), key, held)))
     return held;
   const bool may_be_spread = is_name_key(parsed) && snapshot != 0;
   const Slot owner =
@@ -132,6 +131,23 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
   if (wants_.size() > wanted) throw_conflict({});
   if (least.value.empty()) return std::nullopt;
   return least;
+}
+
+std::vector<FileHandle> SnapshotSource::span_parents(FileHandle span, SnapshotNumber complete) {
+  if (!own_.local().partitioned()) return own_span_parents(own_, span);
+  const auto known = fetched_.span_parents.find({span, complete});
+  if (known != fetched_.span_parents.end()) return known->second;
+  wanted_spans_.emplace(span, complete);
+  return {};
+}
+
+std::vector<FileHandle> own_span_parents(const Tables& tables, FileHandle span) {
+  const auto& all = tables.local().snapshots().span_parents;
+  std::vector<FileHandle> parents;
+  for (auto at = all.lower_bound({span, {}}); at != all.end() && at->first == span;
+       at = all.upper_bound(*at))
+    if (tables.local().owns(at->second.file)) parents.push_back(at->second);
+  return parents;
 }
 
 }  // namespace dogfs::metadata

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,6 +42,11 @@ class SnapshotSource {
   bool descends() const { return descends_; }
   std::vector<SnapshotRowRequest>& wants() { return wants_; }
 
+  // The rows that may name a span in the snapshots up to `complete`. If other groups have yet to be
+  // asked, this returns no row, and adds the span to wanted_spans().
+  std::vector<FileHandle> span_parents(FileHandle span, SnapshotNumber complete);
+  const std::set<FetchedRows::SpanInSnapshots>& wanted_spans() const { return wanted_spans_; }
+
  private:
   // The first key from `begin` on that the metadata group's answers have not covered yet.
   static const std::string& first_unscanned_key(const FetchedRows::Group* group,
@@ -52,8 +58,12 @@ class SnapshotSource {
   FetchedRows& fetched_;
   std::map<std::pair<SnapshotNumber, InodeId>, std::optional<SharedDirectory>> marks_;
   std::vector<SnapshotRowRequest> wants_;
+  std::set<FetchedRows::SpanInSnapshots> wanted_spans_;
   uint64_t skipped_ = 0;  // names passed over because they are not in the snapshot
   bool descends_ = false;
 };
+
+// The files and spans of this metadata group that name the span, now or in an old row.
+std::vector<FileHandle> own_span_parents(const Tables& tables, FileHandle span);
 
 }  // namespace dogfs::metadata

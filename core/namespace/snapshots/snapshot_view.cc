@@ -18,6 +18,7 @@
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/groups/packing.h"
@@ -62,6 +63,8 @@ Result<> SnapshotView::run(SnapshotSource& source, SnapshotNumber snapshot,
   SnapshotView view(source, record->second);
   const auto conflict = catch_conflict([&] { read(view); });
   if (!conflict) return {};
+  if (conflict->changed)
+    return fail(Code::kUnavailable, "the file's bytes are being moved; try again");
   if (conflict->locked)
     return fail(Code::kUnavailable, "the bucket's settings are being changed; try again");
   if (source.wants().empty())
@@ -116,7 +119,9 @@ void SnapshotView::load(const std::string& key, OldRow row) {
     if (tag == Tag::kDirectory || tag == Tag::kFile || tag == Tag::kBlock) throw_conflict({});
     return;
   }
-  if (tag == Tag::kBlock && decode<BlockRow>(row.value)->is_garbage()) throw_conflict({});
+  // The rows of a file and of its block may come from two groups, and a move may lie between them.
+  if (tag == Tag::kBlock && decode<BlockRow>(row.value)->is_garbage())
+    throw_conflict({.changed = has_snapshot_references(tables_) && tables_.local().partitioned()});
   if (tag == Tag::kDirectory) {
     const InodeId id(key::id_of(key));
     if (const SharedDirectory* mark = source_.mark(snapshot(), id))

@@ -21,13 +21,13 @@ constexpr uint64_t kMoverReadBytes = 1 * limits::kMiB;
 uint64_t end_of_range(const metadata::MovedRange& range) { return range.offset + range.length; }
 
 // A file's ranges that touch become one range, so that no extent is split.
-void add_ranges_of(const metadata::PackedFile& file, BlockId block,
-                   std::vector<metadata::MovedRange>& out) {
-  for (const auto& [offset, length] : file.ranges) {
-    if (!out.empty() && out.back().file == file.file && offset <= end_of_range(out.back()))
+void add_ranges_of(metadata::FileHandle file, const std::set<metadata::PackedRange>& ranges,
+                   BlockId block, std::vector<metadata::MovedRange>& out) {
+  for (const auto& [offset, length] : ranges) {
+    if (!out.empty() && out.back().file == file && offset <= end_of_range(out.back()))
       out.back().length = std::max(out.back().length, offset + length - out.back().offset);
     else
-      out.push_back({file.file, block, offset, length});
+      out.push_back({file, block, offset, length});
   }
 }
 
@@ -100,17 +100,39 @@ Task<Result<void>> ByteMover::run() {
 }
 
 Task<Result<void>> ByteMover::add_live_bytes(BlockId block) {
-  Ranges ranges;
+  RangesByFile files;
+  size_t count = 0;
   for (metadata::ReferrersQuery query{block, {}};;) {
     CO_TRY(page, co_await session_.query_for<metadata::BlockReferrers>(query));
     metadata::BlockReferrers& found = page.value;
     if (found.block.block != block || (found.more && found.last <= query.after))
       co_return fail(Code::kCorrupt, "the metadata server answered another question");
-    for (const metadata::PackedFile& file : found.files) add_ranges_of(file, block, ranges);
+    for (const auto& [file, ranges] : found.files) {
+      files[file].insert(ranges.begin(), ranges.end());
+      count += ranges.size();
+    }
     query.after = found.last;
-    if (!found.more || ranges.size() >= limits::kMovedRangesMax)
-      co_return co_await add_ranges(std::move(found.block), std::move(ranges));
+    if (found.more && count < limits::kMovedRangesMax) continue;
+    if (found.has_snapshots) CO_TRY_VOID(co_await find_snapshot_ranges(block, files));
+    Ranges all;
+    for (const auto& [file, ranges] : files) add_ranges_of(file, ranges, block, all);
+    co_return co_await add_ranges(std::move(found.block), std::move(all));
   }
+}
+
+Task<Result<void>> ByteMover::find_snapshot_ranges(BlockId block, RangesByFile& files) {
+  size_t count = 0;
+  for (metadata::OldReferrersQuery query{block}; count < limits::kMovedRangesMax;) {
+    CO_TRY(page, co_await session_.query_for<metadata::OldReferrers>(query));
+    for (const auto& [file, ranges] : page.value.files) {
+      files[file].insert(ranges.begin(), ranges.end());
+      count += ranges.size();
+    }
+    if (page.value.next <= query.from) break;
+    query.from = page.value.next;
+    group_starts_.insert(query.from);
+  }
+  co_return Result<void>();
 }
 
 // Overlapping ranges are copied as one range, which is split only if it is longer than a block.
@@ -184,10 +206,13 @@ Task<Result<void>> ByteMover::store() {
 // many files of other metadata groups may be too much for one transaction.
 Task<Result<void>> ByteMover::commit(metadata::MoveBytes move, Ranges ranges) {
   std::ranges::sort(ranges, {},
-                    [](const auto& range) { return std::tuple(range.file, range.to_offset); });
+                    [](const auto& range) { return std::tuple(range.file.file, range.to_offset); });
   size_t most = limits::kMovesPerEntry;
   for (std::span left(ranges); !left.empty();) {
-    const auto part = left.first(std::min(most, left.size()));
+    auto part = left.first(std::min(most, left.size()));
+    if (const auto next = group_starts_.upper_bound(part.front().file.file);
+        next != group_starts_.end())
+      while (part.back().file.file >= *next) part = part.first(part.size() - 1);
     move.ranges.assign(part.begin(), part.end());
     const auto done = co_await execute_openly(copier_.parts().metadata, move, kMoverCallLimit);
     if (done)

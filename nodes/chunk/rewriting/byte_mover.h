@@ -4,6 +4,8 @@
 // share are stored once. A mover that fails or is killed leaves only garbage behind.
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,8 +25,10 @@ class ByteMover {
 
  private:
   using Ranges = std::vector<metadata::MovedRange>;
+  using RangesByFile = std::map<metadata::FileHandle, std::set<metadata::PackedRange>>;
 
   Task<Result<void>> add_live_bytes(BlockId block);
+  Task<Result<void>> find_snapshot_ranges(BlockId block, RangesByFile& files);
   Task<Result<void>> add_ranges(metadata::LocatedBlock block, Ranges ranges);
   Task<Result<void>> add_inline(Ranges ranges);
   Task<Result<void>> reserve_space(uint64_t bytes);
@@ -38,6 +42,9 @@ class ByteMover {
   Session session_;
   std::string bytes_;  // the content of the new block, gathered so far
   Ranges ranges_;      // the source ranges that bytes_ was copied from
+  // File ids at which a metadata group may begin. One MoveBytes redirects the snapshots' rows of
+  // only one group.
+  std::set<InodeId> group_starts_;
 };
 
 }  // namespace dogfs::nodes

@@ -86,8 +86,13 @@ Task<Result<Changed>> copy_bytes_from_snapshot(Client& client, Client& past, Sna
 
 Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy) {
   const auto past = client.at_snapshot(copy.snapshot);
-  CO_TRY(shared, co_await share_from_snapshot(client, *past, copy));
-  if (shared) co_return *std::move(shared);
+  auto shared = co_await share_from_snapshot(client, *past, copy);
+  // A block is also gone if its bytes have just moved. A deleted snapshot fails each attempt.
+  constexpr int kAttemptsMax = 4;
+  for (int i = 1; i < kAttemptsMax && !shared && shared.error().is(ErrorReason::kNoSnapshot); ++i)
+    shared = co_await share_from_snapshot(client, *past, copy);
+  if (!shared) co_return fail(std::move(shared).error());
+  if (*shared) co_return **std::move(shared);
   co_return co_await copy_bytes_from_snapshot(client, *past, std::move(copy));
 }
 

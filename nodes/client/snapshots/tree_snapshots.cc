@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/slots.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
@@ -44,6 +45,19 @@ Task<Result<std::vector<metadata::TreeSnapshot>>> list_tree_snapshots(Client& cl
   co_return all;
 }
 
+Task<Result<ExclusiveSnapshotBytes>> exclusive_snapshot_bytes(Client& client) {
+  // A lost group must not hold up a listing, which needs only the root group.
+  constexpr Duration kWaitForGroup = 5s;
+  Session session = client.put_parts().session.with_limit(kWaitForGroup);
+  ExclusiveSnapshotBytes sums;
+  for (metadata::SnapshotSpaceQuery query; query.slot < metadata::kSlots;) {
+    CO_TRY(group, co_await session.query_for<metadata::SnapshotSpace>(query));
+    for (const auto& [snapshot, bytes] : group.value.snapshots) sums[snapshot] += bytes;
+    query.slot = std::clamp<uint32_t>(group.value.last_slot, query.slot, metadata::kSlots) + 1;
+  }
+  co_return sums;
+}
+
 Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::string path,
                                                         std::string name) {
   CO_TRY_VOID(metadata::check_snapshot_name(name));
@@ -68,9 +82,10 @@ Task<Result<UseResult>> usage_by_tree_walk(Client& client, std::string path) {
     for (DirectoryPages pages(client, directory); !pages.at_end();) {
       CO_TRY(entries, co_await pages.next());
       sum.use.use.entries += entries.size();
-      for (const auto& [name, found, image] : entries) {
+      for (const metadata::ListEntry& entry : entries) {
+        const metadata::Attributes& found = entry.attributes;
         if (found.kind == metadata::EntryKind::kDirectory)
-          left.push_back(fmt::format("{}/{}", directory == "/" ? "" : directory, name));
+          left.push_back(fmt::format("{}/{}", directory == "/" ? "" : directory, entry.name));
         else if (found.more_names == 0 || linked.insert(found.id).second)
           sum.use.use.bytes += found.length;
       }

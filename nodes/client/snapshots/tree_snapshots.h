@@ -3,7 +3,9 @@
 // ClientOptions::snapshot. Outcomes and common errors are those of ../client.h; below cluster
 // version 18 the calls give kUnsupported, and the list is empty. The client outlives each call.
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +27,11 @@ Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNum
 // that the user may see.
 Task<Result<std::vector<metadata::TreeSnapshot>>> list_tree_snapshots(Client& client,
                                                                       std::string name = {});
+// The bytes in blocks that only one snapshot uses, for each snapshot that has any. The counts
+// follow a change after some seconds. For administrators. kUnsupported below cluster version 19;
+// kUnavailable if a metadata group does not answer soon.
+using ExclusiveSnapshotBytes = std::map<metadata::SnapshotNumber, uint64_t>;
+Task<Result<ExclusiveSnapshotBytes>> exclusive_snapshot_bytes(Client& client);
 // The snapshot of that name whose directory is `path`, or the nearest above it. kNotFound.
 Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::string path,
                                                         std::string name);

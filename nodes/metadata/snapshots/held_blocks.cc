@@ -4,6 +4,8 @@
 
 #include "core/base/mutation.h"
 #include "core/env/hold_up.h"
+#include "core/namespace/snapshots/block_census.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::nodes {
@@ -57,8 +59,10 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
     if (candidates_.empty()) return;
     const BlockId block = candidates_.extract(candidates_.begin()).value();
     if (!own.held_blocks.contains(block)) continue;
-    if (own.named_blocks.contains(block))
+    if (is_in_old_rows(tables.store(), block))
       watched_.try_emplace(group_.id(), end_of_releases());
+    else if (!exports_keeping(tables, root_.state().tables(), *tables.block(block)).empty())
+      exported_.insert(block);
     else
       batch.push_back({block, tables.block(block)->held_since});
   }
@@ -97,6 +101,9 @@ Task<> HeldBlocks::turn(Term) {
   if (std::exchange(had_snapshots_, tables.local().snapshots().any()) && !had_snapshots_)
     needs_pass_ = true;
   co_await fetch_releases();
+  const auto digest = settled_snapshots(group_.state().tables(), root_.state().tables());
+  if (std::exchange(snapshots_digest_, digest) != digest)
+    candidates_.merge(std::exchange(exported_, {}));
   if (!pass_ && std::exchange(needs_pass_, false)) pass_ = BlockId();
   std::vector<metadata::HeldBlock> batch;
   take_candidates(batch);

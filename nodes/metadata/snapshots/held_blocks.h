@@ -22,12 +22,15 @@ struct HeldBlocksState {
   std::optional<BlockId> pass_;                 // cursor of the running scan of all held blocks
   std::map<GroupId, ReleasePosition> watched_;  // the groups whose snapshots reference a held block
   bool had_snapshots_ = false;
+  std::set<BlockId> exported_;                // emptied blocks that exports keep
+  std::optional<uint64_t> snapshots_digest_;  // the snapshots for which exported_ is valid
 };
 
 class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFollower {
  public:
-  HeldBlocks(Env& env, MetadataGroup& group, SnapshotCalls& calls)
-      : LeaderLoopWith(env, group), RowFollower(group), calls_(calls) {}
+  // `root`: this server's replica of the root group.
+  HeldBlocks(Env& env, MetadataGroup& group, MetadataGroup& root, SnapshotCalls& calls)
+      : LeaderLoopWith(env, group), RowFollower(group), root_(root), calls_(calls) {}
 
   // The end of this leader's list of the blocks that lately lost a reference from a snapshot.
   ReleasePosition end_of_releases() const { return {group_.term(), forgotten_ + released_.size()}; }
@@ -45,6 +48,7 @@ class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFoll
   void take_candidates(std::vector<metadata::HeldBlock>& batch);
   Task<Result<void>> free_unreferenced(std::vector<metadata::HeldBlock> batch);
 
+  MetadataGroup& root_;
   SnapshotCalls& calls_;
   std::deque<BlockId> released_;
   uint64_t forgotten_ = 0;  // the number of entries dropped from the front of released_

@@ -109,6 +109,8 @@ Task<> OldRowPruner::turn(Term) {
   if (group_.state().tables().settings().importing) needs_pass_ = true;
   if (!group_.is_current() || is_behind || group_.state().tables().settings().importing) co_return;
   if (!co_await end_snapshots() || !in_term()) co_return;
+  const uint32_t version = group_.state().settings().cluster_version;
+  if (std::exchange(cluster_version_, version) != version) needs_pass_ = true;
   if (!pass_ && std::exchange(needs_pass_, false)) {
     fresh_.clear();
     if (group_.state().counters().old_rows > 0) pass_ = metadata::key::all_old_rows().begin;

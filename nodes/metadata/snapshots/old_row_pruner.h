@@ -22,6 +22,7 @@ class SnapshotTaker;
 struct OldRowPrunerState {
   std::deque<metadata::OldKey> fresh_;
   bool needs_pass_ = true;
+  uint32_t cluster_version_ = 0;     // an upgrade may leave further rows unneeded
   std::optional<std::string> pass_;  // the key at which the scan of all old rows resumes
   std::set<std::string> unneeded_;
   std::set<metadata::SnapshotNumber> snapshots_;  // the snapshots seen since the last round

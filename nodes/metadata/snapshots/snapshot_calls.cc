@@ -1,5 +1,7 @@
 #include "nodes/metadata/snapshots/snapshot_calls.h"
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -67,6 +69,27 @@ Task<Result<std::vector<SnapshotCalls::Reply>>> SnapshotCalls::ask_all(Request r
     }
   }
   co_return replies;
+}
+
+Task<Result<proto::SnapshotUsersReply>> SnapshotCalls::ask_for_users(
+    proto::SnapshotUsersRequest request) {
+  CO_TRY(replies, co_await ask_all(proto::to_wire(request)));
+  proto::SnapshotUsersReply all;
+  all.blocks.resize(request.blocks.size());
+  all.spans.resize(request.spans.size());
+  for (const Reply& reply : replies) {
+    proto::SnapshotUsersReply part;
+    CO_TRY_VOID(proto::from_wire(reply.answer, part));
+    all.blocks.resize(std::min(all.blocks.size(), part.blocks.size()));
+    all.spans.resize(std::min(all.spans.size(), part.spans.size()));
+    for (size_t i = 0; i < all.blocks.size(); ++i) {
+      std::ranges::copy(part.blocks[i].ranges, std::back_inserter(all.blocks[i].ranges));
+      all.blocks[i].is_demanded |= part.blocks[i].is_demanded;
+    }
+    for (size_t i = 0; i < all.spans.size(); ++i)
+      std::ranges::copy(part.spans[i].rows, std::back_inserter(all.spans[i].rows));
+  }
+  co_return all;
 }
 
 }  // namespace dogfs::nodes

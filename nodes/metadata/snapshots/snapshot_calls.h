@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/namespace/snapshots/fetched_rows.h"
+#include "core/proto/snapshot_messages.h"
 #include "nodes/metadata/partition/read_calls.h"
 #include "nodes/metadata/state/metadata_group.h"
 
@@ -78,15 +79,18 @@ struct ReleasedBlocks {
   auto fields(this auto& self) { return std::tie(self.slots, self.since); }
 };
 
+// An encoded proto::SnapshotUsersRequest.
+using Users = std::string;
+
 // Any request about snapshots. The order of the alternatives is part of the wire format.
 using Request = std::variant<Rows, PartialAnswerRequest, FindAppends, SealAppends, Hold, Begin,
-                             Confirm, Release, NamedBlocks, ReleasedBlocks>;
+                             Confirm, Release, NamedBlocks, ReleasedBlocks, Users>;
 
 // The reply to any of these requests. Each kind of request fills in only its own members.
 struct Reply {
   metadata::SlotRange slots = {};
   std::optional<metadata::SnapshotRows> rows = {};
-  std::string answer = {};  // an encoded partial answer
+  std::string answer = {};  // an encoded partial answer, or proto::SnapshotUsersReply
   metadata::PartialAnswerNotes notes = {};
   std::vector<OpenAppendBlock> open = {};
   bool confirmed = false;
@@ -124,6 +128,8 @@ class SnapshotCalls {
   Task<Result<std::vector<Reply>>> ask_each(std::vector<Call> calls);
   // Asks every group. The replies cover each slot once, even if groups split meanwhile.
   Task<Result<std::vector<Reply>>> ask_all(Request request);
+  // Asks every group, and joins the answers to those first questions that all groups have answered.
+  Task<Result<proto::SnapshotUsersReply>> ask_for_users(proto::SnapshotUsersRequest request);
 
  private:
   Task<> make(Call call, Result<Reply>& reply);

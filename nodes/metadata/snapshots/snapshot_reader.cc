@@ -26,14 +26,32 @@ constexpr uint32_t kSnapshotReferralsMax = 2;
 
 Task<Result<void>> SnapshotReader::read(Read read) {
   metadata::FetchedRows fetched;
+  bool may_start_again = true;
   for (const Instant end = env_.now() + kSnapshotReadLimit; env_.now() < end; ++fetched.rounds) {
     metadata::SnapshotSource source(group_.state().tables(), fetched);
-    CO_TRY_VOID(read(source));
-    if (source.wants().empty()) co_return Result<void>();
+    if (auto done = read(source); !done) {
+      // A move may have outdated a fetched row of a file.
+      if (fetched.rounds == 0 || !std::exchange(may_start_again, false)) co_return done;
+      fetched = {};
+      continue;
+    }
+    if (source.wants().empty() && source.wanted_spans().empty()) co_return Result<void>();
+    if (!source.wanted_spans().empty())
+      CO_TRY_VOID(co_await fetch_span_parents(source.wanted_spans(), fetched));
     CO_TRY_VOID(co_await fetch(std::move(source.wants()), fetched));
   }
   co_return fail(Code::kUnavailable,
                  "the read of the snapshot needs too many rows; try again with a smaller page");
+}
+
+Task<Result<void>> SnapshotReader::fetch_span_parents(
+    std::set<metadata::FetchedRows::SpanInSnapshots> wanted, metadata::FetchedRows& fetched) {
+  proto::SnapshotUsersRequest request;
+  for (const auto& [span, complete] : wanted) request.spans.push_back(span);
+  CO_TRY(reply, co_await calls_.ask_for_users(std::move(request)));
+  for (auto span = wanted.begin(); metadata::SpanParents & parents : reply.spans)
+    fetched.span_parents[*span++] = std::move(parents.rows);
+  co_return Result<void>();
 }
 
 Task<Result<void>> SnapshotReader::fetch(std::vector<metadata::SnapshotRowRequest> wants,

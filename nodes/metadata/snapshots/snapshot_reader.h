@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,8 @@ class SnapshotReader {
   Task<Result<snapshot_call::Reply>> share(PartialAnswerRequest wanted);
 
  private:
+  Task<Result<void>> fetch_span_parents(std::set<metadata::FetchedRows::SpanInSnapshots> wanted,
+                                        metadata::FetchedRows& fetched);
   Task<Result<void>> fetch(std::vector<metadata::SnapshotRowRequest> wants,
                            metadata::FetchedRows& fetched);
   metadata::QueryResponse answer_on(metadata::SnapshotView& view, const rpc::Peer& peer,

@@ -8,7 +8,9 @@
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/snapshots/block_census.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/metadata/leader/exports.h"
 #include "nodes/metadata/partition/coordinator.h"
@@ -174,7 +176,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedB
     co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
   Reply out = reply();
   for (const BlockId block : call.blocks)
-    if (tables().local().snapshots().named_blocks.contains(block)) out.blocks.push_back(block);
+    if (is_in_old_rows(tables().store(), block)) out.blocks.push_back(block);
   out.position = parts_.held.end_of_releases();
   co_return out;
 }
@@ -182,6 +184,31 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedB
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::ReleasedBlocks call) {
   Reply out = reply();
   out.position = parts_.held.releases(call, out.blocks);
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Users call) {
+  proto::SnapshotUsersRequest request;
+  CO_TRY_VOID(proto::from_wire(call, request));
+  if (tables().local().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  if (!request.blocks.empty() && !co_await outcomes_arrived())
+    co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
+  Reply out;
+  CO_TRY_VOID(co_await parts_.reader.read([&](metadata::SnapshotSource& source) -> Result<void> {
+    const metadata::Tables& root = parts_.root.state().tables();
+    if (!request.blocks.empty() && settled_snapshots(tables(), root) != request.snapshots_digest)
+      return fail(Code::kUnavailable, "a snapshot is being taken or deleted; try again");
+    auto budget = parts_.group.budget();
+    proto::SnapshotUsersReply users{find_block_users(source, root, request.blocks, budget)};
+    for (const metadata::FileHandle span : request.spans) {
+      users.spans.push_back({own_span_parents(tables(), span)});
+      budget.spend(users.spans.back().rows.size());
+      if (!budget.left()) break;
+    }
+    out = reply();
+    out.answer = proto::to_wire(users);
+    return {};
+  }));
   co_return out;
 }
 

@@ -23,6 +23,7 @@ class SnapshotServer {
     Exports& exports;
     SnapshotReader& reader;
     HeldBlocks& held;
+    MetadataGroup& root;  // this server's replica of the root group
   };
   explicit SnapshotServer(const Parts& parts) : parts_(parts) {}
 
@@ -41,6 +42,7 @@ class SnapshotServer {
   Task<Result<Reply>> answer(snapshot_call::Release call);
   Task<Result<Reply>> answer(snapshot_call::NamedBlocks call);
   Task<Result<Reply>> answer(snapshot_call::ReleasedBlocks call);
+  Task<Result<Reply>> answer(snapshot_call::Users call);
 
   const metadata::Tables& tables() const { return parts_.group.state().tables(); }
   Reply reply() const;

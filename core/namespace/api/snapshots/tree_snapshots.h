@@ -151,6 +151,41 @@ struct FreeHeldBlocks {
   bool operator==(const FreeHeldBlocks&) const = default;
 };
 
+// The bytes that only one snapshot uses, without their parity or replicas.
+struct ExclusiveBytes {
+  SnapshotNumber snapshot = 0;
+  uint64_t bytes = 0;
+  void describe(auto& fields) {
+    fields(1, "snapshot", snapshot);
+    fields(2, "bytes", bytes);
+  }
+  bool operator==(const ExclusiveBytes&) const = default;
+};
+
+// How the snapshots in all metadata groups use one block.
+struct SnapshotUse {
+  BlockId block;
+  uint64_t bytes = 0;                          // the bytes that snapshots use, and no file does
+  std::vector<ExclusiveBytes> exclusive = {};  // by ascending snapshot
+  uint64_t weakening = 0;    // not 0: the serial number of the weakening that was checked
+  bool is_demanded = false;  // a snapshot from before that weakening has the block
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "bytes", bytes);
+    fields(3, "exclusive", exclusive, kTreeSnapshotsMax);
+    fields(4, "weakening", weakening);
+    fields(5, "is_demanded", is_demanded);
+  }
+  bool operator==(const SnapshotUse&) const = default;
+};
+
+// Stores a leader's counts in the rows of its blocks, and allows or defers their weakening.
+struct RecordSnapshotUse {
+  std::vector<SnapshotUse> blocks;
+  void describe(auto& fields) { fields(1, "blocks", blocks, kHeldBlocksPerEntry); }
+  bool operator==(const RecordSnapshotUse&) const = default;
+};
+
 // The metadata of a snapshot's file, or a part of it, which clients pass to CopyFromSnapshot.
 struct SnapshotFilePart {
   std::string rows = {};  // encoded metadata, opaque to clients (rules/snapshots/file_parts.h)
@@ -200,6 +235,24 @@ struct TreeSnapshotListing {
     fields(2, "next", next);
   }
   bool operator==(const TreeSnapshotListing&) const = default;
+};
+
+// Asks the metadata group of `slot` for each snapshot's exclusive bytes in the group's blocks.
+// kUnsupported below cluster version 19.
+struct SnapshotSpaceQuery {
+  uint32_t slot = 0;
+  void describe(auto& fields) { fields(1, "slot", slot); }
+  bool operator==(const SnapshotSpaceQuery&) const = default;
+};
+
+struct SnapshotSpace {
+  std::vector<ExclusiveBytes> snapshots = {};
+  uint32_t last_slot = 0;  // the last slot of the answering group
+  void describe(auto& fields) {
+    fields(1, "snapshots", snapshots, 2 * kTreeSnapshotsMax);
+    fields(2, "last_slot", last_slot);
+  }
+  bool operator==(const SnapshotSpace&) const = default;
 };
 
 // Reads a file of a tree snapshot; needs Question::snapshot. Answered with a SnapshotFilePart.

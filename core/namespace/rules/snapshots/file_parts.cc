@@ -23,6 +23,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/tables.h"
@@ -31,6 +32,8 @@ namespace dogfs::metadata {
 namespace {
 
 constexpr size_t kExtentsOfFilePart = 256;
+// Marks a position as an offset in the stored bytes. Unlike an extent's index, it survives a move.
+constexpr uint64_t kStoredOffsetBit = uint64_t{1} << 63;
 
 struct PackedFilePart {
   struct Bytes {
@@ -41,7 +44,7 @@ struct PackedFilePart {
   std::string path;
   std::string head;  // the file's encoded row, without its extents and pieces
   bool in_pieces = false;
-  uint64_t from = 0;  // where the part starts: a byte offset if `in_pieces`, else an extent index
+  uint64_t from = 0;  // a byte offset if `in_pieces` or with kStoredOffsetBit; else an index
   std::vector<Bytes> bytes;
   auto fields(this auto& self) {
     return std::tie(self.path, self.head, self.in_pieces, self.from, self.bytes);
@@ -85,6 +88,21 @@ uint64_t add_extents_to_part(FileHandle file, const FileRow& row, PackedFilePart
   append_extents_to(bytes, {taken.begin(), taken.begin() + count});
   part.bytes.push_back({file, encode(bytes)});
   return taken.size() > kExtentsOfFilePart ? first + kExtentsOfFilePart : 0;
+}
+
+// Like add_extents_to_part(), with positions that count the bytes of the extents.
+uint64_t add_stored_bytes_to_part(FileHandle file, const FileRow& row, PackedFilePart& part) {
+  uint64_t at = row.content.size() + (part.from & ~kStoredOffsetBit);
+  FileRow bytes{.state = FileState::kPublished, .policy = row.policy};
+  for (const Extent& extent : row.extents) {
+    const uint64_t end = extent.file_offset + extent.length;
+    if (end <= at || bytes.extents.size() == kExtentsOfFilePart) continue;
+    append_extents_to(bytes,
+                      {{0, end - at, extent.block, extent.block_offset + at - extent.file_offset}});
+    at = end;
+  }
+  part.bytes.push_back({file, encode(bytes)});
+  return at < row.stored_length() ? (at - row.content.size()) | kStoredOffsetBit : 0;
 }
 
 uint64_t add_pieces_to_part(const Tables& view, FileHandle file, const FileRow& row,
@@ -198,7 +216,11 @@ Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
   }
   append_extents_to(row, upload->extents);
   append_extents_to(row, part.extents);
-  if (!upload->pieces.empty() || upload->extents.size() != part.packed.from ||
+  const bool has_offset =
+      has_snapshot_references(tables) && (part.packed.from & kStoredOffsetBit) != 0;
+  const uint64_t copied =
+      has_offset ? upload->stored_length() | kStoredOffsetBit : upload->extents.size();
+  if (!upload->pieces.empty() || copied != part.packed.from ||
       row.extents.size() > limits::kFileBlocksMax ||
       (operation.part.next == 0 && !segments_match_length(row)))
     return damaged_file_part();
@@ -267,8 +289,15 @@ QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query) {
                       .in_pieces = !row->pieces.empty(),
                       .from = query.from,
                       .bytes = {}};
-  const uint64_t next = part.in_pieces ? add_pieces_to_part(view, *file, *row, part)
-                                       : add_extents_to_part(*file, *row, part);
+  const bool has_offset = (query.from & kStoredOffsetBit) != 0;
+  if (!part.in_pieces && query.from != 0 && has_offset != has_snapshot_references(view))
+    return fail(Code::kNotFound, ErrorReason::kNoSnapshot,
+                "the cluster was upgraded while {} was copied out of a snapshot; copy it again",
+                shown(part.path));
+  const auto add_extents =
+      has_snapshot_references(view) ? add_stored_bytes_to_part : add_extents_to_part;
+  const uint64_t next =
+      part.in_pieces ? add_pieces_to_part(view, *file, *row, part) : add_extents(*file, *row, part);
   return SnapshotFilePart{pack(part), next};
 }
 

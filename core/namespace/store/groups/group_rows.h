@@ -141,6 +141,9 @@ struct LockRow {
   auto fields(this auto& self) { return std::tie(self.since, self.claim); }
 };
 
+// In place of RowWrite::resized_in: the file's bytes have only moved, so no old row is saved.
+inline constexpr InodeId kOnlyRelocated{UINT64_MAX};
+
 struct RowWrite {
   std::string key;
   std::optional<std::string> value;  // absent: erase the row

@@ -4,6 +4,7 @@
 
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -47,6 +48,10 @@ std::string_view name_in(const key::Parsed& key) {
 }
 
 Slot owning_slot(const key::Parsed& key, const SharedDirectory* shared) {
+  // Operations write no other old rows than those of files.
+  if (const auto old = key.tag == Tag::kOldRow ? key::old_key_in(key.tail) : std::nullopt;
+      old && key::tag_of(old->key) == Tag::kFile)
+    return owning_slot(*key::parse(old->key), nullptr);
   if (is_name_key(key)) return slot_of_name(InodeId(key.id), shared, name_in(key));
   return slot_of(is_file_key(key) ? key::file_of(key.tail) : InodeId(key.id));
 }

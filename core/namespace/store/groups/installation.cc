@@ -95,7 +95,7 @@ class RowStore::Installation {
 
   void count_resized(int sign) {
     for (const RowWrite& write : writes_) {
-      if (!write.resized_in) continue;
+      if (!write.resized_in || write.resized_in == kOnlyRelocated) continue;
       const FileHandle file = file_in(*key::parse(write.key));
       if (renamed_.contains(file.file) || named_elsewhere_.contains(file)) continue;
       store_.count_named(write.resized_in,
@@ -104,6 +104,8 @@ class RowStore::Installation {
   }
 
   void write_row(const RowWrite& write) {
+    if (write.resized_in == kOnlyRelocated && write.value)
+      return store_.relocate(write.key, *write.value);
     const InodeId id(key::id_of(write.key));
     if (key::tag_of(write.key) != Tag::kDirectory || !write.value)
       return store_.put_row(write.key, write.value);

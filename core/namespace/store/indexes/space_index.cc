@@ -38,9 +38,10 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
     return count(counters.garbage_bytes, sign, block.placed_bytes());
   }
   count(counters.blocks, sign);
-  if (block.held_since != 0) count(counters.held_bytes, sign, block.length);
+  const bool is_held_whole = block.held_since != 0 && block.snapshot_bytes() == 0;
+  count(counters.held_bytes, sign, is_held_whole ? block.length : block.snapshot_bytes());
   count(counters.placed_bytes, sign, block.placed_bytes());
-  if (block.converts_to) {
+  if (block.converts_to && !block.is_deferred()) {
     count(counters.converting_blocks, sign);
     count(counters.converting_bytes, sign, block.length);
   }

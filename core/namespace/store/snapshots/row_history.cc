@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/stored_rows.h"
 
@@ -19,7 +20,22 @@ OldRow as_old_row(LocalRows rows, const key::Parsed& key, std::optional<std::str
   return row;
 }
 
-// Weakens the policy in a file's preserved versions, whose blocks a conversion may weaken, too.
+bool follows_rewrites(const RowStore& store) {
+  return store.settings().settings.cluster_version >= kSnapshotReferencesVersion;
+}
+
+// Whether two rows of a file differ only in the storage policy, or in a hard link's count of
+// blocks.
+bool differs_only_in_storage(std::string_view before, std::string_view after) {
+  auto old = must_decode<FileRow>(before);
+  if (!old.posix.link && old.policy == peek_file_policy(after)) return false;
+  const auto now = must_decode<FileRow>(after);
+  old.policy = now.policy;
+  if (old.posix.link && now.posix.link) old.posix.link->blocks = now.posix.link->blocks;
+  return old == now;
+}
+
+// Below cluster version 19 a conversion weakens the blocks of a file's old rows, too.
 void lower_old_policies(RowStore& store, const std::string& key, const placement::Policy& policy) {
   const std::string first = key::old_row(key, 0);
   std::vector<std::pair<std::string, std::string>> rows;
@@ -95,10 +111,12 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
   if (std::ranges::any_of(rows.groups().locks(), is_locked) &&
       MUTANT("M4502", "the outcome of a transaction saves no old row"))
     return true;
-  keep_old_row(store, key, before, !stays);
-  if (parsed.tag != Tag::kFile || !stays ||
-      MUTANT("M5702", "a snapshot names the policy from before a conversion"))
+  if (parsed.tag == Tag::kFile && before && after && follows_rewrites(store) &&
+      differs_only_in_storage(*before, *after) &&
+      !MUTANT("M7601", "a change of the storage policy saves an old row"))
     return true;
+  keep_old_row(store, key, before, !stays);
+  if (parsed.tag != Tag::kFile || !stays || follows_rewrites(store)) return true;
   const placement::Policy policy = peek_file_policy(*after);
   // A copy that returns to this metadata group may have got a weaker storage policy elsewhere.
   if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !rows.owns(file_in(parsed).file))
@@ -118,9 +136,41 @@ bool would_keep(LocalRows rows, FileHandle file) {
   return row_at(rows, rows.snapshots().newest(), key::file(file)).exists();
 }
 
-bool knows_policy_of(LocalRows rows, const std::string& key, const OldRow& row) {
-  return key::tag_of(key) != Tag::kFile || rows.owns(file_in(must_parse(key)).file) ||
-         rows.tree().find(key) || must_decode<FileRow>(row.value).block_count() == 0;
+// The tree has no backward cursor, so this bisects the numbers.
+SnapshotNumber previous_old_row(LocalRows rows, const std::string& key, SnapshotNumber number) {
+  SnapshotNumber found = 0;
+  SnapshotNumber end = number;
+  for (bool halves = false; found + 1 < end; halves = !halves) {
+    const SnapshotNumber from = halves ? found + (end - found) / 2 : found + 1;
+    const std::string old = key::old_row(key, from);
+    const Cursor at = rows.tree().seek(old);
+    if (at.valid() && key::is_same_old_key(old, at.key()) &&
+        key::old_row_snapshot_number(at.key()) < end)
+      found = key::old_row_snapshot_number(at.key());
+    else
+      end = from;
+  }
+  return found;
+}
+
+bool is_reliable_row(const RowStore& store, const std::string& key, const OldRow& row) {
+  if (key::tag_of(key) != Tag::kFile || LocalRows(store).owns(file_in(must_parse(key)).file))
+    return true;
+  const auto present = store.tree().find(key);
+  return (present && (!follows_rewrites(store) || *present == row.value)) ||
+         must_decode<FileRow>(row.value).block_count() == 0;
+}
+
+std::pair<InodeId, InodeId> owned_file_ids(LocalRows rows) {
+  constexpr int kBitsInSlot = kIncarnationBits + kCounterBits;
+  return {InodeId(uint64_t{rows.slots().first} << kBitsInSlot),
+          InodeId(((uint64_t{rows.slots().last} + 1) << kBitsInSlot) - 1)};
+}
+
+bool is_in_old_rows(const RowStore& store, BlockId block) {
+  const auto [first, last] = follows_rewrites(store) ? owned_file_ids(LocalRows(store))
+                                                     : std::pair(InodeId(), InodeId(UINT64_MAX));
+  return !store.indexes().snapshots.old_extents_of(block, first, last).empty();
 }
 
 InodeId directory_of_file(LocalRows rows, FileHandle file) {

@@ -3,9 +3,11 @@
 // after a snapshot, and reads a row as of a snapshot. Old rows need no guard, because they follow
 // from a write that the guard has allowed.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/namespace/store/local_rows.h"
 #include "core/namespace/store/snapshots/old_rows.h"
@@ -21,8 +23,17 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
 OldRow row_at(LocalRows rows, SnapshotNumber snapshot, const std::string& key);
 // Whether the file is older than the newest snapshot, which may be of another directory.
 bool would_keep(LocalRows rows, FileHandle file);
-// False for a preserved copy of another group's file, whose storage policy may be outdated.
-bool knows_policy_of(LocalRows rows, const std::string& key, const OldRow& row);
+// The number of the last old row of `key` below `number`, or 0. The next old row, or else the
+// present row, serves the snapshots after that number.
+SnapshotNumber previous_old_row(LocalRows rows, const std::string& key,
+                                SnapshotNumber number = UINT64_MAX);
+// Whether a reader may use `row`, which row_at() gave. Only a file's owner keeps the places and the
+// storage policy in its old rows up to date.
+bool is_reliable_row(const RowStore& store, const std::string& key, const OldRow& row);
+// The first and the last id of the files that this metadata group owns.
+std::pair<InodeId, InodeId> owned_file_ids(LocalRows rows);
+// Whether an old row that readers use refers to the block.
+bool is_in_old_rows(const RowStore& store, BlockId block);
 // The directory with the first name of a published file.
 InodeId directory_of_file(LocalRows rows, FileHandle file);
 

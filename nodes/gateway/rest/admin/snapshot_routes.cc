@@ -7,6 +7,7 @@
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/client/procedures/snapshots/snapshot_restore.h"
 #include "nodes/client/snapshots/snapshot_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/gateway/rest/files/places.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/gateway/rest/json.h"
@@ -36,8 +37,12 @@ Task<Result<void>> list_snapshots(RestCall& call) {
                         {"schedules", nlohmann::json::array()},
                         {"held_bytes", status.counters.held_bytes},
                         {"metadata_bytes", status.counters.old_row_bytes}};
-  for (const SnapshotPart& part : parts)
-    answer["snapshots"].push_back(snapshot_json(part.snapshot, time_text));
+  Result<ExclusiveSnapshotBytes> sizes;
+  if (!parts.empty()) sizes = co_await exclusive_snapshot_bytes(call.client);
+  for (const SnapshotPart& part : parts) {
+    nlohmann::json& row = answer["snapshots"].emplace_back(snapshot_json(part.snapshot, time_text));
+    if (sizes) row["exclusive_bytes"] = (*sizes)[part.snapshot.number];
+  }
   for (const metadata::Schedule& schedule : status.schedules)
     answer["schedules"].push_back(schedule_json(schedule, status.schedules_at, time_text));
   co_return co_await call.answer(std::move(answer));

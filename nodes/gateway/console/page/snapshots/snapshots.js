@@ -44,9 +44,10 @@ export class Snapshots {
     const deeper = ({ path }) => (path.length > this.path.length ? path : this.path);
     const row = (one) => [user.root ? h('a', { href: placeInSnapshot(deeper(one), { of: one.path, name: one.name }) }, named(one.name)) : named(one.name),
       named(one.path), date(one.created), h('div', {}, origins[one.origin], one.keep_until && quiet('Kept until ', date(one.keep_until))),
+      one.exclusive_bytes === undefined ? 'Unknown' : size(one.exclusive_bytes),
       rowButton('Delete', `snapshot ${one.name} of ${one.path}`, () => this.remove(one))];
     return [quiet(`Beyond the present files, all snapshots together take ${size(held)} of data and ${size(metadata)} of metadata.`),
-      records('Snapshots', ['Name', 'Folder', 'Date', 'Taken', ''], snapshots.slice(-this.shown).reverse().map(row)),
+      records('Snapshots', ['Name', 'Folder', 'Date', 'Taken', 'Deleting frees', ''], snapshots.slice(-this.shown).reverse().map(row)),
       snapshots.length > this.shown && button(`Show all ${number(snapshots.length)}`, () => { this.shown = Infinity; this.read(); }),
       command(commandLine('snapshot', 'list', this.path))];
   }
