@@ -122,6 +122,8 @@ bool MergedLog::take_next() {
 void MergedLog::take_command(GroupId group, CommittedCommand committed) {
   committed.position = applied_;
   committed.when = committed_at(applied_);
+  if (const auto* move = std::get_if<metadata::MoveBytes>(&committed.command.operation))
+    snapshots_.origins().follow(*move);
   if (SnapshotWatch::is_about_snapshots(committed.command.operation)) snapshots_.follow(tables());
   if (partitioned()) outcomes_.follow(group, committed.command);
   if (std::holds_alternative<metadata::StepGroup>(committed.command.operation)) return;

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
 
 #include "core/namespace/partition/join.h"
 #include "core/namespace/snapshots/fetched_rows.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
@@ -18,8 +20,8 @@ namespace {
 class SnapshotRowCheck {
  public:
   SnapshotRowCheck(const SnapshotWatch::Groups& groups, const metadata::TreeSnapshot& record,
-                   const metadata::Tables& then, Violations& violations)
-      : groups_(groups), record_(record), then_(then), violations_(violations) {}
+                   const metadata::Tables& then, const ByteOrigins& origins, Violations& violations)
+      : groups_(groups), record_(record), then_(then), origins_(origins), violations_(violations) {}
 
   void directory(InodeId id, const std::string& path) {
     compare(metadata::key::directory(id), slot_of(id), path);
@@ -64,47 +66,70 @@ class SnapshotRowCheck {
       report_mismatch(path, "has another row");
   }
 
-  // Returns the storage policy that the snapshot shows. A conversion may have lowered it.
-  placement::Policy compare_file(metadata::FileHandle handle, metadata::FileRow then,
-                                 const std::string& path) {
-    const std::string key = metadata::key::file(handle);
-    const Slot slot = slot_of(handle.file);
-    const auto now =
-        metadata::decode<metadata::FileRow>(row_at(owner(slot).local(), record_.number, key).value);
-    if (now && then.block_count() > 0 && now->policy.is_weaker_than(then.policy)) {
-      then.policy = now->policy;
-      if (then != *now) report_mismatch(path, "has another row");
-    } else {
-      compare(key, slot, path);
-    }
-    return then.policy;
+  // Only the places of the bytes and the storage policy may differ.
+  bool is_same_file(metadata::FileHandle handle, metadata::FileRow then,
+                    const metadata::FileRow& now) const {
+    if (then == now) return true;
+    if (origins_.trace(handle, then.content, then.extents) !=
+        origins_.trace(handle, now.content, now.extents))
+      return false;
+    std::tie(then.content, then.extents, then.policy) =
+        std::tie(now.content, now.extents, now.policy);
+    if (then.posix.link && now.posix.link && origins_.was_moved(then.posix.link->file.file))
+      then.posix.link->blocks = now.posix.link->blocks;
+    return then == now;
   }
 
-  bool was_weakened(BlockId id, const metadata::BlockRow& now) const {
-    return now.unmarked_policy().is_weaker_than(then_.block(id)->unmarked_policy());
+  // The losses that an extent of the snapshot must survive: as many as its bytes did at the moment,
+  // unless all their files had agreed to fewer. Exports and backups follow conversions.
+  uint32_t promised_losses(const metadata::FileRow& then, const metadata::FileRow& now,
+                           const metadata::Extent& extent) const {
+    using enum metadata::SnapshotOrigin;
+    const bool follows = then.extents.empty() || !has_snapshot_references(then_) ||
+                         record_.origin == kExport || record_.origin == kBackup;
+    uint32_t losses = follows ? now.policy.parity_shards() : UINT32_MAX;
+    auto at = std::ranges::upper_bound(then.extents, extent.file_offset, {},
+                                       &metadata::Extent::file_offset);
+    if (at == then.extents.begin()) return losses;
+    const metadata::BlockRow block = *then_.block((--at)->block);
+    const bool has_agreed = !block.unchecked_from || block.snapshots.wait;
+    return std::min(
+        losses, (has_agreed ? block.assured_policy() : block.unmarked_policy()).parity_shards());
+  }
+
+  void check_block(BlockId id, uint32_t losses, const std::string& path) {
+    blocks.insert(id);
+    const metadata::Tables& group = owner(slot_of(id));
+    auto block = group.block(id);
+    // The outcome of the move that fills the block may be on its way.
+    if (block && block->is_garbage() && !group.local().groups().locks().empty())
+      block = *metadata::decode<metadata::BlockRow>(
+          *rows_after_decisions(group, groups_).find(metadata::key::block(id)));
+    if (!block || block->is_garbage())
+      violations_.add(Oracle::kDurability, "block {} of {:?} in snapshot {} was freed", id, path,
+                      record_.number);
+    else if (block->destined_policy().parity_shards() < losses)
+      violations_.add(Oracle::kDurability,
+                      "snapshot {} promised that {:?} survives {} losses, and its block gets {}",
+                      record_.number, path, losses, block->destined_policy().text());
   }
 
   void file(metadata::FileHandle handle, const std::string& path) {
-    const metadata::FileRow row = then_.file(handle).value_or(metadata::FileRow());
-    const placement::Policy shown = compare_file(handle, row, path);
-    if (row.posix.link) file(row.posix.link->file, path);
-    for (const metadata::FileHandle span : row.spans()) file(span, path);
-    for (const metadata::Extent& extent : row.extents) {
-      const auto block = owner(slot_of(extent.block)).block(extent.block);
-      if (extent.length > 0) blocks.insert(extent.block);
-      if (extent.length > 0 && (!block || block->is_garbage()))
-        violations_.add(Oracle::kDurability, "block {} of {:?} in snapshot {} was freed",
-                        extent.block, path, record_.number);
-      else if (block && was_weakened(extent.block, *block) &&
-               block->assured_policy().is_weaker_than(shown))
-        violations_.add(Oracle::kDurability, "snapshot {} shows {:?} as {}, and its block is {}",
-                        record_.number, path, shown.text(), block->assured_policy().text());
-    }
+    const metadata::FileRow then = then_.file(handle).value_or(metadata::FileRow());
+    const auto now = metadata::decode<metadata::FileRow>(
+        row_at(owner(slot_of(handle.file)).local(), record_.number, metadata::key::file(handle))
+            .value);
+    if (!now || !is_same_file(handle, then, *now)) return report_mismatch(path, "has another row");
+    if (then.posix.link) file(then.posix.link->file, path);
+    for (const metadata::FileHandle span : then.spans()) file(span, path);
+    for (const metadata::Extent& extent : now->extents)
+      if (extent.length > 0) check_block(extent.block, promised_losses(then, *now, extent), path);
   }
 
   const SnapshotWatch::Groups& groups_;
   const metadata::TreeSnapshot& record_;
   const metadata::Tables& then_;
+  const ByteOrigins& origins_;
   Violations& violations_;
 };
 
@@ -143,11 +168,15 @@ void SnapshotWatch::follow_exports(const Groups& groups) {
   std::erase_if(exported_, [&](const auto& known) { return !records.contains(known.first); });
   for (const auto& [number, record] : records) {
     if (record.origin != metadata::SnapshotOrigin::kExport || exported_.contains(number)) continue;
+    if (!moments_.contains(number)) continue;
     std::set<BlockId>& blocks = exported_[number];
+    const Groups exported{&moments_.at(number)->tables()};
     for (const auto& [earlier, then] : moments_) {
       const metadata::TreeSnapshot& within = records.at(earlier);
-      if (!within.directory || within.origin == metadata::SnapshotOrigin::kExport) continue;
-      SnapshotRowCheck walk(groups, within, then->tables(), violations_);
+      if (!within.directory || earlier > number ||
+          (within.origin == metadata::SnapshotOrigin::kExport && earlier != number))
+        continue;
+      SnapshotRowCheck walk(exported, within, then->tables(), origins_, violations_);
       walk.directory(within.directory, ".");
       blocks.merge(walk.blocks);
     }
@@ -174,7 +203,8 @@ void SnapshotWatch::check(const Groups& groups) const {
     const auto then = moment(number);
     if (!record.directory || !then) continue;
     if (const auto top = then->stat(record.path); top && top->id == record.directory)
-      SnapshotRowCheck(groups, record, then->tables(), violations_).directory(top->id, ".");
+      SnapshotRowCheck(groups, record, then->tables(), origins_, violations_)
+          .directory(top->id, ".");
     else
       violations_.add(Oracle::kTreeSnapshot, "snapshot {} is not of {}", number, record.path);
   }

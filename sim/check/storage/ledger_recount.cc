@@ -63,7 +63,13 @@ void recount_stored_block(const metadata::BlockRow& block, const UsedRanges& ran
   const uint64_t k = block.policy.data_shards();
   recount.data_bytes += length;
   const uint64_t live = std::min(length, recount_needed(ranges, recount));
-  if (sealed) (ranges.empty() ? recount.snapshot_bytes : recount.dead_bytes) += length - live;
+  // The workload of snapshots compares the leader's counts with its own.
+  const uint64_t kept =
+      ranges.empty() && block.snapshot_bytes() == 0 ? length : block.snapshot_bytes();
+  if (sealed) {
+    recount.snapshot_bytes += kept;
+    recount.dead_bytes += length - std::min(length, live + kept);
+  }
   for (const metadata::ShardRow& shard : block.shards)
     if (sealed ? shard.durable : static_cast<bool>(shard.node))
       recount.shard_bytes += length / k + (length % k == 0 ? 0 : 1);

@@ -1,10 +1,15 @@
 #include "sim/check/storage/space_recount.h"
 
+#include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/snapshots/block_census.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::sim {
@@ -19,6 +24,7 @@ struct Rows {
   std::map<metadata::FileHandle, FileRow> files;
   std::multimap<InodeId, metadata::DentryRow> entries;  // by directory
   InodeId packs;
+  std::map<BlockId, std::set<std::pair<uint64_t, uint64_t>>> old_ranges;  // begin and end
 };
 
 Rows read_rows(const metadata::BTreeView& view) {
@@ -31,6 +37,14 @@ Rows read_rows(const metadata::BTreeView& view) {
       rows.blocks[BlockId(key->id)] = *metadata::decode<BlockRow>(at.value());
     if (key->tag == Tag::kFile)
       rows.files[{id, metadata::key::file_of(key->tail)}] = *metadata::decode<FileRow>(at.value());
+    if (key->tag == Tag::kOldRow && !at.value().empty() &&
+        metadata::key::tag_of(key->tail) == Tag::kFile) {
+      const auto old =
+          *metadata::decode<FileRow>(metadata::decode<metadata::OldRow>(at.value())->value);
+      for (const auto& extent : old.extents)
+        rows.old_ranges[extent.block].emplace(extent.block_offset,
+                                              extent.block_offset + extent.length);
+    }
     if (key->tag == Tag::kDentry)
       rows.entries.emplace(id, *metadata::decode_dentry(at.value(), id));
     if (key->tag == Tag::kDirectory && metadata::decode<metadata::DirectoryRow>(at.value())->packs)
@@ -91,6 +105,34 @@ uint64_t former_bytes(const BlockRow& block) {
   return bytes;
 }
 
+uint64_t bytes_in_ranges(const std::set<std::pair<uint64_t, uint64_t>>& ranges) {
+  uint64_t bytes = 0;
+  for (uint64_t counted = 0; const auto& [begin, end] : ranges)
+    if (end > counted) bytes += end - std::max(begin, std::exchange(counted, end));
+  return bytes;
+}
+
+// The bytes of snapshots are live, and the blocks that only snapshots have are compacted, too.
+void add_bytes_of_snapshots(const Rows& rows, const metadata::Tables& tables,
+                            SpaceRecount& recount) {
+  decltype(rows.old_ranges) present;
+  for (const auto& [name, file] : rows.files)
+    for (const auto& extent : file.extents)
+      if (rows.old_ranges.contains(extent.block))
+        present[extent.block].emplace(extent.block_offset, extent.block_offset + extent.length);
+  for (auto [id, ranges] : rows.old_ranges) {
+    const auto block = rows.blocks.find(id);
+    if (block == rows.blocks.end() || block->second.state != metadata::BlockState::kSealed ||
+        block->second.append)
+      continue;
+    if (block->second.held_since != 0 && !exports_keeping(tables, tables, block->second).empty())
+      continue;
+    ranges.insert(present[id].begin(), present[id].end());
+    recount.packs[id].length = block->second.length;
+    recount.packs[id].live += bytes_in_ranges(ranges) - bytes_in_ranges(present[id]);
+  }
+}
+
 }  // namespace
 
 bool SpaceRecount::Pack::is_sparse() const {
@@ -125,20 +167,18 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
     // Bytes that were overwritten or cut off must come back, too.
-    const bool may_be_held = tables.local().snapshots().any() &&
-                             used->second * 100 >= block.length * limits::kHeldLivePercentMin;
-    if (sealed && !block.append && rewrites && !may_be_held)
-      recount.packs[id] = {block.length, used->second};
+    if (sealed && !block.append && rewrites) recount.packs[id] = {block.length, used->second};
     if (!block.pack) continue;
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;
   }
+  if (has_snapshot_references(tables)) add_bytes_of_snapshots(rows, tables, recount);
   // An unfinished copy keeps its blocks. The oracle of expiry sees to it that its lease ends.
   for (const auto& [name, file] : rows.files)
     if (file.state == metadata::FileState::kUpload && file.lease() == metadata::LeaseKind::kCopy)
       for (const auto& extent : file.extents) recount.packs.erase(extent.block);
-  // A snapshot would keep the old block beside the moved bytes, so only very sparse blocks move.
-  if (tables.local().snapshots().any())
+  // Below cluster version 19 a snapshot would keep the old block, so only very sparse blocks move.
+  if (tables.local().snapshots().any() && !has_snapshot_references(tables))
     std::erase_if(recount.packs, [](const auto& pack) {
       return pack.second.live * 100 >= pack.second.length * limits::kHeldLivePercentMin;
     });
