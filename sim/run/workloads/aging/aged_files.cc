@@ -91,7 +91,8 @@ Task<Result<void>> AgedFiles::put(File file, bool pack) {
   nodes::PutOptions options;
   options.pack = pack;
   options.size = file.length;
-  CO_TRY_VOID(co_await client_.put(file.path, source, std::move(options)));
+  CO_TRY_VOID(
+      co_await run_.errors.watch("a put", client_.put(file.path, source, std::move(options))));
   co_return Result<void>();
 }
 
@@ -113,7 +114,8 @@ Task<> AgedFiles::store_missing() {
 }
 
 Task<> AgedFiles::remove_any(bool forever) {
-  std::ignore = co_await client_.remove(take_random_file().path, false, forever);
+  std::ignore = co_await run_.errors.watch("a removal",
+                                           client_.remove(take_random_file().path, false, forever));
 }
 
 Task<> AgedFiles::change_any() {
@@ -122,11 +124,13 @@ Task<> AgedFiles::change_any() {
   File file = take_random_file();
   if (choice == 0) {
     file.length -= random_.below(file.length + 1);
-    if (co_await client_.truncate(file.path, file.length)) files_.push_back(std::move(file));
+    if (co_await run_.errors.watch("a truncation", client_.truncate(file.path, file.length)))
+      files_.push_back(std::move(file));
     co_return;
   }
   File copy = new_file(file.length, file.number);
-  if (co_await client_.copy(file.path, copy.path, false)) files_.push_back(std::move(copy));
+  if (co_await run_.errors.watch("a copy", client_.copy(file.path, copy.path, false)))
+    files_.push_back(std::move(copy));
   files_.push_back(std::move(file));
 }
 
@@ -136,7 +140,8 @@ Task<> AgedFiles::churn() {
   std::ignore =
       co_await put({fmt::format("/{}/report", kAgedBucket), aging_.size_max, paths_}, true);
   if (auto log = co_await client_.open_append(fmt::format("{}/log", kAgedDirectory), {}))
-    std::ignore = co_await (*log)->append(Buffer::copy("another month\n"));
+    std::ignore =
+        co_await run_.errors.watch("an append", (*log)->append(Buffer::copy("another month\n")));
 }
 
 Task<> AgedFiles::remove_fraction(uint32_t percent) {

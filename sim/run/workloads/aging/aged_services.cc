@@ -111,7 +111,8 @@ Task<> AgedServices::overwrite_pages(posix::Kernel& kernel) {
 }
 
 Task<> AgedServices::back_up() {
-  if (co_await site_.back_up(kAgedObjects, kAgedBackupsKept, {.proxy = ProxyFault()}))
+  if (co_await run_.errors.watch(
+          "a backup", site_.back_up(kAgedObjects, kAgedBackupsKept, {.proxy = ProxyFault()})))
     ++figures_["aging_backups"];
 }
 

@@ -77,10 +77,12 @@ class ConversionLoad final : public WorkloadRun {
                                             : fmt::format("rs-{}-{}", k, m));
   }
 
-  static Task<bool> convert(OperatorClients desk, std::string path, placement::Policy policy,
-                            std::optional<uint64_t> rate = {}) {
-    co_return co_await desk.client.set_layout(path, {.policy = policy}, false) &&
-        co_await procedures::convert_tree(desk.client, path, rate);
+  Task<bool> convert(OperatorClients desk, std::string path, placement::Policy policy,
+                     std::optional<uint64_t> rate = {}) {
+    co_return co_await run_.errors.watch("a change of policy",
+                                         desk.client.set_layout(path, {.policy = policy}, false)) &&
+        co_await run_.errors.watch("a conversion",
+                                   procedures::convert_tree(desk.client, path, rate));
   }
 
   Task<> work(OperatorClients desk) {
@@ -122,15 +124,21 @@ class ConversionLoad final : public WorkloadRun {
       nodes::MemorySource source(bytes);
       nodes::PutOptions options;
       options.pack = random_.chance(1, 3);
-      if (!co_await client.put(path, source, std::move(options))) continue;
+      if (!co_await run_.errors.watch("a put", client.put(path, source, std::move(options))))
+        continue;
       if (random_.chance(1, 4)) bytes.resize(length / 3);
-      if (bytes.size() < length && !co_await client.truncate(path, bytes.size())) continue;
+      if (bytes.size() < length &&
+          !co_await run_.errors.watch("a truncation", client.truncate(path, bytes.size())))
+        continue;
       co_await remember(client, path, bytes);
-      if (copied && co_await client.copy(path, copy, false)) co_await remember(client, copy, bytes);
+      if (copied && co_await run_.errors.watch("a copy", client.copy(path, copy, false)))
+        co_await remember(client, copy, bytes);
     }
     if (auto log = co_await client.open_append(kConvertedLog, {})) {
       const std::string line = fmt::format("line {}\n", names_);
-      if (const auto offset = co_await (*log)->append(Buffer::copy(line))) lines_[*offset] = line;
+      if (const auto offset =
+              co_await run_.errors.watch("an append", (*log)->append(Buffer::copy(line))))
+        lines_[*offset] = line;
       std::ignore = co_await client.close_appends((*log)->file());
     }
   }
@@ -154,7 +162,9 @@ class ConversionLoad final : public WorkloadRun {
         target.first, {source.first}, {}, {{BlockId(1), 0, 1, "x"}}};
     if (co_await client.put_parts().session.execute(with_bytes))
       run_.violations.add(Oracle::kRights, "a client has supplied the bytes of a concatenation");
-    const auto joined = co_await client.concatenate(target.first, std::vector(1, source.first));
+    const auto joined = co_await run_.errors.watch(
+        "a concatenation", client.concatenate(target.first, std::vector(1, source.first)),
+        Code::kPrecondition);
     if (joined) {
       ++figures_["aged_files_joined"];
       co_await remember(client, target.first, bytes);
@@ -236,9 +246,11 @@ class ConversionLoad final : public WorkloadRun {
     co_await read_all(desk);
   }
 
-  static Task<std::string> bytes_at(OperatorClients desk, std::string path) {
+  Task<std::string> bytes_at(OperatorClients desk, std::string path) {
     for (;; co_await desk.env.sleep(500ms))
-      if (nodes::MemorySink sink; co_await desk.client.get(path, sink, {})) co_return sink.bytes;
+      if (nodes::MemorySink sink;
+          co_await run_.errors.watch("a get", desk.client.get(path, sink, {})))
+        co_return sink.bytes;
   }
 
   Task<> read_all(OperatorClients desk) {

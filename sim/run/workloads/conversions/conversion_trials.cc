@@ -26,6 +26,7 @@ constexpr Duration kTrialWatchedFor = 4s;  // long enough to convert a trial's t
 }  // namespace
 
 Task<bool> ConversionTrials::run(Trial trial) {
+  const Instant began = run_.errors.now();
   Result<void> tried;
   switch (trial) {
     case Trial::kOwnRateAndCancel: tried = co_await try_own_rate_and_cancel(); break;
@@ -38,7 +39,9 @@ Task<bool> ConversionTrials::run(Trial trial) {
       if (tried) co_await demand_end(kTrialTree, "although the disks have room again");
       break;
   }
-  if (!tried) env_.log().info("a trial of conversions ends early: {}", tried.error());
+  if (!tried)
+    run_.errors.judge("a trial of conversions", began, tried.error(),
+                      trial == Trial::kLowSpace ? Code::kNoSpace : ExpectedCodes());
   std::ignore = co_await client_.remove(kTrialTop, true, true);
   co_return tried.has_value();
 }
