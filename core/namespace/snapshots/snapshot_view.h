@@ -16,6 +16,7 @@
 #include "core/namespace/snapshots/snapshot_source.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/row_store.h"
 #include "core/namespace/store/snapshots/snapshot_index.h"
 
 namespace dogfs::metadata {

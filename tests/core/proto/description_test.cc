@@ -13,6 +13,7 @@
 #include "core/proto/group_news.h"
 #include "core/proto/namespace_codec.h"
 #include "core/proto/raft_codec.h"
+#include "core/proto/snapshot_messages.h"
 #include "tools/schema/schema.h"
 
 #include "tests/core/proto/golden.h"

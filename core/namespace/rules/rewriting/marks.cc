@@ -151,6 +151,7 @@ void set_block_mark(const Tables& tables, BlockRow& block, const placement::Poli
   const bool needed = policy != block.unmarked_policy();
   block.converts_to = needed ? std::optional(policy) : std::nullopt;
   block.unchecked_from = needed ? unchecked_from : std::nullopt;
+  if (!holder.file && block.snapshots.wait) holder = block.snapshots.wait->holder;
   block.snapshots.wait.reset();
   // When the files have agreed to a weaker storage policy, the leader asks the snapshots.
   if (!unchecked_from && policy.is_weaker_than(block.unmarked_policy()) &&

@@ -224,14 +224,19 @@ std::string PosixFixture::stored_in(const LocatedBlock& block) const {
 }
 
 std::string PosixFixture::bytes_of_file(FileHandle file, uint64_t contents) {
+  return bytes_of_file(file, contents, [this](const Query& query) { return read(query); });
+}
+
+std::string PosixFixture::bytes_of_file(FileHandle file, uint64_t contents,
+                                        const std::function<QueryResponse(const Query&)>& locate) {
   std::string out;
   for (;;) {
     const auto location =
-        std::get<FileLocation>(granted(read(LocateQuery{.file = file,
-                                                        .offset = out.size(),
-                                                        .reading = Reading::kPlain,
-                                                        .knows_pieces = true,
-                                                        .contents = contents})));
+        std::get<FileLocation>(granted(locate(LocateQuery{.file = file,
+                                                          .offset = out.size(),
+                                                          .reading = Reading::kPlain,
+                                                          .knows_pieces = true,
+                                                          .contents = contents})));
     if (!location.in_pieces) {
       REQUIRE_FALSE(location.more);
       std::string stored = location.content;

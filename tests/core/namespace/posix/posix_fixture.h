@@ -4,6 +4,7 @@
 // frames stay readable, and their tags name their key and their place. Owned by one test case,
 // which fails when a step is refused that must succeed.
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,7 +23,7 @@ uint64_t seeds_to_run(uint64_t usual);
 std::string verdict_of(const Response& response);
 std::string verdict_of(Obstacle obstacle);
 
-class PosixFixture : public GroupsFixture {
+class PosixFixture : public virtual GroupsFixture {
  public:
   enum class Via : uint8_t { kInline, kPack, kUpload };
 
@@ -49,6 +50,8 @@ class PosixFixture : public GroupsFixture {
             std::optional<Sha256Digest> digest = {});
   // Reads the whole file. `contents` has the same meaning as in LocateQuery.
   std::string bytes_of_file(FileHandle file, uint64_t contents = 0);
+  std::string bytes_of_file(FileHandle file, uint64_t contents,
+                            const std::function<QueryResponse(const Query&)>& locate);
 
   // Closes the block of packed small writes, and compacts sparse blocks. Returns the move count.
   uint64_t compact();
@@ -66,7 +69,7 @@ class PosixFixture : public GroupsFixture {
 
   uint64_t block_bytes = 40'000;  // the block size for written data
 
- private:
+ protected:
   KeyReference new_key();
   PackedPayload pack(const std::string& stored);
   void close_pack();

@@ -1,14 +1,17 @@
 #include "tests/core/namespace/snapshots/snapshot_fixture.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 #include <variant>
 
 #include "core/namespace/partition/partial_answer_merge.h"
 #include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/snapshots/block_census.h"
 #include "core/namespace/snapshots/changes.h"
 #include "core/namespace/snapshots/pruning.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 #include "tests/doctest.h"
@@ -52,12 +55,42 @@ void SnapshotFixture::tidy_up() {
     FreeHeldBlocks unnamed;
     for (const BlockId block : machine.tables().local().snapshots().held_blocks) {
       const auto names = [&](const auto& other) {
-        return other.second.tables().local().snapshots().named_blocks.contains(block);
+        return is_in_old_rows(other.second.tables().store(), block);
       };
-      if (std::ranges::none_of(groups, names))
+      if (std::ranges::none_of(groups, names) &&
+          exports_keeping(machine.tables(), groups.at(kRootGroup).tables(),
+                          *machine.tables().block(block))
+              .empty())
         unnamed.blocks.push_back({block, machine.tables().block(block)->held_since});
     }
     REQUIRE(lead(group, unnamed));
+  }
+}
+
+SnapshotUse SnapshotFixture::use_of_block(const Tables& own, BlockId block) {
+  const Tables& root = groups.at(kRootGroup).tables();
+  const BlockUsersQuestion question = ask_for_block_users(own, block, true);
+  BlockUsersAnswer all;
+  for (const auto& [group, machine] : groups) {
+    BlockUsersAnswer part;
+    const auto find = [&](SnapshotSource& source) {
+      part = find_block_users(source, root, {question}, budget_of(group)).front();
+      return Result<>();
+    };
+    REQUIRE(run_read(group, find));
+    std::ranges::copy(part.ranges, std::back_inserter(all.ranges));
+    all.is_demanded |= part.is_demanded;
+  }
+  const BlockRow row = *own.block(block);
+  return sum_snapshot_use(block, row, all, exports_keeping(own, root, row));
+}
+
+void SnapshotFixture::count_blocks() {
+  for (const auto& [group, machine] : groups) {
+    RecordSnapshotUse record;
+    for (const BlockId block : machine.tables().local().snapshots().counted_blocks)
+      record.blocks.push_back(use_of_block(machine.tables(), block));
+    REQUIRE(lead(group, record));
   }
 }
 
@@ -72,8 +105,11 @@ Result<> SnapshotFixture::run_read(GroupId group,
     REQUIRE(fetched.rounds < 200);
     SnapshotSource source(groups.at(group).tables(), fetched);
     TRY_VOID(read(source));
-    if (source.wants().empty()) return {};
+    if (source.wants().empty() && source.wanted_spans().empty()) return {};
     for (const auto& [other, machine] : groups) {
+      for (const auto& wanted : source.wanted_spans())
+        std::ranges::copy(own_span_parents(machine.tables(), wanted.first),
+                          std::back_inserter(fetched.span_parents[wanted]));
       for (auto wants = source.wants(); !wants.empty();) {
         TRY(sent, rows_for_snapshot_read(machine.tables(), wants, budget_of(other)));
         wants = sent.left;

@@ -13,12 +13,15 @@
 
 namespace dogfs::metadata {
 
-class SnapshotFixture : public GroupsFixture {
+class SnapshotFixture : public virtual GroupsFixture {
  public:
   SnapshotNumber take(const std::string& path, SnapshotOrigin origin = SnapshotOrigin::kManual);
   void drop(SnapshotNumber number);
   // Deletes the old row versions, and frees the blocks, that no snapshot needs any more.
   void tidy_up();
+  // Stores how snapshots use each block, and allows or defers the weakening of marked blocks.
+  void count_blocks();
+  SnapshotUse use_of_block(const Tables& own, BlockId block);
   // Runs a query on a snapshot, starting at the group `first_asked`.
   QueryResponse read_at(SnapshotNumber number, const Query& query);
   // Returns the changes from all pages of the query.

@@ -57,6 +57,10 @@ struct SnapshotSituation : SnapshotFixture {
   }
 };
 
+struct SituationOfVersion18 : SnapshotSituation {
+  SituationOfVersion18() : GroupsFixture(kSnapshotsVersion) {}
+};
+
 }  // namespace
 
 TEST_CASE_FIXTURE(SnapshotSituation,
@@ -76,7 +80,8 @@ TEST_CASE_FIXTURE(SnapshotSituation,
   check();
 }
 
-TEST_CASE_FIXTURE(SnapshotSituation, "a snapshot shows the weaker policy of a later conversion") {
+TEST_CASE_FIXTURE(SituationOfVersion18,
+                  "at version 18 a snapshot shows the weaker policy of a later conversion") {
   const auto weak = *placement::Policy::parse("rs-2-1");
   const InodeId folder = std::get<Attributes>(*read(StatQuery{"/photos/folder"})).id;
   must(EnableMounts{});
