@@ -187,6 +187,25 @@ struct HeartbeatRequest {
   }
 };
 
+// A writer that was refused for lack of space needs `bytes` on a disk of each of `servers` servers.
+struct SpaceOutlookRequest {
+  uint64_t bytes = 0;
+  uint32_t servers = 0;
+  void describe(auto& fields) {
+    fields(1, "bytes", bytes);
+    fields(2, "servers", servers);
+  }
+};
+
+struct SpaceOutlookReply {
+  uint64_t missing_bytes = 0;  // on the fullest server that the writer needs; 0: the space is free
+  bool is_coming = false;      // deletion and compaction may soon free the missing bytes
+  void describe(auto& fields) {
+    fields(1, "missing_bytes", missing_bytes);
+    fields(2, "is_coming", is_coming);
+  }
+};
+
 // A chunk server's answer to a health check. The fields are those of HeartbeatRequest.
 struct ChunkStatusReply {
   StoreId store;

@@ -22,6 +22,7 @@ struct ChunkServerNews {
   uint64_t used_bytes = 0;
   bool serves_clients = false;
   uint64_t repair_bytes_per_second = 0;
+  uint64_t wanted_bytes = 0;  // the free space that a writer waits for
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "silent_ms", silent_ms);
@@ -29,6 +30,7 @@ struct ChunkServerNews {
     fields(4, "used_bytes", used_bytes);
     fields(5, "serves_clients", serves_clients);
     fields(6, "repair_bytes_per_second", repair_bytes_per_second);
+    fields(120, "wanted_bytes", wanted_bytes);
   }
 };
 

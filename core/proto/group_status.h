@@ -76,6 +76,7 @@ struct GroupStatus {
   uint32_t rollback_seen = 0;
   bool wants_heartbeats = false;
   bool has_urgent_repairs = false;
+  uint64_t releasing_bytes = 0;  // while writers wait: file bytes that are about to be garbage
   std::vector<UnneededServer> unneeded;
   std::vector<ServerFreeing> freeing;
   std::vector<NodeId> silent_members;
@@ -106,6 +107,7 @@ struct GroupStatus {
     fields(24, "rollback_seen", rollback_seen);
     fields(25, "wants_heartbeats", wants_heartbeats);
     fields(26, "has_urgent_repairs", has_urgent_repairs);
+    fields(120, "releasing_bytes", releasing_bytes);
     fields(27, "unneeded", unneeded, kAnyCount);
     fields(28, "freeing", freeing, kAnyCount);
     fields(29, "silent_members", silent_members, kAnyCount);

@@ -34,6 +34,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kRelay,              "relay",                kMetadata, kAnyKey},
     {Method::kRelayed,            "relayed",              kMetadata, kMetadata},
     {Method::kRenewCapability,    "renew_capability",     kMetadata, kAnyKey},
+    {Method::kSpaceOutlook,       "space_outlook",        kMetadata, kKnown},
     {Method::kShardBegin,         "shard_begin",          kChunk,    kBlockUsers},
     {Method::kShardWrite,         "shard_write",          kChunk,    kBlockUsers},
     {Method::kShardFinish,        "shard_finish",         kChunk,    kBlockUsers},

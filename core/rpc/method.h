@@ -26,6 +26,7 @@ enum class Method : uint16_t {
   kRelay = 206,               // asks to pass a request on (relay.h)
   kRelayed = 207,             // that request, with a voucher for its caller
   kRenewCapability = 210,
+  kSpaceOutlook = 211,  // whether space is about to come back, for a writer that found none
 
   // Shards on chunk servers, 3xx.
   kShardBegin = 300,

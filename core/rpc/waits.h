@@ -84,6 +84,8 @@ inline constexpr Duration kDeadAfter = 15s;
 inline constexpr Duration kGatewaySilence = 4s;
 // An unresponsive mount loses its locks, after six missed renewals.
 inline constexpr Duration kClaimSilence = 30s;
+// A writer waits so long for promised disk space to grow. Removed files linger for kClaimSilence.
+inline constexpr Duration kSpaceSilence = 45s;
 // An unresponsive writer loses its unfinished file, after six missed renewals.
 inline constexpr Duration kLeaseSilence = 1min;
 // An idle or unresponsive client loses its session, and opens another when it returns.

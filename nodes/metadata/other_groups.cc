@@ -132,6 +132,7 @@ proto::GroupNews OtherGroups::answer_status_report(const proto::GroupNews& news)
     row.capacity_bytes = heard.space.capacity_bytes;
     row.used_bytes = heard.space.used_bytes;
     row.serves_clients = heard.serves_clients;
+    row.wanted_bytes = root_.group.space_pressure().wanted_bytes(id, env_.now());
     row.repair_bytes_per_second = root_.repair.bytes_per_second(id);
   }
   return answer;
@@ -228,6 +229,13 @@ void OtherGroups::add_to(proto::FreeingReport& freeing, NodeId node) const {
   for (const GroupId group : others())
     for (const proto::ServerFreeing& row : directory_.last_status(group).freeing)
       if (row.node == node) freeing.add(row.freeing);
+}
+
+uint64_t OtherGroups::releasing_bytes() const {
+  uint64_t bytes = 0;
+  for (const GroupId group : others())
+    if (directory_.available(group)) bytes += directory_.last_status(group).releasing_bytes;
+  return bytes;
 }
 
 bool OtherGroups::can_spare_server(const placement::Node& node) const {

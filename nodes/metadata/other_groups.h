@@ -33,6 +33,7 @@ class OtherGroups {
   void add_to(metadata::ClusterStatus& status) const;
   void add_to(proto::RepairReport& report) const;
   void add_to(proto::FreeingReport& freeing, NodeId node) const;
+  uint64_t releasing_bytes() const;  // the sum of Deletion::releasing_bytes()
   // Whether every other group has found that it needs no shard of this dead server.
   bool can_spare_server(const placement::Node& node) const;
   // kUnavailable while a group moves, has no leader, or has a member that the root group lacks.

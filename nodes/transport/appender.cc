@@ -4,6 +4,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/placement/reserve.h"
 #include "core/proto/append.pb.h"
@@ -24,6 +25,7 @@ constexpr Duration kAppendRetryPause = 50ms;
 constexpr Duration kOpenPause = 20ms;  // doubled each time, as the next one is
 constexpr Duration kBlockPause = 50ms;
 constexpr Duration kAppendPauseMax = 2s;
+constexpr Duration kStaysFullFor = 5s;
 constexpr int kDenialsMax = 2;
 constexpr Duration kHeldUp = 2s;  // by a block that is then closed, or by its sealing
 constexpr Duration kSuspectFor = 120s;
@@ -118,13 +120,18 @@ Task<Result<Appender::Place>> Appender::place(Instant deadline) {
   struct Leave {
     Appender& appender;
     ~Leave() {
-      appender.looking_ = false;
+      appender.looking_ = appender.awaits_space_ = false;
       appender.changed_.notify();
     }
   };
-  while (looking_)
-    if (!co_await changed_.wait_until(deadline))
+  while (looking_) {
+    const Duration waited = space_waits_;
+    const bool changed = co_await changed_.wait_until(deadline);
+    while (awaits_space_) co_await changed_.wait();
+    deadline += space_waits_ - waited;
+    if (!changed && space_waits_ == waited)
       co_return fail(Code::kUnavailable, "the time limit has passed: {}", place_trouble_);
+  }
   if (!place_) {
     looking_ = true;
     const Leave leave{*this};
@@ -136,7 +143,9 @@ Task<Result<Appender::Place>> Appender::place(Instant deadline) {
 
 Task<Result<void>> Appender::find_place(Instant deadline) {
   CO_TRY_VOID(co_await seal_closed(deadline));
-  CO_TRY_VOID(co_await check_room());
+  const Duration waited = space_waits_;
+  CO_TRY_VOID(co_await check_room(deadline));
+  deadline += space_waits_ - waited;
   CO_TRY_VOID(co_await pause_before_block(deadline));
   for (Backoff backoff(kOpenPause, kAppendPauseMax);;) {
     const Duration pause = backoff.next();
@@ -169,7 +178,7 @@ Task<Result<void>> Appender::seal_closed(Instant deadline) {
 // After a second block that took nothing: whether there is room for any, and which servers have
 // none. Looked at once for each, so that a later record tries again. What packs do not take is
 // stored otherwise, so for them the first one is enough.
-Task<Result<void>> Appender::check_room() {
+Task<Result<void>> Appender::check_room(Instant deadline) {
   const bool in_doubt = closed_in_vain_ >= (options_.anew ? 1 : 2);
   if (!in_doubt || !wanted_) co_return Result<void>();
   const RoomWanted wanted = *std::exchange(wanted_, std::nullopt);
@@ -193,7 +202,26 @@ Task<Result<void>> Appender::check_room() {
   // and the leader says whether enough servers are live. A pack's block needs all of them.
   const size_t needed = options_.anew ? wanted.replicas : std::min<size_t>(wanted.replicas, live);
   if (needed == 0 || (primaries > 0 && replicas >= needed)) co_return Result<void>();
+  WantedSpace lacking{limits::kBlockBytesMin, static_cast<uint32_t>(needed)};
+  if (primaries == 0) lacking = {wanted.primary_bytes, 1};
+  lacking.bytes += lacking.bytes / 7;  // as in has_room()
+  if (options_.limit) lacking.until = deadline;
+  if (!options_.anew && co_await await_space(lacking)) co_return Result<void>();
   co_return fail(no_space(wanted.primary_bytes, needed - 1));
+}
+
+Task<bool> Appender::await_space(WantedSpace wanted) {
+  const Instant began = parts_.env.now();
+  if (began < full_until_ || MUTANT("M7625", "an append does not wait for space")) co_return false;
+  awaits_space_ = wanted.until == kNever;
+  const SpaceWaitEnd end = co_await wait_for_space(parts_.calls, wanted);
+  if (std::exchange(awaits_space_, false)) space_waits_ += parts_.env.now() - began;
+  changed_.notify();
+  if (end == SpaceWaitEnd::kStaysFull) full_until_ = parts_.env.now() + kStaysFullFor;
+  if (end != SpaceWaitEnd::kCameBack) co_return false;
+  closed_in_vain_ = 0;
+  full_.clear();
+  co_return true;
 }
 
 // Each block costs log entries, also one that takes nothing.
@@ -371,7 +399,9 @@ Task<> Appender::try_once(Attempt& attempt) {
   if (attempt.is_late(parts_.env.now())) co_return;
   const Instant counted_until = parts_.env.now() + kRecordLimit;
   auto sealed = closed_ ? closed_->replicas : std::vector<metadata::PlacedShard>();
+  const Duration waited = space_waits_;
   auto found = co_await place(attempt.deadline);
+  attempt.deadline += space_waits_ - waited;
   // Sealing copies the last records to the replicas that lack them, for as long as the link needs.
   if (parts_.env.now() > counted_until) {
     if (closed_) sealed = closed_->replicas;

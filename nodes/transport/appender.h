@@ -21,6 +21,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/transport/append_sealer.h"
+#include "nodes/transport/overload/space_wait.h"
 
 namespace dogfs::proto {
 class AppendRecordReply;
@@ -99,7 +100,8 @@ class Appender {
   Task<Result<Place>> place(Instant deadline);
   Task<Result<void>> find_place(Instant deadline);
   Task<Result<void>> seal_closed(Instant deadline);
-  Task<Result<void>> check_room();
+  Task<Result<void>> check_room(Instant deadline);
+  Task<bool> await_space(WantedSpace wanted);
   Task<Result<void>> pause_before_block(Instant deadline);
   bool known() const { return file_ != metadata::FileHandle(); }
   Task<Result<metadata::AppendOpened>> open_block();
@@ -141,6 +143,9 @@ class Appender {
   std::string place_trouble_;  // why no block could be opened, for appends that time out
   bool looking_ = false;       // some task is looking up the open block
   Event changed_;
+  bool awaits_space_ = false;
+  Duration space_waits_{};  // their total time, which the default time limits leave out
+  Instant full_until_{};    // a wait was in vain, so the records behind it are refused at once
 };
 
 }  // namespace dogfs::nodes

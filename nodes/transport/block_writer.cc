@@ -381,6 +381,11 @@ size_t BlockWriter::required() const {
   return MUTANT("M17") ? format_.policy.data_shards() : format_.policy.min_shards();
 }
 
+bool BlockWriter::is_accepted() const {
+  const auto accepted = [](const auto& sender) { return sender->is_accepted(); };
+  return std::cmp_greater_equal(std::ranges::count_if(senders_, accepted), needed());
+}
+
 Result<void> BlockWriter::check_enough() const {
   const size_t left = senders_.size() - count(ShardSender::State::kGivenUp);
   if (left >= needed()) return {};

@@ -79,6 +79,9 @@ class BlockWriter {
   std::vector<NodeId> failed_servers() const;
   // The durable shards that a commit needs.
   size_t required() const;
+  // Whether enough servers have accepted their shards. Until then, write() takes only the bytes
+  // that the queues hold.
+  bool is_accepted() const;
 
  private:
   // Some stripes as cells, each with its checksum: [stripe][shard].

@@ -213,6 +213,7 @@ Task<Result<void>> ShardSender::begin(bool whole) {
   proto::ShardBeginReply begun;
   CO_TRY_VOID(rpc::parse(reply.message, begun));
   upload_ = begun.upload();
+  is_accepted_ = true;
   co_return Result<void>();
 }
 

@@ -81,6 +81,8 @@ class ShardSender {
 
   enum class State { kSending, kDurable, kGivenUp };
   State state() const { return state_; }
+  // Whether the server has accepted the shard, and so has set its space aside.
+  bool is_accepted() const { return is_accepted_; }
   const Error& failure() const { return failure_; }  // when given up
   uint32_t index() const { return target_.shard.name.shard; }
   uint32_t checksum() const { return checksum_.value(); }
@@ -123,6 +125,7 @@ class ShardSender {
   MetadataCalls* const leader_;
   const Target target_;
   std::string capability_;
+  bool is_accepted_ = false;
   bool renewing_ = false;  // it waits for the leader, not for its server
   const bool doubted_;     // the server failed shortly before
   const Duration patience_;

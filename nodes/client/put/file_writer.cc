@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
 #include "nodes/client/read/block_check.h"
+#include "nodes/transport/overload/space_wait.h"
 #include "nodes/transport/server_health.h"
 
 namespace dogfs::nodes {
@@ -20,6 +21,7 @@ constexpr size_t kBlocksAtOnce = 2;
 // A block is placed anew at most so often; the pauses outlast the time after which the leader
 // stops placing blocks on a silent server.
 constexpr int kAttemptsMax = 4;
+constexpr int kSpaceWaitsMax = 32;  // other writers may take the space that has come back
 constexpr Backoff kPlacementBackoff(300ms, 2400ms);
 
 }  // namespace
@@ -122,6 +124,9 @@ Task<Result<void>> FileWriter::add(Nursery& children, Buffer batch) {
   block.length += batch.size();
   if (block.sum) co_await add_to_sum(parts_.env, block.sum, {batch});
   auto written = co_await block.writer->write(std::move(batch));
+  // The block before has its space, and may not be kept. So it is committed before any wait.
+  if (!written && written.error().is(Code::kNoSpace) && blocks_.size() > 1)
+    CO_TRY_VOID(co_await settle_oldest(children));
   if (!written) CO_TRY_VOID(co_await write_again(children, std::move(written).error()));
   if (block.length == capacity) end_block(block);
   co_return Result<void>();
@@ -131,6 +136,11 @@ void FileWriter::keep(Block& block, Buffer batch) {
   if (!block.kept) return;
   kept_bytes_ += batch.size();
   block.batches.push_back(std::move(batch));
+  // Until its servers accept the block, their queues hold these bytes anyway. Keeping them lets
+  // even a large block wait for space.
+  if (block.writer && !block.writer->is_accepted() &&
+      !MUTANT("M7626", "a block that exceeds the writer's memory cannot wait for space"))
+    return;
   if (kept_bytes_ > write_memory()) {
     kept_bytes_ -= block.length + block.batches.back().size();
     block.batches.clear();
@@ -230,7 +240,7 @@ Task<Result<void>> FileWriter::settle_oldest(Nursery& children) {
   block.writer->stop();
   if (block.kept) kept_bytes_ -= block.length;
   blocks_.pop_front();
-  attempts_ = 0;
+  attempts_ = space_waits_ = 0;
   committed_bytes_ += length;
   if (!full_width) ++below_full_width_;
   if (options_.progress) options_.progress(source_.plain_bytes(committed_bytes_));
@@ -246,12 +256,27 @@ Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
     if (!kept || ++attempts_ > kAttemptsMax) co_return fail(std::move(why));
     parts_.env.log().info("a block is placed again: {}", why);
     for (Block& block : blocks_) block.writer->stop();
-    co_await parts_.env.sleep(kPlacementBackoff.after(attempts_ - 1));
+    if (why.is(Code::kNoSpace) && !co_await await_space()) co_return fail(std::move(why));
+    if (attempts_ > 0) co_await parts_.env.sleep(kPlacementBackoff.after(attempts_ - 1));
     CO_TRY_VOID(co_await place_again(children));
     auto rewritten = co_await rewrite();
     if (rewritten) co_return rewritten;
     why = std::move(rewritten).error();
   }
+}
+
+// False: no space will come. The first refusal is not waited out, since placing the blocks again
+// may find other servers, and frees the shards of that attempt.
+Task<bool> FileWriter::await_space() {
+  if (!options_.waits_for_space) co_return false;
+  if (attempts_ == 1) co_return true;
+  if (MUTANT("M7627", "a put does not wait for space")) co_return true;
+  WantedSpace wanted{.servers = static_cast<uint32_t>(blocks_.front().writer->required())};
+  for (const Block& block : blocks_)
+    wanted.bytes += block.writer->placed().length / block.writer->format().policy.data_shards();
+  const SpaceWaitEnd end = co_await wait_for_space(parts_.session.calls(), wanted);
+  if (end == SpaceWaitEnd::kCameBack && ++space_waits_ < kSpaceWaitsMax) attempts_ = 0;
+  co_return end != SpaceWaitEnd::kStaysFull;
 }
 
 // The blocks that were allocated from the oldest on are given back for new ones.

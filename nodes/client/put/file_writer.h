@@ -78,6 +78,7 @@ class FileWriter {
                                                          std::vector<uint64_t> lengths);
   Task<Result<void>> settle_oldest(Nursery& children);
   Task<Result<void>> write_again(Nursery& children, Error why);
+  Task<bool> await_space();
   Task<Result<void>> place_again(Nursery& children);
   Task<Result<void>> rewrite();
   void keep(Block& block, Buffer batch);
@@ -103,7 +104,8 @@ class FileWriter {
   uint64_t committed_bytes_ = 0;
   uint64_t deduplicated_bytes_ = 0;
   uint32_t below_full_width_ = 0;
-  int attempts_ = 0;  // since the last commit
+  int attempts_ = 0;     // since the last commit
+  int space_waits_ = 0;  // likewise
 };
 
 }  // namespace dogfs::nodes

@@ -23,6 +23,7 @@ struct StoreOptions {
   PutEncryption encryption = {};
   // Set if the source is already encrypted with a customer key: its first segment's key reference.
   std::optional<metadata::KeyReference> sealed_by = {};
+  bool waits_for_space = true;  // false for optional work, which fails at once on full disks
 };
 
 // Which file or object the bytes become, and on which preconditions. It may change with each call.

@@ -23,11 +23,15 @@ constexpr int64_t kRemovedPerCommitOfRest = 256;
 constexpr Duration kLeastDeletionRest = 1ms;
 constexpr Duration kRestAfterGarbageBudget = 10ms;
 constexpr Duration kLeastReservation = 20s;
-constexpr Duration kShortGrace = 5s;  // of what was removed, when disks are full
+constexpr Duration kShortGrace = 5s;  // when disks are full
+constexpr Duration kGraceWhileWritersWait = 1s;
+// Readers of a converted pack ask for its new shards, and an import adopts those.
+constexpr Duration kPackLogGrace = 30s;
+constexpr size_t kLingeringCountedMax = 256;
 // The cluster's clock says of an age up to so much more than is true.
 constexpr Duration kClockError = 1min;
 
-// With so much of a disk free what was removed has all of its grace, with so little next to none.
+// With so much of a disk free garbage has all of its grace, with so little next to none.
 constexpr int64_t kPlentyPercent = 20;
 constexpr int64_t kScarcePercent = 5;
 
@@ -137,9 +141,11 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   const BlockId before(block.value - 1);
   if (!state.tables().local().work().formers().contains(block)) {
     for (metadata::GarbageBlock& found : state.garbage(before, 1)) {
-      Grace grace = Grace::kFull;
+      if (found.waste == metadata::Waste::kMoved &&
+          MUTANT("M7620", "moved bytes keep their grace on full disks"))
+        found.shards.clear();
+      Grace grace = Grace::kByRoom;
       if (found.waste == metadata::Waste::kUnread) grace = Grace::kNone;
-      if (found.waste == metadata::Waste::kRemoved) grace = Grace::kByRoom;
       if (found.waste == metadata::Waste::kReserved) grace = Grace::kReservation;
       all.push_back({{found.block, {}}, found.clock, grace, std::move(found.shards)});
     }
@@ -147,10 +153,13 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   }
   for (metadata::FormerBlock& former : state.formers(before, 1)) {
     if (former.ordered || awaits_adoption(state.tables(), block, former.name.generation)) continue;
+    const bool is_pack_log =
+        former.name.generation == metadata::kLogGeneration && state.tables().block(block)->pack &&
+        !MUTANT("M7621", "the replicas of a converted pack keep the whole grace");
+    const Grace usual = is_pack_log ? Grace::kPackLog : Grace::kByRoom;
     // Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the
     // next attempt, which a log that lacks a replica may wait for.
-    const Grace grace =
-        garbage().blocked_conversions().contains(block) ? Grace::kNone : Grace::kByRoom;
+    const Grace grace = garbage().blocked_conversions().contains(block) ? Grace::kNone : usual;
     all.push_back({former.name, former.clock, grace, std::move(former.shards)});
   }
   return all;
@@ -178,13 +187,19 @@ Instant Deletion::known_since(const Waiting& waiting) const {
 }
 
 Duration Deletion::grace_in(const QueueName& queue) const {
-  switch (queue.second) {
-    case Grace::kNone: return {};
-    case Grace::kByRoom: return shortened(options_.grace, kShortGrace, free_percent(queue.first));
-    case Grace::kReservation: return std::max(options_.grace, kLeastReservation);
-    case Grace::kFull: break;
+  const auto [node, kind] = queue;
+  if (kind == Grace::kNone) return {};
+  const SpacePressure& pressure = group_.space_pressure();
+  const bool is_awaited = pressure.wanted_bytes(node, env_.now()) > 0 &&
+                          !MUTANT("M7622", "a waiting writer shortens no grace");
+  const int64_t free = is_awaited ? 0 : free_percent(node);
+  if (kind == Grace::kReservation) {
+    const Duration moving = env_.now() - pressure.oldest_move().value_or(env_.now());
+    return shortened(std::max(options_.grace, kLeastReservation), kLeastReservation + moving, free);
   }
-  return options_.grace;
+  return shortened(
+      kind == Grace::kPackLog ? std::min(options_.grace, kPackLogGrace) : options_.grace,
+      is_awaited ? kGraceWhileWritersWait : kShortGrace, free);
 }
 
 // Of servers that are not heard nothing is known, and nothing would be freed there now.
@@ -296,6 +311,19 @@ proto::FreeingReport Deletion::freeing(NodeId node) const {
   report.next_seconds = seconds(std::ranges::min(ends));
   report.last_seconds = seconds(std::ranges::max(ends));
   return report;
+}
+
+// A removed file lingers for mounts that may have it open, so no shortage may cut that time.
+uint64_t Deletion::releasing_bytes() const {
+  const SpacePressure& pressure = group_.space_pressure();
+  if (!is_active() || !pressure.has_waiting_writers(env_.now())) return 0;
+  const metadata::Tables& tables = group_.state().tables();
+  const auto& lingering = tables.local().posix().lingering();
+  if (lingering.size() > kLingeringCountedMax) return limits::kFileBytesMax;
+  uint64_t bytes = pressure.is_compacting(env_.now()) ? tables.local().rewrites().dead_bytes() : 0;
+  for (const metadata::FileHandle file : lingering)
+    if (const auto row = tables.file(file); row && !row->is_inline()) bytes += row->data_bytes();
+  return std::min(bytes, limits::kFileBytesMax);
 }
 
 bool Deletion::has_orders() const {

@@ -29,7 +29,7 @@ struct DeletionOptions {
 
 class DeletionTerm {
  protected:
-  enum class Grace : uint8_t { kNone, kByRoom, kFull, kReservation };
+  enum class Grace : uint8_t { kNone, kByRoom, kPackLog, kReservation };
   // The garbage and the former generations that began to wait in one second.
   struct Batch {
     metadata::BlockSet garbage;
@@ -61,13 +61,15 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   bool waiting() const { return is_active() && !garbage().waiting().empty(); }
   // The bytes that are to leave the disks of that server.
   proto::FreeingReport freeing(NodeId node) const;
+  // While writers wait for space: an upper bound on the file bytes that are about to be garbage.
+  uint64_t releasing_bytes() const;
 
  private:
   // A generation of a block (0: all of it) whose deletion is not ordered yet.
   struct Waiting {
     metadata::FormerName name;
     std::optional<uint64_t> clock;
-    Grace grace = Grace::kFull;
+    Grace grace = Grace::kByRoom;
     std::vector<metadata::GarbageShard> shards;
   };
 
