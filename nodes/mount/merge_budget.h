@@ -16,8 +16,9 @@ namespace dogfs::mount {
 class MergeBudget {
  public:
   // The merge bytes that a written range earns. It adds at most two pieces to the file, so merging
-  // keeps up once pieces have 8 KiB on average.
-  static constexpr int64_t kBytesPerRange = 16 * limits::kKiB;
+  // keeps up once pieces have 1.5 KiB on average. Larger pieces are merged in part: a higher rate
+  // would multiply the bytes that each overwritten page costs.
+  static constexpr int64_t kBytesPerRange = 3 * limits::kKiB;
   static constexpr int64_t kSavedBytesMax = 4 * limits::kMiB;
 
   void earn(size_t ranges) {

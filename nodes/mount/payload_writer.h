@@ -27,7 +27,7 @@ class PayloadWriter {
 
   // Stores the bytes by the first suitable method, starting with `first`.
   Task<MountResult<StoredPayload>> store(InodePointer inode, std::vector<Buffer> bytes,
-                                         StorageMethod first);
+                                         StorageMethod first, bool waits_for_space = true);
   // Files up to this length have their bytes in the metadata.
   Task<MountResult<uint32_t>> inline_bytes();
 

@@ -16,6 +16,8 @@ using metadata::Obstacle;
 constexpr int kPayloadAttemptsMax = 6;
 // Smaller batches are not held back to keep the link busy: they fill as fast as an upload starts.
 constexpr size_t kReserveBatchBytesMin = 16 * limits::kMiB;
+// Longer merges get a block of their own. A pack would first write them to three replicas.
+constexpr uint64_t kPackedMergeBytesMax = 64 * limits::kKiB;
 
 StorageMethod next_storage_method(StorageMethod way) {
   return way == StorageMethod::kInline ? StorageMethod::kPack : StorageMethod::kUpload;
@@ -188,6 +190,7 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, Ba
         return operation;
       },
       persists(*batch));
+  const bool was_answered = done.has_value();
   if (!done && done.error().is(Code::kUnknown) && persists(*batch))
     done = co_await find_outcome(inode, batch, before);
   state->is_committing = false;
@@ -208,6 +211,8 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, Ba
   }
   parts_.inodes.note_own_change(*inode);
   if (operation.bytes) state->places = nullptr;
+  if (was_answered && is_counted && parts_.inodes.is_leased(*inode))
+    parts_.written.note_commit(*batch, done->status);
   batch->copied = done->copied;
   settle(*inode, *batch, {});
   co_return done;
@@ -223,9 +228,10 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
     auto version = co_await reads_.read_version(inode, ranges);
     const auto inline_bytes = co_await payloads_.inline_bytes();
     if (!version || !inline_bytes) co_return;
-    const StorageMethod way =
-        inode->status->length <= *inline_bytes ? StorageMethod::kInline : StorageMethod::kPack;
-    auto stored = co_await payloads_.store(inode, std::move(version->bytes), way);
+    StorageMethod way =
+        bytes > kPackedMergeBytesMax ? StorageMethod::kUpload : StorageMethod::kPack;
+    if (inode->status->length <= *inline_bytes) way = StorageMethod::kInline;
+    auto stored = co_await payloads_.store(inode, std::move(version->bytes), way, false);
     if (!stored) co_return;
     metadata::WriteInode operation{
         .bytes = std::move(stored->change), .key = stored->key, .writer = inode->open->writer};
