@@ -244,6 +244,7 @@ Task<Result<GetResult>> Client::get(std::string path, PacedSink& sink, GetOption
   CO_TRY_VOID(metadata::parse_path(path));
   const bool located = options.location.has_value();
   CO_TRY(places, co_await places_of_get(parts_->reads, *session_, std::move(path), options));
+  if (places->unknown_end()) co_return fail(*places->unknown_end());
   PacedReader reader(parts_->reads, places, sink, options);
   auto got = co_await reader.read();
   if (!got && located && places->gone() && reader.delivered() == 0)
@@ -257,13 +258,15 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
   const auto query = where_is(std::move(path), options.file, {0, UINT64_MAX});
   for (int attempt = 1;; ++attempt) {
     CO_TRY(places, co_await FilePlaces::open(reads, *session_, query));
+    if (places->unknown_end() && !options.accepts_unknown_end)
+      co_return fail(*places->unknown_end());
     CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
     if (!options.hold || snapshot() != 0 || places->length() == places->head().size())
       co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
     auto hold = std::make_shared<FilePin>(reads.leases(*session_), places->hold_request());
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
-    if (held && places->last_block_is_open())
+    if (held && !places->unknown_end() && places->last_block_is_open())
       held = co_await close_tail(reads.calls, *session_,
                                  {.path = {}, .file = places->file(), .opening = places->opening()},
                                  reads.options.operation_limit);

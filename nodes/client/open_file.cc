@@ -22,7 +22,9 @@ OpenFile::~OpenFile() {
 
 metadata::FileHandle OpenFile::file() const { return places_->file(); }
 
-uint64_t OpenFile::length() const { return places_->plain_length(); }
+uint64_t OpenFile::length() const {
+  return places_->plain_length() + (places_->unknown_end() ? 1 : 0);
+}
 
 // For an inline file the leader sends the bytes but no content id, so their hash serves as the id.
 uint64_t OpenFile::contents() const {

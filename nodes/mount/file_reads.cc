@@ -14,6 +14,23 @@ constexpr int kReadAttemptsMax = 16;
 constexpr uint64_t kKernelPageBytes = 4 * limits::kKiB;
 constexpr Duration kReadPause = 200ms;
 
+// Returns nothing if the cluster has to be asked.
+std::optional<MountResult<uint64_t>> seek_in_known_pieces(const Inode& inode, uint64_t offset,
+                                                          bool to_data) {
+  const metadata::InodeStatus& status = *inode.status;
+  if (status.appending) return std::nullopt;
+  if (offset >= status.length) return refuse(ENXIO);
+  if (status.data_bytes == status.length) return to_data ? offset : status.length;
+  while (offset < status.length) {
+    const auto piece =
+        inode.open && inode.open->places ? inode.open->places->known_piece(offset) : nullptr;
+    if (!piece) return std::nullopt;
+    if (piece->is_hole != to_data) return offset;
+    offset = piece->plain.offset + piece->plain.length;
+  }
+  return to_data ? refuse(ENXIO) : MountResult<uint64_t>(status.length);
+}
+
 }  // namespace
 
 metadata::FileRange FileReads::range_to_locate(uint64_t offset) { return {offset, kLocatedBytes}; }
@@ -55,6 +72,14 @@ Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer i
                                                                   metadata::FileRange range) {
   Instant deadline = parts_.env.now() + parts_.options.timeout;
   Committed out;
+  if (const Buffer* own = parts_.written.find(*inode->status);
+      own != nullptr && parts_.inodes.is_leased(*inode)) {
+    out.file_length = own->size();
+    if (range.offset < own->size())
+      out.bytes.push_back(
+          own->slice(range.offset, std::min(range.length, own->size() - range.offset)));
+    co_return out;
+  }
   nodes::BuffersSink sink(out.bytes);
   Places places = inode->open->places;
   for (int attempts = 1;; ++attempts) {
@@ -138,13 +163,11 @@ Task<MountResult<FileReads::Version>> FileReads::read_version(
 }
 
 Task<MountResult<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
-  if (const metadata::InodeStatus& known = *inode->status;
-      parts_.inodes.is_fresh(*inode) && !known.appending) {
-    if (offset >= known.length) co_return refuse(ENXIO);
-    if (known.data_bytes == known.length) co_return to_data ? offset : known.length;
-  }
+  if (parts_.inodes.is_fresh(*inode))
+    if (auto known = seek_in_known_pieces(*inode, offset, to_data)) co_return *known;
   for (;;) {
     CO_TRY(found, co_await calls_.inspect(inode, {.locate = {{offset, limits::kFileBytesMax}}}));
+    remember(*inode, found);
     const metadata::InodeStatus& status = found.status;
     if (offset >= status.length) co_return refuse(ENXIO);
     if (status.data_bytes == status.length || !found.location || found.location->pieces.empty())

@@ -211,6 +211,7 @@ Outcome get_range(Worker& worker, std::string path, Range range, std::string key
 Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options,
                   std::string snapshot) {
   CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
+  options.accepts_unknown_end = true;
   CO_TRY(file, co_await reader->open(path, std::move(options)));
   Reply reply{.text = fmt::format("{:x}-{:x}", file->file().file.value, file->contents()),
               .entries = {{.name = name_in_directory(path), .bytes = file->length()}}};

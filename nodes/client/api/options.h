@@ -131,6 +131,9 @@ struct OpenOptions {
   // That costs a log entry every ten seconds.
   bool hold = false;
   std::string customer_key = {};  // the customer-provided key that the file was put with
+  // Also opens a file whose open append block is out of reach. Its length is then one byte more
+  // than can be read, so that reading to the end fails instead of giving a short copy.
+  bool accepts_unknown_end = false;
 };
 struct GetResult {
   uint64_t bytes = 0;

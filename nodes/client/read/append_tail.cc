@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/proto/append.pb.h"
@@ -16,6 +17,35 @@ namespace {
 constexpr Duration kLengthLimit = waits::kOpinion;
 constexpr Duration kLengthPause = 100ms;
 constexpr int kQuestionsMax = 3;
+// A seal that has failed for so long is followed by a look at the states of the servers.
+constexpr Duration kSealTurn = waits::kCommit;
+
+bool ends_within(uint64_t offset, uint64_t length, uint64_t end) {
+  return length > 0 && offset < end && length <= end - offset;
+}
+
+// Whether too few replicas are left for a seal, without the servers that are dead, or else not
+// live.
+bool lacks_seal_quorum(const metadata::LocatedBlock& tail, bool only_dead) {
+  using enum placement::NodeState;
+  const auto left = std::ranges::count_if(tail.shards, [&](const metadata::LocatedShard& shard) {
+    return only_dead ? shard.state != kDead && shard.state != kGone : shard.state == kLive;
+  });
+  return std::cmp_less(left, metadata::append_seal_quorum(tail.shards.size()));
+}
+
+Error tail_out_of_reach(const metadata::LocatedBlock& tail) {
+  return {Code::kUnavailable, fmt::format("append block {} is not sealed, and most of its chunk "
+                                          "servers are down; start them to read beyond byte {}",
+                                          tail.block, tail.file_offset)};
+}
+
+ReachableBytes without_tail(ReachableBytes found, std::optional<Error> why = {}) {
+  found.location.blocks.pop_back();
+  if (!why || !MUTANT("M7628", "a file seems to end before its unreachable open block"))
+    found.unknown_end = std::move(why);
+  return found;
+}
 
 Task<Result<uint64_t>> ask_length(rpc::Client& rpc, metadata::FileHandle file,
                                   metadata::LocatedBlock block) {
@@ -96,8 +126,8 @@ Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Sessi
                                                 metadata::Query query, Duration limit) {
   const Instant deadline = parts.env.now() + limit;
   std::optional<metadata::ObjectVersion> measured;
-  if (auto* object = std::get_if<metadata::ObjectQuery>(&query); object && object->locate)
-    object->locate->reading = metadata::Reading::kPlain;
+  auto* asked = std::get_if<metadata::ObjectQuery>(&query);
+  if (asked != nullptr && asked->locate) asked->locate->reading = metadata::Reading::kPlain;
   for (;;) {
     CO_TRY(answer, co_await session.query(query));
     if (auto* listing = std::get_if<metadata::KeyListing>(&answer.value))
@@ -111,33 +141,73 @@ Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Sessi
     if (parts.env.now() >= deadline)
       co_return fail(Code::kUnavailable, "the object keeps changing; try again");
     measured = std::move(found->object);
+    if (asked != nullptr && asked->locate &&
+        co_await is_before_unknown_end(parts, session, measured->file, measured->length,
+                                       *asked->locate)) {
+      measured->etag.clear();
+      co_return metadata::ObjectFound{.object = std::move(measured)};
+    }
     const auto added = co_await add_tail(parts, session, *measured, deadline - parts.env.now());
     if (!added && !added.error().is(Code::kNotFound)) co_return fail(added.error());
   }
 }
 
-Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
-    AppendSealer::Parts parts, Session& session, metadata::LocateQuery query, Duration limit) {
+Task<Result<ReachableBytes>> locate_reachable(AppendSealer::Parts parts, Session& session,
+                                              metadata::LocateQuery query, Duration limit,
+                                              TailWait wait) {
   const Instant deadline = parts.env.now() + limit;
+  const bool watches_servers = wait == TailWait::kWhileServersLive;
+  const uint64_t needed_bytes = wait == TailWait::kOnlyIfFirst ? 1 : query.length;
   AppendSealer sealer(parts);
   if (query.reading == metadata::Reading::kUnaware) query.reading = metadata::Reading::kStored;
   query.knows_pieces = true;
-  for (;;) {
+  for (std::optional<Error> last_failure;;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(query));
-    metadata::FileLocation& location = located.value;
-    const bool open = !location.blocks.empty() && location.blocks.back().open_end();
-    if (!open) co_return std::pair(located.position, std::move(location));
+    ReachableBytes found{located.position, std::move(located.value)};
+    metadata::FileLocation& location = found.location;
+    if (location.blocks.empty() || !location.blocks.back().open_end()) co_return found;
     metadata::LocatedBlock& tail = location.blocks.back();
+    if (ends_within(query.offset, needed_bytes, tail.file_offset) &&
+        !MUTANT("M7629", "a read of sealed bytes waits for the open block"))
+      co_return without_tail(std::move(found));
     if (tail.state == metadata::LocatedState::kAppending) {
       if (const auto length = co_await open_length(parts, location.file, tail)) {
         tail.length = tail.block_length = *length;
         location.length += *length;
-        co_return std::pair(located.position, std::move(location));
+        co_return found;
       }
     }
-    CO_TRY_VOID(
-        co_await sealer.close(UnsealedBlock::of(location.file, tail), deadline - parts.env.now()));
+    if (watches_servers && lacks_seal_quorum(tail, !last_failure)) {
+      Error why = tail_out_of_reach(tail);
+      co_return without_tail(std::move(found), std::move(why));
+    }
+    if (last_failure) co_return fail(*last_failure);
+    const Duration left = deadline - parts.env.now();
+    const Duration turn = watches_servers ? std::min(left, kSealTurn) : left;
+    const auto closed = co_await sealer.close(UnsealedBlock::of(location.file, tail), turn);
+    if (closed) continue;
+    if (!watches_servers || closed.error().is(Code::kCorrupt))
+      co_return without_tail(std::move(found), closed.error());
+    if (turn == left) last_failure = closed.error();
   }
+}
+
+Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
+    AppendSealer::Parts parts, Session& session, metadata::LocateQuery query, Duration limit) {
+  CO_TRY(found,
+         co_await locate_reachable(parts, session, std::move(query), limit, TailWait::kWholeLimit));
+  if (found.unknown_end) co_return fail(*std::move(found.unknown_end));
+  co_return std::pair(found.position, std::move(found.location));
+}
+
+Task<bool> is_before_unknown_end(AppendSealer::Parts parts, Session& session,
+                                 metadata::FileHandle file, uint64_t sealed_bytes,
+                                 metadata::WantedBytes wanted) {
+  if (wanted.at_end || !ends_within(wanted.offset, wanted.length, sealed_bytes)) co_return false;
+  const metadata::LocateQuery end{.file = file, .offset = UINT64_MAX, .length = 0};
+  const auto found =
+      co_await locate_reachable(parts, session, end, waits::kCommit, TailWait::kWhileServersLive);
+  co_return found && found->unknown_end;
 }
 
 Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,

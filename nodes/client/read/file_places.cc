@@ -48,16 +48,17 @@ bool is_changed_meanwhile(const Error& error) { return error.is(ErrorReason::kCh
 // not reach the last block.
 Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Session& session,
                                                            metadata::LocateQuery query,
-                                                           std::optional<PlacesName> guessed_as) {
+                                                           std::optional<PlacesName> guessed_as,
+                                                           TailWait wait) {
   const metadata::WantedBytes wanted{query.offset, query.length};
   const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
   const Duration limit = path.options.operation_limit;
   const std::string name = query.path;
   query.reading = metadata::Reading::kPlain;
-  auto first = co_await locate_with_tail(path.calls, session, std::move(query), limit);
+  auto first = co_await locate_reachable(path.calls, session, std::move(query), limit, wait);
   if (!first && guessed_as) path.last_places.forget(*guessed_as);
   if (!first) co_return fail(std::move(first).error());
-  metadata::FileLocation& location = first->second;
+  metadata::FileLocation& location = first->location;
   if (guessed_as && !location.blocks.empty() &&
       MUTANT("M521", "a speculative read is not validated"))
     for (const auto& guessed : path.last_places.find(*guessed_as, wanted, path.env.now()))
@@ -69,20 +70,22 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
     co_return fail(Code::kPrecondition, "{} is a {}{}, not a file", metadata::shown(name),
                    file_type_name(location.type),
                    location.content.empty() ? "" : " to " + metadata::shown(location.content));
-  if (location.more && !location.plain_length && !location.in_pieces) {
+  if (location.more && end > location.length && !location.plain_length && !location.in_pieces) {
     const metadata::LocateQuery behind{.path = {},
                                        .file = location.file,
                                        .offset = location.length,
                                        .length = 1,
                                        .opening = location.opening,
                                        .contents = location.contents};
-    CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
-    if (const auto& blocks = rest.second.blocks;
-        !blocks.empty() && !rest.second.in_pieces && blocks.back().file_offset >= location.length)
+    CO_TRY(rest, co_await locate_reachable(path.calls, session, behind, limit, wait));
+    first->unknown_end = std::move(rest.unknown_end);
+    if (const auto& blocks = rest.location.blocks;
+        !blocks.empty() && !rest.location.in_pieces && blocks.back().file_offset >= location.length)
       location.length = blocks.back().file_offset + blocks.back().length;
   }
   auto places = std::make_shared<FilePlaces>(path, session, std::move(location), end);
-  places->position_ = first->first;
+  places->position_ = first->position;
+  places->unknown_end_ = std::move(first->unknown_end);
   co_return places;
 }
 
@@ -177,11 +180,12 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
   asked_ = path_.env.now();
   query.opening = opening_;
   query.contents = contents_;
-  auto located = co_await locate_with_tail(path_.calls, session_, std::move(query),
-                                           path_.options.operation_limit);
-  if (located && located->second.in_pieces != in_pieces_)
+  auto located = co_await locate_reachable(path_.calls, session_, std::move(query),
+                                           path_.options.operation_limit, TailWait::kOnlyIfFirst);
+  if (located && located->unknown_end) co_return fail(*located->unknown_end);
+  if (located && located->location.in_pieces != in_pieces_)
     co_return fail(changed_meanwhile("changed"));
-  if (located) co_return std::move(located->second);
+  if (located) co_return std::move(located->location);
   if (!located.error().is(Code::kNotFound)) co_return fail(std::move(located).error());
   gone_ = true;
   co_return fail(changed_meanwhile("removed or replaced"));

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/client/read/append_tail.h"
 #include "nodes/client/read/file_piece.h"
 #include "nodes/client/read/read_path.h"
 #include "nodes/transport/session.h"
@@ -28,7 +29,8 @@ class FilePlaces {
   // LocateQuery. The locations are remembered under `guessed_as`, for speculative reads.
   static Task<Result<std::shared_ptr<FilePlaces>>> open(ReadPath& path, Session& session,
                                                         metadata::LocateQuery query,
-                                                        std::optional<PlacesName> guessed_as = {});
+                                                        std::optional<PlacesName> guessed_as = {},
+                                                        TailWait wait = TailWait::kWholeLimit);
   // `location` must include the length of any open block. Reads must end before `end`.
   FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location, uint64_t end);
 
@@ -36,6 +38,8 @@ class FilePlaces {
   const metadata::Opening& opening() const { return opening_; }
   uint64_t length() const { return length_; }  // in stored bytes, unless written in place
   uint64_t plain_length() const { return plain_length_; }
+  // Set if the lengths leave out an open block that is out of reach. Reads beyond them fail so.
+  const std::optional<Error>& unknown_end() const { return unknown_end_; }
   // How the file is encrypted. The key name is not filled in.
   const std::optional<metadata::FileEncryption>& encryption() const { return encryption_; }
   LogIndex position() const { return position_; }
@@ -109,6 +113,7 @@ class FilePlaces {
   std::map<uint64_t, Piece> pieces_;  // by plain offset; no two overlap
   Instant asked_;
   bool gone_ = false;
+  std::optional<Error> unknown_end_;
 };
 
 }  // namespace dogfs::nodes

@@ -365,9 +365,11 @@ Task<Result<void>> FileReader::check_digest(Part& part) {
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
                                          ByteSink& sink, GetOptions options, uint64_t& delivered,
                                          ReadSeries* series) {
-  FileReader reader(path, std::move(places), sink, options, series);
+  FileReader reader(path, places, sink, options, series);
   auto got = co_await reader.read();
   delivered = reader.delivered();
+  if (got && places->unknown_end() && delivered < options.length)
+    co_return fail(*places->unknown_end());
   co_return got;
 }
 

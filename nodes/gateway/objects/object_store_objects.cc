@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/namespace/api/objects/labels.h"
+#include "nodes/client/read/append_tail.h"
 #include "nodes/client/read/read_path.h"
 #include "nodes/gateway/objects/attempts.h"
 #include "nodes/gateway/objects/growing_files.h"
@@ -70,11 +71,13 @@ Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::Obje
   range.location = std::exchange(request.location, {});
   if (!range.location && request.wanted) {
     Client& reader = reader_of(request);
+    const auto sealed = has_unknown_end(object) ? request.wanted : std::nullopt;
     CO_TRY(location,
-           co_await (object.appending ? locate_growing_file(reader, object.file, range.offset)
+           co_await (object.appending ? locate_growing_file(reader, object.file, range.offset,
+                                                            sealed ? range.length : UINT64_MAX)
                                       : reader.locate(object.file, range.offset)));
     CO_TRY(now, co_await reader.ask_objects<metadata::ObjectFound>(
-                    metadata::ObjectQuery{object_name_of(request)}));
+                    metadata::ObjectQuery{object_name_of(request), false, sealed}));
     if (!now.object || !has_kept_bytes(object, *now.object))
       co_return fail(Code::kNotFound, "the object was changed before it was read");
     range.location = std::move(location);

@@ -10,8 +10,10 @@
 #include "core/http/etag.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
+#include "nodes/client/read/append_tail.h"
 #include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/objects/growing_files.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/encryption.h"
 #include "nodes/gateway/s3/handlers.h"
@@ -46,7 +48,7 @@ http::Headers object_headers(const S3Call& call, const ObjectVersion& object) {
   add_headers(object.labels, headers);
   for (const auto& [name, value] : call.query)
     if (name.starts_with(kOverridePrefix)) headers.set(name.substr(kOverridePrefix.size()), value);
-  headers.set("etag", quoted_etag(object.etag));
+  if (!has_unknown_end(object)) headers.set("etag", quoted_etag(object.etag));
   headers.set("last-modified", http::http_date(object.modified.seconds()));
   headers.set("accept-ranges", "bytes");
   return headers;
@@ -103,6 +105,7 @@ std::unexpected<s3::Error> unsatisfiable_range(const S3Call& call, uint64_t leng
 }
 
 s3::Result<ResponsePlan> select_bytes(const S3Call& call, const ObjectVersion& object) {
+  TRY_VOID(to_s3_error(check_needs_no_end(object, call.headers)));
   const auto whole = checksum_of(object.labels);
   ResponsePlan out{{200, object_headers(call, object)}, {0, object.length}, whole};
   http::Headers& headers = out.response.headers;
@@ -127,9 +130,7 @@ s3::Result<ResponsePlan> select_bytes(const S3Call& call, const ObjectVersion& o
   }
   if ((asked.range || of_part) && out.bytes.length > 0) {
     out.response.status = 206;
-    headers.add("content-range",
-                fmt::format("bytes {}-{}/{}", out.bytes.offset,
-                            out.bytes.offset + out.bytes.length - 1, object.length));
+    headers.add("content-range", content_range_of(object, out.bytes));
   }
   return out;
 }

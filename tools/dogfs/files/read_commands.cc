@@ -67,18 +67,28 @@ Result<void> refuse_directory(const nodes::StatResult& found, const std::string&
   return {};
 }
 
+// Leaves out an open append block unless the length matters: that block may be out of reach.
+Task<Result<nodes::StatResult>> find_to_print(nodes::Client& client, std::string path,
+                                              bool needs_length) {
+  if (needs_length) co_return co_await client.stat(std::move(path));
+  CO_TRY(attributes, co_await client.attributes(std::move(path)));
+  co_return nodes::StatResult{std::move(attributes), {}};
+}
+
 // --- cat ---
 
 Task<Result<void>> print(Context context, ReadRequest request, std::string path) {
-  CO_TRY(found, co_await context.client.stat(path));
+  CO_TRY(found, co_await find_to_print(context.client, path, false));
   CO_TRY_VOID(refuse_directory(found, path));
   CO_TRY(out, open_output(context.env));
   nodes::GetOptions options;
   options.offset = request.offset.value_or(0);
   options.length = request.length.value_or(UINT64_MAX);
   const uint64_t length = found.attributes.length;
-  Progress progress(context.env, context.output,
-                    std::min(options.length, length - std::min(options.offset, length)));
+  std::optional<uint64_t> total;
+  if (!found.attributes.appending)
+    total = std::min(options.length, length - std::min(options.offset, length));
+  Progress progress(context.env, context.output, total);
   options.progress = progress.callback();
   auto read = co_await context.client.get(path, *out, std::move(options));
   if (!read) co_return fail(read.error().in(path));
@@ -171,11 +181,11 @@ Task<Result<uint64_t>> all_but_last(nodes::Client& client, Part part, std::strin
 }
 
 Task<Result<void>> print_head(Context context, Part part, FileHeadings& titles, std::string path) {
-  CO_TRY(found, co_await context.client.stat(path));
+  const bool but_last = part.count.side == FilterBound::Side::kLess;
+  CO_TRY(found, co_await find_to_print(context.client, path, but_last));
   CO_TRY_VOID(refuse_directory(found, path));
   CO_TRY(out, open_output(context.env));
   CO_TRY_VOID(co_await titles.print(*out, path));
-  const bool but_last = part.count.side == FilterBound::Side::kLess;
   nodes::GetOptions options;
   if (!part.lines) options.length = part.count.value;
   if (but_last) {

@@ -10,6 +10,9 @@
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
 #include "core/s3/signature.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/read/append_tail.h"
+#include "nodes/client/read/read_path.h"
 #include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/objects/growing_files.h"
@@ -105,12 +108,19 @@ Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
 
 Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
                                            std::optional<metadata::WantedBytes> wanted) {
-  CO_TRY(found, co_await call.client.stat(path));
-  metadata::Attributes& attributes = found.attributes;
+  CO_TRY(attributes, co_await call.client.attributes(path));
+  const bool lacks_end =
+      attributes.appending && wanted &&
+      co_await is_before_unknown_end(call.client.read_path().calls, call.client.put_parts().session,
+                                     {attributes.home, attributes.id}, attributes.length, *wanted);
+  if (attributes.appending && !lacks_end) {
+    CO_TRY(measured, co_await call.client.stat(path));
+    attributes = std::move(measured.attributes);
+  }
   if (attributes.kind == metadata::EntryKind::kDirectory)
     co_return fail(refuse_directory(path).error());
   ReadableFile out;
-  if (wanted) {
+  if (wanted && !lacks_end) {
     CO_TRY(location, co_await locate_with_attributes(call.client, path, *wanted, attributes));
     out.request.location = std::move(location);
   }
@@ -119,7 +129,8 @@ Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
   file.changes = attributes.changes;
   file.length = attributes.length;
   file.modified = attributes.modified;
-  file.etag = file_etag(attributes);
+  file.appending = lacks_end;
+  if (!lacks_end) file.etag = file_etag(attributes);
   file.labels = std::move(attributes.inode.labels);
   file.encryption = std::move(attributes.encryption);
   co_return out;
@@ -153,6 +164,7 @@ Task<Result<http::Headers>> stored_headers(RestCall& call, ReadableFile& readabl
 Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   const metadata::ObjectVersion& file = readable.file;
   CO_TRY_VOID(check_needs_no_key(file, call.path));
+  CO_TRY_VOID(check_needs_no_end(file, call.headers()));
   const http::CacheValidators there{.tag = file.etag, .modified = file.modified.seconds()};
   const http::PreconditionResult verdict = http::evaluate_read_preconditions(call.headers(), there);
   if (verdict == http::PreconditionResult::kPreconditionFailed)
@@ -160,7 +172,7 @@ Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   CO_TRY(headers, co_await stored_headers(call, readable));
   HttpResponse response{.status = verdict == http::PreconditionResult::kGoOn ? 200 : 304,
                         .headers = std::move(headers)};
-  response.headers.set("etag", '"' + there.tag + '"');
+  if (!has_unknown_end(file)) response.headers.set("etag", '"' + there.tag + '"');
   response.headers.set("last-modified", http::http_date(there.modified));
   response.headers.set("accept-ranges", "bytes");
   const bool sends = response.status == 200 && call.exchange.request().method == "GET";
@@ -174,9 +186,7 @@ Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   const http::ByteRange bytes = asked.range.value_or(http::ByteRange{0, file.length});
   if (asked.range) {
     response.status = 206;
-    response.headers.set(
-        "content-range",
-        fmt::format("bytes {}-{}/{}", bytes.offset, bytes.offset + bytes.length - 1, file.length));
+    response.headers.set("content-range", content_range_of(file, bytes));
   }
   if (!sends || bytes.length == 0) {
     if (response.status == 200) response.headers.set("content-length", std::to_string(file.length));
