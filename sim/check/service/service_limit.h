@@ -25,6 +25,7 @@ struct ServiceLimit {
   std::optional<uint64_t> median_percent_max, p99_percent_max;
   std::optional<Duration> pause_max, pause_beyond_election_max;
   std::optional<uint64_t> refused_max, unknown_max;
+  bool excuses_open_blocks = false;  // see sim/run/workloads/appends/stranded_files.h
 
   bool limits_something() const {
     return rate_min || rate_percent_min || median_max || p99_max || median_percent_max ||

@@ -61,8 +61,6 @@ Scenario generate_outage_scenario(uint64_t seed) {
     shape.groups.early = true;
   }
   generate_outage_clients(random, scenario);
-  // No appends if several servers will fail: an unsealed append log tolerates only one loss.
-  if (policy.parity_shards() > 1) scenario.appending = {};
   shape.pack = policy.parity_shards() == 1 && random.chance(1, 3);
   const Duration at = kOutageBegins + std::chrono::milliseconds(random.below(1000));
   const uint64_t first = random.below(shape.chunk);
@@ -75,6 +73,7 @@ Scenario generate_outage_scenario(uint64_t seed) {
   limit.fault_at = at;
   limit.pause_max = kOutagePauseMax;
   limit.refused_max = limit.unknown_max = 0;
+  limit.excuses_open_blocks = policy.parity_shards() > 1;
   return scenario;
 }
 

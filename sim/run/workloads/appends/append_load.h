@@ -11,6 +11,7 @@
 #include "core/env/task.h"
 #include "nodes/client/client.h"
 #include "sim/check/appends.h"
+#include "sim/run/workloads/appends/stranded_files.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs {
@@ -48,6 +49,9 @@ class AppendLoad final : public WorkloadRun {
   // False: it was refused.
   Task<bool> read(nodes::Client& client, uint32_t number, std::string path,
                   std::vector<AppendedRead>& reads);
+  // Logs a request that needs the end of the file, unless that end is stranded.
+  template <class Answer>
+  Task<Answer> timed(uint32_t number, std::string verb, std::string path, Task<Answer> task);
   Task<> checker_main(Env& env);
   Task<> check_all(Env& env, nodes::Client& client);
   std::string path(uint64_t file) const;
@@ -66,6 +70,7 @@ class AppendLoad final : public WorkloadRun {
   uint64_t last_number_ = 0;
   bool stopping_ = false;
   bool verified_ = false;
+  StrandedFiles stranded_{run_, [] { return std::vector<std::string>{kDirectory}; }};
 };
 
 }  // namespace dogfs::sim

@@ -121,6 +121,9 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Re
   const auto answer = co_await gateway_.ask(std::move(sent), key, step.pause);
   if (!answer && answer.error().is(Code::kUnavailable)) co_return fail(answer.error());
   if (!answer) co_return Answers(step.requests.size(), {.text = answer.error().message});
+  // The model identifies an object by its ETag, which a range before an unknown end lacks.
+  if (answer->good() && answer->headers.get("content-range").ends_with("/*"))
+    co_return fail(Code::kUnavailable, "the end of the object is unknown");
   co_return rest ? Answers(1, from_rest(request, *answer))
                  : from_s3(context, step.requests, *answer);
 }

@@ -56,14 +56,15 @@ model::AccountFacts site_of(Random random, const Scenario& scenario) {
   return site;
 }
 
-// Whether service must survive two failed chunk servers, which an unsealed append log cannot.
-bool demands_service_without_two_servers(const Scenario& scenario) {
-  return std::ranges::any_of(scenario.expect.service, [&](const ServiceLimit& limit) {
-    const auto strikes = [&](const Fault& fault) {
-      return fault.at == limit.fault_at && fault.victim.starts_with("chunk-");
-    };
-    return limit.refused_max == 0U && std::ranges::count_if(scenario.faults, strikes) > 1;
-  });
+// Whether the request names a stranded object, or lists its length.
+bool needs_stranded_object(const StrandedFiles& stranded, const std::string& bucket,
+                           const model::Request& request, Instant since) {
+  using enum model::Verb;
+  const std::string root = fmt::format("/{}/", bucket);
+  if (request.verb == kList || request.verb == kListVersions)
+    return stranded.has_prefix(root + request.prefix, since);
+  if (request.verb == kMoveTree) return stranded.has_prefix(root + request.source, since);
+  return stranded.has(root + request.key, since) || stranded.has(root + request.source, since);
 }
 
 // Generates object clients for a third of the runs.
@@ -141,6 +142,13 @@ void ObjectLoad::start() {
 
 void ObjectLoad::verify() { verifying_ = true; }
 
+std::vector<std::string> ObjectLoad::bucket_paths() const {
+  std::vector<std::string> paths;
+  paths.reserve(buckets_.size());
+  for (const auto& bucket : buckets_) paths.push_back('/' + bucket->name);
+  return paths;
+}
+
 BucketRun& ObjectLoad::add_bucket() {
   const size_t number = buckets_.size();
   const SourceOptions options{.keys = load_.keys,
@@ -203,14 +211,20 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
     if (upgrades_ && !set_up_) bucket.alone = number;
     RequestStep step =
         answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
-    if (step.requests.front().verb == model::Verb::kOpenAppend &&
-        demands_service_without_two_servers(run_.scenario))
-      step = probe;
     if (!set_up_ || load_.steady) step.pause = {};
     if (Cluster* cluster = machines_.simulated();
         cluster != nullptr && cluster->groups_await_upgrade())
       groups_upgraded_ = machines_.now() + 1us;
-    answered = co_await objects.perform(bucket, std::move(step));
+    const Instant began = machines_.now();
+    answered = co_await objects.perform(bucket, step);
+    if (std::ranges::any_of(step.requests, [&](const model::Request& request) {
+          return needs_stranded_object(stranded_, bucket.name, request, began);
+        })) {
+      std::erase_if(bucket.samples, [&](const auto& sample) {
+        return sample.first == number && sample.second.began >= began;
+      });
+      answered = true;  // the probe would need the same block
+    }
     if (bucket.alone == number) bucket.alone = 0;
     if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
     // Clients wake together, so that their requests overlap.

@@ -13,6 +13,7 @@
 
 #include "core/env/task.h"
 #include "sim/check/s3/settings.h"
+#include "sim/run/workloads/appends/stranded_files.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs {
@@ -57,6 +58,7 @@ class ObjectLoad final : public WorkloadRun {
   Task<> upgrade(Env& env);
   BucketRun& bucket_for(uint32_t client);
   BucketRun& add_bucket();
+  std::vector<std::string> bucket_paths() const;
 
   const RunContext& run_;
   Machines& machines_;
@@ -80,6 +82,7 @@ class ObjectLoad final : public WorkloadRun {
   bool stopping_ = false;
   bool verifying_ = false;
   bool verified_ = false;
+  StrandedFiles stranded_{run_, [this] { return bucket_paths(); }};
 };
 
 }  // namespace dogfs::sim

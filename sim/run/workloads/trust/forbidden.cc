@@ -20,6 +20,7 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kMetadataExecute}, kKeys},
       {{kMetadata, kMetadataQuery}, kKeys},
       {{kMetadata, kMetadataStatus}, kMetadata | kChunk | kGateway | kUser},
+      {{kMetadata, kSpaceOutlook}, kMetadata | kChunk | kGateway | kUser},
       {{kMetadata, kMetadataExport}, {}},
       {{kMetadata, kMetadataStaleQuery}, kGateway},
       {{kMetadata, kRegisterNode}, kChunk},
