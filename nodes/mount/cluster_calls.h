@@ -12,6 +12,7 @@
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/read_path.h"
 #include "nodes/mount/caches/leased_names.h"
+#include "nodes/mount/caches/written_files.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_records.h"
 #include "nodes/mount/inode_table.h"
@@ -32,6 +33,7 @@ struct MountParts {
   FileRecords records{handover};
   KernelNames kernel_names{handover, env.now() + options.cache_for};
   LeasedNames leased{env, inodes, options.memory_bytes};
+  WrittenFiles written{options.memory_bytes};
   MountCounts counts = {};
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks

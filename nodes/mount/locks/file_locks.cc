@@ -228,6 +228,10 @@ Task<MountResult<std::optional<FileLock>>> FileLocks::test(InodePointer inode, F
   CO_TRY_VOID(co_await await_unlocks(inode));
   CO_TRY_VOID(co_await claims_.await_replaced(inode, deadline()));
   lock.claim = inode->open->claim;
+  if (const HolderPointer own = table_.find(inode->file.file, lock);
+      own && !own->is_lost && own->requests == 0 && !claims_.is_overdue(*inode->open) &&
+      metadata::locks_cover(own->granted, lock))
+    co_return std::nullopt;
   CO_TRY(found, co_await calls_.inspect(inode, {.lock = lock}));
   if (found.conflict && found.conflict->claim != lock.claim) found.conflict->process = 0;
   co_return found.conflict;
