@@ -78,7 +78,11 @@ Command GroupsFixture::request_to(GroupId group, Operation operation) {
 
 Response GroupsFixture::apply(GroupId group, const Command& command) {
   StateMachine& machine = groups.at(group);
-  return machine.apply(machine.applied().next(), command);
+  Response response = machine.apply(machine.applied().next(), command);
+  const auto* unfinished = answer_of_kind<Unfinished>(response);
+  if (unfinished == nullptr || unfinished->leased.empty()) return response;
+  REQUIRE(apply(group, {.operation = EndDirectoryLeases{unfinished->leased}}));
+  return apply(group, command);
 }
 
 Response GroupsFixture::step(GroupId group, const GroupStep& step) {

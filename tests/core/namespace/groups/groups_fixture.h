@@ -33,7 +33,8 @@ class GroupsFixture {
   Response lead(GroupId group, const Operation& operation);
   // Builds the client's next request to this group, without sending it.
   Command request_to(GroupId group, Operation operation);
-  // Applies one log entry, without following redirects or finishing transactions.
+  // Applies one log entry, without following redirects or finishing transactions. It first ends the
+  // leases on directories that are in the way.
   Response apply(GroupId group, const Command& command);
   Response step(GroupId group, const GroupStep& step);
 

@@ -1,0 +1,166 @@
+// Tests which changes recall leases on directories. The fixture ends a recalled lease at once.
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/namespace/api/reserved_names.h"
+#include "core/namespace/store/tables.h"
+
+#include "tests/core/namespace/groups/random_user.h"
+#include "tests/core/namespace/posix/posix_fixture.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr uint64_t kHolderToken = 77;
+
+const DirectoryLeaseIndex& lease_rows_of(const GroupsFixture& fs, InodeId directory) {
+  return fs.groups.at(fs.owner_of(slot_of(directory))).tables().local().directory_leases();
+}
+
+bool holds_lease(const GroupsFixture& fs, InodeId directory) {
+  const DirectoryLeaseIndex& leases = lease_rows_of(fs, directory);
+  return leases.row(leases.holder_of(kHolderToken), directory).is_leased;
+}
+
+bool take_lease(GroupsFixture& fs, InodeId directory) {
+  return holds_lease(fs, directory) ||
+         fs.lead(fs.owner_of(slot_of(directory)),
+                 GrantDirectoryLease{.token = kHolderToken, .directory = directory});
+}
+
+// All that a mount may cache under a lease on one directory.
+struct LeasedView {
+  InodeFound directory;
+  std::map<std::string, InodeStatus> entries = {};
+  bool operator==(const LeasedView&) const = default;
+};
+
+LeasedView leased_view_of(GroupsFixture& fs, InodeId id) {
+  LeasedView view{
+      std::get<InodeFound>(fs.read(InodeQuery{.inode = {{{}, id}, {}}, .labels = true}).value())};
+  REQUIRE(view.directory.obstacle == Obstacle::kNone);
+  const std::string& path = view.directory.opening.path;
+  const auto page =
+      std::get<Listing>(fs.read(ListQuery{.path = path, .limit = 1000, .directory = id}).value());
+  for (const ListEntry& listed : page.entries) {
+    if (is_bookkeeping((path == "/" ? "/" : path + "/") + listed.name)) continue;
+    InodeStatus status = *listed.attributes.status;
+    status.contents = 0;
+    const bool is_covered =
+        status.is_directory()
+            ? !status.striped && fs.owner_of(slot_of(status.file.file)) == fs.owner_of(slot_of(id))
+            : status.file.home == id;
+    view.entries[listed.name] = is_covered ? status : InodeStatus{.file = status.file};
+  }
+  return view;
+}
+
+void lease_tree(GroupsFixture& fs, InodeId directory, std::map<InodeId, LeasedView>& views) {
+  const LeasedView view = leased_view_of(fs, directory);
+  if (take_lease(fs, directory)) views.emplace(directory, view);
+  for (const auto& [name, status] : view.entries)
+    if (status.is_directory()) lease_tree(fs, status.file.file, views);
+}
+
+TEST_CASE("no operation changes a directory under a lease, and a recall changes no outcome") {
+  uint64_t kept = 0;
+  uint64_t recalled = 0;
+  for (uint64_t seed = 1; seed <= seeds_to_run(4); ++seed) {
+    CAPTURE(seed);
+    Random random(seed);
+    GroupsFixture plain;
+    GroupsFixture leased;
+    for (GroupsFixture* fs : {&plain, &leased}) REQUIRE(fs->ask(EnableMounts{}));
+    RandomUser expected(plain);
+    RandomUser actual(leased);
+    for (int action = 0; action < 200; ++action) {
+      std::map<InodeId, LeasedView> views;
+      lease_tree(leased, kRootDirectory, views);
+      if (seed % 2 == 0 && action % 70 == 30)
+        leased.split(leased.owner_of(Slot(static_cast<uint16_t>(random.next()))));
+      const uint64_t choice = random.next();
+      const std::string said = expected.act(choice);
+      CAPTURE(said);
+      REQUIRE_EQ(actual.act(choice), said);
+      leased.check();
+      for (const auto& [directory, view] : views) {
+        CAPTURE(view.directory.opening.path);
+        const bool is_kept = holds_lease(leased, directory);
+        ++(is_kept ? kept : recalled);
+        if (is_kept) REQUIRE((leased_view_of(leased, directory) == view));
+      }
+    }
+    CHECK_EQ(actual.describe_state(), expected.describe_state());
+  }
+  CHECK_GT(recalled, 100);
+  CHECK_GT(kept, 2 * recalled);
+}
+
+struct LeasedFixture : PosixFixture {
+  LeasedFixture() { REQUIRE(take_lease(*this, top)); }
+  InodeId make_own(const std::string& path, InodeId parent) {
+    return change(CreateEntry{.path = path,
+                              .directory = parent,
+                              .is_directory = true,
+                              .lease_token = kHolderToken})
+        .status.file.file;
+  }
+  InodeId top = status("/top").file.file;
+};
+
+TEST_CASE("a holder keeps its leases over its own changes, and its new directories are leased") {
+  LeasedFixture fs;
+  const InodeId first = fs.make_own("/top/a", fs.top);
+  const InodeId second = fs.make_own("/top/b", fs.top);
+  fs.change(MoveEntry{.from = "/top/a",
+                      .from_directory = fs.top,
+                      .to = "/top/b/a",
+                      .to_directory = second,
+                      .lease_token = kHolderToken});
+  fs.restart();
+  for (const InodeId directory : {fs.top, first, second}) CHECK(holds_lease(fs, directory));
+  fs.must(Remove{.path = "/top/b", .recursive = true});
+  CHECK_FALSE(holds_lease(fs, first));
+  CHECK_EQ(lease_rows_of(fs, fs.top).row_count(), 0);
+}
+
+TEST_CASE("locks, open files and compaction recall no lease") {
+  LeasedFixture fs;
+  const InodeName file = fs.create("/top/f");
+  for (int i = 0; i < 8; ++i)
+    fs.change(fs.writing(file, {.ranges = {{0, 9000}}}, std::string(9000, 'x'),
+                         PosixFixture::Via::kPack));
+  CHECK_FALSE(holds_lease(fs, fs.top));
+  REQUIRE(take_lease(fs, fs.top));
+  const FileHandle claim = fs.change(ClaimFile{file}).claim;
+  fs.change(LockFile{file.file, {claim.file, 1, true, LockType::kExclusive}});
+  CHECK_GT(fs.compact(), 0);
+  CHECK(holds_lease(fs, fs.top));
+}
+
+TEST_CASE("a directory is not leased while the outcome of a transaction may change it") {
+  PosixFixture fs;
+  fs.split(kRootGroup);
+  std::map<GroupId, std::string> paths;
+  for (int number = 0; paths.size() < 2; ++number) {
+    const std::string path = "/wide/" + std::to_string(number);
+    fs.must(MakeDirectory{.path = path, .parents = true});
+    paths[fs.owner_of(slot_of(fs.status(path).file.file))] = path;
+  }
+  const std::string& from = paths.begin()->second;
+  const std::string& to = paths.rbegin()->second;
+  const InodeId target = fs.status(to).file.file;
+  fs.create(from + "/f");
+  REQUIRE(take_lease(fs, target));
+  fs.delays_outcomes = true;
+  fs.must(Rename{from + "/f", to + "/f"});
+  CHECK_FALSE(take_lease(fs, target));
+}
+
+}  // namespace
+}  // namespace dogfs::metadata
