@@ -58,6 +58,7 @@ class Channel final : private Connection::Receiver {
   friend class PendingCall;
   std::optional<Ending> receive(Frame frame) override;
   void congested() override;
+  Instant link_last_full() const override;
   void ponged(const FrameHeader& pong, std::optional<Instant> pinged) override;
   void note_answer(const PendingCall& call);
   // The last progress that the call with this id shares with others.

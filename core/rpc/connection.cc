@@ -156,7 +156,7 @@ Task<Ending> Connection::run(Outbox& outbox, Receiver& receiver) {
 Task<> Connection::work(Nursery& children, Outbox& outbox, Receiver& receiver) {
   children.spawn(read(outbox, receiver));
   children.spawn(write(outbox, receiver));
-  children.spawn(watch(outbox));
+  children.spawn(watch(outbox, receiver));
   co_await ended_.wait();
   if (worth_telling(*ending_)) co_await part(outbox);
 }
@@ -255,30 +255,36 @@ void Connection::take_pong(const FrameHeader& pong, Receiver& receiver) {
   receiver.ponged(pong, answers ? std::exchange(pinged_, std::nullopt) : std::nullopt);
 }
 
-// Behind a deep queue, TCP takes several long round trips to repeat a lost packet.
-Duration Connection::silent_limit() const {
+// Behind a deep queue, TCP takes several long round trips to repeat a lost packet. While other
+// connections fill the link, the repetitions get lost too, and TCP doubles its wait each time.
+Duration Connection::silent_limit(const Receiver& receiver) const {
+  const Duration starved = std::min(
+      std::max(receiver.link_last_full(), reader_.heard()) - reader_.heard(), waits::kStall);
   const bool was_congested = congested_ > reader_.heard() - options_.silent_limit;
-  return options_.silent_limit + stall_allowance(was_congested ? congested_rate_ : 0) +
+  return options_.silent_limit +
+         std::max(starved, stall_allowance(was_congested ? congested_rate_ : 0)) +
          std::min(waits::kRoundTrips * ping_took_, 3 * options_.silent_limit);
 }
 
 // A client pings all the time, to measure the round trip. A server pings only a silent client.
-Task<> Connection::watch(Outbox& outbox) {
+Task<> Connection::watch(Outbox& outbox, const Receiver& receiver) {
   Instant looked = env_.now();
   const auto next_ping = [&] {
     return is_client_ ? looked + options_.ping_after
                       : std::max(looked, reader_.heard()) + options_.ping_after * 3 / 2;
   };
   for (;;) {
-    co_await env_.sleep_until(std::min(next_ping(), reader_.heard() + silent_limit()));
+    co_await env_.sleep_until(std::min(next_ping(), reader_.heard() + silent_limit(receiver)));
     const Instant now = env_.now();
-    if (const Duration silence = now - reader_.heard(); silence >= silent_limit()) {
+    if (const Duration silence = now - reader_.heard(); silence >= silent_limit(receiver)) {
       end(Ending{Reason::kSilent, fmt::format("nothing heard for {} ms", to_ms(silence))});
       co_return;
     }
     if (now < next_ping()) continue;
-    // The answer to a ping may wait behind a long frame, whose sender needs a sign of life.
-    if (pinged_ && is_client_ && reader_.heard() > looked) pong(Pong::kReceiving);
+    // The answer to a ping may wait behind a long frame, or for a full link. Meanwhile the server
+    // needs a sign of life.
+    if (pinged_ && is_client_ && std::max(reader_.heard(), receiver.link_last_full()) > looked)
+      pong(Pong::kReceiving);
     if (!pinged_ && outbox.push_control({.type = FrameType::kPing,
                                          .deadline_ms = static_cast<uint32_t>(to_ms(ping_took_))}))
       pinged_ = now;

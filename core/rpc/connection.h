@@ -37,6 +37,8 @@ class Connection {
     virtual void wrote() {}
     // Incoming frames have kept the connection busy for a while.
     virtual void congested() {}
+    // When this machine's wide-area link was last full, whichever connection filled it.
+    virtual Instant link_last_full() const { return Instant::min(); }
     // `pinged`: when the ping that this pong answers was queued.
     virtual void ponged(const FrameHeader& /*pong*/, std::optional<Instant> /*pinged*/) {}
   };
@@ -76,8 +78,8 @@ class Connection {
   Task<> work(Nursery& children, Outbox& outbox, Receiver& receiver);
   Task<> read(Outbox& outbox, Receiver& receiver);
   Task<> write(Outbox& outbox, Receiver& receiver);
-  Task<> watch(Outbox& outbox);
-  Duration silent_limit() const;
+  Task<> watch(Outbox& outbox, const Receiver& receiver);
+  Duration silent_limit(const Receiver& receiver) const;
   void take_pong(const FrameHeader& pong, Receiver& receiver);
   Task<> part(Outbox& outbox);
   std::optional<Ending> dispatch(Frame frame, Outbox& outbox, Receiver& receiver);

@@ -54,6 +54,10 @@ void Channel::congested() {
   own_link_.rate = link_.receive_rate = connection_->inflow()->rate();
 }
 
+Instant Channel::link_last_full() const {
+  return likely_round_trip() >= kWideAreaRoundTrip ? own_link_.congested : Instant::min();
+}
+
 Duration Channel::stall_allowance_since(Instant begun) const {
   const Instant lately = begun - options_.ping_after;
   return std::max(stall_allowance(link_.delivered > lately ? link_.send_rate : 0),

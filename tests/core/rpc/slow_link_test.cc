@@ -73,6 +73,36 @@ TEST_CASE("the traffic of other calls does not keep a call whose handler hangs")
   CHECK(nodes.finish(3s));
 }
 
+Task<> serve_echoes(Env& env, Identity identity, Address address) {
+  Server server(env, identity, {}, {});
+  echo_setup(0ms)(env, server);
+  co_await server.serve(env.network().listen(address).value());
+}
+
+TEST_CASE("a connection outlives a pause only while other connections fill the client's link") {
+  for (const bool is_full : {true, false}) {
+    const Address other{"other", 7000};
+    Nodes nodes(1);
+    narrow_the_client(nodes, 20ms);
+    nodes.serve(echo_setup(0ms));
+    sim::Host& other_host = nodes.world.add_host("other", {});
+    other_host.set_main([&](Env& env) { return serve_echoes(env, nodes.server_identity, other); });
+    other_host.boot();
+    nodes.run_client([&](Env& env, Client& client) -> Task<> {
+      co_await nursery(env, [&](Nursery& children) -> Task<> {
+        std::ignore = co_await client.call(nodes.address, kEcho, {}, 2s);
+        if (is_full) children.spawn(echo_without_end(client, other));
+        nodes.world.fabric().block(nodes.server_host, nodes.client_host);
+        const auto reply = co_await client.call(nodes.address, kEcho, {}, 40s);
+        CHECK_EQ(reply.has_value(), is_full);
+      });
+    });
+    CHECK_EQ(nodes.finish(12s), !is_full);
+    nodes.world.fabric().unblock(nodes.server_host, nodes.client_host);
+    CHECK(nodes.finish(20s));
+  }
+}
+
 TEST_CASE("a first call succeeds behind a slow name server and a long round trip") {
   Nodes nodes(1);
   narrow_the_client(nodes, 700ms);
