@@ -27,6 +27,7 @@ constexpr Duration kShortGrace = 5s;  // when disks are full
 constexpr Duration kGraceWhileWritersWait = 1s;
 // Readers of a converted pack ask for its new shards, and an import adopts those.
 constexpr Duration kPackLogGrace = 30s;
+constexpr Duration kHeldBlocksCheckedWithin = 4s;
 constexpr size_t kLingeringCountedMax = 256;
 // The cluster's clock says of an age up to so much more than is true.
 constexpr Duration kClockError = 1min;
@@ -62,6 +63,9 @@ bool Deletion::is_active() const {
 
 void Deletion::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
   clients_wrote_ |= key.tag == metadata::Tag::kSession;
+  if (sign < 0 ? key.tag == metadata::Tag::kOldRow
+               : key.tag == metadata::Tag::kBlock && metadata::peek_held(value))
+    held_in_doubt_until_ = env_.now() + kHeldBlocksCheckedWithin;
   if (key.tag != metadata::Tag::kBlock || sign < 0 || !in_term()) return;
   if (metadata::peek_block_state(value) == metadata::BlockState::kGarbage ||
       metadata::peek_append(value))
@@ -321,6 +325,7 @@ uint64_t Deletion::releasing_bytes() const {
   const auto& lingering = tables.local().posix().lingering();
   if (lingering.size() > kLingeringCountedMax) return limits::kFileBytesMax;
   uint64_t bytes = pressure.is_compacting(env_.now()) ? tables.local().rewrites().dead_bytes() : 0;
+  if (env_.now() < held_in_doubt_until_) bytes += tables.local().counters().held_bytes;
   for (const metadata::FileHandle file : lingering)
     if (const auto row = tables.file(file); row && !row->is_inline()) bytes += row->data_bytes();
   return std::min(bytes, limits::kFileBytesMax);

@@ -44,6 +44,7 @@ class DeletionTerm {
   std::optional<BlockId> swept_ = BlockId();  // through the garbage from before this term
   BlockId held_up_seen_;
   Instant next_removal_{};
+  Instant held_in_doubt_until_{};  // until then, snapshots may turn out not to need held blocks
 };
 
 class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower {
