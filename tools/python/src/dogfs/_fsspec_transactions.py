@@ -70,7 +70,7 @@ class DogTransaction(Transaction):  # type: ignore[misc]
 
     def __exit__(self, kind: type[BaseException] | None, error: object, trace: object) -> None:
         if block := self._begun_block():
-            _end(block, kind and f"an exception ({kind.__name__}) ended its transaction")
+            _end(block, f"an exception ({kind.__name__}) ended its transaction" if kind else None)
 
     def start(self) -> None:
         self._begin(is_with_block=False)

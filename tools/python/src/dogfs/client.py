@@ -298,12 +298,11 @@ class Client:
         else:
             file = Writer(self._connect(), _absolute(path), _for_c(options))
         text = TextWriter if isinstance(file, Writer) else io.TextIOWrapper
-        if form == "b":
-            return file
-        wrapper = text(file, encoding=encoding, errors=errors, newline=newline)
+        opened: Reader | Writer | Appender | IO[str] = (
+            file if form == "b" else text(file, encoding=encoding, errors=errors, newline=newline))
         if kind == "a":
-            _workers.watch(wrapper)
-        return wrapper
+            _workers.watch(opened)
+        return opened
 
     def _open_appender(self, path: str, parents: bool) -> Appender:
         connection, size = self._connect(), None
