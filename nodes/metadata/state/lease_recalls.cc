@@ -146,7 +146,9 @@ bool LeaseRecalls::hear(const metadata::DirectoryLeaseQuery& query, uint64_t rig
     begin_recall(known, {});
 
   const uint64_t confirmed = query.term == term_ ? std::min(query.confirmed, known.last_recall) : 0;
-  const bool confirms = confirmed > known.confirmed;
+  const bool confirms = std::ranges::any_of(known.recalls, [&](const auto& recall) {
+    return known.confirmed < recall.second && recall.second <= confirmed;
+  });
   if (confirms) known.confirmed = confirmed;
   if (query.pauses && query.term == term_ && query.sequence > known.last_query) {
     known.paused_by = query.sequence;

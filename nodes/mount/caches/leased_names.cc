@@ -35,7 +35,7 @@ bool LeasedNames::begin(const InodePointer& directory, std::shared_ptr<GroupLeas
   if (asked <= group->recalled && !MUTANT("M7743", "a lease begins although its recall came first"))
     return false;
   directory->lease = std::make_unique<DirectoryLease>(std::move(group), env_.now());
-  oldest_first_.emplace(std::pair(env_.now(), directory->file.file), directory);
+  oldest_first_.emplace(std::pair(directory->lease->since, directory->file.file), directory);
   return true;
 }
 

@@ -69,7 +69,8 @@ class CountedRequests {
     co_await count("the first read", {0, 1}, files_.read(handle, 0, 100));
     co_await count("read", {0, 0}, files_.read(handle, 0, 100));
     co_await count("lseek", {0, 0}, files_.seek(handle, 0, false));
-    co_await count("copy_file_range", {0, 0}, files_.copy_range(handle, 0, handle, {100, 100}));
+    co_await count("copy_file_range", {0, 0}, files_.copy_range(handle, 0, handle, {100, 100}),
+                   EXDEV);  // inline bytes are not shared
     co_await count("fallocate", {0, 0}, files_.allocate(handle, {0, 300}, false, false));
     co_await count("lseek among holes", {1, 1}, files_.seek(handle, 0, false));
     co_await count("the next lseek", {0, 0}, files_.seek(handle, 10, true));

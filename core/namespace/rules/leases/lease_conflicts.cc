@@ -50,6 +50,9 @@ LeaseScope lease_scope_of(LocalRows rows, const ChangedRow& change) {
   const InodeId id(key::id_of(change.key));
   switch (key::tag_of(change.key)) {
     case Tag::kFile: return {.directory = change.before ? id : InodeId()};
+    case Tag::kRingKey:  // a file must not open from a cache once its key is gone
+      return change.before ? LeaseScope{.directory = kRootDirectory, .tree = kRootDirectory}
+                           : LeaseScope();
     case Tag::kTimes: return {id, parent_that_shows(rows, id)};
     case Tag::kDirectory:
       if (!change.before) return {};

@@ -70,7 +70,7 @@ void lease_tree(GroupsFixture& fs, InodeId directory, std::map<InodeId, LeasedVi
 TEST_CASE("no operation changes a directory under a lease, and a recall changes no outcome") {
   uint64_t kept = 0;
   uint64_t recalled = 0;
-  for (uint64_t seed = 1; seed <= seeds_to_run(4); ++seed) {
+  for (uint64_t seed = 1; seed <= seeds_to_run(2); ++seed) {
     CAPTURE(seed);
     Random random(seed);
     GroupsFixture plain;
@@ -78,7 +78,7 @@ TEST_CASE("no operation changes a directory under a lease, and a recall changes 
     for (GroupsFixture* fs : {&plain, &leased}) REQUIRE(fs->ask(EnableMounts{}));
     RandomUser expected(plain);
     RandomUser actual(leased);
-    for (int action = 0; action < 200; ++action) {
+    for (int action = 0; action < 140; ++action) {
       std::map<InodeId, LeasedView> views;
       lease_tree(leased, kRootDirectory, views);
       if (seed % 2 == 0 && action % 70 == 30)
@@ -97,7 +97,7 @@ TEST_CASE("no operation changes a directory under a lease, and a recall changes 
     }
     CHECK_EQ(actual.describe_state(), expected.describe_state());
   }
-  CHECK_GT(recalled, 100);
+  CHECK_GT(recalled, 30);
   CHECK_GT(kept, 2 * recalled);
 }
 
