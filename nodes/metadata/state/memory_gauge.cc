@@ -25,6 +25,10 @@ constexpr uint64_t kLimitPerLogBudgetUnderPressure = 32;
 constexpr Duration kReclaimScarceMemoryEvery = 100ms;
 constexpr Duration kReleaseMemoryEvery = 2s;
 
+bool is_memory_exhausted(uint64_t resident_bytes, uint64_t limit_bytes) {
+  return resident_bytes >= limit_bytes / 100 * kMemoryExhaustedPercent;
+}
+
 MemoryPressure pressure_of_reading(const MemoryReading& reading) {
   if (reading.limit_bytes == 0) return MemoryPressure::kNone;
   const uint64_t percent = reading.needed_bytes * 100 / reading.limit_bytes;
@@ -57,7 +61,7 @@ void MemoryGauge::measure() {
   if (use.bytes == 0) use.bytes = table_bytes_peak_ + bytes_of_logs(groups_);
   if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
     use.limit_bytes = limit_bytes_;
-  const bool exhausted = use.bytes >= use.limit_bytes / 100 * kMemoryExhaustedPercent;
+  const bool exhausted = is_memory_exhausted(use.bytes, use.limit_bytes);
   const uint64_t reusable = exhausted || MUTANT("M4322", "removals give no memory back")
                                 ? 0
                                 : table_bytes_peak_ - table_bytes_;
@@ -79,8 +83,12 @@ Task<> MemoryGauge::reclaim(std::function<void()> release) {
     const bool pressed = pressure_of_reading(reading) != MemoryPressure::kNone;
     keep_logs_within(groups_, reading.limit_bytes /
                                   (pressed ? kLimitPerLogBudgetUnderPressure : kLimitPerLogBudget));
-    if (!pressed || !release || env_.now() < next_release) continue;
-    release();
+    if (!pressed || env_.now() < next_release) continue;
+    if (release) release();
+    // Where nothing is measured, the estimate stands for the allocator, and shrinks in its place.
+    if (env_.telemetry() == nullptr &&
+        is_memory_exhausted(reading.resident_bytes, reading.limit_bytes))
+      table_bytes_peak_ = table_bytes_;
     next_release = env_.now() + kReleaseMemoryEvery;
   }
 }

@@ -35,7 +35,7 @@ ClusterShape generate_damage_shape(Random& random, bool secure) {
 
 void scrub_often(nodes::MetadataNodeOptions& options) {
   options.raft.scrub_pause = kDrilledScrubPause;
-  options.raft.segment_bytes = 16 * limits::kKiB;
+  options.raft.segment_bytes = 48 * limits::kKiB;  // just above the record of a rewritten log
   options.memory_limit_bytes = uint64_t{1} << 40;  // with a limit, a leader polls its members
 }
 
