@@ -156,8 +156,11 @@ class OrderSearch {
     } else if (!place(node, move.which, move.joins)) {
       return;
     }
-    if (move.unretained)
-      node.state.keys[history_[move.which].request.key].versions.front().unfinished = false;
+    if (move.unretained) {
+      Version& opened = node.state.keys[history_[move.which].request.key].versions.front();
+      opened.unfinished = false;
+      opened.promised = LockMode::kNone;
+    }
     enter(std::move(node));
   }
 
@@ -229,7 +232,8 @@ class OrderSearch {
       const bool unretained = may_miss_retention(node, i);
       offer(i, cost, false, unretained);
       if (unretained) offer(i, cost + kGuessCost, false);
-      if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true);
+      if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true, unretained);
+      if (unretained) offer(i, cost + kGuessCost, true);
       if (may_read_ahead(node, i)) offer(i, passed + kGuessCost, true);
     }
     for (size_t i = 0; i < node.due.size(); ++i)

@@ -24,7 +24,8 @@ void Evaluation::rewrite() {
   if (moment_.joins) {
     refuse_if(current->writers.empty(), Status::kNoSuchKey);
     Version& joined = after_.keys[request_.key].versions.front();
-    if (joined.unfinished) joined.promised = std::max(joined.promised, before_.default_retention);
+    joined.promised = std::max(joined.promised, before_.default_retention);
+    joined.unfinished = joined.unfinished || joined.promised != LockMode::kNone;
     return joined.writers.push_back(request_.content_number);
   }
   Version object = *current;

@@ -164,6 +164,16 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   return out;
 }
 
+// A version that began before its bucket had a default retention gets the default, too.
+void promise_to_appenders(const Tables& tables, Target& target, std::string_view path) {
+  FileRow& row = target.row;
+  if (fixes_protection(tables) && row.posix.writer == 0 && !row.pack &&
+      !retention_of(row.attributes.labels) &&
+      writer_of_appends(tables, target.place.parent()) != 0 && versioned_place(tables, path))
+    row.posix.writer = kAppendWriter;
+  promise_retention(tables, target.place.parent(), row);
+}
+
 uint32_t replicas_wanted(const FileRow& row) {
   return row.pack ? *pack_replicas(row.policy) : uint32_t{limits::kAppendReplicas};
 }
@@ -474,7 +484,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
     Response joined = open_already(tables, target, operation.path);
     if (joined && drop_set_id_bits(tables, row.attributes)) tables.put(target.file, row);
     const DefaultRetention promised = row.posix.default_retention;
-    promise_retention(tables, target.place.parent(), row);
+    promise_to_appenders(tables, target, operation.path);
     if (joined && row.posix.default_retention != promised)
       tables.resize(target.place.parent(), target.file, row);
     return joined;
@@ -507,7 +517,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
     row.posix.writer = kAppendWriter;
   else if (target.key || target.change || row.posix.writer != 0)
     row.posix.writer = writer_of_appends(tables, target.place.parent());
-  promise_retention(tables, target.place.parent(), row);
+  promise_to_appenders(tables, target, operation.path);
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
   if (!row.extents.empty()) row.policy = weakest;
