@@ -184,6 +184,15 @@ void check_space(const Cluster& cluster) {
   must(cluster, {"quota", "/films", "--bytes", "none"});
   CHECK_FALSE(limits().contains("bytes"));
   CHECK_EQ(limits().at("entries"), 7);
+
+  // No variable turns a command that shows a setting into a change.
+  for (const auto& [variable, command] : std::vector<std::pair<std::string, Arguments>>{
+           {"DOGFS_ENTRIES=1", {"quota", "/films"}},
+           {"DOGFS_POLICY=rep-1", {"admin", "policy", "/films"}}}) {
+    const std::string before = cluster.dogfs(command).out;
+    CHECK(cluster.dogfs(command, {.environment = variable}).err.contains("ignores the variable"));
+    CHECK_EQ(cluster.dogfs(command).out, before);
+  }
 }
 
 std::string lines(int from, int to) {

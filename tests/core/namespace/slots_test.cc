@@ -188,6 +188,27 @@ Names with_mounts() {
     require(fs.ask(RemoveEntry{.path = path}));
   const std::set<FileHandle>& lingering = fs.machine.tables().local().posix().lingering();
   require(fs.lead(EndLingering{{lingering.begin(), lingering.end()}}));
+  const FileHandle linked = fs.machine.inspect({.path = "/top/a/i"})->status.file;
+  require(fs.ask(Remove{.path = "/top/a", .recursive = true}));
+  require(fs.lead(ChargeLiveLinks{{linked}}));
+  return fs.slots.seen();
+}
+
+Names with_wrong_clock() {
+  ClusterFixture fs;
+  RedateRetentions both;
+  for (const std::string bucket : {"one", "two"}) {
+    require(fs.ask(CreateBucket{
+        bucket,
+        {{LabelKind::kXattr, "s3.object-lock", "<Mode>COMPLIANCE</Mode><Days>1</Days>"},
+         {LabelKind::kXattr, "s3.versioning", "Enabled"}}}));
+    const std::string path = "/" + bucket + "/f";
+    ++fs.request.value;
+    require(fs.apply(
+        {fs.client, fs.request, fs.request, WallTime{int64_t{1} << 60}, PutInline{.path = path}}));
+    both.files.push_back(fs.machine.inspect({.path = path})->status.file);
+  }
+  require(fs.lead(both));
   return fs.slots.seen();
 }
 
@@ -207,7 +228,7 @@ TEST_CASE("operations write to several slots for a reason") {
   Names seen;
   for (const auto& names :
        {with_names_and_contents(), with_lists(), with_known_blocks(), with_packs(), with_rewriter(),
-        with_import(), with_objects(), with_mounts()}) {
+        with_import(), with_objects(), with_wrong_clock(), with_mounts()}) {
     seen.insert(names.begin(), names.end());
   }
   for (const auto& [name, reason] : slot_reasons()) {

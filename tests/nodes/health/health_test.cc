@@ -124,6 +124,19 @@ TEST_CASE("status warns long before the snapshots reach their limit") {
   CHECK_EQ(cluster.codes(), "MANY_SNAPSHOTS");
 }
 
+TEST_CASE("status warns of a doubtful clock, and of more snapshots than a schedule keeps") {
+  HealthFixture cluster;
+  cluster.status.schedules = {{.name = "/photos", .every_seconds = 3600, .keep = "2,3d"}};
+  cluster.status.scheduled_snapshots["/photos"] = 7;
+  cluster.status.clock_doubt_seconds = 60;
+  CHECK_EQ(cluster.codes(), "");
+  cluster.status.scheduled_snapshots["/photos"] = 8;
+  CHECK_EQ(cluster.codes(), "SNAPSHOTS_PILE_UP");
+  cluster.status.schedules[0].keep = "";
+  cluster.status.clock_doubt_seconds = 61;
+  CHECK_EQ(cluster.codes(), "CLOCK_IN_DOUBT");
+}
+
 TEST_CASE("a snapshot or backup is overdue when it is late by half its interval") {
   HealthFixture cluster;
   const auto minute = [](int64_t count) { return WallTime{count * 60'000'000'000}; };
@@ -137,6 +150,17 @@ TEST_CASE("a snapshot or backup is overdue when it is late by half its interval"
   schedules[0].succeeded = minute(60);
   schedules[1].every_seconds = 60;
   CHECK_EQ(cluster.codes(), "BACKUP_OVERDUE");
+}
+
+TEST_CASE("damaged metadata is a warning until it is repaired, and then a note") {
+  HealthFixture cluster;
+  cluster.group.members = {{.name = "meta-1", .part = "voter", .heard = true}};
+  auto& damage = cluster.group.members[0].damage;
+  damage = proto::DamageReport{1, "a bad sector", true};
+  CHECK_EQ(cluster.codes(), "METADATA_DAMAGED");
+  damage->unrepaired = false;
+  CHECK_EQ(cluster.codes(), "");
+  CHECK(notes(cluster.group, cluster.status).back().contains("a bad sector"));
 }
 
 TEST_CASE("status warns from 80 % of a metadata server's memory on, if the server reports it") {

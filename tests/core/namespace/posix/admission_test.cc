@@ -30,17 +30,23 @@ class AdmittingCluster : public PosixFixture {
   void link(const std::string& from, const std::string& to) {
     change(LinkEntry{.path = to, .linked = name(from)});
   }
-  void retain() {
+  void retain(const char* rule = "<Mode>COMPLIANCE</Mode><Days>1</Days>") {
     keep_versions();
-    must(SetAttributes{.path = "/top",
-                       .labels = {{LabelKind::kXattr, std::string(kLockConfigurationLabel),
-                                   "<Mode>COMPLIANCE</Mode><Days>1</Days>"}}});
+    must(
+        SetAttributes{.path = "/top",
+                      .labels = {{LabelKind::kXattr, std::string(kLockConfigurationLabel), rule}}});
   }
   static ObjectName key(const std::string& key, const std::string& id = "") {
     return {{.name = "top"}, key, id};
   }
   ObjectVersion version(const std::string& name, const std::string& id = "") {
     return std::get<ObjectFound>(read(ObjectQuery{key(name, id)}).value()).object.value();
+  }
+  uint64_t used(const std::string& path) {
+    return std::get<DirectoryUse>(read(UseQuery{path}).value()).use.bytes;
+  }
+  std::string tries_length(const InodeName& file, uint64_t length) {
+    return tries(WriteInode{.inode = file, .bytes = {{.length = length}}});
   }
   void end_unclaimed() {
     for (const auto& [id, group] : groups) {
@@ -218,7 +224,7 @@ TEST_CASE("no hard link changes a version, and the last name takes writes again"
     });
 }
 
-TEST_CASE("a mount's version gets its retention however it ends") {
+TEST_CASE("a mount's version gets its retention however it ends, even without the default") {
   const std::vector<std::function<void(AdmittingCluster&)>> endings{
       [](auto& fs) { fs.put("/top/f", "next", 4); },
       [](auto& fs) { fs.must(Remove{"/top/f"}); },
@@ -234,6 +240,7 @@ TEST_CASE("a mount's version gets its retention however it ends") {
       fs.change(
           WriteInode{.inode = file, .bytes = {{.length = 4}}, .changed = long_ago, .writer = 1});
       const std::string id = fs.version("f").version;
+      fs.retain("");
       CHECK_EQ(fs.tries(DeleteObject{AdmittingCluster::key("f", id)}), "denied");
       CHECK_EQ(fs.tries(Remove{.path = "/top", .recursive = true}), "denied");
       const FileHandle claim = fs.change(ClaimFile{file}).claim;
@@ -293,6 +300,137 @@ TEST_CASE("neither a shorter retention nor encryption in place frees an unfinish
                                           .key = KeyReference{.ring_key = 1}}})
       CHECK_EQ(fs.tries(operation), "denied");
   });
+}
+
+TEST_CASE("appends keep the strongest default under which they were written") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    for (const char* rule :
+         {"", "<Mode>GOVERNANCE</Mode><Days>1</Days>", "<Mode>COMPLIANCE</Mode><Days>9</Days>",
+          "<Mode>GOVERNANCE</Mode><Days>2</Days>", ""}) {
+      fs.retain(rule);
+      const auto log = std::get<AppendOpened>(
+          fs.must(OpenAppend{.path = "/top/log", .create = true, .continues = true}));
+      REQUIRE(fs.lead(fs.owner_of(slot_of(log.file.file)),
+                      BeginSeal{.file = log.file, .block = log.block.block}));
+    }
+    const std::string id = fs.version("log").version;
+    CHECK_EQ(
+        fs.tries(DeleteObject{.name = AdmittingCluster::key("log", id), .bypass_governance = true}),
+        "denied");
+    fs.must(Remove{"/top/log"});
+    CHECK_EQ(retention_of(fs.version("log", id).labels).value().until, 9 * 86'400);
+  });
+}
+
+TEST_CASE("a new date of a locked file goes into a new version, or is refused") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.retain();
+    fs.put("/top/f", "signed", 2);
+    for (const Operation& touch : std::vector<Operation>{
+             SetAttributes{.path = "/top/f", .modified = WallTime{77}},
+             WriteInode{
+                 .inode = fs.name("/top/f"), .change = {.modified = WallTime{88}}, .writer = 1}}) {
+      const ObjectVersion before = fs.version("f");
+      CHECK_EQ(fs.tries(touch), "ok");
+      CHECK(fs.version("f", before.version).modified == before.modified);
+      CHECK(fs.version("f").modified != before.modified);
+      CHECK(counts_as_locked(fs.version("f").labels));
+      CHECK_EQ(fs.bytes_of_file(fs.version("f").file), "signed");
+    }
+    fs.must(PutInline{
+        .path = "/other/held",
+        .attributes = {.labels = {{LabelKind::kXattr, std::string(kLegalHoldLabel), "ON"}}}});
+    CHECK_EQ(fs.tries(SetAttributes{.path = "/other/held", .modified = WallTime{77}}), "denied");
+    CHECK_EQ(
+        fs.tries(WriteInode{.inode = fs.name("/other/held"), .change = {.modified = WallTime{77}}}),
+        verdict_of(Obstacle::kNotPermitted));
+  });
+}
+
+TEST_CASE("only the date of a default retention follows a clock that was ahead") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    constexpr int64_t kDay = 86'400;
+    const auto day_of_end = [&](const char* key, int64_t today) {
+      fs.wall = {today * kDay * 1'000'000'000};
+      const FileHandle file = fs.version(key).file;
+      REQUIRE(fs.lead(fs.owner_of(slot_of(file.file)), RedateRetentions{{file}}));
+      return retention_of(fs.version(key).labels).value().until / kDay;
+    };
+    fs.retain();
+    fs.wall = {3000 * kDay * 1'000'000'000};
+    for (const char* path : {"/top/default", "/top/chosen"}) fs.put(path, "paid", 4);
+    const Label longer =
+        RetentionRequest{RetentionMode::kCompliance, 3005 * kDay, 3000 * kDay}.label();
+    fs.must(
+        ChangeObject{AdmittingCluster::key("chosen"), {{longer.kind, longer.name, longer.value}}});
+    fs.restart();
+    CHECK_EQ(day_of_end("chosen", 10), 3005);
+    CHECK_EQ(day_of_end("default", 10), 11);
+    fs.wall = {20 * kDay * 1'000'000'000};
+    CHECK_EQ(
+        fs.tries(DeleteObject{AdmittingCluster::key("default", fs.version("default").version)}),
+        "denied");
+    CHECK_EQ(day_of_end("default", 3000), 3001);
+  });
+}
+
+TEST_CASE("a file counts under a live link while its first name is in the trash") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.must(SetTrash{60});
+    fs.must(SetQuota{"/top", {.bytes = 6}});
+    fs.put("/top/a/f", "film", 2);
+    fs.link("/top/a/f", "/top/b/f");
+    const FileHandle file = fs.name("/top/a/f").file;
+    fs.must(Remove{.path = "/top/a", .recursive = true});
+    for (const auto& [group, machine] : fs.groups) REQUIRE(fs.lead(group, ChargeLiveLinks{{file}}));
+    CHECK_EQ(fs.used("/top"), 4);
+    CHECK_EQ(fs.used("/.trash"), 0);
+    CHECK_EQ(fs.status("/top/b/f").links, 2);
+    CHECK_EQ(fs.tries_length(fs.create("/top/g"), 3), verdict_of(Obstacle::kQuota));
+  });
+}
+
+TEST_CASE("a removed file counts for its quota until it is closed") {
+  const std::vector<std::vector<Operation>> removals{
+      {Remove{"/top/a/f"}, Remove{"/top/a"}},
+      {SetTrash{60}, Remove{"/top/a/f"}},
+      {PutInline{.path = "/top/a/f"}},
+      {Rename{"/top/a/f", "/top/b/f"}, DeleteObject{AdmittingCluster::key("b/f")}}};
+  for (const auto& removal : removals)
+    for (const bool claims_first : {true, false})
+      in_each_cluster([&](AdmittingCluster& fs) {
+        fs.must(SetQuota{"/top", {.bytes = 100}});
+        const InodeName file = fs.create("/top/a/f");
+        CHECK_EQ(fs.tries_length(file, 40), "ok");
+        FileHandle claim = claims_first ? fs.change(ClaimFile{file}).claim : FileHandle();
+        for (const Operation& operation : removal) fs.must(operation);
+        CHECK_EQ(fs.tries_length(file, 101), verdict_of(Obstacle::kQuota));
+        if (!claims_first) claim = fs.change(ClaimFile{file}).claim;
+        CHECK_EQ(fs.used("/top"), 40);
+        CHECK_EQ(fs.tries_length(file, 99), "ok");
+        fs.check_all();
+        fs.restart();
+        for (const char* other : {"/top/g", "/top/h", "/top/b/i"})
+          CHECK_EQ(fs.tries_length(fs.create(other), 2), verdict_of(Obstacle::kQuota));
+        fs.must(AbandonUpload{claim, kClaimEpoch});
+        CHECK_EQ(fs.tries_length(fs.name("/top/g"), 100), "ok");
+      });
+}
+
+TEST_CASE("no query shows the labels of a file that the caller may not read") {
+  AdmittingCluster fs(0);
+  fs.must(PutInline{
+      .path = "/top/a/pay",
+      .attributes = {
+          .owner = "ada", .mode = 0600, .labels = {{LabelKind::kXattr, "note", "private"}}}});
+  const StateMachine& state = fs.groups.begin()->second;
+  for (const Asker& asker : {Asker{"ada", {}}, Asker{"bob", {}}}) {
+    const size_t shown = asker.user == "ada" ? 1 : 0;
+    CHECK_EQ(state.stat("/top/a/pay", &asker)->inode.labels.size(), shown);
+    CHECK_EQ(state.inspect({.path = "/top/a/pay", .labels = true}, &asker)->labels.size(), shown);
+    const auto listed = state.list({.path = "/top/a", .labels = {"note"}}, &asker);
+    CHECK_EQ(listed->entries.at(0).attributes.inode.labels.size(), shown);
+  }
 }
 
 TEST_CASE("a directory that was given an owner outlasts its last object") {

@@ -45,7 +45,17 @@ TEST_CASE("weeks, months and years of retention follow the calendar") {
 }
 
 TEST_CASE("snapshots from a clock that is ahead displace no others") {
-  CHECK_EQ(hours_kept("2h", {1, 2, 3, 9000, 9001, 9002}, 4), Hours{2, 3, 9000, 9001, 9002});
+  CHECK_EQ(hours_kept("2h", {1, 2, 3, 9000, 9001, 9002}, 4), Hours{2, 3, 9001, 9002});
+}
+
+TEST_CASE("snapshots from a clock that was ahead go when newer snapshots fill the rule") {
+  CHECK_EQ(hours_kept("2h", {1, 9000, 2}, 4), Hours{1, 9000, 2});
+  CHECK_EQ(hours_kept("2h", {1, 9000, 2, 3}, 4), Hours{2, 3});
+}
+
+TEST_CASE("a plain count keeps the last snapshots, whatever their dates") {
+  CHECK_EQ(hours_kept("2", {1, 9000, 9001, 2}, 4), Hours{9001, 2});
+  CHECK_EQ(hours_kept("2", {1, 200, 201, 202}, 4), Hours{201, 202});
 }
 
 TEST_CASE("doubtful counts to keep are refused") {
