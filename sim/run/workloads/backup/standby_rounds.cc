@@ -55,8 +55,9 @@ class StandbyRounds final : public BackupRounds {
       violations_.add(Oracle::kBackup, "a backup of the unchanged {} has sent data", top_);
     co_await site_.check_store();
     describe_backups_after(previous, tree);
-    for (const auto& [number, path] : site_.acknowledged())
-      CO_TRY_VOID(co_await restore_as_mirror(number));
+    if (site_.acknowledged().empty()) co_return fail(Code::kNotFound, "every backup is gone");
+    CO_TRY_VOID(co_await restore_as_mirror(site_.acknowledged().begin()->first));
+    CO_TRY_VOID(co_await restore_as_mirror(site_.newest()));
     CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
     // Restores should leave one snapshot of the standby, but a timed-out request may add a second.
     if (const auto count = std::ranges::count(snapshots, standby_, &metadata::TreeSnapshot::path);

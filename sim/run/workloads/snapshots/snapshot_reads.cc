@@ -207,6 +207,9 @@ Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot ke
   };
   for (const auto& [name, then] : wanted) {
     const auto copy = found.extract(name);
+    // A restored file keeps its ETag in a label.
+    if (copy)
+      erase_label(copy.mapped().inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel);
     if (!copy || copy.mapped().kind != then.kind || copy.mapped().inode != then.inode)
       report(name);
     else
