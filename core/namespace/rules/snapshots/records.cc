@@ -9,7 +9,9 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/row_check.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -35,9 +37,24 @@ int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, Wal
                   until - record.created.seconds() - counted - kKeptSnapshotSlackSeconds);
 }
 
+// Whether snapshots would see a later value of a file if this old row were erased. That value may
+// lie in their trees, and would then keep its blocks.
+bool hides_later_file(const Tables& tables, const std::string& old) {
+  const OldKey pruned = key::old_key_of(old);
+  if (!has_snapshot_references(tables) || key::tag_of(pruned.key) != Tag::kFile) return false;
+  const LocalRows own = tables.local();
+  const auto served =
+      own.snapshots().records.upper_bound(previous_old_row(own, pruned.key, pruned.number));
+  if (served == own.snapshots().records.end() || served->first > pruned.number) return false;
+  const Cursor later = own.tree().seek(old + '\0');
+  return (later.valid() && key::is_same_old_key(old, later.key())) ||
+         is_in_snapshots(Tag::kFile, own.tree().find(pruned.key));
+}
+
 // Erases a preserved row version. If the row is gone, trailing records of its absence go, too.
 void prune_old_row(Tables& tables, const std::string& old) {
   if (!old.starts_with(key::all_old_rows().begin) || !tables.unguarded().tree().find(old)) return;
+  if (hides_later_file(tables, old)) return tables.store().put_row(old, encode(OldRow()));
   tables.store().put_row(old, std::nullopt);
   const Cursor later = tables.unguarded().tree().seek(old);
   if (later.valid() && key::is_same_old_key(old, later.key())) return;
