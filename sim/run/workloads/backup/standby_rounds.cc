@@ -111,11 +111,11 @@ class StandbyRounds final : public BackupRounds {
     if (!done) site_.errors.judge("an interrupted backup or prune", began, done.error(), expected);
   }
 
-  Task<> try_backup(const StoreInterruption& interruption = {}) {
+  Task<> try_backup(StoreInterruption interruption = {}) {
     return judge_command(site_.back_up(top_, 0, {interruption}), interruption);
   }
 
-  Task<> try_prune(const StoreInterruption& interruption = {}) {
+  Task<> try_prune(StoreInterruption interruption = {}) {
     const auto keep = static_cast<uint32_t>(random_.between(1, 3));
     return judge_command(site_.prune(keep, {interruption}), interruption);
   }
