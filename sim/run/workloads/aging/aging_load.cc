@@ -205,6 +205,7 @@ class AgingLoad final : public WorkloadRun {
   Task<std::string> check_with_snapshots(AgedSnapshots& snapshots) {
     if (census_.state().tables().local().space().trash_bytes > 0)
       co_return "the trash is not emptied";
+    if (census_.state().counters().garbage_bytes > 0) co_return "garbage is not deleted";
     co_return co_await look_at_raw_bytes(snapshots, "in the end");
   }
 
