@@ -86,6 +86,12 @@ class ChangesElsewhere(MountCase):
                 self.assert_errno(errno.ENOENT, os.rename, self.b / kind / "job",
                                   self.b / kind / "taken")
 
+    def test_a_rename_of_two_names_that_have_just_moved_succeeds(self):
+        shell("echo 1 >one; echo 2 >two", self.b)
+        shell("mv one source; mv two target", self.a)
+        os.rename(self.b / "source", self.b / "target")
+        self.assertEqual(shell("cat *", self.a), "1\n")
+
     def test_calls_in_a_replaced_directory_reach_the_new_directory(self):
         calls = [os.mkdir, os.mkfifo, pathlib.Path.touch, lambda path: os.symlink("x", path),
                  lambda path: os.link(self.b / "f", path),

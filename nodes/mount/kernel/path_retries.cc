@@ -58,12 +58,25 @@ bool PathRetries::is_first_for_hidden_threads(const KernelName& name) {
   return true;
 }
 
+// Whether a caller without a thread id may have spent its retry on the way to this directory.
+bool PathRetries::is_on_retried_path(NodeNumber directory) const {
+  for (InodePointer at = parts_.inodes.held(directory).value_or(nullptr); at && at->parent;
+       at = at->parent) {
+    const auto retry = hidden_retries_.find({parts_.inodes.number_of(*at->parent), at->name});
+    if (retry != hidden_retries_.end() && parts_.env.now() < retry->second) return true;
+  }
+  return false;
+}
+
 // A retry reaches only nodes that it has looked up, or from which its path starts. A request for
 // another node belongs to a later system call.
 bool PathRetries::begin_retry(uint32_t thread, NodeNumber node) {
   if (thread == 0) {
     const auto inode = parts_.inodes.held(node);
-    return !inode || !(*inode)->is_directory() || is_first_for_hidden_threads({node, ""});
+    if (!inode || !(*inode)->is_directory()) return true;
+    if (const InodePointer& parent = (*inode)->parent)
+      is_first_for_hidden_threads({parts_.inodes.number_of(*parent), (*inode)->name});
+    return is_first_for_hidden_threads({node, ""});
   }
   if (const auto known = retries_.find(thread);
       known != retries_.end() && parts_.env.now() < known->second.until) {
@@ -105,7 +118,13 @@ int PathRetries::end_call(uint32_t thread, NodeNumber node, int error) {
 PathRetries::Lookup PathRetries::begin_lookup(uint32_t thread, KernelName name) {
   if (Retry* retry = retry_of(thread)) {
     const bool follows_end = retry->last && !(retry->may_repeat_last && retry->last == name);
-    retry->is_over = follows_end || (!retry->is_open && ++retry->lookups > kLookupsPerRetryMax);
+    const bool may_be_target = retry->is_rename || (retry->moved == name && retry->last != name);
+    if (follows_end && retry->source != 0 && !retry->seeks_target && may_be_target) {
+      retry->seeks_target = true;
+      retry->last.reset();
+    } else {
+      retry->is_over = follows_end || (!retry->is_open && ++retry->lookups > kLookupsPerRetryMax);
+    }
   } else if (const auto known = retries_.find(thread);
              known != retries_.end() && known->second.until <= parts_.env.now()) {
     retries_.erase(known);
@@ -122,6 +141,10 @@ Task<MountResult<InodePointer>> PathRetries::end_lookup(Lookup lookup,
   if (const auto retry = hidden_retries_.find(lookup.name); retry != hidden_retries_.end())
     retry->second += taken;
   if (!found) co_return co_await refuse_lookup(std::move(lookup), found.error());
+  // The source was moved to the target during the retry. Without a target, Linux asks the mount.
+  if (const Retry* retry = retry_of(lookup.thread);
+      retry != nullptr && retry->seeks_target && retry->source == (*found)->file.file.value)
+    co_return co_await refuse_lookup(std::move(lookup), MountFailure(ENOENT));
   if (co_await may_mislead_rename(lookup, *found)) {
     parts_.kernel_names.remove(lookup.name);
     if (lookup.revalidated != 0) co_return refuse(ESTALE);
@@ -146,8 +169,9 @@ Task<MountResult<InodePointer>> PathRetries::refuse_lookup(Lookup lookup, MountF
   }
   if (Retry* retry = retry_of(lookup.thread)) {
     retry->last = lookup.name;
-    retry->may_repeat_last = false;
-    retry->opens = 0;
+    // This may have been a revalidation after all, if another thread's came just before.
+    retry->may_repeat_last = std::exchange(retry->is_open, false);
+    retry->opens = retry->source = 0;
   }
   co_return refuse(failure);
 }
@@ -169,11 +193,13 @@ Task<bool> PathRetries::may_mislead_rename(Lookup lookup, InodePointer inode) {
                                              lookup.asked - kTargetFollowsWithin);
   others.erase(lookup.name);
   if (others.empty() || MUTANT("M7722", "two mounts win one rename")) co_return false;
+  if (lookup.thread == 0 && is_on_retried_path(lookup.name.first)) co_return false;
   const ThreadCall call = co_await parts_.kernel.call_of(lookup.thread);
   const Retry* retry = retry_of(lookup.thread);
   const bool has_one_name = inode->is_directory() || inode->status->links <= 1;
   bool misleads = call.kind == ThreadCall::kUnknown && has_one_name && retry == nullptr;
-  if (call.kind == ThreadCall::kRename && (retry == nullptr || retry->moved != lookup.name))
+  if (call.kind == ThreadCall::kRename &&
+      (retry == nullptr || (retry->moved != lookup.name && !retry->seeks_target)))
     misleads = has_one_name || co_await is_any_gone(others, inode);
   if (!misleads || lookup.revalidated == 0) co_return misleads;
   // The repeated lookup must see the same names, however long this lookup has taken.
@@ -203,6 +229,8 @@ Task<> PathRetries::follow(Lookup lookup, InodePointer inode) {
   if (retry->found.size() < kLookupsPerRetryMax) retry->found.insert(node);
   if (!ends_path) co_return;
   retry->is_open = call.opens();
+  retry->is_rename = call.kind == ThreadCall::kRename && retry->moved != KernelName();
+  if (!retry->seeks_target) retry->source = node;
   retry->opens = retry->is_open || call.kind == ThreadCall::kUnknown ? node : 0;
   retry->last = lookup.name;
   retry->may_repeat_last =

@@ -60,12 +60,16 @@ class PathRetries {
     KernelName moved = {};                // the name whose lookup got ESTALE, if it had been moved
     std::optional<KernelName> last = {};  // the name that ended the path: a file, or a missing name
     bool may_repeat_last = false;
-    bool is_over = false;  // the thread has begun another path
+    bool is_over = false;       // the thread has begun another system call
+    bool is_rename = false;     // the system call is known to be a rename
+    bool seeks_target = false;  // a rename has found its source, and looks up its target
+    NodeNumber source = 0;      // the file at the end of the first path
   };
 
   Retry* retry_of(uint32_t thread);
   Retry& add(uint32_t thread, NodeNumber node);
   bool is_first_for_hidden_threads(const KernelName& name);
+  bool is_on_retried_path(NodeNumber directory) const;
   Task<MountResult<InodePointer>> refuse_lookup(Lookup lookup, MountFailure failure);
   Task<bool> is_any_gone(std::map<KernelName, Instant> names, InodePointer inode);
   Task<bool> may_mislead_rename(Lookup lookup, InodePointer inode);

@@ -303,7 +303,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
                                              [this] { return is_over(); }));
         children.spawn(posix::run_sole_writer(env, client, options, &scenario_, *record_,
                                               [this] { return is_over(); }));
-        if (number == 0)
+        if (number == 1)
           children.spawn(posix::run_kernel_races(env, client, options, *record_,
                                                  [this] { return is_over(); }));
         children.spawn(
