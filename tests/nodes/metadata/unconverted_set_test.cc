@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <set>
 
-#include <doctest/doctest.h>
+#include "tests/doctest.h"
 
 namespace dogfs::nodes {
 namespace {

@@ -27,7 +27,7 @@ Task<> drain_queue(size_t& left, std::function<Task<>()> work) {
 
 }  // namespace
 
-Task<> demand_aged_read(const RunContext& run, Env& env, std::string subject,
+Task<> demand_aged_read(RunContext run, Env& env, std::string subject,
                         std::function<Task<Result<void>>()> read) {
   for (int reads = 1;; ++reads) {
     const auto got = co_await read();

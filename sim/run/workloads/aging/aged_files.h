@@ -20,7 +20,7 @@ inline constexpr const char* kAgedDirectory = "/aged-files";
 inline constexpr Duration kAgedRetryPause = 300ms;
 
 // Tries a read a few times, and adds a violation if a durable cluster never serves it.
-Task<> demand_aged_read(const RunContext& run, Env& env, std::string subject,
+Task<> demand_aged_read(RunContext run, Env& env, std::string subject,
                         std::function<Task<Result<void>>()> read);
 
 class AgedFiles {
