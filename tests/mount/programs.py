@@ -121,7 +121,7 @@ class Programs(EncryptedCase):
         os.fsync(files[0])
         self.assertTrue(self.cluster.dogfs("cat", self.path + "/f") == paths[1].read_bytes())
 
-    def test_merging_costs_four_bytes_for_each_byte_of_random_writes(self):
+    def test_merging_costs_under_a_byte_for_each_byte_of_random_writes(self):
         draw, writes = random.Random(3), 4096
         model = bytearray(draw.randbytes(16 * MIB))
         (self.a / "f").write_bytes(model)
@@ -134,8 +134,8 @@ class Programs(EncryptedCase):
                 if step % 64 == 63:
                     os.fsync(file.fileno())
         merged = self.first.metric("merged_bytes_total") - before
-        self.assertGreater(merged, writes * 2 * 4096)
-        self.assertLess(merged, writes * 4 * 4096 + 6 * MIB)
+        self.assertGreater(merged, writes * 2048)
+        self.assertLess(merged, writes * 3072 + 6 * MIB)
         self.assertTrue((self.b / "f").read_bytes() == model)
 
     def test_a_file_that_is_removed_elsewhere_keeps_its_key(self):
