@@ -144,7 +144,7 @@ constexpr std::string_view kWhole = R"({
                           "rate_percent_min": 80, "median_max": "5ms", "median_percent_max": 150,
                           "p99_max": "1s", "p99_percent_max": 900, "pause_max": "2s",
                           "pause_beyond_election_max": "200ms", "refused_max": 0},
-                         {"fault_at": "21s", "unknown_max": 0}],
+                         {"fault_at": "21s", "unknown_max": 0, "excuses_open_blocks": true}],
              "situation": [{"figure": "kill", "min": 2}]}})";
 
 TEST_CASE("a scenario that says everything is read as it is meant") {
@@ -482,7 +482,8 @@ TEST_CASE("every member that the schema describes is read" * doctest::skip(kSani
   json aged = mounted;
   aged.erase("mounts");
   aged["aging"] = json::parse(R"({"files": 7, "size": ["1B", "7KiB"], "months": 7, "trash": "7d",
-    "churn_percent": 7, "full_in": 2, "policy": "rep-2", "policy_in": 3, "raw_percent_max": 170})");
+    "churn_percent": 7, "full_in": 2, "policy": "rep-2", "policy_in": 3, "raw_percent_max": 170,
+    "snapshots": 2, "services": true})");
   strike_out(aged, schema, schema, left);
   check_each_member_counts(aged);
   // A cluster of an old version cannot be secure from the start; randomised runs have one.
