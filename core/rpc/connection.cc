@@ -267,7 +267,7 @@ Duration Connection::silent_limit(const Receiver& receiver) const {
 }
 
 // A client pings all the time, to measure the round trip. A server pings only a silent client.
-Task<> Connection::watch(Outbox& outbox, const Receiver& receiver) {
+Task<> Connection::watch(Outbox& outbox, Receiver& receiver) {
   Instant looked = env_.now();
   const auto next_ping = [&] {
     return is_client_ ? looked + options_.ping_after

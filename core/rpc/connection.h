@@ -78,7 +78,7 @@ class Connection {
   Task<> work(Nursery& children, Outbox& outbox, Receiver& receiver);
   Task<> read(Outbox& outbox, Receiver& receiver);
   Task<> write(Outbox& outbox, Receiver& receiver);
-  Task<> watch(Outbox& outbox, const Receiver& receiver);
+  Task<> watch(Outbox& outbox, Receiver& receiver);
   Duration silent_limit(const Receiver& receiver) const;
   void take_pong(const FrameHeader& pong, Receiver& receiver);
   Task<> part(Outbox& outbox);
