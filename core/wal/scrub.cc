@@ -70,7 +70,7 @@ Task<Result<uint64_t>> scrub_segment(Env& env, Options log, Segment segment) {
   uint64_t offset = 0;
   while (offset < limits::kWalSegmentBytes) {
     const auto piece = co_await read_back(*file, offset, kScrubbedPieceBytes);
-    if (!piece) co_return fail(piece.error().in(path));
+    if (!piece) co_return fail(piece.error());
     offset += piece->size();
     if (!chain.add(piece->text()) || piece->size() < kScrubbedPieceBytes) break;
     co_await env.sleep(kAfterScrubbedPiece);

@@ -119,7 +119,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   calls_.members()->note_use();
   leader = Address::parse(reply.leader ? reply.leader->address : "").value_or(Address());
   if (reply.damage && reply.members.empty())
-    co_return fail(Code::kNotLeader,
+    co_return fail(Code::kCorrupt,
                    "{} has no log. Its latest damage: {}. If most metadata servers have lost their "
                    "logs, stop all of them and run dogfs admin recover with all their directories",
                    address.to_string(), reply.damage->reason);
@@ -147,7 +147,8 @@ Task<Result<GroupView>> GroupAdmin::view() {
     if (view) co_return view;
     if (view.error().is(Code::kDenied) || rpc_.distrusts(server))
       denial = Error{Code::kDenied, view.error().message};
-    if (view.error().is(Code::kNotLeader)) follower = view.error();
+    if (view.error().is(Code::kNotLeader) || view.error().is(Code::kCorrupt))
+      follower = view.error();
     if (leader.host.empty() || leader == server) continue;
     Address ignored;
     if (auto from_leader = co_await ask(leader, ignored)) co_return from_leader;
@@ -155,6 +156,16 @@ Task<Result<GroupView>> GroupAdmin::view() {
   if (denial && !follower) co_return fail(*denial);
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
                  follower.value_or(view.error()).message);
+}
+
+Task<Result<void>> GroupAdmin::check_no_log_is_lost() {
+  const std::vector<Address> servers = calls_.members()->all();
+  for (const Address& server : servers) {
+    Address ignored;
+    const auto view = co_await ask(server, ignored);
+    if (!view && view.error().is(Code::kCorrupt)) co_return fail(view.error());
+  }
+  co_return Result<void>();
 }
 
 // Who replaces a server has often lost it a moment ago, and it may have been the leader.

@@ -66,6 +66,8 @@ class GroupAdmin {
 
   // What the leader says. kUnavailable when none is found.
   Task<Result<GroupView>> view();
+  // kCorrupt, with the reason, if a server has lost its log to damage.
+  Task<Result<void>> check_no_log_is_lost();
 
   struct Change {
     std::optional<Address> add;  // a running metadata server
