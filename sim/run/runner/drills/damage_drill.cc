@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kDrilledScrubPause = 2s;
 constexpr Duration kDamageReportedWithin = 15s;
 constexpr size_t kLoggedFileBytes = 1500;
-constexpr uint64_t kMergeEventsMax = 3000;
+constexpr uint64_t kMergeEventsMax = 600;
 // These first bytes of the identity and of the log's extent are all covered by their checksums.
 constexpr uint64_t kSmallFileCheckedBytes = 24;
 

@@ -151,6 +151,9 @@ class MemoryDrill {
 
   Task<Result<void>> free_memory(OperatorClients desk) {
     CO_TRY_VOID(co_await desk.client.remove("/labelled", true, true));
+    // The longer names still take memory, so some of the inline files go too.
+    for (const auto& [path, bytes] : stage_.files())
+      if (path.starts_with("/tiny-1")) CO_TRY_VOID(co_await desk.client.remove(path, false, true));
     co_await desk.env.sleep(5s);
     CO_TRY_VOID(co_await desk.client.make_directory("/labelled", false, std::nullopt));
     for (int files = 0; files < 5; ++files) CO_TRY_VOID(co_await add_labelled_file(desk));
