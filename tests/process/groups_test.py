@@ -330,6 +330,31 @@ class Recovery(GroupsCase):
         self.assertIn(b"is damaged, and its intact entries are used", self.recover_first_two())
 
 
+class DamagedLogs(GroupsCase):
+    def test_logs_that_each_lost_another_entry_are_merged(self) -> None:
+        self.cluster = LocalCluster()
+        self.addCleanup(self.cluster.close)
+        self.cluster.up("--secure", "--meta", 3, "--chunk", 1, "--policy", "rep-1")
+        data = [self.cluster.directory / server / "data" for server in METADATA[:3]]
+        logs = [next(directory.glob("wal/wal-*")) for directory in data]
+        files = [noise(size) for size in range(1000, 1004)]
+
+        def put_into_all_logs(name: str, content: bytes) -> None:
+            (self.cluster.place / name).write_bytes(content)
+            self.cluster.dogfs("put", name, "/")
+            eventually(lambda: all(content in log.read_bytes() for log in logs), "the entry")
+
+        for name, content in zip(NAMES, files, strict=False):
+            put_into_all_logs(name, content)
+        self.cluster.dogfs("cluster", "down")
+        for log, content in zip(logs, files, strict=False):
+            log.write_bytes(log.read_bytes().replace(content, content[::-1]))
+        self.assert_fails(IN_THE_WAY, "add --force", "admin", "recover", data[0], "--unsafe")
+        self.cluster.dogfs("admin", "recover", *data, "--unsafe")
+        self.cluster.up()
+        self.assertEqual([self.cluster.dogfs("cat", f"/{name}") for name in NAMES[:4]], files)
+
+
 class Up(GroupsCase):
     def setUp(self) -> None:
         self.cluster = LocalCluster()

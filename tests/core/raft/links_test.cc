@@ -26,7 +26,8 @@ struct DelayedGroup {
       ++now;
       for (const auto& [node, server] : cluster.servers()) cluster.step(node, Tick{});
       for (collect(); !stalled && !wire.empty() && wire.front().first <= now; collect()) {
-        cluster.deliver(std::move(wire.front().second));
+        if (wire.front().second.envelope.to.node != deaf)
+          cluster.deliver(std::move(wire.front().second));
         wire.pop_front();
       }
     }
@@ -56,6 +57,7 @@ struct DelayedGroup {
   uint64_t now = 0;
   uint64_t one_way = 0;
   bool stalled = false;
+  NodeId deaf;  // this member gets no messages
   size_t entries_sent = 0;
   size_t longest_append = 0;
 };
@@ -84,6 +86,43 @@ TEST_CASE("a leader outlasts a queue that fills and loses packets before the hos
   group.one_way = 0;
   group.pass(1500);
   CHECK_EQ(group.timeout(), Options().election_ticks);
+}
+
+// The ticks until a leader that hears nothing steps down, `calm` ticks after a deep queue drained.
+uint64_t ticks_of_deaf_leader(uint64_t one_way, uint64_t calm) {
+  DelayedGroup group(1);
+  group.pass(100);
+  for (; group.one_way < one_way; ++group.one_way) group.pass(4);
+  group.pass(200);
+  if (calm > 0) group.one_way = 0;
+  group.pass(calm);
+  group.deaf = group.cluster.leader();
+  REQUIRE_EQ(group.cluster.oracle().leaders(), 1);
+  const uint64_t begun = group.now;
+  while (group.cluster.core(group.deaf)->role() == Role::kLeader) group.pass(1);
+  return group.now - begun;
+}
+
+TEST_CASE("a leader that hears nothing goes on forgetting a delay that has ended") {
+  CHECK_LE(ticks_of_deaf_leader(29, 140), 170);
+}
+
+TEST_CASE("a leader that hears nothing behind a deep queue steps down within 26 least timeouts") {
+  CHECK_LE(ticks_of_deaf_leader(50, 0), 260);
+}
+
+TEST_CASE("the tail behind a snapshot can be cut to a size, without a new record") {
+  DelayedGroup group(1);
+  group.pass(100);
+  group.commit_entries(20, 1000);
+  const NodeId node = group.cluster.leader();
+  group.cluster.compact(node);
+  const Core& core = *group.cluster.core(node);
+  REQUIRE_GT(core.log().bytes(), 20'000);
+  const PersistNumber before = core.image().number;
+  group.cluster.step(node, Compact{core.log().snapshot(), 3500});
+  CHECK_EQ(core.log().bytes(), 3 * (1000 + kEntryOverheadBytes));
+  CHECK_EQ(core.image().number, before);
 }
 
 TEST_CASE("repeated kills and a long partition do not slow the next failover") {
