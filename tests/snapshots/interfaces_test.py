@@ -115,6 +115,19 @@ class Snapshots(MachineCase):
         self.snapshot("delete", "good", done["saved"]["name"])
         self.assertEqual(described(self.fresh_mount("/clone/of/tree")), good)
 
+    def test_list_says_what_a_deletion_frees(self):
+        def sizes():
+            return [row["exclusive_bytes"] for row in self.snapshot("list")]
+
+        for name, size in ("in-one", 1_100_000), ("in-both", 1_200_000), ("stays", 1_300_000):
+            self.put(name, bytes(size))
+        for snapshot, name in ("first", "in-one"), ("second", "in-both"):
+            self.snapshot("create", snapshot)
+            self.cluster.dogfs("truncate", f"{self.path}/{name}", "100000")
+        eventually(lambda: sizes() == [1_000_000, 0], "the sizes")
+        self.snapshot("delete", "first")
+        eventually(lambda: sizes() == [1_100_000], "the size of the last snapshot")
+
     def test_stored_again_with_its_rights(self):
         self.put("tree/file", bytes(9000))
         top = self.via.mounted(self.path + "/tree")

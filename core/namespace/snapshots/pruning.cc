@@ -105,8 +105,7 @@ bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, c
   return may_have_any || has_hard_link(record, file);
 }
 
-// A parent whose old row was pruned shows a later value, but the snapshot does not have that
-// parent.
+// A parent whose old row was pruned is not in the snapshot.
 bool UnneededRowFinder::has_span(const TreeSnapshot& record, FileHandle span) {
   const auto [known, is_new] = reached_.try_emplace({record.number, span}, true);
   if (!is_new) return known->second;

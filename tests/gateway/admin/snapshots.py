@@ -24,6 +24,7 @@ class Snapshots(BucketCase):
         saved = self.ask("POST", "/snapshots/restore", wanted | {"replace": True}).json["saved"]
         self.assertEqual(self.s3(self.root, "GET", path).body, b"a/one")
         listed = self.ask("GET", f"/snapshots?path={self.bucket}").json["snapshots"]
+        self.assertEqual({row["exclusive_bytes"] for row in listed}, {0})
         self.assertEqual([one["name"] for one in listed][-2:], ["monday", saved])
         self.ask("DELETE", f"/snapshots?path={self.bucket}/a&name={saved}")
 

@@ -175,8 +175,7 @@ bool can_check_snapshot_space(const RunContext& run) {
                               [&](Host* host) { return cluster.is_excused(*host); });
 }
 
-Task<Result<void>> check_snapshot_space(OperatorClients desk, const RunContext& run,
-                                        std::string top) {
+Task<Result<void>> check_snapshot_space(OperatorClients desk, RunContext run, std::string top) {
   SnapshotSpaceCheck check(desk, run, std::move(top));
   co_return co_await check.run();
 }

@@ -14,7 +14,6 @@ bool can_check_snapshot_space(const RunContext& run);
 
 // Runs after the faults, in a cluster without snapshots. It leaves its files below `top`, and its
 // snapshots. An error means that a call failed, and is no violation.
-Task<Result<void>> check_snapshot_space(OperatorClients desk, const RunContext& run,
-                                        std::string top);
+Task<Result<void>> check_snapshot_space(OperatorClients desk, RunContext run, std::string top);
 
 }  // namespace dogfs::sim

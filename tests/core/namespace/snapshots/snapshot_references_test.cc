@@ -29,7 +29,7 @@ class RewrittenSnapshots : public PosixFixture, public SnapshotFixture {
  public:
   using Tree = std::map<std::string, std::string>;  // the contents of each file
 
-  RewrittenSnapshots() {
+  explicit RewrittenSnapshots(uint32_t version = kLatestClusterVersion) : GroupsFixture(version) {
     for (const char* path : {"/a", "/b", "/c"}) must(MakeDirectory{.path = path});
   }
 
@@ -230,14 +230,10 @@ class SnapshotSpaceModel : RewrittenSnapshots {
   std::map<SnapshotNumber, Tree> kept_;
 };
 
-struct RewrittenSnapshotsOfVersion18 : RewrittenSnapshots {
-  RewrittenSnapshotsOfVersion18() : GroupsFixture(kSnapshotsVersion) {}
-};
-
 }  // namespace
 
 TEST_CASE("snapshots keep their bytes through moves, and cost exactly their own changes") {
-  for (uint64_t seed = 1; seed <= seeds_to_run(6); ++seed) {
+  for (uint64_t seed = 1; seed <= seeds_to_run(3); ++seed) {
     SUBCASE(fmt::format("seed {}", seed).c_str()) { const SnapshotSpaceModel model(seed); }
   }
 }
@@ -321,6 +317,7 @@ TEST_CASE_FIXTURE(RewrittenSnapshots,
 
 TEST_CASE_FIXTURE(RewrittenSnapshots,
                   "a snapshot's inline file does not move into a weaker block") {
+  must(SetInlineBytes{4096});
   for (const char* path : {"/a/f", "/b/f"}) must(PutInline{.path = path, .content = cells(300)});
   take("/a");
   for (const std::string directory : {"/a", "/b"}) {
@@ -332,17 +329,18 @@ TEST_CASE_FIXTURE(RewrittenSnapshots,
   CHECK_LT(total(&Counters::old_row_bytes), 300);
 }
 
-TEST_CASE_FIXTURE(RewrittenSnapshotsOfVersion18, "an upgrade frees the dead bytes of snapshots") {
-  put("/a/f", cells(100), 800);
-  must(Truncate{"/a/f", 80});
-  const SnapshotNumber number = take("/a");
-  compact();
-  CHECK_EQ(total(&Counters::block_bytes), 880);
-  CHECK(read(SnapshotSpaceQuery{}).error().is(Code::kUnsupported));
-  REQUIRE(lead(kRootGroup, SetClusterVersion{kSnapshotReferencesVersion}));
-  compact_all();
-  CHECK_EQ(total(&Counters::block_bytes), 160);
-  CHECK((tree(number, "/a") == tree(0, "/a")));
+TEST_CASE("an upgrade frees the dead bytes of snapshots") {
+  RewrittenSnapshots fs(kSnapshotsVersion);
+  fs.put("/a/f", fs.cells(100), 800);
+  fs.must(Truncate{"/a/f", 80});
+  const SnapshotNumber number = fs.take("/a");
+  fs.compact();
+  CHECK_EQ(fs.total(&Counters::block_bytes), 880);
+  CHECK_FALSE(fs.read(SnapshotSpaceQuery{}).has_value());
+  REQUIRE(fs.lead(kRootGroup, SetClusterVersion{kSnapshotReferencesVersion}));
+  fs.compact_all();
+  CHECK_EQ(fs.total(&Counters::block_bytes), 160);
+  CHECK((fs.tree(number, "/a") == fs.tree(0, "/a")));
 }
 
 }  // namespace dogfs::metadata

@@ -18,7 +18,7 @@ namespace dogfs::metadata {
 namespace {
 
 struct SnapshotSituation : SnapshotFixture {
-  SnapshotSituation() {
+  explicit SnapshotSituation(uint32_t version = kLatestClusterVersion) : GroupsFixture(version) {
     split(split(kRootGroup));
     for (const char* path : {"/photos/folder", "/scratch"}) must(MakeDirectory{path, true, {}});
   }
@@ -57,10 +57,6 @@ struct SnapshotSituation : SnapshotFixture {
   }
 };
 
-struct SituationOfVersion18 : SnapshotSituation {
-  SituationOfVersion18() : GroupsFixture(kSnapshotsVersion) {}
-};
-
 }  // namespace
 
 TEST_CASE_FIXTURE(SnapshotSituation,
@@ -80,32 +76,32 @@ TEST_CASE_FIXTURE(SnapshotSituation,
   check();
 }
 
-TEST_CASE_FIXTURE(SituationOfVersion18,
-                  "at version 18 a snapshot shows the weaker policy of a later conversion") {
+TEST_CASE("at version 18 a snapshot shows the weaker policy of a later conversion") {
+  SnapshotSituation fs(kSnapshotsVersion);
   const auto weak = *placement::Policy::parse("rs-2-1");
-  const InodeId folder = std::get<Attributes>(*read(StatQuery{"/photos/folder"})).id;
-  must(EnableMounts{});
+  const InodeId folder = std::get<Attributes>(*fs.read(StatQuery{"/photos/folder"})).id;
+  fs.must(EnableMounts{});
   for (int i = 0; i < 6; ++i) {  // the names are in different groups
     const std::string path = fmt::format("/photos/dog{}", i), link = path + "-link";
-    put("/photos/new");
-    must(Rename{"/photos/new", path});
+    fs.put("/photos/new");
+    fs.must(Rename{"/photos/new", path});
     if (i % 2 == 0)
-      must(RestoreEntry{.path = link, .step = RestoreStep::kLink, .linked_path = path});
-    const SnapshotNumber number = take("/photos");
-    if (i % 2 == 0) remove(link);
-    must(Rename{path, "/photos/folder/dog"});
-    must(SetLayout{"/photos/folder", {.policy = weak}});
-    REQUIRE(lead(owner_of(slot_of(folder)), ConvertFiles{{{folder, "dog"}}}));
-    remove("/photos/folder/dog");
-    for (const auto& [group, machine] : groups) {
-      first_asked = group;
-      CHECK((std::get<Attributes>(read_at(number, StatQuery{path}).value()).policy == weak));
-      const auto page = std::get<Listing>(read_at(number, ListQuery{"/photos", "", 10}).value());
+      fs.must(RestoreEntry{.path = link, .step = RestoreStep::kLink, .linked_path = path});
+    const SnapshotNumber number = fs.take("/photos");
+    if (i % 2 == 0) fs.remove(link);
+    fs.must(Rename{path, "/photos/folder/dog"});
+    fs.must(SetLayout{"/photos/folder", {.policy = weak}});
+    REQUIRE(fs.lead(fs.owner_of(slot_of(folder)), ConvertFiles{{{folder, "dog"}}}));
+    fs.remove("/photos/folder/dog");
+    for (const auto& [group, machine] : fs.groups) {
+      fs.first_asked = group;
+      CHECK((std::get<Attributes>(fs.read_at(number, StatQuery{path}).value()).policy == weak));
+      const auto page = std::get<Listing>(fs.read_at(number, ListQuery{"/photos", "", 10}).value());
       for (const ListEntry& entry : page.entries)
         CHECK((entry.name == "folder" || entry.attributes.policy == weak));
     }
   }
-  check();
+  fs.check();
 }
 
 TEST_CASE_FIXTURE(SnapshotSituation, "a deleted snapshot keeps its blocks until the next export") {
