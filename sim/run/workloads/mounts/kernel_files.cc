@@ -270,6 +270,7 @@ SystemCall<> Kernel::close(Descriptor file, Duration reads_ahead_for) {
   const auto flushed = co_await flush(file);
   addresses_.erase(file.address);
   releases_->spawn(release_after(file.opened.handle, reads_ahead_for));
+  co_await env_.sleep(kBetweenSteps);  // Linux queues the release before the caller's next request
   co_return flushed;
 }
 
