@@ -3,8 +3,8 @@
     unshare -mn python3 tests/mount/overwrites.py PROGRAM [--full PERCENT] [--times N] ...
 
 Three chunk servers with rs-2-1 get a tmpfs each. A database that does not grow and another file
-fill them. SQLite then updates random rows until it has written --times the size of all disks.
-It needs root, and runs for minutes, so CI leaves it out.
+with a snapshot fill them. SQLite then updates random rows until it has written --times the size of
+all disks. It needs root, and runs for minutes, so CI leaves it out.
 """
 
 import argparse
@@ -83,7 +83,9 @@ def fill(disks: SmallDisks, asked: argparse.Namespace) -> list[bytes]:
         database.executemany("insert into pages values (?, ?)", enumerate(rows))
     disks.cluster.dogfs("put", "db", "/db")
     missing = 3 * asked.disk * MIB * asked.full // 100 - disks.used()
-    disks.cluster.dogfs("put", "-", "/other", given=bytes(max(0, int(missing / OVERHEAD))))
+    disks.cluster.dogfs("mkdir", "/other")
+    disks.cluster.dogfs("put", "-", "/other/file", given=bytes(max(0, int(missing / OVERHEAD))))
+    disks.cluster.dogfs("snapshot", "create", "/other", "kept")
     return rows
 
 

@@ -274,6 +274,8 @@ void RewritePlanner::consider(RewriteReason reason, uint64_t id,
           (reason == RewriteReason::kSparse &&
            rounds_[std::to_underlying(reason)].after->live_percent < moment.hurried_below_percent))
         part = planned_emptying(moment, reason, block, candidate.since);
+      // A move whose source stays for an export would only take more of the scarce space.
+      if (part && !part->task.target.frees && candidate.since > moment.settled) part.reset();
       break;
   }
   if (part) gather(*std::move(part), moment, plan);
