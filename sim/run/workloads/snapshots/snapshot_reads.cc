@@ -206,15 +206,16 @@ Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot ke
                    kept.number, to, name);
   };
   for (const auto& [name, then] : wanted) {
-    const auto copy = found.extract(name);
-    // A restored file keeps its ETag in a label.
-    if (copy)
-      erase_label(copy.mapped().inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel);
-    if (!copy || copy.mapped().kind != then.kind || copy.mapped().inode != then.inode)
+    if (found.erase(name) == 0) {
       report(name);
-    else
-      CO_TRY_VOID(
-          co_await check_filled_file(desk.client, to + name.substr(path.size()), then, violations));
+      continue;
+    }
+    const std::string restored = to + name.substr(path.size());
+    CO_TRY(copy, co_await desk.client.attributes(restored));  // a listing omits the labels
+    // A restored file keeps its ETag in a label.
+    erase_label(copy.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel);
+    if (copy.kind != then.kind || copy.inode != then.inode) report(name);
+    CO_TRY_VOID(co_await check_filled_file(desk.client, restored, then, violations));
   }
   if (!found.empty()) report(found.begin()->first);
   co_return Result<void>();
