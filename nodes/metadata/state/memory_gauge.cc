@@ -58,7 +58,8 @@ void MemoryGauge::measure() {
   table_bytes_ = count_tables_();
   table_bytes_peak_ = std::max(table_bytes_peak_, table_bytes_);
   MemoryUse use = env_.telemetry() != nullptr ? env_.telemetry()->memory() : MemoryUse();
-  if (use.bytes == 0) use.bytes = table_bytes_peak_ + bytes_of_logs(groups_);
+  const uint64_t held_bytes = table_bytes_ + bytes_of_logs(groups_);
+  if (use.bytes == 0) use.bytes = std::max(table_bytes_peak_, held_bytes);
   if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
     use.limit_bytes = limit_bytes_;
   const bool exhausted = is_memory_exhausted(use.bytes, use.limit_bytes);
@@ -66,7 +67,7 @@ void MemoryGauge::measure() {
                                 ? 0
                                 : table_bytes_peak_ - table_bytes_;
   own_ = {.resident_bytes = use.bytes,
-          .needed_bytes = std::max(use.bytes - std::min(reusable, use.bytes), table_bytes_),
+          .needed_bytes = std::max(use.bytes - std::min(reusable, use.bytes), held_bytes),
           .limit_bytes = use.limit_bytes};
   const bool ample = use.limit_bytes == 0 || use.bytes + kAmpleMemoryBytes < use.limit_bytes;
   next_measure_ = env_.now() + (ample ? kMeasureAmpleMemoryEvery : kMeasureScarceMemoryEvery);
@@ -80,7 +81,9 @@ Task<> MemoryGauge::reclaim(std::function<void()> release) {
     co_await env_.sleep_until(std::max(next_measure_, env_.now() + kReclaimScarceMemoryEvery));
     const MemoryReading reading = own();
     if (reading.limit_bytes == 0) continue;
-    const bool pressed = pressure_of_reading(reading) != MemoryPressure::kNone;
+    // Reusable memory counts here: longer logs could otherwise exhaust the resident memory.
+    const bool pressed = std::max(reading.resident_bytes, reading.needed_bytes) >=
+                         reading.limit_bytes / 100 * limits::kMemoryHighPercent;
     keep_logs_within(groups_, reading.limit_bytes /
                                   (pressed ? kLimitPerLogBudgetUnderPressure : kLimitPerLogBudget));
     if (!pressed || env_.now() < next_release) continue;

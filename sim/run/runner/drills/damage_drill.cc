@@ -21,7 +21,9 @@ namespace {
 constexpr Duration kDrilledScrubPause = 2s;
 constexpr Duration kDamageReportedWithin = 15s;
 constexpr size_t kLoggedFileBytes = 1500;
-constexpr uint64_t kMergeEventsMax = 600;
+// A recovery only reads at first, so the power fails later.
+constexpr uint64_t kMergeEventsMin = 400;
+constexpr uint64_t kMergeEventsMax = 1200;
 // These first bytes of the identity and of the log's extent are all covered by their checksums.
 constexpr uint64_t kSmallFileCheckedBytes = 24;
 
@@ -161,7 +163,8 @@ class DamageDrill {
       switch_on();
       switch_off();
     }
-    if (!recover_by_force(stage_, servers_, random_.below(kMergeEventsMax))) return false;
+    if (!recover_by_force(stage_, servers_, random_.between(kMergeEventsMin, kMergeEventsMax)))
+      return false;
     switch_on();
     return stage_.await_whole() && stage_.read_everything() && stage_.store(1, false);
   }
