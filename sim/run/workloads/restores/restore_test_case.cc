@@ -60,7 +60,8 @@ class RestoreTestRun : RestoreTestCase {
     CO_TRY_VOID(co_await make_mistakes());
     CO_TRY(spoiled, co_await tree_listing_of(desk.env, desk.client, tree_));
     procedures::SnapshotRestore asked{{made.number, "good", tree_}, tree_, tree_};
-    asked.removes = random.chance(2, 3);
+    // A restore that removes nothing rightly refuses to replace a file by a directory.
+    asked.removes = random.chance(2, 3) || spoiled.contains("moved");
     CO_TRY(saved, co_await restore(asked, then));
     if (saved) promised[saved->number] = {*saved, spoiled};
     if (saved && random.chance(1, 2)) {
