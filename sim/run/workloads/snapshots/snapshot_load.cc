@@ -63,7 +63,9 @@ class SnapshotLoad final : public WorkloadRun {
 
   const MergedLog& log() const { return run_.simulation->census.log(); }
   bool has_hard_links() const {
-    return run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0;
+    return std::ranges::all_of(log().tables(),
+                               [](auto* group) { return group->settings().serves_mounts; }) &&
+           run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0;
   }
 
   Task<> work(OperatorClients desk) {
