@@ -50,7 +50,10 @@ void LeasedNames::drop(InodeId directory) {
 void LeasedNames::drop_all(const GroupLeases* group) {
   for (auto next = oldest_first_.begin(); next != oldest_first_.end();) {
     const Inode& directory = *next++->second;
-    if (group == nullptr || directory.lease->group.get() == group) drop(directory.file.file);
+    if (group != nullptr && directory.lease->group.get() != group) continue;
+    // This tells MountOptions::on_lease_use that the mount has believed in the lease until now.
+    if (group != nullptr) inodes_.valid_lease(directory);
+    drop(directory.file.file);
   }
 }
 
