@@ -54,12 +54,11 @@ Task<Result<void>> ConversionTrials::add_file(std::string directory, nodes::PutO
   co_return Result<void>();
 }
 
-Task<Result<void>> ConversionTrials::make_tree(std::string path, placement::Policy policy,
-                                               bool pack) {
+Task<Result<void>> ConversionTrials::make_tree(std::string path, placement::Policy policy) {
   CO_TRY_VOID(co_await client_.make_directory(path, true, policy));
   for (uint64_t i = 0; i < kTrialFiles; ++i) {
     nodes::PutOptions options;
-    options.pack = pack;
+    options.pack = false;
     options.policy = policy;
     CO_TRY_VOID(co_await add_file(path, std::move(options)));
   }
@@ -133,7 +132,9 @@ Task<Result<void>> ConversionTrials::try_busy_clients() {
 }
 
 Task<Result<void>> ConversionTrials::try_beside_snapshot() {
-  CO_TRY_VOID(co_await make_tree(kTrialTree, large_, true));
+  CO_TRY_VOID(co_await make_tree(kTrialTree, large_));
+  const std::string original = fmt::format("{}/f{}", kTrialTree, files_);
+  CO_TRY_VOID(co_await client_.copy(original, original + "-copy", false));
   CO_TRY_VOID(co_await convert(kTrialTree, small_));
   co_await demand_end(kTrialTree, "beside a snapshot");
   co_return co_await demand_unconverted(kTrialTree, small_, 0,

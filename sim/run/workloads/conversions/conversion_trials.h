@@ -17,7 +17,7 @@ class ConversionTrials {
   enum class Trial : uint8_t {
     kOwnRateAndCancel,  // a paused conversion delays no other, and changes nothing once cancelled
     kBusyClients,       // a conversion ends while clients add files of the old storage policy
-    kBesideSnapshot,    // packed files get weaker as planned, while another tree has a snapshot
+    kBesideSnapshot,    // shared blocks get weaker as planned, while another tree has a snapshot
     kLowSpace,          // growth is refused at SPACE_LOW, and waits there if it is forced
     kRemovedTree,       // a paused conversion ends when its tree goes to the trash
   };
@@ -37,7 +37,7 @@ class ConversionTrials {
   Task<Result<void>> try_low_space();
   Task<Result<void>> try_removed_tree();
 
-  Task<Result<void>> make_tree(std::string path, placement::Policy policy, bool pack = false);
+  Task<Result<void>> make_tree(std::string path, placement::Policy policy);
   Task<Result<void>> add_file(std::string directory, nodes::PutOptions options);
   Task<> keep_adding();
   Task<Result<void>> convert(std::string path, placement::Policy policy,
