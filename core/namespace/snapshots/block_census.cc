@@ -139,9 +139,10 @@ std::vector<BlockUsersAnswer> find_block_users(SnapshotSource& source, const Tab
 
 SnapshotUse sum_snapshot_use(BlockId block, const BlockRow& row, BlockUsersAnswer users,
                              const std::vector<SnapshotNumber>& exports) {
+  // After an import, the files and snapshots of an export use the block again.
   SnapshotUse use{.block = block,
                   .weakening = row.snapshots.wait ? row.snapshots.weakenings : 0,
-                  .is_demanded = users.is_demanded};
+                  .is_demanded = users.is_demanded || !exports.empty()};
   if (row.state != BlockState::kSealed || (!row.pack && row.held_since == 0)) return use;
   // An export cannot follow a move, so it keeps the emptied block whole.
   if (row.held_since != 0)

@@ -243,8 +243,10 @@ TEST_CASE_FIXTURE(RewrittenSnapshots, "a moved block stays for an earlier export
   must(Truncate{"/a/f", 80});
   const BlockId block = block_of("/a/f");
   const SnapshotNumber kept = take("/a"), exported = take("/", SnapshotOrigin::kExport);
+  convert("/a", "f", "rep-1");
   compact_all();
-  CHECK_EQ(total(&Counters::old_rows), 0);
+  CHECK_EQ(total(&Counters::old_rows), 1);  // the row of /a
+  CHECK_EQ(row(block).destined_policy().text(), "rs-4-2");
   CHECK_EQ(listed_bytes(exported), 800);
   take("/", SnapshotOrigin::kExport);
   drop(exported);
