@@ -58,6 +58,12 @@ class LeasedTrees:
             self.assertNotEqual(seen(mount.directory / kind / "f"), before, kind)
         self.assertGreater(mount.metric("recalled_leases_total"), 0)
 
+    def test_a_native_removal_of_a_tree_recalls_the_leases_below(self):
+        mount = self.leasing_mount()
+        shell("mkdir -p x/y; echo old >x/y/f; cat x/y/f", mount.directory)
+        self.cluster.dogfs("rm", "-r", f"{self.path}/x")
+        self.assertRaises(FileNotFoundError, (mount.directory / "x/y/f").read_text)
+
     def test_a_frozen_holder_stops_no_writer_and_then_sees_the_change(self):
         mount = self.leasing_mount()
         mount.signal(signal.SIGSTOP)

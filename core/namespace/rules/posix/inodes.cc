@@ -114,7 +114,7 @@ std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
 
 bool is_in_removal(const Tables& tables, InodeId directory) {
   const std::vector<InodeId> above = directories_from(tables, directory);
-  if (above.back() != kRootDirectory) return true;
+  if (above.empty() || above.back() != kRootDirectory) return true;
   const auto trash = above.size() > 1 ? tables.dentry(kRootDirectory, kTrashName) : std::nullopt;
   return trash && trash->id == above[above.size() - 2];
 }

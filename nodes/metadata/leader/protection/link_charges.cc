@@ -36,7 +36,8 @@ void LinkCharges::row_changed(const metadata::key::Parsed& key, std::string_view
   if (sign > 0 && directory != replaced_.directory) return;
   const InodeId parent = metadata::decode<metadata::DirectoryRow>(value)->parent;
   if (sign < 0) replaced_ = {directory, parent};
-  if (!parent || parent == replaced_.former_parent) return;
+  // A tree without a former parent was not moved: an entry that removed it is being undone.
+  if (!parent || !replaced_.former_parent || parent == replaced_.former_parent) return;
   if (moved_.size() < kMovedTreesMax)
     moved_.push_back(replaced_);
   else
