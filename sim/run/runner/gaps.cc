@@ -16,9 +16,14 @@
 namespace dogfs::sim {
 namespace {
 
+constexpr std::string_view kImportExcuse =
+    "the oracle of exports applies it to state machines directly, without a log";
 // "No workload does this yet" is no excuse.
 constexpr std::pair<std::string_view, std::string_view> kGapExcuses[] = {
     {"committed.move_packed", "only chunk servers of earlier releases send it"},
+    {"committed.begin_import", kImportExcuse},
+    {"committed.import_rows", kImportExcuse},
+    {"committed.finish_import", kImportExcuse},
 };
 
 // Takes from a message's describe() its flags, and whether each optional member is present.
