@@ -9,8 +9,10 @@ import os
 import signal
 import sys
 import threading
+import traceback
 import weakref
 from collections.abc import Callable
+from types import FrameType
 from typing import Any
 
 from dogfs._unwinding import warn
@@ -41,7 +43,7 @@ def watch(file: Any) -> None:
     if _watched_pid != os.getpid():
         _watched_pid = os.getpid()
         finalize = sys.modules["multiprocessing.util"].Finalize
-        finalize(None, _at_exit, exitpriority=_AFTER_OTHER_FINALIZERS)
+        finalize(None, _at_exit, (_worker_frame(),), exitpriority=_AFTER_OTHER_FINALIZERS)
 
 
 def note_close(file: object) -> None:
@@ -72,8 +74,22 @@ def _other_threads() -> list[threading.Thread]:
             if each.is_alive() and not each.daemon and each is not threading.current_thread()]
 
 
-def _at_exit() -> None:
-    has_failed = not isinstance(sys.exception(), SystemExit | None)
+def _worker_frame() -> FrameType | None:
+    """The frame in which multiprocessing runs this worker, and works out its exit code."""
+    stack = traceback.walk_stack(sys._current_frames().get(threading.main_thread().ident or 0))
+    return next((frame for frame, _ in stack
+                 if frame.f_code.co_qualname == "BaseProcess._bootstrap"), None)
+
+
+def _has_failed(worker: FrameType | None) -> bool:
+    """Python 3.11 runs finalizers while the exception passes, and 3.13 after it is handled."""
+    if isinstance(error := sys.exception(), SystemExit):
+        return error.code not in (None, 0)
+    return error is not None or (worker is not None and worker.f_locals.get("exitcode") != 0)
+
+
+def _at_exit(worker: FrameType | None) -> None:
+    has_failed = _has_failed(worker)
     if not has_failed and sys.modules["multiprocessing"].get_start_method(True) == "spawn":
         return  # a spawned worker ends as any program does
     if _other_threads():  # multiprocessing waits for them only after this finalizer
