@@ -88,8 +88,9 @@ Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy) {
   const auto past = client.at_snapshot(copy.snapshot);
   auto shared = co_await share_from_snapshot(client, *past, copy);
   // A block is also gone if its bytes have just moved. A deleted snapshot fails each attempt.
-  constexpr int kAttemptsMax = 4;
-  for (int i = 1; i < kAttemptsMax && !shared && shared.error().is(ErrorReason::kNoSnapshot); ++i)
+  constexpr int kSharingAttemptsMax = 4;
+  for (int i = 1; i < kSharingAttemptsMax && !shared && shared.error().is(ErrorReason::kNoSnapshot);
+       ++i)
     shared = co_await share_from_snapshot(client, *past, copy);
   if (!shared) co_return fail(std::move(shared).error());
   if (*shared) co_return **std::move(shared);
