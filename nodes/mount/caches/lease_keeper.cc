@@ -160,6 +160,9 @@ Task<> LeaseKeeper::renew_while_used(Group group) {
     const SentQuery sent = stamp(query);
     nodes::Session& session = query.waits ? held_session_ : session_;
     const auto reply = co_await session.query_for<metadata::DirectoryLeaseAnswer>(query);
+    // This delays writers as a dead mount does, so it happens only where leases are being checked.
+    if (parts_.options.on_lease_use && parts_.env.buggify("the renewal of leases is held up"))
+      co_await parts_.env.sleep(metadata::kDirectoryLeaseSilence);
     if (reply) take_answer(sent, reply->value);
     // The groups are others than before, as after an import; or the mount's key is refused.
     if (reply ? reply->value.first_slot != query.slot : reply.error().is(Code::kDenied)) {

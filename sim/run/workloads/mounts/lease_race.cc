@@ -68,9 +68,11 @@ class LeaseRace {
   }
 
   SystemCall<bool> shows_change(Node directory) {
+    const uint64_t queries = kernel_.file_system().counts().queries;
     const auto file = co_await kernel_.open(directory, kFile, {kReader, {.reads = true}});
     if (!file && file.error() == ENOENT) co_return true;
     CO_TRY_VOID(file);
+    if (kernel_.file_system().counts().queries == queries) ++record_.tally["mount_opens_leased"];
     const auto stat = co_await kernel_.stat(file->node);
     CO_TRY_VOID(co_await kernel_.close(*file));
     CO_TRY_VOID(stat);
@@ -85,13 +87,14 @@ class LeaseRace {
     const Instant now = record_.now();
     LeasedDirectory& place =
         record_.leased_directories.emplace_back(path, machine_, now + delay, now);
-    CO_TRY_VOID(co_await kernel_.list(directory));
+    if (const auto listed = co_await kernel_.list(directory);
+        !listed && (listed.error() != ENOENT || place.began == kNever))
+      co_return std::unexpected(listed.error());
     // The reader goes on after it has seen the change, since a late answer may bring the old state
     // back.
     for (int reads_left = 8; reads_left > 0 && !is_over_(); co_await env_.sleep(kStep)) {
       const Instant began = place.last_read = record_.now();
       CO_TRY(is_changed, co_await shows_change(directory));
-      if (record_.now() - began < 10us) ++record_.tally["mount_opens_leased"];
       if (is_changed ? place.began == kNever : place.confirmed < began)
         record_.violations.add(Oracle::kPosixModel, "an open of {}/{} at {} {}", path.path(), kFile,
                                in_seconds(began),
@@ -104,9 +107,10 @@ class LeaseRace {
 
   SystemCall<> change(const LeasedDirectory* place) {
     const std::string path = place->path() + '/' + kFile;
-    if (random_.chance(1, 4)) {
-      const auto removed =
-          co_await client_.put_parts().session.execute(metadata::Remove{.path = path});
+    if (random_.chance(1, 3)) {
+      const bool whole_tree = random_.chance(1, 2);
+      const auto removed = co_await client_.put_parts().session.execute(
+          metadata::Remove{.path = whole_tree ? place->path() : path, .recursive = whole_tree});
       co_return removed ? mount::ErrnoResult<>()
                         : std::unexpected(mount::errno_of(removed.error()));
     }
