@@ -83,7 +83,8 @@ void RowStore::account(const key::Parsed& parsed, std::string_view value, Act ac
     case Tag::kGroup:
     case Tag::kDecision: return indexes_.groups.account(parsed, value, sign);
     case Tag::kFile:
-      indexes_.usage.account_charges(value, sign, journal_.now());
+      if (indexes_.groups.counts_row(parsed))
+        indexes_.usage.account_charges(value, sign, journal_.now());
       indexes_.posix.account_file(file_in(parsed), value, sign);
       return indexes_.leases.account_file(file_in(parsed), value, sign);
     case Tag::kDirectory: return account_directory(InodeId(parsed.id), value, sign);
@@ -199,6 +200,9 @@ void RowStore::finish_restore() {
   indexes_.space.rebuild(rows_, indexes_.groups);
   indexes_.rewrites.find_truncated_files(rows_);
   indexes_.usage.adopt(indexes_.usage.recount(rows_, indexes_.groups));
+  for (auto at = rows_.seek(""); at.valid(); at.next())
+    if (key::tag_of(at.key()) == Tag::kFile && indexes_.groups.counts_row(must_parse(at.key())))
+      indexes_.usage.account_charges(at.value(), 1, journal_.now());
 }
 
 void RowStore::become_overlay_of(const RowStore& own, uint64_t clock) {
@@ -217,7 +221,8 @@ void RowStore::load(const std::string& key, std::string_view value) {
   if (key::tag_of(key) == Tag::kFile && peek_pin(value))
     indexes_.leases.account_pin(*decode<FileRow>(value)->holds, -1);
   // Likewise, load_use() brings the charges of removed files.
-  if (key::tag_of(key) == Tag::kFile) indexes_.usage.account_charges(value, -1, journal_.now());
+  if (key::tag_of(key) == Tag::kFile && indexes_.groups.counts_row(must_parse(key)))
+    indexes_.usage.account_charges(value, -1, journal_.now());
   guard_ = guard;
 }
 

@@ -109,7 +109,8 @@ Result<> check_move_quota(const Tables& tables, const Resolved& from, const Reso
                           bool source_stays, const Use& lost) {
   const Use moved = use_of(tables, *from.entry);
   if (source_stays) return check_quota(tables, to.parent(), {.more = moved, .less = lost});
-  return check_quota_of_moves(tables, {{from.parent(), moved}}, to.parent(), lost);
+  return check_quota_of_moves(tables, moves_of_entry(tables, from.parent(), *from.entry, moved),
+                              to.parent(), lost);
 }
 
 Response move_file(Tables& tables, const EntryContext& entry, const Rename& operation,

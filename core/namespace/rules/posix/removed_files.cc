@@ -28,6 +28,10 @@ std::vector<InodeId> quotas_of_removed_file(const Tables& tables, const FileRow&
   std::vector<InodeId> quotas = row.posix.charged_quotas;
   std::erase_if(quotas, [&](InodeId directory) { return !tables.directory(directory); });
   if (!quotas.empty() || !any_quota(tables)) return quotas;
+  // The mount's path may be from before another client's rename. The trash knows the last path.
+  if (const auto& place = row.posix.place; place && row.state == FileState::kPublished)
+    if (const auto name = tables.dentry(place->directory, place->name); name && name->removed)
+      return byte_quotas_from(tables, deepest_directory_above(tables, name->removed->path));
   return byte_quotas_from(tables, deepest_directory_above(tables, path));
 }
 

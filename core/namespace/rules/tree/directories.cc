@@ -172,7 +172,8 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
     // Restored hard links may get their files' bytes back, so they need a quota that is not full.
     if (moved.links > 0 && fixes_protection(tables) && !check_not_in_trash(tables, operation.from))
       moved.bytes = std::max<uint64_t>(moved.bytes, 1);
-    TRY_VOID(check_quota_of_moves(tables, {{from.parent(), moved}}, to.parent(), replaced));
+    TRY_VOID(check_quota_of_moves(tables, moves_of_entry(tables, from.parent(), *from.entry, moved),
+                                  to.parent(), replaced));
   }
   TRY(former, noncurrent_directory_for(tables, entry, operation.keep, to.entry, operation.to));
   if (former) {

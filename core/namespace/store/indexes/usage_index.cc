@@ -145,7 +145,8 @@ UsageRecount UsageIndex::recount(const BTreeView& rows, const GroupIndex& groups
     const auto parsed = must_parse(at.key());
     const InodeId id(parsed.id);
     if (parsed.tag == Tag::kDirectory) out.uses[id];
-    if (parsed.tag == Tag::kFile && may_have_charged_quotas(at.value()))
+    if (parsed.tag == Tag::kFile && may_have_charged_quotas(at.value()) &&
+        groups.counts_row(parsed))
       count_open_bytes(open_bytes, must_decode<FileRow>(at.value()), 1);
     if (parsed.tag != Tag::kDentry) continue;
     const DentryRow entry = must_decode_dentry(at.value(), id);
@@ -209,6 +210,7 @@ void UsageIndex::adopt(UsageRecount recounted) {
     const auto known = directories_.find(id);
     if (known != directories_.end()) known->second.below = use;
   }
+  open_bytes_.clear();  // the store accounts them again, for the group's present slots
   unsealed_ = std::move(recounted.unsealed);
   unfinished_ = std::move(recounted.unfinished);
   retentions_ = std::move(recounted.retentions);

@@ -417,6 +417,21 @@ TEST_CASE("a removed file counts for its quota until it is closed") {
       });
 }
 
+TEST_CASE("a removed open file counts once, for the quota of its last directory") {
+  for (const std::string last : {"/top/a", "/top/b"})
+    in_each_cluster([&](AdmittingCluster& fs) {
+      fs.must(SetTrash{60});
+      fs.must(SetQuota{"/top/a", {.bytes = 100}});
+      const InodeName file = fs.create("/top/a/f");
+      fs.change(ClaimFile{file});
+      fs.must(Rename{"/top/a/f", last + "/g"});
+      fs.must(Remove{last + "/g"});
+      CHECK_EQ(fs.tries_length(file, 70), "ok");
+      CHECK_EQ(fs.used("/top/a"), last == "/top/a" ? 70 : 0);
+      fs.check_all();
+    });
+}
+
 TEST_CASE("no query shows the labels of a file that the caller may not read") {
   AdmittingCluster fs(0);
   fs.must(PutInline{
