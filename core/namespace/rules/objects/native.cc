@@ -10,6 +10,7 @@
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/rules/tree/entry_moves.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/store/access/features.h"

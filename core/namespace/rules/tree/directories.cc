@@ -17,6 +17,7 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/rules/tree/entry_moves.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"

@@ -120,18 +120,6 @@ Result<> check_own_quota(const Tables& tables, InodeId directory, const Growth& 
   return check_one(tables, directory, growth);
 }
 
-std::vector<Move> moves_of_entry(const Tables& tables, InodeId parent, const DentryRow& entry,
-                                 Use use) {
-  if (entry.kind != EntryKind::kFile) return {{parent, use}};
-  const FileRow row = *tables.file(entry.file());
-  const auto& charged = row.posix.charged_quotas;
-  if (row.posix.claims == 0 || charged.empty() || !tables.directory(charged.front()))
-    return {{parent, use}};
-  const Use bytes{.bytes = use.bytes};
-  use.bytes = 0;
-  return {{parent, use}, {charged.front(), bytes}};
-}
-
 Result<> check_quota_of_moves(const Tables& tables, const std::vector<Move>& moves, InodeId to,
                               const Use& less) {
   if (!any_quota(tables)) return {};

@@ -27,10 +27,6 @@ struct Move {
 };
 Result<> check_quota_of_moves(const Tables& tables, const std::vector<Move>& moves, InodeId to,
                               const Use& less);
-// The moves that a rename of this entry makes. The bytes of a removed open file come from the
-// quotas that still pay for them.
-std::vector<Move> moves_of_entry(const Tables& tables, InodeId parent, const DentryRow& entry,
-                                 Use use);
 
 // Checks only the quota of this directory, which must exist, and no quota above it.
 Result<> check_own_quota(const Tables& tables, InodeId directory, const Growth& growth);
