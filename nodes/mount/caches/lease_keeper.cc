@@ -25,6 +25,16 @@ metadata::DirectoryLeaseQuery renewal_of(const GroupLeases& group) {
           .confirmed = group.last_recall};
 }
 
+// The leader waits for longer than a lease lasts, unless a clock runs at the wrong speed. Checkers
+// hear of this as the use of a lease on directory 0.
+void report_early_end(MountParts& parts, const GroupLeases& group) {
+  parts.env.log().warning(
+      "metadata group {} ended leases that this mount still relied on; check the clocks of both "
+      "machines, or mount with --no-leases",
+      group.slots.first);
+  if (parts.options.on_lease_use) parts.options.on_lease_use(group.token, InodeId(), {});
+}
+
 }  // namespace
 
 LeaseKeeper::LeaseKeeper(MountParts& parts, ClusterCalls& calls)
@@ -79,7 +89,11 @@ LeaseKeeper::Group LeaseKeeper::take_answer(const SentQuery& sent,
   if (answer.epoch != group->epoch || answer.incarnation != group->incarnation) {
     if (sent.time.when <= group->epoch_changed && answer.epoch <= group->highest_epoch)
       return nullptr;
+    const size_t held = parts_.leased.directories();
     parts_.leased.drop_all(group.get());
+    if (parts_.leased.directories() < held && group->is_valid(parts_.env) &&
+        answer.incarnation == group->incarnation)
+      report_early_end(parts_, *group);
     group->slots = {static_cast<uint16_t>(answer.first_slot),
                     static_cast<uint16_t>(answer.last_slot)};
     group->incarnation = answer.incarnation;

@@ -58,6 +58,11 @@ bool LeaseModel::check_change(const CommittedCommand& committed, uint64_t sender
 
 uint64_t LeaseModel::find_violations(const std::vector<CommittedCommand>& commands,
                                      Violations& violations) const {
+  if (const auto ended = uses_.find(InodeId()); ended != uses_.end())
+    for (const auto& [token, uses] : ended->second)
+      violations.add(Oracle::kPosixModel,
+                     "at {} a mount relied on leases that the leader had ended",
+                     in_seconds(uses.front().until));
   uint64_t judged = 0;
   std::set<std::pair<ClientId, RequestId>> applied;
   for (const CommittedCommand& committed : commands) {
