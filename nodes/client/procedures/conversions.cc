@@ -40,9 +40,11 @@ struct ConversionPlanner {
   placement::Policy policy;
   uint32_t level = 0;  // the depth of the tree's top, as in LayoutLevels
   ConversionPlan plan = {};
+  // NOLINTBEGIN(readability-redundant-member-init): the caller leaves these members out
   std::set<BlockId> counted = {};
   std::vector<File> queued = {};
   Result<void> outcome = {};
+  // NOLINTEND(readability-redundant-member-init)
 
   Task<Result<void>> add_page(std::vector<nodes::StoredFile> files) {
     std::optional<std::string> folder;

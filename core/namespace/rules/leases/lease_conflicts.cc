@@ -17,9 +17,11 @@ constexpr size_t kBytesBeforeTail = sizeof(uint64_t) + 1;
 
 // The leases that cover a row. Members that do not apply are 0.
 struct LeaseScope {
+  // NOLINTBEGIN(readability-redundant-member-init): a scope may leave members out
   InodeId directory = {};
   InodeId parent = {};  // its lease covers the status of `directory`
   InodeId tree = {};    // paths, rights or storage policies change for everything below
+  // NOLINTEND(readability-redundant-member-init)
 };
 
 // Mounts do not show the cluster's own directories, whose times change all the time.

@@ -36,6 +36,7 @@ bool take_lease(GroupsFixture& fs, InodeId directory) {
 // All that a mount may cache under a lease on one directory.
 struct LeasedView {
   InodeFound directory;
+  // NOLINTNEXTLINE(readability-redundant-member-init): callers leave the member out
   std::map<std::string, InodeStatus> entries = {};
   bool operator==(const LeasedView&) const = default;
 };
