@@ -190,7 +190,10 @@ void check_space(const Cluster& cluster) {
            {"DOGFS_ENTRIES=1", {"quota", "/films"}},
            {"DOGFS_POLICY=rep-1", {"admin", "policy", "/films"}}}) {
     const std::string before = cluster.dogfs(command).out;
-    CHECK(cluster.dogfs(command, {.environment = variable}).err.contains("ignores the variable"));
+    Arguments addressed = command;
+    addressed.insert(addressed.end(), {"--cluster", cluster.directory()});
+    CHECK(run(cluster.scratch(), addressed, {.environment = variable})
+              .err.contains("ignores the variable"));
     CHECK_EQ(cluster.dogfs(command).out, before);
   }
 }

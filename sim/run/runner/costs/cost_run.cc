@@ -21,8 +21,8 @@ constexpr Duration kUntilClusterForms = 5s;
 constexpr Duration kUntilGroupsSettle = 300s;
 // Time for leaders to spread out, and for groups that have split to drop their moved rows.
 constexpr Duration kSettleAfterSplit = 15s;
-// Time for the shared blocks of earlier small files to be sealed and erasure-coded.
-constexpr Duration kUntilPacksRest = 45s;
+// Time for the packs of earlier small files to be erasure-coded, and their replicas deleted.
+constexpr Duration kUntilPacksRest = 80s;
 constexpr uint32_t kRestsUntilGoneMax = 100;
 
 ClusterShape cost_cluster(const CostShape& costs) {
@@ -88,9 +88,11 @@ class CostRun {
     co_await bench.env.sleep(kUntilPacksRest);
     for (const bool caches : {true, false}) {
       const auto operations = caches ? cached_mount_operations : mount_operations;
-      posix::Kernel kernel(
-          bench.env, bench.client,
-          {.path = kCostMountPath, .trash = false, .keep_for = caches ? 600s : 0s});
+      posix::Kernel kernel(bench.env, bench.client,
+                           {.path = kCostMountPath,
+                            .trash = false,
+                            .keep_for = caches ? 600s : 0s,
+                            .leases = !caches});
       const CostContext mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
       if (served) served = co_await kernel.serve([&] { return measure_all(mounted, operations); });
       if (served) continue;

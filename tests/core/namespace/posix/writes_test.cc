@@ -314,7 +314,7 @@ TEST_CASE("the default retention begins at close, and a later write leaves that 
   CHECK(fs.is_locked("/top/f"));
   CHECK_EQ(fs.write_as(file, 1, "b"), "ok");
   CHECK_EQ(fs.versions(), "b;a;");
-  CHECK_EQ(fs.joined().tables().use(kRootDirectory).locked, 1);
+  CHECK_EQ(fs.joined().tables().use(kRootDirectory).locked, 2);  // with the open version
   fs.check_all();
 }
 
