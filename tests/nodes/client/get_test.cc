@@ -64,6 +64,7 @@ TEST_CASE("a get or put that fails at overloaded chunk servers has that reason")
     LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
     store(cluster, "/f", "bytes");
     const placement::Node node = cluster.metadata.machine.cluster_map().nodes().rbegin()->second;
+    cluster.metadata.suspect_after = 1h;  // the server below sends no heartbeats
     cluster.chunk(1).crash();
     cluster.chunk(1).set_main([node](Env& env) {
       return shed_all_requests(env, {"chunk-1", 7100}, {ClusterId(77), node.id, node.store, {}});
