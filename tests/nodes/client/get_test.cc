@@ -70,14 +70,16 @@ TEST_CASE("a get or put that fails at overloaded chunk servers has that reason")
       return shed_all_requests(env, {"chunk-1", 7100}, {ClusterId(77), node.id, node.store, {}});
     });
     cluster.chunk(1).boot();
-    REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
-      MemorySource source("other bytes");
-      MemorySink sink;
-      if (puts)
-        check_shed(co_await client.put("/g", source, {.write_memory = 1}));
-      else
-        check_shed(co_await client.get("/f", sink, {}));
-    }));
+    REQUIRE(cluster.run(
+        [&](Env&, Client& client) -> Task<> {
+          MemorySource source("other bytes");
+          MemorySink sink;
+          if (puts)
+            check_shed(co_await client.put("/g", source, {.write_memory = 1}));
+          else
+            check_shed(co_await client.get("/f", sink, {}));
+        },
+        5min));
   }
 }
 
