@@ -96,7 +96,8 @@ class Waiting(MountCase):
         self.assertEqual([mount.metric("failed_commits_total") for mount in (hard, soft)], [0, 0])
 
     def test_a_killed_program_ends_whatever_it_waits_for(self):
-        mounts = self.own_mount("--hard"), self.own_mount("--timeout", "1h")
+        # A lease would answer some of the calls without a wait.
+        mounts = [self.own_mount("--no-leases", how) for how in ("--hard", "--timeout=1h")]
         waiters = []
         for mount in mounts:
             for call in CALLS:
