@@ -35,8 +35,8 @@ dogfs_batch(dogfs           NONE)
 
 # Gateway and mount.
 dogfs_batch(gateway         MEDIUM  WITH gateway_objects gateway_auth gateway_s3)
-dogfs_batch(gateway_rest    LIGHT   WITH oidc gateway_sso gateway_import gateway_console)
-dogfs_batch(backup          LIGHT   WITH backup_store)
+dogfs_batch(gateway_rest    ROUGH   WITH oidc gateway_sso gateway_import gateway_console)
+dogfs_batch(backup          ROUGH   WITH backup_store)
 dogfs_batch(mount           MEDIUM  WITH gateway_http)
 dogfs_batch(tool_gateway    NONE)
 dogfs_batch(tool_mount      LIGHT)

@@ -7,7 +7,7 @@ set(DOGFS_LEVEL_FULL "")
 set(DOGFS_LEVEL_HIGH -O1 -mllvm=-inline-threshold=75 -mllvm=-inlinehint-threshold=150)
 # Serves requests, but spends its time in other libraries and in the kernel.
 set(DOGFS_LEVEL_MEDIUM ${DOGFS_LEVEL_HIGH})
-# Runs often, but takes little of any profile: the leader's loops, REST, the simulator's oracles.
+# Runs often, but takes little of any profile: the leader's loops and the simulator's oracles.
 set(DOGFS_LEVEL_LIGHT -O1 -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=75)
 # The fast instruction selector, and no instruction scheduler. On arm64 clang itself does not use this
 # selector, and small processors need the scheduler.
@@ -16,8 +16,9 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     list(APPEND DOGFS_LEVEL_${level} -mllvm=-fast-isel -mllvm=-enable-misched=false)
   endforeach()
 endif()
-# The simulator's actors. Without markers of lifetimes their frames are larger, and the machine code is
-# made almost as at -O0. A batch of this level can have no source in DOGFS_HOT.
+# Mostly waits: REST, backups and the simulator's actors. Without markers of lifetimes the frames are
+# larger, and the machine code is made almost as at -O0.
+# A batch of this level can have no source in DOGFS_HOT.
 set(DOGFS_LEVEL_ROUGH ${DOGFS_LEVEL_LIGHT})
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 20)
   list(APPEND DOGFS_LEVEL_ROUGH "SHELL:-Xclang -disable-lifetime-markers" -mllvm=-optimize-regalloc=false
