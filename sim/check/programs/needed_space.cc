@@ -24,6 +24,15 @@ std::map<BlockId, std::vector<BlockReading>> readings_by_block(const NeededSpace
   return blocks;
 }
 
+// Whether a reader of a block is a reason for the block to have this storage policy.
+bool is_demanded(const ProgramTree& tree, const std::vector<BlockReading>& readings,
+                 const placement::Policy& stored) {
+  return std::ranges::any_of(readings, [&](const BlockReading& reading) {
+    return reading.snapshot != 0 || stored == tree.inherited_policy(*reading.path) ||
+           (readings.size() > 1 && tree.find(*reading.path)->stored.in_pieces);
+  });
+}
+
 }  // namespace
 
 std::string NeededSpace::find_waste(uint64_t block_bytes,
@@ -56,21 +65,24 @@ std::string NeededSpace::find_waste(uint64_t block_bytes,
   return "";
 }
 
-std::string NeededSpace::find_unconverted() const {
+std::string NeededSpace::find_unconverted(const NeededSpace& before) const {
   const ProgramTree& tree = trees.at(0);
+  const auto earlier = readings_by_block(before);
   for (const auto& [block, readings] : readings_by_block(*this)) {
     const placement::Policy stored = readings.front().range->policy;
-    bool is_demanded = false;
-    for (const auto& [snapshot, path, range] : readings) {
-      const placement::Policy wanted = tree.inherited_policy(*path);
-      if (snapshot == 0 && stored.is_weaker_than(wanted))
+    for (const auto& [snapshot, path, range] : readings)
+      if (const auto wanted = tree.inherited_policy(*path);
+          snapshot == 0 && stored.is_weaker_than(wanted))
         return fmt::format("{} is still {}, not {}", *path, stored.text(), wanted.text());
-      is_demanded |= snapshot != 0 || stored == wanted ||
-                     (readings.size() > 1 && tree.find(*path)->stored.in_pieces);
-    }
-    if (!is_demanded)
-      return fmt::format("block {} of {} is still {}", block, *readings.front().path,
-                         stored.text());
+    // A move keeps the storage policy, also if it parts a file from the sharer that demanded it.
+    const std::string& path = *readings.front().path;
+    const auto is_demanded_source = [&](const auto& source) {
+      const auto is_of_file = [&](const BlockReading& reading) { return *reading.path == path; };
+      return !earlier.contains(block) && std::ranges::any_of(source.second, is_of_file) &&
+             is_demanded(tree, source.second, stored);
+    };
+    if (!is_demanded(tree, readings, stored) && std::ranges::none_of(earlier, is_demanded_source))
+      return fmt::format("block {} of {} is still {}", block, path, stored.text());
   }
   return "";
 }

@@ -16,7 +16,8 @@ struct NeededSpace {
   std::string find_waste(uint64_t block_bytes,
                          std::map<metadata::SnapshotNumber, uint64_t> listed) const;
   // After a conversion, each file has its directory's storage policy, unless it shares its blocks.
-  std::string find_unconverted() const;
+  // `before` is from the start of the conversion.
+  std::string find_unconverted(const NeededSpace& before) const;
 };
 
 }  // namespace dogfs::sim

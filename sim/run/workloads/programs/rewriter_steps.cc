@@ -272,13 +272,15 @@ class RewriterSteps final : public StepFamily {
     CO_TRY(listed, co_await nodes::exclusive_snapshot_bytes(client_));
 
     const std::string waste = needed.find_waste(status.counters.block_bytes, listed);
-    co_return waste.empty() && is_converted ? needed.find_unconverted() : waste;
+    if (!is_converted) before_conversion_ = needed;
+    co_return waste.empty() && is_converted ? needed.find_unconverted(before_conversion_) : waste;
   }
 
   Program& program_;
   nodes::Client& client_ = program_.client;
   ProgramTree& tree_ = program_.tree;
   Random& random_ = program_.random;
+  NeededSpace before_conversion_;
   uint64_t whole_conversions_ = 0;
   bool has_audited_ = false;
 };
