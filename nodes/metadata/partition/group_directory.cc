@@ -134,6 +134,10 @@ Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest requ
   calls_.set_attempt_limit(root_.host().stretched(waits::kSearch, round_trips::kCommit));
   limit = root_.host().stretched(limit, round_trips::kGroupCall);
   auto answer = co_await calls_.ask(rpc::Method::kCallGroup, rpc::serialize(request), limit, group);
+  // The refusal concerns this server's key. Its client has the right, and must ask another server.
+  if (!answer && answer.error().is(Code::kDenied))
+    co_return fail(Code::kUnavailable, "metadata group {} refuses this server: {}", group,
+                   answer.error().message);
   if (!answer) co_return fail(std::move(answer).error());
   co_return std::move(answer->body);
 }
