@@ -46,7 +46,9 @@ class PoolFile final : public File {
                                      uint64_t offset, size_t length) override {
     auto* const plain = dynamic_cast<TcpSocket*>(&socket);
     if (plain == nullptr || !is_cached(offset, length)) return std::nullopt;
-    return plain->send_file(head, {file_->descriptor(), offset, length});
+    const auto sent = plain->send_file(head, {file_->descriptor(), offset, length});
+    if (sent) file_->count_read(*sent);
+    return sent;
   }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
     return calls_.make(

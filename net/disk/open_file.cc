@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <span>
 
 #include <fcntl.h>
@@ -20,12 +21,20 @@ namespace dogfs::net {
 namespace {
 
 constexpr uint64_t kWriteBackBytes = 4 * limits::kMiB;
+// A shorter write is neither timed nor worth a request of its own to the device.
+constexpr size_t kLongWriteBytes = 128 * limits::kKiB;
 
 constexpr uint64_t kBlock = OpenFile::kDeviceBlockBytes;
 constexpr size_t kCheckedPagesMax = limits::kShardReadBytesMax / kBlock + 1;
 
 uint64_t round_down(uint64_t value) { return value / kBlock * kBlock; }
 uint64_t round_up(uint64_t value) { return round_down(value + kBlock - 1); }
+
+std::chrono::nanoseconds thread_cpu_time() {
+  timespec time{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
 
 Code code_of(int error) {
   switch (error) {
@@ -72,8 +81,9 @@ bool OpenFile::is_work_to_close() const {
 
 Result<Buffer> OpenFile::read(uint64_t offset, size_t length) const {
   TRY_VOID(check_disk_range(offset, length));
+  end_direct_writes();
   switch (access_.source) {
-    case Source::kMemory: return read_memory(offset, length);
+    case Source::kMemory: count_read(length); return read_memory(offset, length);
     case Source::kDevice: return read_directly(offset, length);
     case Source::kPagesAnew: return read_anew(offset, length);
   }
@@ -129,7 +139,7 @@ Result<Buffer> OpenFile::read_memory(uint64_t offset, size_t length) const {
 
 std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return std::nullopt;
-  if (!check_disk_range(offset, length)) return std::nullopt;
+  if (writes_directly_ || !check_disk_range(offset, length)) return std::nullopt;
   MutableBuffer into(length);
   size_t done = 0;
   while (done < length) {
@@ -142,8 +152,13 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
     if (count == 0) break;
     done += static_cast<size_t>(count);
   }
+  count_read(done);
   into.truncate(done);
   return std::move(into).freeze();
+}
+
+void OpenFile::count_read(size_t bytes) const {
+  if (access_.cache_budget) access_.cache_budget->credit_read(bytes);
 }
 
 // To a process that neither owns a file nor may write it, mincore() says that all is in memory.
@@ -156,7 +171,7 @@ bool OpenFile::shows_its_pages() const {
 // The mapping is never touched, so it costs no page tables and cannot raise SIGBUS.
 bool OpenFile::is_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return false;
-  if (!check_disk_range(offset, length) || !shows_its_pages()) return false;
+  if (writes_directly_ || !check_disk_range(offset, length) || !shows_its_pages()) return false;
   const auto page = static_cast<size_t>(getpagesize());
   const uint64_t begin = offset / page * page;
   const size_t size = offset + length - begin;
@@ -179,6 +194,41 @@ bool OpenFile::ends_by(uint64_t offset) const {
 
 Result<void> OpenFile::write(uint64_t offset, Buffer bytes) const {
   TRY_VOID(check_disk_range(offset, bytes.size()));
+  TRY(done, write_directly(offset, bytes));
+  if (done == bytes.size()) return {};
+  end_direct_writes();
+  if (done > 0) return write_memory(offset + done, bytes.suffix(done));
+  if (!access_.cache_budget || bytes.size() < kLongWriteBytes) return write_memory(offset, bytes);
+  const auto began = thread_cpu_time();
+  auto written = write_memory(offset, bytes);
+  access_.cache_budget->charge_write(bytes.size(), thread_cpu_time() - began,
+                                     CacheBudget::Clock::now());
+  return written;
+}
+
+// Returns the number of bytes written. The page cache must take the rest.
+Result<size_t> OpenFile::write_directly(uint64_t offset, const Buffer& bytes) const {
+  const auto address = reinterpret_cast<uintptr_t>(bytes.data());
+  if (!writes_directly_ || bytes.size() < kLongWriteBytes ||
+      (offset | address | bytes.size()) % kBlock != 0)
+    return 0;
+  for (;;) {
+    const ssize_t count =
+        pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (count >= 0) return static_cast<size_t>(count);
+    if (errno == EINVAL) return 0;  // the file system wants another alignment
+    if (errno != EINTR) return system_failure(errno, "write", path_);
+  }
+}
+
+// Each caller clears the flag itself, so that none goes on before the flag is gone.
+void OpenFile::end_direct_writes() const {
+  if (!writes_directly_) return;
+  fcntl(descriptor_, F_SETFL, fcntl(descriptor_, F_GETFL) & ~O_DIRECT);
+  writes_directly_ = false;
+}
+
+Result<void> OpenFile::write_memory(uint64_t offset, const Buffer& bytes) const {
   size_t done = 0;
   while (done < bytes.size()) {
     const ssize_t count = pwrite(descriptor_, bytes.data() + done, bytes.size() - done,
@@ -211,6 +261,7 @@ Result<void> OpenFile::truncate(uint64_t size) const {
 
 Result<void> OpenFile::extend(uint64_t from, uint64_t to) const {
   TRY_VOID(check_disk_range(from, to - from));
+  end_direct_writes();  // the C library may write single bytes instead
   int error = 0;
   do {
     error = posix_fallocate(descriptor_, static_cast<off_t>(from), static_cast<off_t>(to - from));

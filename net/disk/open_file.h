@@ -5,11 +5,13 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
+#include "net/disk/cache_budget.h"
 
 namespace dogfs::net {
 
@@ -34,11 +36,18 @@ class OpenFile {
     // Else a server elsewhere is asked, perhaps even for what the kernel has in memory.
     bool is_local = true;
     bool keeps_synced_pages = true;  // false: each sync drops the file from the page cache
+    // The descriptor has O_DIRECT. It loses the flag for good at the first read, or at the first
+    // write that is short or not aligned.
+    bool writes_directly = false;
+    std::shared_ptr<CacheBudget> cache_budget = nullptr;  // is told of reads and long writes
   };
   // Takes over the descriptor.
   OpenFile(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
   OpenFile(int descriptor, std::string path, Access access)
-      : descriptor_(descriptor), path_(std::move(path)), access_(access) {}
+      : descriptor_(descriptor),
+        path_(std::move(path)),
+        access_(std::move(access)),
+        writes_directly_(access_.writes_directly) {}
   ~OpenFile();
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
@@ -57,6 +66,8 @@ class OpenFile {
   std::optional<Buffer> read_cached(uint64_t offset, size_t length) const;
   // Whether the kernel's memory has all pages of the range, and has finished reading them.
   bool is_cached(uint64_t offset, size_t length) const;
+  // Records that these many bytes were read, also if that was done with the descriptor.
+  void count_read(size_t bytes) const;
   // From time to time it also asks the kernel to begin writing to the disk what there is, so that a
   // sync at the end of a long file has little left to wait for.
   Result<void> write(uint64_t offset, Buffer bytes) const;
@@ -71,10 +82,14 @@ class OpenFile {
   Result<Buffer> read_anew(uint64_t offset, size_t length) const;
   bool ends_by(uint64_t offset) const;
   bool shows_its_pages() const;
+  Result<size_t> write_directly(uint64_t offset, const Buffer& bytes) const;
+  Result<void> write_memory(uint64_t offset, const Buffer& bytes) const;
+  void end_direct_writes() const;
 
   const int descriptor_;
   const std::string path_;
   const Access access_;
+  mutable std::atomic<bool> writes_directly_ = false;
   mutable std::atomic<uint64_t> written_bytes_ = 0;
   mutable std::atomic<bool> shows_its_pages_ = false;
 };

@@ -69,6 +69,12 @@ OpenFile::Source choose_source(int descriptor) {
   return OpenFile::Source::kPagesAnew;
 }
 
+// False if the file system has no direct output.
+bool begin_direct_writes(int descriptor) {
+  return reads_directly(descriptor) &&
+         fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_DIRECT) == 0;
+}
+
 // The kernel has all that it needs to know here, or on a disk of this machine.
 bool asks_nobody(const std::string& directory) {
   const std::string type = file_system_type(directory);
@@ -149,7 +155,8 @@ Result<void> RootDirectory::check_path(std::string_view path) const {
 Result<std::shared_ptr<OpenFile>> RootDirectory::open_file(std::string path, OpenMode mode) const {
   TRY_VOID(check_path(path));
   OpenFile::Access access{.is_local = is_local_,
-                          .keeps_synced_pages = mode != OpenMode::kCreateUncached};
+                          .keeps_synced_pages = mode != OpenMode::kCreateUncached,
+                          .cache_budget = cache_budget_};
   int descriptor = open_retrying(root_->descriptor(), path.c_str(), flags_of(mode));
   if (mode == OpenMode::kReadDevice) {
     if (descriptor < 0 && errno == EINVAL)
@@ -157,7 +164,11 @@ Result<std::shared_ptr<OpenFile>> RootDirectory::open_file(std::string path, Ope
     access.source = choose_source(descriptor);
   }
   if (descriptor < 0) return system_failure(errno, "open", full(path));
-  auto file = std::make_shared<OpenFile>(descriptor, full(path), access);
+  access.writes_directly =
+      is_local_ && must_be_new(mode) &&
+      cache_budget_->is_spent(access.keeps_synced_pages, CacheBudget::Clock::now()) &&
+      begin_direct_writes(descriptor);
+  auto file = std::make_shared<OpenFile>(descriptor, full(path), std::move(access));
   struct stat status{};
   if (fstat(descriptor, &status) != 0) return system_failure(errno, "look at", file->path());
   if (!S_ISREG(status.st_mode)) return fail(Code::kInvalid, "{} is not a file", file->path());
@@ -173,7 +184,8 @@ std::shared_ptr<OpenFile> RootDirectory::open_cached(const std::string& path) co
   const long descriptor =
       ::syscall(SYS_openat2, root_->descriptor(), path.c_str(), &how, sizeof how);
   if (descriptor < 0) return nullptr;
-  auto file = std::make_shared<OpenFile>(static_cast<int>(descriptor), full(path));
+  auto file = std::make_shared<OpenFile>(static_cast<int>(descriptor), full(path),
+                                         OpenFile::Access{.cache_budget = cache_budget_});
   struct stat status{};
   if (fstat(file->descriptor(), &status) != 0 || !S_ISREG(status.st_mode)) return nullptr;
   return file;

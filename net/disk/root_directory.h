@@ -49,6 +49,7 @@ class RootDirectory {
 
   std::shared_ptr<OpenFile> root_;  // null: no disk
   bool is_local_ = true;
+  std::shared_ptr<CacheBudget> cache_budget_ = std::make_shared<CacheBudget>();
 };
 
 }  // namespace dogfs::net
