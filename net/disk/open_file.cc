@@ -21,8 +21,6 @@ namespace dogfs::net {
 namespace {
 
 constexpr uint64_t kWriteBackBytes = 4 * limits::kMiB;
-// A shorter write is neither timed nor worth a request of its own to the device.
-constexpr size_t kLongWriteBytes = 128 * limits::kKiB;
 
 constexpr uint64_t kBlock = OpenFile::kDeviceBlockBytes;
 constexpr size_t kCheckedPagesMax = limits::kShardReadBytesMax / kBlock + 1;
@@ -70,6 +68,9 @@ std::unexpected<Error> sync_failure(int error, std::string_view act, std::string
   return failure;
 }
 
+OpenFile::OpenFile(int descriptor, std::string path)
+    : OpenFile(descriptor, std::move(path), Access{}) {}
+
 OpenFile::~OpenFile() { close(descriptor_); }
 
 bool OpenFile::is_work_to_close() const {
@@ -81,7 +82,7 @@ bool OpenFile::is_work_to_close() const {
 
 Result<Buffer> OpenFile::read(uint64_t offset, size_t length) const {
   TRY_VOID(check_disk_range(offset, length));
-  end_direct_writes();
+  direct_writes_.end();
   switch (access_.source) {
     case Source::kMemory: count_read(length); return read_memory(offset, length);
     case Source::kDevice: return read_directly(offset, length);
@@ -139,7 +140,7 @@ Result<Buffer> OpenFile::read_memory(uint64_t offset, size_t length) const {
 
 std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return std::nullopt;
-  if (writes_directly_ || !check_disk_range(offset, length)) return std::nullopt;
+  if (direct_writes_.is_active() || !check_disk_range(offset, length)) return std::nullopt;
   MutableBuffer into(length);
   size_t done = 0;
   while (done < length) {
@@ -171,7 +172,8 @@ bool OpenFile::shows_its_pages() const {
 // The mapping is never touched, so it costs no page tables and cannot raise SIGBUS.
 bool OpenFile::is_cached(uint64_t offset, size_t length) const {
   if (!access_.is_local || access_.source != Source::kMemory) return false;
-  if (writes_directly_ || !check_disk_range(offset, length) || !shows_its_pages()) return false;
+  if (direct_writes_.is_active() || !check_disk_range(offset, length) || !shows_its_pages())
+    return false;
   const auto page = static_cast<size_t>(getpagesize());
   const uint64_t begin = offset / page * page;
   const size_t size = offset + length - begin;
@@ -194,38 +196,19 @@ bool OpenFile::ends_by(uint64_t offset) const {
 
 Result<void> OpenFile::write(uint64_t offset, Buffer bytes) const {
   TRY_VOID(check_disk_range(offset, bytes.size()));
-  TRY(done, write_directly(offset, bytes));
+  const auto direct = direct_writes_.write(offset, bytes);
+  if (!direct) return system_failure(direct.error(), "write", path_);
+  const size_t done = *direct;
   if (done == bytes.size()) return {};
-  end_direct_writes();
+  direct_writes_.end();
   if (done > 0) return write_memory(offset + done, bytes.suffix(done));
-  if (!access_.cache_budget || bytes.size() < kLongWriteBytes) return write_memory(offset, bytes);
+  if (!access_.cache_budget || bytes.size() < DirectWrites::kBytesMin)
+    return write_memory(offset, bytes);
   const auto began = thread_cpu_time();
   auto written = write_memory(offset, bytes);
   access_.cache_budget->charge_write(bytes.size(), thread_cpu_time() - began,
                                      CacheBudget::Clock::now());
   return written;
-}
-
-// Returns the number of bytes written. The page cache must take the rest.
-Result<size_t> OpenFile::write_directly(uint64_t offset, const Buffer& bytes) const {
-  const auto address = reinterpret_cast<uintptr_t>(bytes.data());
-  if (!writes_directly_ || bytes.size() < kLongWriteBytes ||
-      (offset | address | bytes.size()) % kBlock != 0)
-    return 0;
-  for (;;) {
-    const ssize_t count =
-        pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (count >= 0) return static_cast<size_t>(count);
-    if (errno == EINVAL) return 0;  // the file system wants another alignment
-    if (errno != EINTR) return system_failure(errno, "write", path_);
-  }
-}
-
-// Each caller clears the flag itself, so that none goes on before the flag is gone.
-void OpenFile::end_direct_writes() const {
-  if (!writes_directly_) return;
-  fcntl(descriptor_, F_SETFL, fcntl(descriptor_, F_GETFL) & ~O_DIRECT);
-  writes_directly_ = false;
 }
 
 Result<void> OpenFile::write_memory(uint64_t offset, const Buffer& bytes) const {
@@ -246,6 +229,7 @@ Result<void> OpenFile::write_memory(uint64_t offset, const Buffer& bytes) const 
 }
 
 Result<void> OpenFile::sync() const {
+  direct_writes_.end();
   // Not repeated after any error: the kernel may have dropped the pages that it could not write.
   if (fdatasync(descriptor_) != 0) return sync_failure(errno, "sync", path_);
   if (!access_.keeps_synced_pages) posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
@@ -254,6 +238,7 @@ Result<void> OpenFile::sync() const {
 
 Result<void> OpenFile::truncate(uint64_t size) const {
   TRY_VOID(check_disk_range(size, 0));
+  direct_writes_.end();
   while (ftruncate(descriptor_, static_cast<off_t>(size)) != 0)
     if (errno != EINTR) return system_failure(errno, "truncate", path_);
   return {};
@@ -261,7 +246,7 @@ Result<void> OpenFile::truncate(uint64_t size) const {
 
 Result<void> OpenFile::extend(uint64_t from, uint64_t to) const {
   TRY_VOID(check_disk_range(from, to - from));
-  end_direct_writes();  // the C library may write single bytes instead
+  direct_writes_.end();
   int error = 0;
   do {
     error = posix_fallocate(descriptor_, static_cast<off_t>(from), static_cast<off_t>(to - from));

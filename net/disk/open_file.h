@@ -12,6 +12,7 @@
 #include "core/base/buffer.h"
 #include "core/base/error.h"
 #include "net/disk/cache_budget.h"
+#include "net/disk/direct_writes.h"
 
 namespace dogfs::net {
 
@@ -24,7 +25,7 @@ class OpenFile {
  public:
   // Direct input wants offset, length and memory to be multiples of what the device reads at least,
   // which is no more than this.
-  static constexpr uint64_t kDeviceBlockBytes = 4096;
+  static constexpr uint64_t kDeviceBlockBytes = DirectWrites::kAlignment;
   // Where reads get the bytes.
   enum class Source : uint8_t {
     kMemory,     // of the kernel, which asks the device for what it has not there
@@ -36,18 +37,18 @@ class OpenFile {
     // Else a server elsewhere is asked, perhaps even for what the kernel has in memory.
     bool is_local = true;
     bool keeps_synced_pages = true;  // false: each sync drops the file from the page cache
-    // The descriptor has O_DIRECT. It loses the flag for good at the first read, or at the first
-    // write that is short or not aligned.
+    // The descriptor has O_DIRECT. It loses the flag at the first call that is no long, aligned
+    // write.
     bool writes_directly = false;
     std::shared_ptr<CacheBudget> cache_budget = nullptr;  // is told of reads and long writes
   };
   // Takes over the descriptor.
-  OpenFile(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
+  OpenFile(int descriptor, std::string path);
   OpenFile(int descriptor, std::string path, Access access)
       : descriptor_(descriptor),
         path_(std::move(path)),
         access_(std::move(access)),
-        writes_directly_(access_.writes_directly) {}
+        direct_writes_(descriptor, access_.writes_directly) {}
   ~OpenFile();
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
@@ -82,14 +83,12 @@ class OpenFile {
   Result<Buffer> read_anew(uint64_t offset, size_t length) const;
   bool ends_by(uint64_t offset) const;
   bool shows_its_pages() const;
-  Result<size_t> write_directly(uint64_t offset, const Buffer& bytes) const;
   Result<void> write_memory(uint64_t offset, const Buffer& bytes) const;
-  void end_direct_writes() const;
 
   const int descriptor_;
   const std::string path_;
   const Access access_;
-  mutable std::atomic<bool> writes_directly_ = false;
+  mutable DirectWrites direct_writes_;
   mutable std::atomic<uint64_t> written_bytes_ = 0;
   mutable std::atomic<bool> shows_its_pages_ = false;
 };

@@ -4,6 +4,7 @@
 #include <string>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include "core/base/limits.h"
 #include "core/base/random.h"
@@ -83,7 +84,7 @@ TEST_CASE("a file that is written directly takes any sequence of writes and read
     const auto rarely = [&] { return random.below(12) == 0 ? 1 + random.below(5000) : 0; };
     std::string model;
     bool regular = true;
-    for (int step = 0; step < 5; ++step) {
+    for (int step = 0; step < 6; ++step) {
       const size_t gap = rarely();
       const size_t excess = rarely();
       const size_t shift = rarely();
@@ -94,6 +95,11 @@ TEST_CASE("a file that is written directly takes any sequence of writes and read
       if (regular) CHECK_EQ((fcntl(descriptor, F_GETFL) & O_DIRECT) != 0, direct);
     }
     REQUIRE(file.sync());
+    struct stat status{};
+    REQUIRE_EQ(fstat(descriptor, &status), 0);
+    // Space that was allocated ahead is free again. XFS keeps some of its own after buffered
+    // writes.
+    if (direct && regular) CHECK_LT(status.st_blocks * 512, model.size() + 128 * limits::kKiB);
     const auto read = file.read(1, model.size());
     REQUIRE(read);
     CHECK((read->text() == std::string_view(model).substr(1)));
