@@ -88,8 +88,9 @@ echo '{"part":"unmatched","files":1}'
             .starts_with("bench namespace --files 1000 --directories 2 --json\n"));
   CHECK(compare("speed", "1000").out.contains("speed is not a figure"));
   const Outcome refused = compare("files", "1");
-  CHECK_NE(refused.exit_code, 0);
+  CHECK_EQ(refused.exit_code, 2);
   CHECK(refused.out.contains("--files"));
+  CHECK(!refused.out.contains(R"(\"error\")"));
 }
 
 TEST_CASE("the benchmark of TLS counts passes of AES, beside its plain programs") {

@@ -78,6 +78,21 @@ FiguresOfRun read_figures_of_run(const std::filesystem::path& log) {
   return figures;
 }
 
+// Replaces the end of the log in a failed run's error with the run's own message, if it gave one.
+Error error_of_run(const std::string& program, const std::filesystem::path& log, Error error) {
+  std::ifstream in(log);
+  for (std::string line; std::getline(in, line);) {
+    const auto row = nlohmann::json::parse(line, nullptr, false);
+    if (!row.is_object() || !row.contains("error")) continue;
+    const nlohmann::json& told = row.at("error");
+    if (!told.contains("message") || !told.at("message").is_string()) continue;
+    const bool is_invalid = told.value("code", nlohmann::json()) == code_name(Code::kInvalid);
+    return {is_invalid ? Code::kInvalid : error.code,
+            fmt::format("{}: {}", program, told.at("message").get<std::string>())};
+  }
+  return error;
+}
+
 void add_pair_of_runs(PairedFigures& figures, const FiguresOfRun& own, const FiguresOfRun& other) {
   for (const auto& [name, rounds] : own) {
     const auto found = other.find(name);
@@ -113,7 +128,8 @@ void report_pairs(Output& output, const PairedFigures& figures) {
     std::vector<std::string> cells{name.first, name.second};
     const auto add = [&](const char* key, double value) {
       row[key] = value;
-      cells.push_back(fmt::format("{:.2f}", value));
+      const bool is_tiny = value > 0 && value < 0.1;
+      cells.push_back(is_tiny ? fmt::format("{:.2g}", value) : fmt::format("{:.2f}", value));
     };
     add("this", median(figure.own));
     add("other", median(figure.other));
@@ -148,7 +164,7 @@ Result<void> run_compare_bench(Output& output, const CompareBenchOptions& option
       words.emplace_back("--json");
       const auto ran = run_timed(words, log, signals, Interruption::kOnce);
       signal = signals.signal();
-      TRY_VOID(ran);
+      if (!ran) return fail(error_of_run(words.front(), log, ran.error()));
       runs[build] = read_figures_of_run(log);
     }
     add_pair_of_runs(figures, runs[0], runs[1]);
