@@ -297,8 +297,10 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   Result<void> parsed = reply ? rpc::parse(reply->message, body) : fail(reply.error());
   if (!parsed) {
     outcome.reply = fail(std::move(parsed).error());
-    // The server was there and needed longer. Later requests get more time, too.
-    if (outcome.reply.error().is(Code::kUnknown) && env_.now() >= search.attempted + limit &&
+    // The server was there and needed longer. Later requests get more time, too. A server whose
+    // clock runs fast reports that before the limit has passed here.
+    if (outcome.reply.error().is(Code::kUnknown) &&
+        env_.now() >= search.attempted + limit * 3 / 4 &&
         rpc_.estimate(to).heard > search.attempted + limit / 2) {
       slow_answer_ = std::max(slow_answer_, limit);
       search.outlasted = true;

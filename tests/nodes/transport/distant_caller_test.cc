@@ -28,9 +28,9 @@ std::vector<Address> numbered_servers(int first, int last) {
 // Six scripted metadata servers, and a client that initially knows only the first three.
 class DistantCaller {
  public:
-  DistantCaller() {
+  explicit DistantCaller(int server_drift_ppm = 0) {
     for (const Address& address : numbered_servers(1, 6)) {
-      sim::Host& host = world.add_host(address.host, {});
+      sim::Host& host = world.add_host(address.host, {.drift_ppm = server_drift_ppm});
       host.set_main([this, address](Env& env) { return serve(env, address); });
       host.boot();
     }
@@ -152,14 +152,17 @@ TEST_CASE("at 2 Mbit/s, long and queued requests neither fail nor are sent twice
 }
 
 TEST_CASE("a leader that needs longer than an attempt gets more time from then on") {
-  DistantCaller scene;
-  scene.work = 4500ms;
-  int failed = 0;  // failures while the timeout of an attempt grows
-  while (failed <= 2 && !scene.change(1).empty()) ++failed;
-  CHECK_LE(failed, 2);
-  scene.requests = 0;
-  CHECK_EQ(scene.change(1), "");
-  CHECK_EQ(scene.requests, 1);
+  for (const int drift_ppm : {0, -10'000, 10'000}) {
+    CAPTURE(drift_ppm);
+    DistantCaller scene(drift_ppm);
+    scene.work = 4500ms;
+    int failed = 0;  // failures while the timeout of an attempt grows
+    while (failed <= 2 && !scene.change(1).empty()) ++failed;
+    CHECK_LE(failed, 2);
+    scene.requests = 0;
+    CHECK_EQ(scene.change(1), "");
+    CHECK_EQ(scene.requests, 1);
+  }
 }
 
 TEST_CASE("a slow name server delays requests, and a dead name server is named") {
