@@ -188,8 +188,10 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   const FileHandle file = row.identity(name->file());
   if (row.posix.link) row = *tables.file(file);
   if (row.pack || row.posix.type != FileType::kRegular) return {};
-  const placement::Policy policy =
-      step.removed_from.value_or(policy_of_names(tables, step.directory, row));
+  // All names of a file must ask for the same policy, or their steps would undo each other.
+  const placement::Policy policy = step.removed_from && row.posix.links.empty()
+                                       ? *step.removed_from
+                                       : policy_of_names(tables, step.directory, row);
   // A removed file may be restored to any place, so its blocks are never weakened.
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);

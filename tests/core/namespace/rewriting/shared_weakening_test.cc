@@ -1,4 +1,4 @@
-// The weakening of a block whose files are converted by different metadata groups.
+// The conversion of blocks and files that several names share.
 #include <string>
 #include <utility>
 
@@ -35,6 +35,22 @@ TEST_CASE("a shared block is weakened although the group of its first file has f
   CHECK_FALSE(is_weakened_after(first));
   CHECK(is_weakened_after(second));
   fs.check_all();
+}
+
+TEST_CASE("two removed names of a file do not convert it back and forth") {
+  PosixFixture fs;
+  fs.must(MakeDirectory{"/one", false, *placement::Policy::parse("rep-2")});
+  fs.put("/one/f", std::string(5000, 'x'), 5000);
+  fs.must(Copy{.from = "/one/f", .to = "/one/copy"});
+  fs.change(LinkEntry{.path = "/one/g", .linked = fs.name("/one/f")});
+  const FileHandle file = fs.status("/one/f").file;
+  const auto policy_after = [&](const char* name, const char* removed_from) {
+    const FileStep step{file.home, name, *placement::Policy::parse(removed_from)};
+    REQUIRE(fs.lead(fs.owner_of(slot_of(file.file)), ConvertFiles{{step}}));
+    return fs.joined().tables().file(file)->policy.text();
+  };
+  const std::string first = policy_after("f", "rs-2-1");
+  CHECK_EQ(policy_after("g", "rep-2"), first);
 }
 
 }  // namespace
