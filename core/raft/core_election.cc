@@ -47,7 +47,11 @@ bool Core::may_campaign() const {
 bool Core::hears_leader() const {
   if (MUTANT("M16", "there is no pre-vote and no check-quorum")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
-  return leader() && now_ - election_timer_start_ < election_ticks();
+  if (!leader()) return false;
+  // Whoever asks for a vote misses the leader, too. So the doubled timeout is not needed here.
+  const uint64_t round_trip = leader_round_trip_.value_or(link_to(leader()).round_trip);
+  const TimeoutEstimator undoubled(options_.election_ticks);
+  return now_ - election_timer_start_ < undoubled.ticks({round_trip, round_trip});
 }
 
 void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& request) {

@@ -144,6 +144,29 @@ TEST_CASE("repeated kills and a long partition do not slow the next failover") {
   CHECK_EQ(group.timeout(), Options().election_ticks);
 }
 
+TEST_CASE("a follower with a doubled timeout does not hold up the election of another member") {
+  DelayedGroup group(1);
+  for (int kills = 0; kills < 4; ++kills) {
+    group.pass(60);
+    const NodeId killed = group.cluster.leader();
+    group.cluster.crash(killed);
+    group.pass(40);
+    group.cluster.restart(killed);
+  }
+  group.pass(20);
+  const NodeId leader = group.cluster.leader();
+  uint64_t longest = 0;
+  for (const auto& [node, server] : group.cluster.servers()) {
+    if (node == leader || longest > 30) continue;
+    group.cluster.step(node, ReportLinks{{{leader, {.round_trip = 50}}}});
+    longest = group.cluster.core(node)->election_ticks();
+  }
+  REQUIRE_GT(longest, 30);
+  group.cluster.crash(leader);
+  group.pass(30);
+  CHECK(group.cluster.leader());
+}
+
 TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
   TimeoutEstimator patience(10);
   const TimeoutEstimator::RoundTrip queued{.likely = 0, .longest = 30};
