@@ -87,7 +87,12 @@ EntryImage WantedImages::unfinished_directory(const RecordPair& pair, bool needs
       pair.path == rules.to && pair.saved->image.quota == metadata::Quota();
   const bool lifts_quota =
       !pair.has_directory() || (rules.settings && needs_space && !is_standbys_own);
-  const metadata::Quota meanwhile = lifts_quota ? metadata::Quota() : pair.present->image.quota;
+  metadata::Quota meanwhile = lifts_quota ? metadata::Quota() : pair.present->image.quota;
+  // A limit that only the standby has is recorded nowhere else, so it must stay.
+  if (rules.removes && pair.path == rules.to) {
+    if (!pair.saved->image.quota.bytes) meanwhile.bytes = image.quota.bytes;
+    if (!pair.saved->image.quota.entries) meanwhile.entries = image.quota.entries;
+  }
   if (std::exchange(image.quota, meanwhile) != meanwhile && !rules.removes)
     set_label(image.attributes.labels, metadata::LabelKind::kXattr, kQuotaDueLabel, "");
   return image;

@@ -73,6 +73,17 @@ void narrow_restored_top(ProgramEntry& top, const std::vector<const ProgramEntry
   }
 }
 
+std::string settings_in_words(const DirectorySettings& settings) {
+  const auto shown = [](const auto& value) { return value ? fmt::to_string(*value) : "-"; };
+  return fmt::format(
+      "[policy {}, block {}, cell {}, content mode {}, key {}, quota {} {}, public {}]",
+      settings.policy ? settings.policy->text() : "-", shown(settings.block_bytes),
+      shown(settings.cell_bytes),
+      settings.content_mode ? static_cast<int>(*settings.content_mode) : -1,
+      shown(settings.encryption_key), shown(settings.quota.bytes), shown(settings.quota.entries),
+      settings.is_public);
+}
+
 std::string flaw_of_entry(ProgramEntry promised, const ProgramEntry& found) {
   metadata::InodeAttributes& wanted = promised.attributes;
   if (promised.derives_rights) {
@@ -97,7 +108,9 @@ std::string flaw_of_entry(ProgramEntry promised, const ProgramEntry& found) {
   }
   if (promised.describe() != found.describe())
     return fmt::format("is {}, and should be {}", found.describe(), promised.describe());
-  if (promised.settings != found.settings) return "has other settings";
+  if (promised.settings != found.settings)
+    return fmt::format("has the settings {}, and should have {}", settings_in_words(found.settings),
+                       settings_in_words(promised.settings));
   if (promised.modified && found.modified && promised.modified != found.modified)
     return "has another time";
   if (!promised.is_new && promised.inode != found.inode) return "has another id";
