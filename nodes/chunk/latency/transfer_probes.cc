@@ -26,6 +26,7 @@ constexpr size_t kTrainLoadBytes = 24 * limits::kKiB;
 constexpr Duration kTrainLasts = 500ms;
 constexpr Duration kTrainPingLimit = waits::kAnswer;
 constexpr int kControlPingsMax = 4;
+constexpr int kRoundTripsOfShard = 3;  // begin, write and finish
 constexpr Duration kQuickTrain = placement::Outliers::kMargin / 2;
 constexpr Duration kFarPing = 5ms;
 constexpr Duration kTrainsApart = 2s;
@@ -169,7 +170,9 @@ Task<std::optional<Duration>> TransferProbes::time_packet_train(Address peer, Bu
   // On a long link, a window that is still small costs another round trip in each direction.
   const Duration by_distance = pacing >= rpc::kWideAreaRoundTrip ? 3 * pacing : pacing;
   const Duration excess = kTrainPairs * std::max(pair - (2 * usual) - by_distance, Duration());
-  co_return excess;
+  if (pacing >= rpc::kWideAreaRoundTrip) co_return excess;
+  // The queue of a full link hides the time for the bytes, and delays each round trip of a shard.
+  co_return excess + (kRoundTripsOfShard * (usual - pacing));
 }
 
 }  // namespace dogfs::nodes
