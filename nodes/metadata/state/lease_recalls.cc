@@ -17,6 +17,14 @@ constexpr Duration kLeaseEndRetry = 100ms;
 // The rows of a mount that is idle or dead are kept for this long, unless a writer needs them.
 constexpr Duration kIdleHolderKeptFor = 1h;
 
+// Clock rates may differ by more than a lease allows for, if --lease-drift-percent says so.
+Duration lease_silence(MetadataGroup& group) {
+  const auto percent =
+      static_cast<int64_t>(group.host().core().options().lease_drift_percent.value_or(0));
+  return std::max(metadata::kDirectoryLeaseSilence,
+                  metadata::kDirectoryLeaseTime * (100 + percent) / 100);
+}
+
 }  // namespace
 
 const metadata::DirectoryLeaseIndex& LeaseRecalls::index() const {
@@ -41,7 +49,7 @@ Task<> LeaseRecalls::watch_terms() {
 // The previous leader may have renewed the leases just before the election.
 LeaseRecalls::Holder& LeaseRecalls::holder(Epoch epoch) {
   follow_term();
-  Instant until = elected_ + metadata::kDirectoryLeaseSilence;
+  Instant until = elected_ + lease_silence(group_);
   if (MUTANT("M7741", "a new leader does not wait for the holders of leases")) until = elected_;
   if (epoch.value > elected_at_index_.value) until = env_.now();
   return holders_.try_emplace(epoch, Holder{until}).first->second;
@@ -161,7 +169,7 @@ bool LeaseRecalls::hear(const metadata::DirectoryLeaseQuery& query, uint64_t rig
   if (known.is_ending || query.pauses || query.sequence <= known.paused_by ||
       (known.owes_confirmation() && !confirms))
     return false;
-  known.relies_until = env_.now() + metadata::kDirectoryLeaseSilence;
+  known.relies_until = env_.now() + lease_silence(group_);
   return true;
 }
 
