@@ -310,6 +310,8 @@ Task<std::optional<Address>> ServerPaths::search_after_failure(Attempt& attempt)
   attempt.server.next_search = env_.now() + kFailureSearchEvery;
   attempt.inquiry = inquire(request, false);
   for (;;) {
+    // An inquiry that another request began may end before this search does.
+    if (attempt.inquiry->expired()) attempt.inquiry = inquire(request, false);
     if (auto next = conclude(attempt)) co_return next;
     if (!attempt.inquiry || attempt.inquiry->exhausted() || env_.now() >= end) break;
     co_await inquiries_.wait(std::min(attempt.inquiry->next_look(), end));
