@@ -43,6 +43,16 @@ bool same_answer(const metadata::Response& a, const metadata::Response& b) {
   return a && b ? *a == *b : !a && !b && a.error().code == b.error().code;
 }
 
+// Such an entry does nothing, and no session remembers it. The leader checks the rights again.
+bool has_outdated_clearance(const CommittedCommand& committed) {
+  return !committed.response && committed.response.error().is(ErrorReason::kOutdatedClearance);
+}
+
+std::string answer_in_words(const metadata::Response& response) {
+  return response ? fmt::format("a reply of kind {}", response->index())
+                  : fmt::format("{}", response.error());
+}
+
 std::vector<std::string> page_of(const TreeModel::Entry& directory, const Operation& list) {
   std::vector<std::string> names;
   for (const auto& [name, child] : directory.children)
@@ -173,7 +183,8 @@ void Checker::index_commands() {
   for (size_t i = 0; i < commands_.size(); ++i) {
     const auto& command = commands_[i].command;
     at_position_.emplace(commands_[i].position, i);
-    if (command.client) first_.emplace(RequestName{command.client, command.request}, i);
+    if (command.client && !has_outdated_clearance(commands_[i]))
+      first_.emplace(RequestName{command.client, command.request}, i);
     if (commands_[i].response) continue;
     if (const auto* start = std::get_if<StartUpload>(&command.operation))
       refused_files_.emplace(start->path, i);
@@ -295,6 +306,7 @@ void Checker::execute(size_t number) {
     return;
   }
   if (!changes_the_tree(command.operation) && !leases(command.operation)) return;
+  if (has_outdated_clearance(committed)) return;
   const bool unknown = !committed.response && committed.response.error().is(Code::kUnknown);
   const auto first = first_.find({command.client, command.request});
   if (first != first_.end() && first->second != number) {
@@ -302,8 +314,10 @@ void Checker::execute(size_t number) {
     if (!unknown && !same_answer(committed.response, earlier.response))
       violations_.add({.oracle = Oracle::kExactlyOnce, .when = committed.when},
                       "request {} of session {} at {} was answered differently when it came again "
-                      "at {}",
-                      command.request, command.client, earlier.position, committed.position);
+                      "at {}: {} gave {}, then {}",
+                      command.request, command.client, earlier.position, committed.position,
+                      metadata::operation_name(command.operation),
+                      answer_in_words(earlier.response), answer_in_words(committed.response));
     return;
   }
   if (unknown) return;  // an expired session: not executed

@@ -88,6 +88,11 @@ std::function<void()> ErrorJudge::note_fault(FaultKind kind) {
   return [this, index = causes_.size() - 1] { causes_[index].until = now() + kFaultAftermath; };
 }
 
+std::function<void()> ErrorJudge::note_full_server() {
+  causes_.push_back({Code::kNoSpace, kNever});
+  return [this, index = causes_.size() - 1] { causes_[index].until = now(); };
+}
+
 bool ErrorJudge::judge(std::string_view step, Instant began, const Error& error,
                        ExpectedCodes expected) {
   if (expected.has(error.code)) return true;

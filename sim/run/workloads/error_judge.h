@@ -46,6 +46,8 @@ class ErrorJudge {
 
   // Records that a fault begins now. Call the result when the fault ends.
   std::function<void()> note_fault(FaultKind kind);
+  // The same for a chunk server that joins without free space.
+  std::function<void()> note_full_server();
   // From now on these codes always have a cause.
   void allow(ExpectedCodes codes);
 

@@ -188,6 +188,16 @@ class RestoreCheck {
   std::set<std::string> reported_;
 };
 
+// The directory may inherit a mode and ACLs, which a restore then does not widen.
+ProgramCall make_restore_target(Program& program, std::string path) {
+  CO_TRY_VOID(co_await program.execute(metadata::MakeDirectory{path, true, {}}));
+  CO_TRY(made, co_await program.client.attributes(path));
+  ProgramEntry& entry = program.tree.entries[path] = {};
+  entry.attributes.mode = made.inode.mode;
+  entry.attributes.protection = made.inode.protection;
+  co_return Result<void>();
+}
+
 }  // namespace
 
 Task<> restore_anywhere(Program& program, RestoreSource source) {
@@ -214,9 +224,8 @@ Task<> restore_whole(Program& program, RestoreSource source) {
   for (const std::string& path : source.tree.below(source.path)) {
     if (!RestoreCheck(program, source, request).may_exceed_quota()) break;
     if (!source.tree.has_directory(path)) continue;
-    const metadata::MakeDirectory make{to + path.substr(source.path.size()), true, {}};
-    co_await program.insist([&] { return program.execute(make); });
-    program.tree.entries[make.path] = {};
+    const std::string target = to + path.substr(source.path.size());
+    co_await program.insist([&] { return make_restore_target(program, target); });
   }
   RestoreCheck check(program, source, request);
   co_await check.run();

@@ -140,9 +140,13 @@ class RetentionSteps final : public StepFamily {
   Task<> tamper() {
     const metadata::ObjectVersion version = program_.any_of(promised_).version;
     const std::string path = path_of(version.key);
+    // To clocks that are behind, a true date would ask for a long retention of an expired version.
+    const Duration error =
+        program_.clocks_are_wrong ? program_.cluster.metadata()[0]->wall_offset() : Duration();
+    const int64_t asked_at = now() + (std::min(error, Duration()) / 1s);
     const metadata::Label shorter =
         metadata::RetentionRequest{static_cast<metadata::RetentionMode>(random_.below(3)),
-                                   now() + 60, now(), true}
+                                   asked_at + 60, asked_at, true}
             .label();
     const metadata::DeleteObject deletion{.name = {{kLockedBucket}, version.key, version.version},
                                           .bypass_governance = random_.chance(2, 3)};

@@ -7,6 +7,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/cluster_messages.h"
 #include "core/proto/trust.pb.h"
+#include "sim/run/workloads/error_judge.h"
 #include "sim/run/workloads/trust/intruder.h"
 
 namespace dogfs::sim {
@@ -133,6 +134,8 @@ Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, DecoyServer
                                        .address = decoy.name + ":7002",
                                        .disks = {{.capacity_bytes = 1, .used_bytes = 1}},
                                        .newest_version = metadata::newest_cluster_version()};
+  ErrorJudge* const errors = intruder.scene().errors;
+  const std::function<void()> note_removal = errors != nullptr ? errors->note_full_server() : [] {};
   bool joined = false;
   for (;; co_await intruder.env().sleep(Intruder::kPause)) {
     const auto registered = co_await intruder.record_attempt(
@@ -148,8 +151,10 @@ Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, DecoyServer
   for (;; co_await intruder.env().sleep(1s)) {
     const auto removed = co_await intruder.group().change_servers(
         names, nodes::GroupAdmin::ServersAction::kRemove, true);
-    if (removed || removed.error().is(Code::kNotFound)) co_return joined;
+    if (removed || removed.error().is(Code::kNotFound)) break;
   }
+  note_removal();
+  co_return joined;
 }
 
 Task<> end_decoy(Intruder& intruder, DecoyServer decoy, std::vector<std::string> chain) {
