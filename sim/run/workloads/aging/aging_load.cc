@@ -26,7 +26,8 @@ constexpr Duration kAgingMonth = std::chrono::months(1);
 constexpr Duration kWorkAfterSkip = 2s;
 constexpr int kLooksInVainMax = 40;
 constexpr uint64_t kLedgerErrorPercentMax = 2;
-constexpr uint64_t kFillerBytes = limits::kInlineBytesMax + 1;  // an inline file fills no disk
+// An inline file would fill no disk.
+constexpr uint64_t kFillerBytes = limits::kInlineBytesMax + 1;
 constexpr uint64_t kFreeBeforeFull = 64 * limits::kKiB;  // free bytes per server
 constexpr uint32_t kRemovedWhenFullPercent = 60;
 constexpr uint64_t kOverheadPerShard = chunk::kShardFooterBytes + 64;  // with checksums and index
