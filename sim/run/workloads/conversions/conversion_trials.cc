@@ -18,7 +18,8 @@ constexpr const char* kTrialTop = "/converted-trials";
 constexpr const char* kTrialTree = "/converted-trials/tree";
 constexpr const char* kTrialNeighbour = "/converted-trials/neighbour";
 constexpr uint64_t kTrialFiles = 3;
-constexpr uint64_t kTrialFileBytes = 20'000;
+// An inline file would need no conversion.
+constexpr uint64_t kTrialFileBytes = limits::kInlineBytesMax + 1;
 constexpr Duration kTrialEndsWithin = 90s;
 constexpr Duration kTrialPoll = 250ms;
 constexpr Duration kTrialWatchedFor = 4s;  // long enough to convert a trial's tree

@@ -257,7 +257,8 @@ class RewriterSteps final : public StepFamily {
     co_await program_.skip_time(21min);
     CO_TRY(status, co_await client_.cluster_status());
     if (status.counters.garbage_bytes + status.counters.append_blocks > 0)
-      co_return std::string("garbage or append logs stay");
+      co_return fmt::format("{} bytes of garbage and {} append logs stay",
+                            status.counters.garbage_bytes, status.counters.append_blocks);
     NeededSpace needed;
     CO_TRY_VOID(co_await program_.read(program_.top, 0, needed.trees[0], false));
     CO_TRY(all, co_await nodes::list_tree_snapshots(client_));
