@@ -260,16 +260,24 @@ void RewritePlanner::consider(RewriteReason reason, uint64_t id,
       if (countable) plan.operations.emplace_back(metadata::CountLiveBytes{block, candidate.file});
       return ended({.reason = reason, .sources = {id}}, tables, moment.now);
     }
-    case RewriteReason::kSlowLog:
+    case RewriteReason::kSlowLog: {
+      const auto is_being_emptied = [this](const metadata::MovedRange& range) {
+        return busy_.contains(source_of(RewriteReason::kSparse, range.from.value));
+      };
       if (auto join = planned_join(tables, candidate.file);
-          join && !MUTANT("M4105", "the blocks of a slow log are never joined"))
+          join && std::ranges::none_of(join->task.ranges, is_being_emptied) &&
+          !MUTANT("M4105", "the blocks of a slow log are never joined"))
         hand_over(*std::move(join), plan);
       return;
+    }
     case RewriteReason::kInline:
       if (candidate.since <= moment.cold) part = planned_eviction(tables, candidate.file);
       break;
     case RewriteReason::kSparse:
     case RewriteReason::kTiny:
+      if (const auto file = tables.first_referrer(block, {});
+          file && busy_.contains(source_of(RewriteReason::kSlowLog, file->file.value)))
+        return;
       if (candidate.since <= moment.settled ||
           (reason == RewriteReason::kSparse &&
            rounds_[std::to_underlying(reason)].after->live_percent < moment.hurried_below_percent))
