@@ -258,9 +258,14 @@ void Connection::take_pong(const FrameHeader& pong, Receiver& receiver) {
 // Behind a deep queue, TCP takes several long round trips to repeat a lost packet. While other
 // connections fill the link, the repetitions get lost too, and TCP doubles its wait each time.
 Duration Connection::silent_limit(const Receiver& receiver) const {
-  const Duration starved = std::min(
-      std::max(receiver.link_last_full(), reader_.heard()) - reader_.heard(), waits::kStall);
-  const bool was_congested = congested_ > reader_.heard() - options_.silent_limit;
+  const Instant lately = reader_.heard() - options_.silent_limit;
+  // A server cannot see its client's other connections, so it assumes the worst of an uploader.
+  const Duration starved =
+      !is_client_ && reader_.inflow()->streamed() > lately
+          ? waits::kStall
+          : std::min(std::max(receiver.link_last_full(), reader_.heard()) - reader_.heard(),
+                     waits::kStall);
+  const bool was_congested = congested_ > lately;
   return options_.silent_limit +
          std::max(starved, stall_allowance(was_congested ? congested_rate_ : 0)) +
          std::min(waits::kRoundTrips * ping_took_, 3 * options_.silent_limit);

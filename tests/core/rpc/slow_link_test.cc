@@ -103,6 +103,21 @@ TEST_CASE("a connection outlives a pause only while other connections fill the c
   }
 }
 
+TEST_CASE("a server waits for an uploader whose other connections may starve this connection") {
+  Nodes nodes(1);
+  narrow_the_client(nodes, 20ms);
+  nodes.serve(echo_setup(0ms));
+  nodes.run_client([&](Env&, Client& client) -> Task<> {
+    std::ignore = co_await client.call(nodes.address, kEcho, {}, 60s, pattern(2 * limits::kMiB, 1));
+  });
+  CHECK_FALSE(nodes.finish(5s));
+  nodes.world.fabric().block(nodes.client_host, nodes.server_host);
+  nodes.world.run_for(nodes.options.silent_limit + waits::kStall - 1s);
+  CHECK_EQ(nodes.server->connections(), 1);
+  nodes.world.run_for(10s);
+  CHECK_EQ(nodes.server->connections(), 0);
+}
+
 TEST_CASE("a first call succeeds behind a slow name server and a long round trip") {
   Nodes nodes(1);
   narrow_the_client(nodes, 700ms);
