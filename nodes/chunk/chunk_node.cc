@@ -229,7 +229,8 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
                             .address = std::move(address)};
   registration.newest_version =
       options_.newest_version.value_or(metadata::newest_cluster_version());
-  if (!identity) {
+  const bool is_new = !identity;
+  if (is_new) {
     CO_TRY(joined, co_await join(registration));
     identity = joined;
   }
@@ -240,7 +241,9 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
       co_await trust_->join(parts_->metadata, {identity->node, identity->store, options_.name}));
   auto starts = std::make_unique<DirectoryStarts>(env_, *disks_);
   registration.replace_lost = options_.replace_lost;
-  CO_TRY_VOID(co_await announce(registration, *starts));
+  // The leader places shards on a server from its join on, so a new server must serve at once.
+  // Its directories are no copies, and its heartbeat registers their first start.
+  if (!is_new) CO_TRY_VOID(co_await announce(registration, *starts));
   registration.replace_lost = false;  // a disk that fails later is not given up
   co_await trust_->copy_to_all_disks();
   CO_TRY(logs, co_await chunk::AppendDisks::open(env_, *disks_));
@@ -288,6 +291,8 @@ Task<Result<chunk::StoreIdentity>> ChunkNode::join(Registration registration) {
   co_await end_joining(first, disks_->path(0));
   parts_->rpc_client.become(joined->node, store);
   env_.log().info("joined cluster {:016x} as node {}", identity.cluster.value, joined->node);
+  co_await trust_->catch_up(parts_->metadata, {identity.node, store, registration.name},
+                            joined->trust_stamp);
   co_return identity;
 }
 

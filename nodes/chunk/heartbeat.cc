@@ -193,6 +193,10 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
   children.spawn(transfer_probes_.run());
   co_await witness_.load_saved();
   children.spawn(witness_.run());
+  if (registration_.starts.empty()) {  // a server that has just joined
+    registration_.starts = co_await parts_.starts.count();
+    counted_ = true;
+  }
   for (;;) {
     if (!registered_ || std::exchange(counted_, false)) {
       ended = co_await register_again();

@@ -141,6 +141,8 @@ Task<Result<rpc::Reply>> LocalMetadata::register_node(rpc::Call call) {
   proto::RegisterRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   CO_TRY(operation, proto::operation_of(request));
+  if (request.node && model_.known_server_registers_in > Duration())
+    co_await env_.sleep(model_.known_server_registers_in);
   const auto& map = model_.machine.cluster_map();
   if (!request.replace_lost)
     CO_TRY_VOID(metadata::check_blank(map, operation, request.disks[0].name));

@@ -34,6 +34,7 @@ struct MetadataModel {
   // What a test sees and turns.
   int executed = 0;         // commands that reached the machine, repeated ones included
   int replies_to_lose = 0;  // of the next commands
+  Duration known_server_registers_in{};
   bool compacts = false;    // hands sparse blocks out, at every heartbeat
   int moves = 0;            // of bytes in packs, that were done
   int64_t lost = 0;         // verdicts against shards and logs

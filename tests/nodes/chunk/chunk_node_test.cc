@@ -243,6 +243,25 @@ TEST_CASE("a server with a new disk takes no shard that was meant for its predec
   CHECK_EQ(answer(NodeId(0)), "ok");
 }
 
+TEST_CASE("a new server takes shards from its join on, before its start is registered") {
+  LocalCluster cluster({});
+  const NodeId before = node_named(cluster, "chunk-3").id;
+  cluster.metadata.known_server_registers_in = 1h;
+  cluster.replace_lost = true;
+  cluster.chunk(3).lose_disk();
+  cluster.chunk(3).boot();
+  cluster.world.run_for(5s);
+  const NodeId joined = node_named(cluster, "chunk-3").id;
+  REQUIRE_NE(joined.value, before.value);
+  std::string code;
+  REQUIRE(cluster.run([&](Env& env, Client&) { return begin_shard(env, joined, code); }));
+  CHECK_EQ(code, "ok");
+  CHECK(node_named(cluster, "chunk-3").starts.empty());
+  cluster.metadata.known_server_registers_in = {};
+  cluster.world.run_for(30s);
+  CHECK_EQ(node_named(cluster, "chunk-3").starts.size(), 1);
+}
+
 TEST_CASE("a server or the client killed at one of many events leaves no frame, and files whole") {
   const auto bytes = pattern(100'000, 1);
   for (uint64_t at = 20; at < 1500; at += 37) {
