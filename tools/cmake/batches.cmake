@@ -26,8 +26,7 @@ dogfs_batch(node_metadata   LIGHT   WITH metadata_leader metadata_security metad
                                          metadata_membership metadata_snapshots)
 
 # The command line.
-dogfs_batch(health          NONE    WITH procedures)
-dogfs_batch(recovery_procedures NONE)
+dogfs_batch(health          NONE    WITH procedures recovery_procedures)
 dogfs_batch(cli             LIGHT   WITH transfer)
 dogfs_batch(server          NONE    WITH master_key local_cluster session cluster_commands keys
                                          security files admin recovery)
@@ -35,8 +34,8 @@ dogfs_batch(dogfs           NONE)
 
 # Gateway and mount.
 dogfs_batch(gateway         MEDIUM  WITH gateway_objects gateway_auth gateway_s3)
-dogfs_batch(gateway_rest    ROUGH   WITH oidc gateway_sso gateway_import gateway_console)
-dogfs_batch(backup          ROUGH   WITH backup_store)
+dogfs_batch(gateway_rest    ROUGH   WITH oidc gateway_sso gateway_import gateway_console
+                                         backup_store backup)
 dogfs_batch(mount           MEDIUM  WITH gateway_http)
 dogfs_batch(tool_gateway    NONE)
 dogfs_batch(tool_mount      LIGHT)
@@ -45,7 +44,7 @@ dogfs_batch(tool_mount      LIGHT)
 dogfs_batch(sim_check       LIGHT   WITH sim_record sim_durability)
 dogfs_batch(sim_run         ROUGH   WITH sim_scenario sim_cluster sim_faults sim_workloads sim_shrink
                                          sim_play sim_rehearsal)
-dogfs_batch(sim             LIGHT   WITH view)
+dogfs_batch(sim             ROUGH   WITH view)
 dogfs_batch(c_sim           LIGHT)
 dogfs_batch(dogfs-sim       NONE)
 dogfs_batch(staging         NONE)

@@ -6,7 +6,7 @@
 if(DOGFS_INCREMENTAL)
   set(DOGFS_FAMILIES cli env base)
 else()
-  set(DOGFS_FAMILIES cli node_client env namespace_api base)
+  set(DOGFS_FAMILIES cli sim_run node_client env namespace_api base)
 endif()
 
 function(dogfs_family_header out family)

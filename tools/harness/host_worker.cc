@@ -15,7 +15,7 @@ HostWorker::HostWorker(std::shared_ptr<Stage> stage)
 
 HostWorker::~HostWorker() { shut_down(); }
 
-std::shared_ptr<Call> HostWorker::begin(Request request) {
+std::shared_ptr<dogfs::Call> HostWorker::begin(Request request) {
   const std::scoped_lock held(stage_->turns);
   if (!*serves_) throw Failure(Code::kClosed, "the client is closed; add another");
   stage_->before_call(*host_);
@@ -25,7 +25,7 @@ std::shared_ptr<Call> HostWorker::begin(Request request) {
   return Worker::begin(std::move(watched));
 }
 
-bool HostWorker::await(Call& call, Call::Patience) {
+bool HostWorker::await(dogfs::Call& call, dogfs::Call::Patience) {
   const std::scoped_lock held(stage_->turns);
   stage_->turns.await([&call] { return call.wait(0ms); });
   return true;

@@ -20,9 +20,9 @@ class HostWorker final : public BlockingClient::Worker {
 
   const std::string& name() const { return host_->name(); }
 
-  std::shared_ptr<Call> begin(Request request) override;
+  std::shared_ptr<dogfs::Call> begin(Request request) override;
   // Ignores `patience` and runs until the call ends, since simulated time passes quickly.
-  bool await(Call& call, Call::Patience patience) override;
+  bool await(dogfs::Call& call, dogfs::Call::Patience patience) override;
   void shut_down() override;
   void check_program_lives() override;
 

@@ -30,9 +30,9 @@ bool is_part(std::string_view text) {
 }
 
 // The next so many bytes of another source.
-class Piece final : public nodes::ByteSource {
+class PartSource final : public nodes::ByteSource {
  public:
-  Piece(FileSource& whole, uint64_t bytes) : whole_(whole), left_(bytes) {}
+  PartSource(FileSource& whole, uint64_t bytes) : whole_(whole), left_(bytes) {}
 
   Task<Result<Buffer>> read(size_t max) override {
     if (left_ == 0) co_return Buffer();
@@ -139,7 +139,7 @@ class Further {
     const uint64_t bytes = left < piece_bytes_ + kPutPieceBytesMin ? left : piece_bytes_;
     const std::string name = there ? fmt::format("{}.{:x}", part_, at) : part_;
     CO_TRY_VOID(source_.seek(at));
-    Piece piece(source_, bytes);
+    PartSource piece(source_, bytes);
     nodes::PutOptions options = options_;
     options.overwrite = false;
     options.size = bytes;

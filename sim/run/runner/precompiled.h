@@ -1,0 +1,25 @@
+#pragma once
+// The precompiled header of the simulator: the nodes, the oracles and the workloads' foundations.
+// No source includes it; tools/cmake/precompiled.cmake says which targets use it.
+
+#include "core/namespace/partition/steps.h"
+#include "core/proto/namespace_codec.h"
+#include "nodes/client/open_file.h"
+#include "nodes/client/precompiled.h"
+#include "nodes/client/procedures/restore.h"
+#include "nodes/gateway/gateway.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/record/recording.h"
+#include "sim/run/cluster/image_disk.h"
+#include "sim/run/cluster/server_settings.h"
+#include "sim/run/cluster/users.h"
+#include "sim/run/faults/random_faults.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/workloads/appends/append_load.h"
+#include "sim/run/workloads/backup/backup_site.h"
+#include "sim/run/workloads/mounts/unmounted_client.h"
+#include "sim/run/workloads/objects/object_calls.h"
+#include "sim/run/workloads/objects/object_client.h"
+#include "sim/run/workloads/operators/server_operator.h"
+#include "sim/run/workloads/programs/program.h"
+#include "sim/world/fabric.h"
