@@ -11,8 +11,12 @@ Task<> Liveness::begin_term() {
 
 Task<> Liveness::turn(Term) {
   // A leader that stood still has heard nobody, so it waits for a round of heartbeats first.
-  if (last_look_ && env_.now() - *last_look_ >= options_.dead_after)
-    co_await env_.sleep(2 * kHeartbeatWithin + delay_);
+  // It may stand still again during that wait.
+  const Duration round = 2 * kHeartbeatWithin + delay_;
+  for (Instant due = last_look_.value_or(env_.now()); env_.now() - due >= options_.dead_after;) {
+    due = env_.now() + round;
+    co_await env_.sleep(round);
+  }
   last_look_ = env_.now();
   std::vector<NodeId> changed;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())

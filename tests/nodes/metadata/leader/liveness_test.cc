@@ -38,6 +38,33 @@ TEST_CASE("a silent chunk server is suspect, then dead, and live again when it i
   play(silence);
 }
 
+Task<> lead_one_server(Env& env, Leader*& shown) {
+  Leader leader(env);
+  shown = &leader;
+  const Leader::Script script = [](Leader& running) -> Task<> {
+    co_await running.add_chunk_server(11);
+    co_await running.hear_for(NodeId(11), 5s);
+    co_await running.env.sleep(100h);
+  };
+  co_await leader.run(script, 5s);
+}
+
+TEST_CASE("a leader that stands still twice in a row waits for heartbeats after each pause") {
+  Leader* leader = nullptr;
+  sim::World world(7);
+  sim::Host& host = world.add_host("meta-1", {});
+  host.set_main([&](Env& env) { return lead_one_server(env, leader); });
+  host.boot();
+  world.run_for(4s);
+  for (int pause = 0; pause < 2; ++pause) {
+    host.process()->skip_time(1h);
+    world.run_for(1s);
+    CHECK_EQ(leader->state_of(NodeId(11)), NodeState::kLive);
+  }
+  world.run_for(2s);
+  CHECK_EQ(leader->state_of(NodeId(11)), NodeState::kDead);
+}
+
 // A chunk server at its start; `node` 0 when its data directory is blank.
 proto::RegisterRequest chunk_server(uint32_t node, uint64_t store, std::string host) {
   proto::RegisterRequest request;
