@@ -29,6 +29,8 @@ constexpr Duration kPause = 200ms;  // doubled each time: each try costs log ent
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = waits::kQuickHedge;
 constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
+constexpr int kCopyRetries = 4;  // for a replica whose disk fails now and then
+constexpr Duration kCopyRetryPause = 25ms;
 
 // Those of the block's servers that have left the cluster; none if the leader does not say soon.
 Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHandle file,
@@ -106,6 +108,22 @@ struct AppendSealer::Round {
     lengths.erase(longest().index);
     length = lengths.at(longest().index);
     return true;
+  }
+  // Of an even number of replicas, a seal needs fewer than an acknowledgement. A record that only
+  // those have would stay in the file, and its retry would be acknowledged with too few copies.
+  bool lacks_copies() const {
+    const size_t count = holders().size();
+    return count >= quorum() && count < metadata::append_quorum(begun.block.shards.size()) &&
+           begun.quorum == 0 && damaged.empty() && without.empty();
+  }
+  // The longest stretch that is on as many replicas as an acknowledgement needs. If all replicas
+  // have answered, it holds every acknowledged record.
+  void cut_to_shared() {
+    if (lengths.size() < begun.block.shards.size()) return;
+    std::vector<uint64_t> held;
+    for (const auto& [index, bytes] : lengths) held.push_back(bytes);
+    std::ranges::sort(held, std::greater());
+    length = std::min(length, held[metadata::append_quorum(held.size()) - 1]);
   }
   // The servers that did not say that they have all of it.
   std::string lacking() const {
@@ -236,6 +254,15 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
   if (round->holders().size() < round->quorum() && round->pass_over_longest())
     co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
+  const size_t all = round->begun.block.shards.size();
+  for (int retry = 0; retry < kCopyRetries && round->lacks_copies() && round->answers == all;
+       ++retry) {
+    co_await parts_.env.sleep(kCopyRetryPause);
+    round->answers = 0;
+    co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
+    co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
+  }
+  if (round->lacks_copies()) round->cut_to_shared();
   metadata::FixAppend fix{.file = file,
                           .block = block,
                           .epoch = round->begun.epoch,
