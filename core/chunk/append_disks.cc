@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/limits.h"
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -144,8 +145,12 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find_or_create(AppendOrigi
     // One that is made now would stand for the one that is there.
     if (Error missing = not_here(origin.identity.name); missing.is(Code::kIo))
       co_return fail(std::move(missing));
-    CO_TRY(index, disks_.choose(bytes));
-    logs = logs_[index].get();
+    // The leader places a replica by the free bytes of all disks together, and would place it here
+    // again after a refusal. The emptiest disk has at least its share of those bytes.
+    auto index = disks_.choose(bytes);
+    if (!index && bytes <= limits::kBlockBytesMin) index = disks_.choose(bytes / disks_.count());
+    if (!index) co_return fail(std::move(index).error());
+    logs = logs_[*index].get();
   }
   co_return co_await logs->find_or_create(origin);
 }

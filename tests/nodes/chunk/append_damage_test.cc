@@ -7,6 +7,7 @@
 
 #include "core/chunk/append_file.h"
 #include "core/namespace/rules/invariants.h"
+#include "core/placement/reserve.h"
 #include "nodes/client/appender.h"
 
 #include "tests/nodes/local_cluster.h"
@@ -135,6 +136,43 @@ TEST_CASE("a damaged replica of an open block is found with nobody reading, and 
       CHECK_EQ(std::ranges::count(world.holders, world.index(replica)), 0);
       world.check_settled();
     }
+}
+
+Task<> append_record(Client& client, uint64_t number) {
+  auto appender = co_await client.open_append("/log", {});
+  REQUIRE(appender.has_value());
+  const auto appended = co_await (*appender)->append(Buffer::copy(pattern(kRecordBytes, number)));
+  CHECK_MESSAGE(appended.has_value(), (appended ? "" : appended.error().message));
+}
+
+TEST_CASE("a log of two replicas is sealed with both, although one disk fails now and then") {
+  for (const int server : {1, 2})
+    for (uint64_t failures = 1; failures <= 3; ++failures) {
+      CAPTURE(server);
+      CAPTURE(failures);
+      std::vector<size_t> holders;
+      LocalCluster cluster({.chunks = 2, .policy = "rep-2"});
+      cluster.metadata.falsify = [&](metadata::Operation& operation) {
+        const auto* fix = std::get_if<metadata::FixAppend>(&operation);
+        if (fix != nullptr && fix->length > 0) holders.push_back(fix->holders.size());
+      };
+      REQUIRE(cluster.run([](Env&, Client& client) { return append_record(client, 1); }));
+      cluster.chunk(server).disk_model().fail_syncs(failures);
+      REQUIRE(cluster.run([](Env&, Client& client) { return append_record(client, 2); }));
+      REQUIRE_FALSE(holders.empty());
+      CHECK_EQ(holders.front(), 2u);
+    }
+}
+
+TEST_CASE("a server whose disks have room for a log only together takes a replica") {
+  LocalCluster cluster({.chunks = 3, .disks = 2, .policy = "rep-2"});
+  sim::DiskImage& disk = cluster.chunk(2).disk_image();
+  const uint64_t reserve =
+      placement::reserved_bytes_for(placement::SpaceUse::kNewData, disk.capacity());
+  disk.add_foreign_bytes(disk.space().free_bytes - reserve - limits::kBlockBytesMin * 3 / 4);
+  cluster.world.run_for(3s);
+  for (uint64_t number = 0; number < 3; ++number)
+    REQUIRE(cluster.run([&](Env&, Client& client) { return append_record(client, number); }));
 }
 
 TEST_CASE("a replica that is damaged while its server is down is found when it is back") {
