@@ -29,7 +29,7 @@ constexpr Duration kPause = 200ms;  // doubled each time: each try costs log ent
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = waits::kQuickHedge;
 constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
-constexpr int kCopyRetries = 4;  // for a replica whose disk fails now and then
+constexpr int kCopyRetries = 4;                       // for a replica whose disk fails now and then
 constexpr Duration kCopyRetryPause = 25ms;
 
 // Those of the block's servers that have left the cluster; none if the leader does not say soon.

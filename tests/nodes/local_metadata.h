@@ -35,9 +35,9 @@ struct MetadataModel {
   int executed = 0;         // commands that reached the machine, repeated ones included
   int replies_to_lose = 0;  // of the next commands
   Duration known_server_registers_in{};
-  bool compacts = false;    // hands sparse blocks out, at every heartbeat
-  int moves = 0;            // of bytes in packs, that were done
-  int64_t lost = 0;         // verdicts against shards and logs
+  bool compacts = false;  // hands sparse blocks out, at every heartbeat
+  int moves = 0;          // of bytes in packs, that were done
+  int64_t lost = 0;       // verdicts against shards and logs
   // Append blocks that are damaged, or sealed, at every heartbeat.
   bool hands_out_appends = false;
   int reports = 0;                                      // shards that were reported
