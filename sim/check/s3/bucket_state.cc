@@ -16,7 +16,7 @@ void add_version(const Version& version, Digest& digest) {
   digest.add(std::to_underlying(version.retention.mode)).add(ticks(version.retention.until));
   digest.add(version.legal_hold ? 1 : 0).add(version.marker ? 1 : 0);
   digest.add(ticks(version.made)).add(ticks(version.noncurrent_since));
-  digest.add(std::to_underlying(version.promised));
+  digest.add(std::to_underlying(version.promised)).add(version.supersedes_writers ? 1 : 0);
   digest.add(version.writers.size()).add(version.unfinished ? 1 : 0).add(version.sses.to_ulong());
   version.bytes.add_to(digest);
 }

@@ -44,6 +44,7 @@ struct Version {
   bool legal_hold = false;
   SseSet sses = sse_set_of(Sse::kNone);
   std::vector<uint64_t> writers = {};  // the writers that opened the version for appends
+  bool supersedes_writers = false;     // a truncation or concatenation took those writers along
   Instant made{};
   Instant noncurrent_since{};
   bool unfinished = false;              // created by appends, and awaits its default retention

@@ -35,6 +35,7 @@ void Evaluation::rewrite() {
     object.bytes.cut(*request_.length);
   }
   after_.keys[request_.key].versions.front().writers.clear();  // they move to the new version
+  object.supersedes_writers = verb != Verb::kOpenAppend && !object.writers.empty();
   if (verb == Verb::kOpenAppend) object.writers.push_back(request_.content_number);
   if (verb == Verb::kConcatenate) {
     object.bytes.append(source->bytes);
@@ -64,7 +65,8 @@ void Evaluation::append() {
     version.etag = placeholder('e', moment_.serial);
   };
   const Version* current = before_.live(request_.key);
-  may_refuse_if(current == nullptr || !is_open(*current), Status::kNoSuchKey);
+  may_refuse_if(current == nullptr || !is_open(*current) || current->supersedes_writers,
+                Status::kNoSuchKey);
   may_refuse_if(current != nullptr && is_locked(*current, Instant(), false), Status::kDenied);
   for (auto& [key, state] : after_.keys) std::ranges::for_each(state.versions, extend);
   for (Trashed& entry : after_.trash) extend(entry.object);

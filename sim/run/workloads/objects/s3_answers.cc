@@ -175,7 +175,9 @@ std::optional<Error> failure_behind(const nodes::S3Answer& answer) {
   const bool is_full = answer.status == 507 || answer.body.contains("<Code>QuotaExceeded");
   if (is_full ? lack_of_space(answer.body) == Status::kQuotaExceeded : answer.status < 500)
     return std::nullopt;
-  const Code outage = answer.status == 500 ? Code::kIo : Code::kUnknown;
+  // REST has no status of its own for an unknown outcome.
+  const bool is_fault = answer.status == 500 && !answer.body.contains(R"("code":"unknown")");
+  const Code outage = is_fault ? Code::kIo : Code::kUnknown;
   return fail(is_full ? Code::kNoSpace : outage, "HTTP {} {}", answer.status, answer.body).error();
 }
 
