@@ -121,6 +121,7 @@ struct AppendSealer::Round {
   void cut_to_shared() {
     if (lengths.size() < begun.block.shards.size()) return;
     std::vector<uint64_t> held;
+    held.reserve(lengths.size());
     for (const auto& [index, bytes] : lengths) held.push_back(bytes);
     std::ranges::sort(held, std::greater());
     length = std::min(length, held[metadata::append_quorum(held.size()) - 1]);
