@@ -252,12 +252,15 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   if (MUTANT("M37", "the shortest replica of a sealed block wins"))
     for (const auto& [index, length] : round->lengths)
       round->length = std::min(round->length, length);
+  // Writers wait for the seal, so a replica that fails slowly is not asked again.
+  const Instant retries_end = parts_.env.now() + kReplicaLimit;
   co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
   if (round->holders().size() < round->quorum() && round->pass_over_longest())
     co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
   const size_t all = round->begun.block.shards.size();
   for (int retry = 0; retry < kCopyRetries && round->lacks_copies() && round->answers == all;
        ++retry) {
+    if (parts_.env.now() >= retries_end) break;
     co_await parts_.env.sleep(kCopyRetryPause);
     round->answers = 0;
     co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
