@@ -136,6 +136,8 @@ Task<> AppendPrimary::live(Nursery& children) {
   }
   for (const auto& replica : replicas_) children.spawn(feed(replica));
   children.spawn(watch());
+  earlier_copies_.emplace(parts_.env, parts_.metadata, place_.file, active_);
+  children.spawn(earlier_copies_->run());
   co_await begin();
   while (!closed_) {
     while (!closed_ && wants_entry()) make_entry();
@@ -260,7 +262,10 @@ void AppendPrimary::make_entry() {
     if (!data.empty() && end - length_ + bytes > limits::kAppendRecordBytesMax) break;
     auto known = requests_.find(head.writer, head.request);
     if (!known) known = requests_.find(next.record.alias, head.request);
-    if (known) {
+    if (known && !earlier_copies_->suffice(*known)) {
+      for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kBusy);
+      next.responders.clear();
+    } else if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
       if (MUTANT("M246", "a repeated record earns a receipt"))

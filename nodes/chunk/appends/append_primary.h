@@ -25,6 +25,7 @@
 #include "core/env/event.h"
 #include "core/namespace/api/commands.h"
 #include "core/rpc/server.h"
+#include "nodes/chunk/appends/earlier_copies.h"
 
 namespace dogfs {
 class Nursery;
@@ -118,6 +119,7 @@ class AppendPrimary {
   bool closed_ = false;
   std::vector<NodeId> laggards_;  // for which it was closed
   chunk::AppendRequests requests_;
+  std::optional<EarlierCopies> earlier_copies_;  // once activated
   std::vector<std::shared_ptr<Replica>> replicas_;
   std::deque<Waiter> waiting_;  // records that are in no entry yet
   size_t waiting_bytes_ = 0;

@@ -164,6 +164,53 @@ TEST_CASE("a log of two replicas is sealed with both, although one disk fails no
     }
 }
 
+// The third server takes the place of the second in the next log.
+TEST_CASE("a record that a seal left with one copy is acknowledged only after the conversion") {
+  for (const bool converts : {true, false}) {
+    CAPTURE(converts);
+    LocalCluster cluster({.chunks = 6, .policy = "rs-4-2"});
+    cluster.metadata.hands_out_appends = true;
+    for (int number = 3; number <= 6; ++number) cluster.chunk(number).power_off();
+    const auto declare_dead = [&](int number) {
+      const NodeId node =
+          cluster.metadata.machine.cluster_map().find(cluster.chunk(number).name())->id;
+      REQUIRE(cluster.metadata.apply(
+          metadata::SetNodeState{.node = node, .state = placement::NodeState::kDead, .seen = {}}));
+    };
+    for (int number = 3; number <= 6; ++number) declare_dead(number);
+    std::optional<Result<uint64_t>> second;
+    bool first_is_stored = false;
+    cluster.start([&](Env& env, Client& client) -> Task<> {
+      auto appender = co_await client.open_append("/log", {.limit = 60s});
+      REQUIRE(appender.has_value());
+      REQUIRE((co_await (*appender)->append(Buffer::copy(pattern(kRecordBytes, 1)))).has_value());
+      first_is_stored = true;
+      co_await env.sleep(500ms);
+      second = co_await (*appender)->append(Buffer::copy(pattern(kRecordBytes, 2)));
+    });
+    while (!first_is_stored) cluster.world.run_for(10ms);
+    const auto first_block = [&] { return cluster.metadata.machine.locate("/log", {})->blocks[0]; };
+    REQUIRE_EQ(first_block().shards.size(), 2u);
+    const NodeId one = cluster.metadata.machine.cluster_map().find(cluster.chunk(1).name())->id;
+    const int other = first_block().shards[0].node == one ? 2 : 1;
+    cluster.chunk(other).power_off();
+    declare_dead(other);
+    cluster.chunk(3).boot();
+    cluster.world.run_for(30s);
+    REQUIRE_EQ(first_block().length, 2 * kRecordBytes);
+    REQUIRE_EQ(first_block().shards.size(), 1u);
+    CHECK_FALSE(second.has_value());
+    if (converts) cluster.boot_all();
+    REQUIRE(cluster.finish(120s));
+    if (converts) {
+      CHECK((*second == Result<uint64_t>(kRecordBytes)));
+      CHECK_FALSE(first_block().log);
+    } else {
+      CHECK((!second->has_value() && second->error().is(Code::kUnknown)));
+    }
+  }
+}
+
 TEST_CASE("a server whose disks have room for a log only together takes a replica") {
   LocalCluster cluster({.chunks = 3, .disks = 2, .policy = "rep-2"});
   sim::DiskImage& disk = cluster.chunk(2).disk_image();
