@@ -382,7 +382,15 @@ def test_other_misuse_is_an_error(cluster):
             late()
 
 
-def test_ctrl_c_ends_programs_that_run_for_ever(cluster):
+@pytest.fixture
+def ctrl_c():
+    """A shell starts its background jobs with SIGINT ignored, and Python keeps that."""
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    yield
+    signal.signal(signal.SIGINT, before)
+
+
+def test_ctrl_c_ends_programs_that_run_for_ever(cluster, ctrl_c):
     files = cluster.client()
 
     def for_ever():
@@ -395,7 +403,7 @@ def test_ctrl_c_ends_programs_that_run_for_ever(cluster):
         cluster.run_together(for_ever, lambda: cluster.sleep(86400))
 
 
-def test_ctrl_c_ends_the_wait_for_a_long_fault(cluster, monkeypatch):
+def test_ctrl_c_ends_the_wait_for_a_long_fault(cluster, monkeypatch, ctrl_c):
     def interrupted(*arguments):
         sleep(*arguments)
         signal.raise_signal(signal.SIGINT)
