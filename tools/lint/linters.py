@@ -66,8 +66,8 @@ def install_python_tools() -> None:
     if done.is_file() and done.read_bytes() == wanted.read_bytes():
         return
     output_of([sys.executable, "-m", "venv", "--clear", PYTHON_TOOLS], "build/linters")
-    output_of([PYTHON_TOOLS / "bin/pip", "install", "--disable-pip-version-check", "-r", wanted],
-              name_of(wanted))
+    output_of([PYTHON_TOOLS / "bin/pip", "install", "--disable-pip-version-check", "--no-compile",
+               "-r", wanted], name_of(wanted))
     done.write_bytes(wanted.read_bytes())
 
 

@@ -43,25 +43,26 @@ def _names_collide(files: list[str], others: list[str]) -> bool:
 
 def groups_of(files: list[str]) -> list[list[str]]:
     """The files that are read as one, the largest group first. A group is a batch of the build, or
-    several batches of libraries whose private names do not collide."""
+    several batches of libraries, or of tests, whose private names do not collide."""
     table = Table((ROOT / "CMakeLists.txt").read_text())
     alone = batches.listed("DOGFS_ALONE")
     apart: list[list[str]] = []
-    merged: list[list[str]] = []
+    merged: dict[tuple[str, str], list[list[str]]] = collections.defaultdict(list)
     for batch in batches.units_of(files, table):
         row = table.owner(batch[0])
-        if row is None or table.rows[row][0] != "library" or batch[0] in alone:
+        kind = "" if row is None else table.rows[row][0]
+        if kind not in ("library", "test") or batch[0] in alone:
             apart.append(batch)
             continue
-        for group in merged:
-            if (group[0].partition("/")[0] == batch[0].partition("/")[0] and
-                    len(group) + len(batch) <= TOGETHER and
+        alike = merged[kind, batch[0].partition("/")[0]]
+        for group in alike:
+            if (len(group) + len(batch) <= TOGETHER and
                     not _names_collide(batch, group) and not _names_collide(group, batch)):
                 group += batch
                 break
         else:
-            merged.append(batch)
-    return sorted(merged + apart, key=len, reverse=True)
+            alike.append(batch)
+    return sorted(sum(merged.values(), apart), key=len, reverse=True)
 
 
 def as_one_file(files: list[str]) -> str:
