@@ -3,11 +3,13 @@
 import fcntl
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
 WANTED = pathlib.Path(__file__).with_name("browser.txt")
 INSTALLED = pathlib.Path(__file__).resolve().parents[2] / "build/browser"
+CHROMIUM = shutil.which("chromium-headless-shell")
 
 
 def install() -> None:
@@ -20,7 +22,7 @@ def install() -> None:
             return
         subprocess.run([sys.executable, "-m", "venv", "--clear", INSTALLED], check=True)
         subprocess.run([INSTALLED / "bin/pip", "install", "--quiet", "--disable-pip-version-check",
-                        "-r", WANTED], check=True)
+                        "--no-compile", "-r", WANTED], check=True)
         done.write_bytes(WANTED.read_bytes())
 
 

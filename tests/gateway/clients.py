@@ -210,7 +210,9 @@ class Hadoop(Client):
             "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider",
             "buffer.dir": self.place, "attempts.maximum": 1, "retry.limit": 1}
         (self.place / "core-site.xml").write_text("<configuration/>")  # the shell insists on one
-        return self.run("java", "-XX:+UseSerialGC", "-cp", f"{self.place}:{self.jars}/*",
+        # Each command is a short process, which the optimising compiler would only slow down.
+        return self.run("java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+                        "-cp", f"{self.place}:{self.jars}/*",
                         "org.apache.hadoop.fs.FsShell",
                         *(f"-Dfs.s3a.{name}={value}" for name, value in settings.items()), *words)
 
@@ -318,7 +320,7 @@ def install_changed() -> None:
     if not done.is_file() or done.read_bytes() != wanted.read_bytes():
         subprocess.run([sys.executable, "-m", "venv", "--clear", python], check=True)
         subprocess.run([python / "bin/pip", "install", "--quiet", "--disable-pip-version-check",
-                        "-r", wanted], check=True)
+                        "--no-compile", "-r", wanted], check=True)
         done.write_bytes(wanted.read_bytes())
     wanted, done = HERE / "package.json", node / "package.json"
     if JavaScript.missing() or (done.is_file() and done.read_bytes() == wanted.read_bytes()):

@@ -6,6 +6,7 @@ import tempfile
 import unittest
 from urllib.parse import quote
 
+from browser_tools import CHROMIUM
 from local_gateway import PATIENCE, LocalGateway
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
@@ -28,8 +29,7 @@ class ConsoleCase(unittest.TestCase):
         cls.gateway = cls.enterClassContext(LocalGateway(cls.program, "10m", cls.shape))
         cls.gateway.run("trash", "1d")
         playwright = cls.enterClassContext(sync_playwright())
-        cls.browser = playwright.chromium.launch(executable_path="/usr/bin/chromium",
-                                                 args=["--no-sandbox"])
+        cls.browser = playwright.chromium.launch(executable_path=CHROMIUM)
         cls.addClassCleanup(cls.browser.close)
         cls.local = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 

@@ -27,7 +27,7 @@ def setUpModule() -> None:
     if not (INSTALLED / "bin/pip").is_file():
         subprocess.run([sys.executable, "-m", "venv", "--clear", INSTALLED], check=True)
     subprocess.run([INSTALLED / "bin/pip", "install", "--quiet", "--disable-pip-version-check",
-                    VALIDATOR], check=True)
+                    "--no-compile", VALIDATOR], check=True)
     network.enter()
 
 

@@ -21,7 +21,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/gateway"))
 
 import network  # noqa: E402
-from browser_tools import go_on_with_browser  # noqa: E402
+from browser_tools import CHROMIUM, go_on_with_browser  # noqa: E402
 
 go_on_with_browser()
 
@@ -81,7 +81,7 @@ class Page(unittest.TestCase):
             cls.view(name, "html")
         playwright = sync_playwright().start()
         cls.addClassCleanup(playwright.stop)
-        cls.browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        cls.browser = playwright.chromium.launch(executable_path=CHROMIUM)
         cls.addClassCleanup(cls.browser.close)
 
     @classmethod

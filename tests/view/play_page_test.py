@@ -7,7 +7,6 @@ Playwright comes from PyPI, into build/browser.
 
 import json
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -19,7 +18,7 @@ from play_server import PATIENCE, SOURCE, PlayServer, built_in
 sys.path.insert(0, str(SOURCE / "tests/gateway"))
 
 import network
-from browser_tools import go_on_with_browser
+from browser_tools import CHROMIUM, go_on_with_browser
 
 go_on_with_browser()
 
@@ -38,7 +37,7 @@ class Page(unittest.TestCase):
         cls.server = PlayServer(PROGRAM)
         cls.addClassCleanup(cls.server.stop)
         driver = cls.enterClassContext(sync_playwright())
-        cls.browser = driver.chromium.launch(executable_path=shutil.which("chromium"))
+        cls.browser = driver.chromium.launch(executable_path=CHROMIUM)
         cls.addClassCleanup(cls.browser.close)
 
     def open(self, width=1280):
