@@ -2,7 +2,7 @@
 and with clang, and built from a git repository by FetchContent. Each time that project's programs
 store files in a cluster.
 
-    python3 tests/install/install_test.py PROGRAM BUILD_DIRECTORY
+    python3 tests/install/install_test.py PROGRAM BUILD_DIRECTORY [Installed | Fetched]
 """
 
 import json
@@ -30,7 +30,7 @@ def run(*command: object) -> str:
     return done.stdout
 
 
-class Install(unittest.TestCase):
+class OtherProject(unittest.TestCase):
     place: pathlib.Path
     address: str
 
@@ -44,8 +44,6 @@ class Install(unittest.TestCase):
         cls.addClassCleanup(run, PROGRAM, "cluster", "down", "--dir", cluster)
         shape = json.loads((cluster / "cluster.json").read_text())
         cls.address = shape["nodes"][0]["address"]
-        run("cmake", "--install", BUILD, "--prefix", cls.place / "installed",
-            "--component", "library")
 
     def build(self, name: str, *settings: str) -> pathlib.Path:
         build = self.place / name
@@ -61,6 +59,14 @@ class Install(unittest.TestCase):
     def check_coroutines(self, build: pathlib.Path) -> None:
         self.assertIn('read "dog"', run(build / "coroutines", self.address))
         run(PROGRAM, "rm", "-r", "/photos", "--cluster", self.address)
+
+
+class Installed(OtherProject):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        run("cmake", "--install", BUILD, "--prefix", cls.place / "installed",
+            "--component", "library")
 
     def check_simulator_from_c(self, prefix: pathlib.Path) -> None:
         (library,) = prefix.rglob("libdogfs-sim.so")
@@ -98,6 +104,8 @@ class Install(unittest.TestCase):
         self.assertEqual(found.stderr.count(" ms, for "), 1, found.stderr)  # shrunk to one fault
         run("env", "RC_PARAMS=seed=1 max_success=20 max_size=20", program, "--mended")
 
+
+class Fetched(OtherProject):
     def test_built_from_a_repository(self) -> None:
         # A repository of its own: the sources may have come from an archive.
         repository = self.place / "repository"
