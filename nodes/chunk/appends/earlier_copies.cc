@@ -60,7 +60,7 @@ Task<std::optional<EarlierCopies::Range>> EarlierCopies::confirmed_around(uint64
                             .without_lost = true,
                             .reading = metadata::Reading::kStored});
   if (!located && !located.error().is(Code::kNotFound)) co_return std::nullopt;
-  if (!located || located->value.blocks.empty()) co_return Range{file_offset, file_offset + 1};
+  if (!located || located->value.blocks.empty()) co_return Range{file_offset, UINT64_MAX};
   const metadata::LocatedBlock& block = located->value.blocks.front();
   const size_t needed = std::min(quorum_, metadata::append_quorum(block.policy.width()));
   if (block.log && block.shards.size() < needed) co_return std::nullopt;

@@ -7,6 +7,7 @@
 #include "core/namespace/rules/cluster/sessions.h"
 #include "core/trust/trust.h"
 #include "nodes/access/user_texts.h"
+#include "nodes/metadata/security/rights/chunk_server_view.h"
 #include "nodes/metadata/security/rights/pending_rights.h"
 #include "nodes/metadata/security/rights/roles.h"
 
@@ -43,7 +44,6 @@ bool is_upkeep(const metadata::Tables& tables, const Principal& principal,
   return activate == nullptr || activate->node == principal.node;
 }
 
-// To seal a block, a chunk server needs the open end of a file, but none of its bytes or keys.
 metadata::QueryResponse answer_chunk_server(const metadata::Tables& tables,
                                             const Principal& principal,
                                             const metadata::Query& query, const Answerer& answer) {
@@ -52,12 +52,7 @@ metadata::QueryResponse answer_chunk_server(const metadata::Tables& tables,
   if (!locate->path.empty() && !in_packs(tables, locate->path))
     return role_denied_error(principal, "the path of a file");
   TRY(whole, answer());
-  auto& location = std::get<metadata::FileLocation>(whole);
-  std::erase_if(location.blocks, [](const auto& block) { return !block.open_end(); });
-  return metadata::FileLocation{.file = location.file,
-                                .length = location.length,
-                                .cell_bytes = location.cell_bytes,
-                                .blocks = std::move(location.blocks)};
+  return as_chunk_servers_see(std::get<metadata::FileLocation>(std::move(whole)));
 }
 
 }  // namespace
