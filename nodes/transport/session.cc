@@ -6,6 +6,8 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/waits.h"
+#include "nodes/transport/long_polls.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/routed_request.h"
 
@@ -219,7 +221,10 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
 
 Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query) {
   metadata::Question question{std::move(query), asker_, {}, snapshot_};
-  for (RoutedRequest way(calls_, limit_);;) {
+  // With a shorter limit, a leader that holds the poll would seem to have fallen silent.
+  const Duration least =
+      is_long_poll(question.query) ? kLongPollHeldFor + waits::kAnswer : Duration::zero();
+  for (RoutedRequest way(calls_, std::max(limit_, least));;) {
     question.route = way.route(question.query);
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
     // A question that may have been asked in vain changed nothing.

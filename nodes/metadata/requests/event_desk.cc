@@ -6,11 +6,11 @@
 
 #include "core/namespace/rules/events/event_queues.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/long_polls.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kEventPollHeldFor = 1s;
 // A held poll looks for news by a timer, so that applying a log entry wakes nobody.
 constexpr Duration kEventPollLooksEvery = 100ms;
 constexpr Duration kFeedEventsKept = 7 * 24h;
@@ -38,14 +38,8 @@ Task<> EventDesk::expire_feeds() {
   }
 }
 
-bool EventDesk::is_long_poll(const metadata::Query& query) {
-  if (const auto* events = std::get_if<metadata::EventsQuery>(&query)) return events->waits;
-  const auto* queues = std::get_if<metadata::WebhookQueuesQuery>(&query);
-  return queues != nullptr && queues->gateway != 0;
-}
-
 Task<> EventDesk::await_news(metadata::Query query) {
-  for (const Instant end = env_.now() + kEventPollHeldFor;
+  for (const Instant end = env_.now() + kLongPollHeldFor;
        env_.now() < end && group_.leading() && !has_news(query);)
     co_await env_.sleep(kEventPollLooksEvery);
 }

@@ -21,7 +21,6 @@ class EventDesk {
   // Runs until it is cancelled.
   Task<> expire_feeds();
 
-  static bool is_long_poll(const metadata::Query& query);
   // Ends when the long poll has news, or after a second.
   Task<> await_news(metadata::Query query);
 

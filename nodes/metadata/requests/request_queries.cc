@@ -15,6 +15,7 @@
 #include "nodes/metadata/security/capability_issuer.h"
 #include "nodes/metadata/security/keys/encryption_key_guard.h"
 #include "nodes/metadata/snapshots/snapshot_reader.h"
+#include "nodes/transport/long_polls.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -49,7 +50,7 @@ void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Que
   if (children_ != nullptr && is_spread(peer, question))
     return children_->spawn(
         respond_jointly(std::move(peer), std::move(respond), std::move(question)));
-  if (children_ != nullptr && EventDesk::is_long_poll(question.query))
+  if (children_ != nullptr && is_long_poll(question.query))
     return children_->spawn(
         respond_to_long_poll(std::move(peer), std::move(respond), std::move(question)));
   respond_after_barrier(std::move(peer), std::move(respond), std::move(question));
