@@ -1,5 +1,6 @@
 #pragma once
-// Long polls: queries that the leader holds back until it has news.
+// Long polls: queries that the leader holds back until it has news. The leader and its clients must
+// agree on which queries those are, and on how long the hold lasts. Pure functions.
 
 #include <variant>
 
