@@ -41,7 +41,10 @@ bool limits_a_large_bucket(const Scenario& run) {
   return run.cluster.groups.names > 0 && run.cluster.groups.quota;
 }
 
-bool mounts_hard(const Scenario& run) { return run.mounts.clients > 0 && run.mounts.hard; }
+// Only a long run leaves another mount the time to take a silent holder's lock.
+bool silences_lock_holders_on_hard_mounts(const Scenario& run) {
+  return run.mounts.hard && std::ranges::count(run.faults, "mount:writing", &Fault::victim) >= 4;
+}
 
 bool moves_cold_files(const Scenario& run) { return run.cluster.cold_after > 0s; }
 
@@ -99,7 +102,11 @@ bool drains_a_failing_disk(const Scenario& run) {
   return run.drain_every < 600ms && strikes_with(run, FaultKind::kDiskErrors, "chunk:draining");
 }
 
-bool slows_a_mount(const Scenario& run) { return strikes_with(run, FaultKind::kClog, "mount:any"); }
+// A short run keeps few faults, so each kind has a seed of its own.
+template <FaultKind kKind>
+bool impairs_a_mounts_link(const Scenario& run) {
+  return strikes_with(run, kKind, "mount:any");
+}
 
 bool disrupts_a_move(const Scenario& run) { return aims_at_step(run, FaultStep::kJoint); }
 
@@ -114,16 +121,18 @@ constexpr ReservedSeed kReservedSeeds[] = {
     {47, mounts_as_users},
     {48, reads_an_old_format},
     {50, limits_a_large_bucket},
-    {51, mounts_hard},
+    {51, silences_lock_holders_on_hard_mounts},
     {54, loses_a_relay},
     {55, disrupts_elections_and_moves},
     {56, moves_cold_files},
+    {57, impairs_a_mounts_link<FaultKind::kPacketLoss>},
     {58, damages_a_log},
-    {59, slows_a_mount},
+    {59, impairs_a_mounts_link<FaultKind::kClog>},
     {61, corrupts_digests},
     {63, disrupts_a_move},
     {64, mounts_a_metadata_disk_late},
     {66, disrupts_splits_and_moves},
+    {67, impairs_a_mounts_link<FaultKind::kBandwidth>},
     {68, copies_in_steps},
     {70, has_secure_groups},
     {69, misdirects_appends},
