@@ -232,12 +232,17 @@ Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions
   CO_TRY_VOID(metadata::parse_path(path));
   ReadPath& reads = parts_->reads;
   const bool located = options.location.has_value();
-  CO_TRY(places, co_await places_of_get(reads, *session_, std::move(path), options));
-  uint64_t delivered = 0;
-  auto got = co_await read_plain_bytes(reads, places, sink, std::move(options), delivered);
-  // As the question that was spared would have been answered by now.
-  if (!got && located && places->gone() && delivered == 0) got.error().code = Code::kNotFound;
-  co_return got;
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(places, co_await places_of_get(reads, *session_, path, options));
+    uint64_t delivered = 0;
+    auto got = co_await read_plain_bytes(reads, places, sink, options, delivered);
+    if (got || delivered > 0) co_return got;
+    // As the question that was spared would have been answered by now.
+    if (located && places->gone()) got.error().code = Code::kNotFound;
+    // The sink has no byte of the old version yet, so it can get the version that the path has now.
+    const bool starts_again = !located && !options.file && is_changed_meanwhile(got.error());
+    if (!starts_again || attempt == kOpenAttemptsMax) co_return got;
+  }
 }
 
 Task<Result<GetResult>> Client::get(std::string path, PacedSink& sink, GetOptions options) {
