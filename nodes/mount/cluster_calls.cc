@@ -146,6 +146,24 @@ Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound&
   co_return MountResult<>();
 }
 
+// Without a ticket, a user reaches a file only by a path that names it. The kernel may have such a
+// name, although the file has lost the name that the mount saw last.
+Task<std::optional<metadata::InodeFound>> ClusterCalls::ask_by_other_names(
+    InodePointer inode, metadata::InodeQuery query) {
+  const Instant used_since = parts_.env.now() - parts_.options.cache_for;
+  const auto names = parts_.kernel_names.names_of(parts_.inodes.number_of(*inode), used_since);
+  for (const auto& [name, valid_until] : names) {
+    const InodePointer directory = parts_.inodes.held(name.first).value_or(nullptr);
+    if (!directory || directory->path_of(name.second) == inode->path()) continue;
+    query.inode = {inode->file, directory->file.file, {directory->path_of(name.second)}};
+    auto found = co_await ask(query);
+    if (!found) continue;
+    parts_.inodes.find_at(*inode, directory, name.second);
+    co_return *std::move(found);
+  }
+  co_return std::nullopt;
+}
+
 Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
                                                               metadata::InodeQuery query) {
   // A directory is found by its id alone, also where moves have buried it too deep.
@@ -163,6 +181,10 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
     query.inode.opening = inode->ticket;
     found = co_await ask(query);
   }
+  const bool tries_links = !found && may_be_stale(found.error()) && parts_.user &&
+                           !inode->is_directory() && !inode->removed;
+  if (tries_links)
+    if (auto linked = co_await ask_by_other_names(inode, query)) found = *std::move(linked);
   const bool is_gone =
       found ? found->obstacle == Obstacle::kStale : found.error().is(Code::kNotFound);
   if (is_gone && !inode->removed) parts_.inodes.drop_cached();
@@ -182,7 +204,7 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
     if (!directory->parent && directory->own_path.empty()) directory->own_path = "/";
     parts_.inodes.find_at(*inode, directory, found->moved_name);
     std::ignore = co_await inspect(directory);  // refresh its path for the next request
-  } else if (tries_ticket && found->status.links > 0) {
+  } else if (tries_ticket && !tries_links && found->status.links > 0) {
     // The file has lost its last known name, but still has the path in its ticket.
     parts_.inodes.find_at(*inode, nullptr, inode->name);
     inode->own_path = query.inode.opening.path;

@@ -5,6 +5,7 @@
 // thread; any number of calls at a time.
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "core/base/backoff.h"
@@ -90,6 +91,8 @@ class ClusterCalls {
  private:
   Task<Result<metadata::InodeChanged>> execute(metadata::Operation operation, bool persists);
   Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
+  Task<std::optional<metadata::InodeFound>> ask_by_other_names(InodePointer inode,
+                                                               metadata::InodeQuery query);
   Task<MountResult<>> take(InodePointer inode, metadata::InodeFound& found, RequestTime asked);
   // Looks the inode up by its id. Returns true if its path has changed; ESTALE if it is gone.
   Task<MountResult<bool>> refresh_inode_path(InodePointer inode);
