@@ -44,7 +44,8 @@ bool Outliers::watched(Subject subject) const {
 
 Duration Outliers::limit() const {
   if (MUTANT("M467", "a fixed latency decides which servers are slow")) return kMargin;
-  return std::max(kFactor * usual_, usual_ + kMargin);
+  const Duration usual = std::max(usual_, usual_min_);
+  return std::max(kFactor * usual, usual + kMargin);
 }
 
 // Updates the median latency of the healthy disks or links. Returns whether there are enough of

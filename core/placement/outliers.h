@@ -43,6 +43,8 @@ class Outliers {
   void hear(Subject subject, const Report& report, Instant now);
   // Compares the latest reports. Call it more often than reports come.
   void update_verdicts(Instant now);
+  // Judges as if the peers took at least this long.
+  void set_usual_min(Duration latency) { usual_min_ = latency; }
   void forget(const std::function<bool(Subject)>& is_gone);
 
   bool slow(Subject subject) const;
@@ -76,6 +78,7 @@ class Outliers {
 
   std::map<Subject, Record> records_;
   Duration usual_{};
+  Duration usual_min_{};
   std::optional<Instant> compared_;  // when the peers' median latency was last computed
   bool wants_peers_ = false;
 };

@@ -57,6 +57,8 @@ void SlowServers::update_slow_marks() {
     const placement::Node* node = group_.state().cluster_map().find(server.first);
     return node == nullptr || node->state == placement::NodeState::kGone;
   });
+  // After all round trips have grown, a test on an older connection takes the growth for a queue.
+  transfers_.set_usual_min(links_.median_peer_latency().value_or(Duration()));
   for (Outliers* peers : {&links_, &transfers_}) {
     peers->forget([this](Outliers::Subject subject) { return !servers_.contains(subject.server); });
     peers->update_verdicts(env_.now());

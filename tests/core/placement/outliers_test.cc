@@ -52,6 +52,15 @@ TEST_CASE("an outlier is called slow after three seconds, and is sound after fiv
   CHECK_EQ(servers.slow(), "");
 }
 
+TEST_CASE("an outlier must also exceed ten times the least usual latency") {
+  LatencyReporters servers(6, 0ms);
+  servers.outliers.set_usual_min(164ms);
+  servers.latencies[1] = 492ms;
+  servers.latencies[2] = 1700ms;
+  servers.pass(10s);
+  CHECK_EQ(servers.slow(), "2");
+}
+
 TEST_CASE("an outlier needs both the factor and the margin") {
   const auto verdict = [](Duration usual, Duration own) {
     LatencyReporters servers(9, usual);
