@@ -99,6 +99,7 @@ std::unexpected<MountFailure> PathRetries::retry_open(uint32_t thread, NodeNumbe
   if (thread == 0) return refuse(ESTALE);
   Retry& retry = add(thread, node);
   retry.is_open = true;
+  retry.paths = "";  // a rename that follows a failed open is no part of this retry
   retry.until = parts_.env.now() + kOpenRetriedWithin;
   return refuse(ESTALE);
 }
@@ -258,10 +259,13 @@ Task<bool> PathRetries::may_mislead_rename(Lookup lookup, InodePointer inode) {
   bool misleads = call.kind == ThreadCall::kRename || call.kind == ThreadCall::kUnknown;
   // A retry uses no cached name. In doubt, a second ESTALE does less harm than a false success.
   if (const Retry* retry = retry_of(lookup.thread)) {
+    // The retry has found this name missing, and has most likely ended there.
+    const bool was_missing = retry->last == lookup.name && retry->source == 0;
     if (retry->has_two_paths())
       misleads &= retry->reached == node && retry->latest != lookup.name;
     else if (call.kind == ThreadCall::kUnknown)
-      misleads &= retry->has_left_path && !retry->is_open && retry->moved != lookup.name;
+      misleads &=
+          was_missing || (retry->has_left_path && !retry->is_open && retry->moved != lookup.name);
     else
       misleads &= retry->moved != lookup.name || retry->last.has_value();
   }

@@ -63,6 +63,23 @@ TEST_CASE("a late writev of many buffers stays whole when the commit timer fires
   });
 }
 
+TEST_CASE("a thread loses a rename to the name that it has just failed to open") {
+  KernelTraits traits;
+  SUBCASE("its calls are visible") {}
+  SUBCASE("its calls are hidden") { traits.hides_calls = true; }
+  run_beside_rival(traits, [&](Env&, Kernel& own, Kernel& rival) -> Task<> {
+    CHECK(co_await own.make(own.root(), "taken", {.mode = 0644}));
+    CHECK(co_await rival.rename_path(rival.root(), "taken", "job", 1));
+    CHECK(co_await own.look_up(own.root(), "job", 2));
+    const auto opened = co_await own.open(own.root(), "taken", {1, {.reads = true}});
+    CHECK_EQ(opened ? 0 : opened.error(), ENOENT);
+    CHECK(co_await rival.rename_path(rival.root(), "job", "taken", 1));
+    CHECK(own.has_cached(own.root(), "job"));
+    const auto renamed = co_await own.rename_path(own.root(), "job", "taken", 1);
+    CHECK_EQ(renamed ? 0 : renamed.error(), ENOENT);
+  });
+}
+
 TEST_CASE("a hidden caller loses the rename that another mount has won") {
   bool crashes = false;
   SUBCASE("the file has a hard link") {}
