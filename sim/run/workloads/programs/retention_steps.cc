@@ -218,6 +218,7 @@ class RetentionSteps final : public StepFamily {
       const metadata::Labels labels = found.object.value_or(version).labels;
       auto lock = retention_of(labels).value_or(metadata::RetentionLabel());
       if (lock.until < time) lock = {};
+      latest_saved_date_ = std::max(latest_saved_date_, lock.until);
       text += fmt::format("[{} {} {} since {}, {} {} {}]", version.key, version.version,
                           version.delete_marker ? "marker" : version.etag,
                           version.noncurrent_since.value_or(WallTime()).seconds(),
@@ -277,7 +278,8 @@ class RetentionSteps final : public StepFamily {
   }
 
   Task<Result<std::string>> find_overdue() {
-    co_await program_.skip_time(80h);
+    // A restored retention keeps the date that its backup has read, even that of a wrong clock.
+    co_await program_.skip_time(1s * std::max<int64_t>(80 * 3600, latest_saved_date_ - now()));
     for (; !buckets_.empty(); buckets_.pop_back()) {
       CO_TRY(listing, co_await list_versions(buckets_.back()));
       for (const metadata::ObjectVersion& version : listing.objects) {
@@ -300,6 +302,7 @@ class RetentionSteps final : public StepFamily {
   int64_t promised_seconds_ = 0;
   uint64_t keys_ = 0;
   uint64_t backup_ = 0;
+  int64_t latest_saved_date_ = 0;  // of the retentions that backups have read
   std::vector<std::string> buckets_{kLockedBucket};  // the bucket and its copies
   std::vector<PromisedVersion> promised_;
 };
