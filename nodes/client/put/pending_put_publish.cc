@@ -136,8 +136,13 @@ PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
   }
   co_await lease.abandon();
   // If the directory now demands encryption, return a retryable error: the next put will encrypt.
-  if (const auto again = co_await must_encrypt_after_all(publication.target, made.error());
-      !again || *again)
+  const auto again = co_await must_encrypt_after_all(publication.target, made.error());
+  if (again && *again)
+    co_return fail(Code::kUnavailable, made.error(),
+                   "nothing was stored: the directory of {:?} became encrypted while its bytes "
+                   "came unencrypted; try again",
+                   path_);
+  if (!again)
     co_return fail(Code::kUnavailable, made.error(), "nothing was stored: {}",
                    made.error().message);
   co_return fail(std::move(made).error());

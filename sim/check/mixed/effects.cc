@@ -23,21 +23,6 @@ bool replaces_file(const JournalStep& step) {
   return step.action >= Action::kPut && step.action <= Action::kCopy;
 }
 
-// Whether the error of this put names a change of encryption that can have come during the put.
-bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step) {
-  if (!replaces_file(step)) return false;
-  const Timeline::Bounds encrypts =
-      journal.during(Setting::kEncryption, directory_of(step.path), {step.began, step.ended});
-  if (encrypts.least == encrypts.most) return false;
-  const auto may_become = [&](uint64_t value) {
-    return journal.settings.at({Setting::kEncryption, directory_of(step.path)})
-        .may_become(value, {step.began, step.ended});
-  };
-  if (step.error.contains("came unencrypted") || step.error.contains("Encryption was turned on"))
-    return may_become(1);
-  return step.error.contains("its encryption changed") && may_become(0);
-}
-
 class StepEffect {
  public:
   StepEffect(const Journal& journal, const JournalStep& step, Tally& judged, Violations& violations)
@@ -279,6 +264,20 @@ class StepEffect {
 };
 
 }  // namespace
+
+bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step) {
+  if (!replaces_file(step)) return false;
+  const Timeline::Bounds encrypts =
+      journal.during(Setting::kEncryption, directory_of(step.path), {step.began, step.ended});
+  if (encrypts.least == encrypts.most) return false;
+  const auto may_become = [&](uint64_t value) {
+    return journal.settings.at({Setting::kEncryption, directory_of(step.path)})
+        .may_become(value, {step.began, step.ended});
+  };
+  if (step.error.contains("came unencrypted") || step.error.contains("Encryption was turned on"))
+    return may_become(1);
+  return step.error.contains("its encryption changed") && may_become(0);
+}
 
 void check_effects(const Journal& journal, const SharedRunFacts& surroundings, Tally& judged,
                    Violations& violations) {

@@ -27,4 +27,7 @@ void check_effects(const Journal& journal, const SharedRunFacts& surroundings, T
 // Quotas, versions, retention and ETags must hold at all times, also in races.
 void check_lasting_rules(const Journal& journal, Tally& judged, Violations& violations);
 
+// Whether the error of this put names a change of encryption that can have come during the put.
+bool is_put_during_encryption_change(const Journal& journal, const JournalStep& step);
+
 }  // namespace dogfs::sim::mixed

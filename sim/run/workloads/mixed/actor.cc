@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "sim/check/mixed/oracles.h"
+
 namespace dogfs::sim::mixed {
 namespace {
 
@@ -93,9 +95,10 @@ Task<const JournalStep*> Actor::perform(JournalStep planned) {
                 {name_, sample_kind(step), step.changes() && step.action != Action::kCreate, text});
   co_await interface_->perform(*workspace_, step);
   if (operations_ != nullptr) operations_->end(reported, sample_end(step), step.error);
-  if (step.failure && !step.failure->is(ErrorReason::kChangedMeanwhile))
-    workspaces_.errors.judge(text, step.began, *step.failure, kModelledRefusals);
   journal.end(step, workspaces_.now(), workspaces_.inventory_of(*workspace_));
+  if (step.failure && !step.failure->is(ErrorReason::kChangedMeanwhile) &&
+      !is_put_during_encryption_change(journal, step))
+    workspaces_.errors.judge(text, step.began, *step.failure, kModelledRefusals);
   in_outage_ = step.ending >= StepOutcome::kFailed;
   env_.log().info("{}, in {} ms", describe(step), to_ms(step.ended - step.began));
   co_return &step;
