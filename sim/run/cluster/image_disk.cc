@@ -34,10 +34,11 @@ std::string without_batch(std::string path) {
   return path;
 }
 
-// A disk that gives errors is given up, until its server is started again; one that does not say
-// any more whose it is, for good.
+// A disk that gives errors or hangs is given up, until its server is started again; one that does
+// not say any more whose it is, for good.
 bool ImageDisk::was_away() const {
   if (directories_.size() < 2) return false;
+  if (model_ != nullptr && model_->stalled_until() == kNever) return true;
   const auto is_spoiled = [&](const std::string& path) {
     const DiskContent* content = image_.find_durable(path);
     return content != nullptr && content->spoiled();
