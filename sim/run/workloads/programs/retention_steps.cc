@@ -279,7 +279,7 @@ class RetentionSteps final : public StepFamily {
 
   Task<Result<std::string>> find_overdue() {
     // A restored retention keeps the date that its backup has read, even that of a wrong clock.
-    co_await program_.skip_time(1s * std::max<int64_t>(80 * 3600, latest_saved_date_ - now()));
+    co_await program_.skip_time(std::max<Duration>(80h, 1s * (latest_saved_date_ - now())));
     for (; !buckets_.empty(); buckets_.pop_back()) {
       CO_TRY(listing, co_await list_versions(buckets_.back()));
       for (const metadata::ObjectVersion& version : listing.objects) {
@@ -299,10 +299,10 @@ class RetentionSteps final : public StepFamily {
   nodes::Client& client_ = program_.client;
   Random& random_ = program_.random;
   bool has_bucket_ = false;
+  int64_t latest_saved_date_ = 0;  // of the retentions that backups have read
   int64_t promised_seconds_ = 0;
   uint64_t keys_ = 0;
   uint64_t backup_ = 0;
-  int64_t latest_saved_date_ = 0;  // of the retentions that backups have read
   std::vector<std::string> buckets_{kLockedBucket};  // the bucket and its copies
   std::vector<PromisedVersion> promised_;
 };
