@@ -160,8 +160,8 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
           if (owner && !serves(*owner, command))
             return fail(Code::kDenied, "upload {} belongs to another session", op.file.file);
           // Not kDenied: the upload's own client comes back with a new session when its old one
-          // expires.
-          return fail(Code::kPrecondition,
+          // expires. As for an expired upload, the code tells callers that a new put can succeed.
+          return fail(Code::kUnavailable,
                       "upload {} was begun in an earlier session; put the file again",
                       op.file.file);
         }

@@ -1,0 +1,59 @@
+// Tests a put on a secure cluster whose session expires before its upload does.
+#include <optional>
+#include <string>
+
+#include "nodes/client/memory_stream.h"
+#include "sim/run/runner/drills/drill_fixture.h"
+#include "sim/world/host.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Pauses before it reports its end, for less time than lies between two renewals of a lease.
+class SlowEndingSource final : public nodes::ByteSource {
+ public:
+  explicit SlowEndingSource(Env& env) : env_(env) {}
+
+  Task<Result<Buffer>> read(size_t max) override {
+    auto piece = co_await bytes_.read(max);
+    if (piece && piece->empty()) co_await env_.sleep(8s);
+    co_return piece;
+  }
+
+ private:
+  Env& env_;
+  nodes::MemorySource bytes_{std::string(3 << 20, 'x')};
+};
+
+Task<> put_with_slow_end(OperatorClients desk, std::optional<Error>& error) {
+  SlowEndingSource source(desk.env);
+  if (const auto put = co_await desk.client.put("/file", source, {}); !put) error = put.error();
+}
+
+TEST_CASE("a put that outlives its session fails with a code that invites another try") {
+  const RunOptions options;
+  DrillFixture stage(
+      1, {.chunk = 1, .policy = "rep-1", .session_silence = 3s, .security = Security::kRequired},
+      true, options);
+  Cluster& cluster = stage.cluster();
+  cluster.start();
+  stage.world().run_for(5s);
+
+  std::optional<Error> error;
+  Host& writer = cluster.add_user();
+  writer.set_main([&](Env& env) {
+    return run_as_operator(env, cluster.client_options(),
+                           [&](OperatorClients desk) { return put_with_slow_end(desk, error); });
+  });
+  writer.boot();
+  stage.world().run_for(60s);
+  REQUIRE(error);
+  CAPTURE(error->message);
+  CHECK(error->is(Code::kUnavailable));
+  CHECK(error->message.contains("put the file again"));
+}
+
+}  // namespace
+}  // namespace dogfs::sim
