@@ -60,9 +60,6 @@ ErrorJudge::ErrorJudge(const Scenario& scenario, const RunClock& clock, Violatio
   const ClusterShape& shape = scenario.cluster;
   const Instant formed((shape.newcomers > 0 ? shape.newcomers_at : 0s) + kServersJoinWithin);
   causes_ = {{kOutageCodes, formed}, {Code::kPrecondition, formed}};
-  // A chunk server that stays away ends up as gone, and no longer counts.
-  const auto is_of_chunk = [](const Fault& fault) { return fault.victim.starts_with("chunk"); };
-  if (std::ranges::any_of(scenario.lasting, is_of_chunk)) allow(Code::kPrecondition);
   if (has_interrupting_operators(scenario))
     causes_.push_back({kOutageCodes, Instant(scenario.faults_until + kFaultAftermath)});
   // The operator of the master key spoils its files for as long as the readers work.

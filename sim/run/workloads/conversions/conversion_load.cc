@@ -81,6 +81,14 @@ class ConversionLoad final : public WorkloadRun {
                                             : fmt::format("rs-{}-{}", k, m));
   }
 
+  // With a narrower policy at the root, a server that stays away counts as gone. A cluster without
+  // a spare server then rightly refuses the wider policies that other directories have.
+  placement::Policy generate_root_policy() {
+    const placement::Policy policy = generate_policy(false);
+    const Scenario& scenario = run_.scenario;
+    return scenario.lasting.empty() || scenario.cluster.chunk > usual_.width() ? policy : usual_;
+  }
+
   Task<bool> convert(OperatorClients desk, std::string path, placement::Policy policy,
                      std::optional<uint64_t> rate = {}) {
     co_return co_await run_.errors.watch("a change of policy",
@@ -99,7 +107,7 @@ class ConversionLoad final : public WorkloadRun {
       co_await join_aged_file(desk.client);
       const auto rate = random_.chance(1, 4) ? std::optional(random_.below(4) << 16) : std::nullopt;
       if (random_.chance(1, 3))
-        co_await convert(desk, "/", generate_policy(false), rate);
+        co_await convert(desk, "/", generate_root_policy(), rate);
       else
         co_await convert(desk, kConvertedTree, generate_policy(random_.chance(1, 2)), rate);
       co_await pause_and_race_rewriter(desk);
