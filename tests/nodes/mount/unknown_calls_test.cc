@@ -68,9 +68,9 @@ TEST_CASE("a thread loses a rename to the name that it has just failed to open")
   SUBCASE("its calls are visible") {}
   SUBCASE("its calls are hidden") { traits.hides_calls = true; }
   run_beside_rival(traits, [&](Env&, Kernel& own, Kernel& rival) -> Task<> {
-    CHECK(co_await own.make(own.root(), "taken", {.mode = 0644}));
-    CHECK(co_await rival.rename_path(rival.root(), "taken", "job", 1));
-    CHECK(co_await own.look_up(own.root(), "job", 2));
+    const auto file = (co_await own.make(own.root(), "taken", {.mode = 0644})).value();
+    CHECK(co_await own.link(file, own.root(), "job"));
+    CHECK(co_await rival.remove(rival.root(), "taken", false));
     const auto opened = co_await own.open(own.root(), "taken", {1, {.reads = true}});
     CHECK_EQ(opened ? 0 : opened.error(), ENOENT);
     CHECK(co_await rival.rename_path(rival.root(), "job", "taken", 1));
