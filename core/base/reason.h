@@ -19,6 +19,7 @@ enum class ErrorReason : uint8_t {
   kOutdatedClearance = 4,  // rights changed between their check and the log entry
   kRightsPending = 5,      // a change of rights has not reached every group yet
   kStaleDecision = 6,      // a key or its bucket changed after the gateway had checked the request
+  kEarlierSession = 7,     // the upload belongs to a session that has expired
 
   // Errors in resolving a path.
   kNotDirectory = 10,

@@ -44,7 +44,9 @@ bool blames_other_group(const Error& error, GroupId asked) {
   return reports_lost_group(error) && error.group != asked.value;
 }
 
-bool worth_another_try(Code code) {
+bool worth_another_try(const Error& error) {
+  if (error.is(ErrorReason::kEarlierSession)) return false;
+  const Code code = error.code;
   return code == Code::kUnavailable || code == Code::kUnknown || code == Code::kNotLeader ||
          code == Code::kDeadline || code == Code::kClosed;
 }
@@ -162,7 +164,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
     auto answer = co_await attempt(search, method, message);
     if (answer) budget.answered();
     if (answer) co_return answer;
-    const bool final = !worth_another_try(answer.error().code);
+    const bool final = !worth_another_try(answer.error());
     if (final && search.doubtful_attempts == 0) co_return answer;
     search.last = std::move(answer).error();
     if (final) search.missing_group.reset();

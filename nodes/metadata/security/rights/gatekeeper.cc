@@ -161,7 +161,7 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
             return fail(Code::kDenied, "upload {} belongs to another session", op.file.file);
           // Not kDenied: the upload's own client comes back with a new session when its old one
           // expires. As for an expired upload, the code tells callers that a new put can succeed.
-          return fail(Code::kUnavailable,
+          return fail(Code::kUnavailable, ErrorReason::kEarlierSession,
                       "upload {} was begun in an earlier session; put the file again",
                       op.file.file);
         }
