@@ -32,6 +32,16 @@ class NeighbourSteps final : public StepFamily, nodes::ByteSource {
     co_return piece;
   }
 
+  // A directory that has become encrypted during the pause denies the plain bytes.
+  ProgramCall put(std::string path, nodes::PutOptions options) {
+    const bool was_plain = !tree_.encrypts(path);
+    const auto done = co_await client_.put(path, *this, std::move(options));
+    if (done) co_return Result<void>();
+    const bool is_overtaken =
+        done.error().is(ErrorReason::kNeedsEncryption) && was_plain && tree_.encrypts(path);
+    co_return fail(is_overtaken ? done.error().as(Code::kDenied) : done.error());
+  }
+
   Task<> put_slowly() {
     const std::string path = program_.any_target();
     const ProgramEntry file{.kind = ProgramEntry::Kind::kFile,
@@ -43,8 +53,7 @@ class NeighbourSteps final : public StepFamily, nodes::ByteSource {
     Prediction prediction{"neighbour's put to " + path, kPathConflicts, false, true};
     prediction.refusals.add({Code::kDenied, Code::kNoSpace});
     const nodes::PutOptions options{.attributes = file.attributes, .pack = false};
-    const CallEnd end =
-        co_await program_.attempt(prediction, ignore_answer(client_.put(path, *this, options)));
+    const CallEnd end = co_await program_.attempt(prediction, put(path, options));
     ProgramTree after = tree_;
     after.entries[path] = file;
     co_await program_.conclude(prediction, std::move(after), path, end);
