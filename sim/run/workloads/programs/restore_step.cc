@@ -133,6 +133,20 @@ class RestoreCheck {
     return losses > source_.tree.inherited_policy(saved).parity_shards() ? losses : 0;
   }
 
+  // A restore changes the settings of a directory before it removes the names in it. A conversion
+  // can meet such a name in between, and then weakens the file as far as its other names allow.
+  bool may_be_converted_meanwhile(const std::string& name) const {
+    return request_.settings && before_.find(name)->was_linked && before_.is_converting(name);
+  }
+
+  uint32_t losses_demanded_for(InodeId inode) const {
+    const ProgramTree& tree = program_.tree;
+    uint32_t most = 0;
+    for (const auto& [name, entry] : tree.entries)
+      if (entry.inode == inode) most = std::max(most, tree.inherited_policy(name).parity_shards());
+    return most;
+  }
+
   // A file that stays keeps its promise. A written file gets the promise of its directory.
   Task<bool> check_tree() {
     std::string path = request_.to;
@@ -152,6 +166,9 @@ class RestoreCheck {
           std::min(least, std::max(tree.inherited_policy(name).parity_shards(), own_losses(name)));
     }
     for (const auto& [name, entry] : before_.entries) losses[entry.inode] = entry.losses;
+    for (const std::string& name : before_.below(request_.to))
+      if (const ProgramEntry& old = *before_.find(name); may_be_converted_meanwhile(name))
+        losses[old.inode] = std::min(old.losses, losses_demanded_for(old.inode));
     for (auto& [name, entry] : tree.entries) entry.losses = losses[entry.inode];
     tree.follow_conversions();
     if (const std::string flaw = tree.find_flaw(tree, path); !flaw.empty())
