@@ -286,6 +286,8 @@ void Program::predict_quotas(Prediction& prediction, const ProgramTree& after,
   for (const auto& [directory, entry] : tree.entries) {
     const metadata::Quota& quota = entry.settings.quota;
     if (quota == metadata::Quota() || !(has_links || path.starts_with(directory + '/'))) continue;
+    // A rename may replace an empty directory, and with it the quota.
+    if (after.has_directory(directory) && after.find(directory)->inode != entry.inode) continue;
     const PromisedUse old = tree.use(directory), use = after.use(directory);
     const uint64_t bytes = quota.bytes.value_or(UINT64_MAX);
     const uint64_t entries = quota.entries.value_or(UINT64_MAX);
