@@ -179,6 +179,23 @@ class RestoredCluster(mounted.MachineCase):
         self.assertEqual(seen_in_directory(cluster.mount("--shared").directory / "copy", False),
                          seen_in_directory(top / "source", False))
 
+    def test_a_hard_link_that_the_backup_lacks_keeps_its_mode(self):
+        cluster = self.secure_cluster()
+        top = cluster.mount("--shared").directory
+        (top / "source").mkdir()
+        (top / "source/first").write_bytes(b"bytes")
+        (top / "source/first").chmod(0o644)
+        (top / "source/second").hardlink_to(top / "source/first")
+        cluster.dogfs("backup", "/source", "store")
+        cluster.dogfs("backup", "restore", "store", "--to", "/copy")
+        (top / "copy/later").hardlink_to(top / "copy/first")
+        (top / "copy/later").chmod(0o600)
+        cluster.dogfs("backup", "restore", "store", "--to", "/copy")
+        copy = cluster.mount("--shared").directory / "copy"
+        self.assertEqual((copy / "later").stat().st_mode & 0o777, 0o600)
+        self.assertEqual((copy / "first").stat().st_mode & 0o777, 0o644)
+        self.assertTrue((copy / "first").samefile(copy / "second"))
+
     def write_sample(self, file):
         cluster, _ = self.filled(size_max=60)
         cluster.dogfs("backup", "/", store := self.safe.place / "sample")

@@ -408,9 +408,18 @@ class ClusterRestore {
         pair.present->fingerprint != files_.fingerprint_of(*pair.saved))
       file.to_adopt.emplace(pair.path, *pair.present, around.keeps_versions);
     file.separates = pair.saved->sequence == 0 && pair.present && pair.present->more_names > 0 &&
-                     (pair.saved->link_group == 0 || !has_bytes);
+                     (pair.saved->link_group == 0 || !has_bytes || would_change_links(pair));
     file.record = *std::move(pair.saved);
     return file;
+  }
+
+  // Attributes that are restored in place also reach the hard links that the backup lacks. A locked
+  // file cannot be replaced.
+  bool would_change_links(const RecordPair& file) const {
+    const metadata::EntryImage& saved = file.saved->image;
+    const metadata::EntryImage& present = file.present->image;
+    return (saved.attributes != present.attributes || saved.modified != present.modified) &&
+           !is_locked(*file.present);
   }
 
   bool is_locked(const metadata::ImageFound& file) const {

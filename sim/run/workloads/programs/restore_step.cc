@@ -18,10 +18,7 @@ class RestoreCheck {
       : program_(program), source_(source), request_(std::move(request)) {
     request_.report.saved = [this](const metadata::TreeSnapshot& saved) { undo_ = saved; };
     request_.report.change = [this](const procedures::SettingChange& change) {
-      // A backup's restore changes attributes in place, so a file's other names report nothing.
-      const ProgramEntry* old = before_.find(change.path);
-      if (!change.kept && !(source_.is_backup && old != nullptr && old->was_linked))
-        reported_.insert(fmt::format("{} {}", change.path, change.setting));
+      if (!change.kept) reported_.insert(fmt::format("{} {}", change.path, change.setting));
     };
     prediction_.text =
         fmt::format("restore of {} from {} to {} (removes {}, settings {})", request_.from,
