@@ -192,7 +192,7 @@ Task<Result<void>> Appender::check_room(Instant deadline) {
   for (const placement::Node& node : map->value.nodes) {
     if (node.kind != placement::NodeKind::kChunk || node.state != placement::NodeState::kLive)
       continue;
-    ++live;
+    if (node.capacity_bytes > 0) ++live;  // otherwise its disks have failed, or do not answer
     if (has_room(node, limits::kBlockBytesMin)) ++replicas;
     if (has_room(node, wanted.primary_bytes))
       ++primaries;

@@ -65,6 +65,22 @@ TEST_CASE("an append does not take a dead server for a full one") {
   }
 }
 
+// An append looks at the servers' space once two of its blocks have taken nothing.
+TEST_CASE("an append does not take a server that cannot tell its space for a full one") {
+  LocalCluster cluster({.chunks = 3, .policy = "rep-3"});
+  const NodeId silent = cluster.metadata.machine.cluster_map().nodes().rbegin()->first;
+  REQUIRE(cluster.metadata.apply(metadata::SetNodeSpace{.node = silent}).has_value());
+  for (int number = 1; number <= 3; ++number) {
+    sim::Host& host = cluster.chunk(number);
+    host.disk_model().set_rates({.write_error = 1'000'000});
+    cluster.world.after(500ms, [&host] { host.disk_model().set_rates({}); });
+  }
+  REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+    const auto appended = co_await append_once(client, "/log");
+    CHECK_MESSAGE(appended.has_value(), appended.error().message);
+  }));
+}
+
 TEST_CASE("a log that is open already stops at the reserve of its disks") {
   LocalCluster cluster({.chunks = 3, .policy = "rep-3", .block_bytes = kBlock});
   int appended = 0;
