@@ -48,8 +48,12 @@ bool Core::hears_leader() const {
   if (MUTANT("M16", "there is no pre-vote and no check-quorum")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
   if (!leader()) return false;
-  // Whoever asks for a vote misses the leader, too. So the doubled timeout is not needed here.
-  const uint64_t round_trip = leader_round_trip_.value_or(link_to(leader()).round_trip);
+  // Whoever asks for a vote misses the leader, too. So neither the doubled timeout is needed here,
+  // nor a long delay that the leader remembers and the host no longer sees. Short delays count in
+  // full, because the host's estimate leaves out the stalls of a link that loses packets.
+  const uint64_t estimate = link_to(leader()).round_trip;
+  const uint64_t most = std::max<uint64_t>(estimate, 2 * options_.election_ticks);
+  const uint64_t round_trip = std::min(leader_round_trip_.value_or(estimate), most);
   const TimeoutEstimator undoubled(options_.election_ticks);
   return now_ - election_timer_start_ < undoubled.ticks({round_trip, round_trip});
 }

@@ -167,6 +167,23 @@ TEST_CASE("a follower with a doubled timeout does not hold up the election of an
   CHECK(group.cluster.leader());
 }
 
+TEST_CASE("a follower whose link has recovered does not hold up the election of another member") {
+  DelayedGroup group(1);
+  group.pass(60);
+  for (; group.one_way < 40; ++group.one_way) group.pass(20);
+  group.one_way = 0;
+  group.pass(90);
+  const NodeId leader = group.cluster.leader();
+  REQUIRE(leader);
+  REQUIRE_GT(group.timeout(), 200);
+  const NodeId restarted = group.a_follower();
+  group.cluster.crash(leader);
+  group.cluster.crash(restarted);
+  group.cluster.restart(restarted);
+  group.pass(150);
+  CHECK(group.cluster.leader());
+}
+
 TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
   TimeoutEstimator patience(10);
   const TimeoutEstimator::RoundTrip queued{.likely = 0, .longest = 30};
