@@ -32,6 +32,12 @@ bool is_held_to_its_key(const trust::Principal& server) {
          !MUTANT("M212", "a chunk server reports for any node");
 }
 
+// A server that has no certificate yet is sent the copy for chunk servers. A change that began from
+// that copy would erase the authority's key and the join tokens from the log.
+bool is_whole(const trust::State& state) {
+  return state.authorities.empty() || !state.authorities.back().wrapped_seed.empty();
+}
+
 }  // namespace
 
 TrustStore::TrustStore(Env& env, MetadataGroup& group, MetadataState& state, ServerTrust& own)
@@ -53,7 +59,8 @@ TrustStore::~TrustStore() {
 void TrustStore::follow_log(bool is_newest) {
   const metadata::Tables& tables = log_.machine().tables();
   const uint64_t version = metadata::trust_version(tables);
-  if (version == 0 || version == state().version || (version < state().version && !is_newest))
+  if (version == 0 || (version == state().version && is_whole(state())) ||
+      (version < state().version && !is_newest))
     return;
   auto read = trust::State::from_rows(version, metadata::trust_rows(tables));
   CHECK(read.has_value(), "{}", read.error().message);
