@@ -48,8 +48,8 @@ bool Core::hears_leader() const {
   if (MUTANT("M16", "there is no pre-vote and no check-quorum")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
   if (!leader()) return false;
-  // Whoever asks for a vote misses the leader, too. So neither the doubled timeout is needed here,
-  // nor a long delay that the leader remembers and the host no longer sees. Short delays count in
+  // Whoever asks for a vote misses the leader, too. So the timeout is not doubled here, and a long
+  // delay that the leader remembers counts only if the host still sees it. Short delays count in
   // full, because the host's estimate leaves out the stalls of a link that loses packets.
   const uint64_t estimate = link_to(leader()).round_trip;
   const uint64_t most = std::max<uint64_t>(estimate, 2 * options_.election_ticks);
