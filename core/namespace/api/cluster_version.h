@@ -47,6 +47,7 @@ namespace dogfs::metadata {
 //  18  snapshots of directories, their schedules, and records of backups
 //  19  snapshots refer to their blocks; garbage yields to writers; conversions can be cancelled;
 //      protection is fixed when a write is acknowledged; mounts lease directories; events
+//  20  readers hold snapshots; a postponed deletion or weakening asks again who needs the data
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -133,6 +134,9 @@ inline constexpr uint32_t kFixedProtectionVersion = 19;
 inline constexpr uint32_t kDirectoryLeasesVersion = 19;
 // From this version on, changes in watched buckets give events.
 inline constexpr uint32_t kEventsVersion = 19;
+
+// From this version on, whatever deletes or weakens data later asks again who needs the data.
+inline constexpr uint32_t kNeededDataVersion = 20;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

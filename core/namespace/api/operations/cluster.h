@@ -17,7 +17,7 @@
 namespace dogfs::metadata {
 
 // The highest cluster version that this build knows (api/cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 19;
+inline constexpr uint32_t kLatestClusterVersion = 20;
 
 // The first entry of a new cluster. kExists: the cluster was already created with another id.
 struct CreateCluster {
