@@ -8,6 +8,7 @@
 
 #include "core/base/mutation.h"
 #include "nodes/backup/backup_scan.h"
+#include "nodes/backup/held_backups.h"
 #include "nodes/backup/store/pack_sweep.h"
 
 namespace dogfs::backup {
@@ -94,6 +95,8 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, P
     // Without its table, no blob of the pack was checked. A damaged backup may need those blobs.
     const bool is_unchecked = pack.damaged && pack.first == pack.end;
     if (is_unchecked && !out.damaged_backups.empty()) pack.spared = true;
+    // A prune that began before this check may just have deleted the pack.
+    if (pack.missing && pack.doomed) continue;
     if (pack.missing)
       report(pack.name, "listed, but missing; if that lasts, delete its name in the store");
     else if (pack.spared)
@@ -115,29 +118,49 @@ bool keep_rules_cover(const PruneOptions& options, const Manifest& manifest) {
          (!options.series || Series(manifest.cluster, manifest.path) == *options.series);
 }
 
-// Returns the names of manifests, since two backups can have one number. An incomplete backup
-// counts for no rule, and stays until a complete backup follows it.
+// Applies the rules to a series, oldest first, in which each backup counts. A backup that is dated
+// after the newest stays, and counts for no rule.
+std::vector<const Manifest*> expired_in_series(std::vector<const Manifest*> series,
+                                               const metadata::KeepRules& rules) {
+  const WallTime newest = series.back()->taken;
+  std::erase_if(series, [&](const Manifest* manifest) { return manifest->taken > newest; });
+  std::vector<WallTime> taken;
+  taken.reserve(series.size());
+  for (const Manifest* manifest : series) taken.push_back(manifest->taken);
+  std::vector<const Manifest*> expired;
+  for (const size_t i : metadata::expired_indexes(rules, taken, newest))
+    expired.push_back(series[i]);
+  return expired;
+}
+
+// An incomplete backup may hold the only copy of a day's work, so it stays if the rules would keep
+// it as a complete backup. It may also lack any file, so it displaces no other backup.
+bool is_expired_though_incomplete(const Manifest& manifest, std::vector<const Manifest*> complete,
+                                  const metadata::KeepRules& rules) {
+  const auto later = std::ranges::upper_bound(complete, manifest.object, {}, &Manifest::object);
+  if (later != complete.end() &&
+      MUTANT("M8200", "a complete backup expires all incomplete backups before it"))
+    return true;
+  complete.insert(later, &manifest);
+  return std::ranges::count(expired_in_series(std::move(complete), rules), &manifest) > 0;
+}
+
+// Returns the names of manifests, since two backups can have one number.
 std::set<std::string> expired_backups(const Manifests& manifests, const PruneOptions& options) {
   std::set<std::string> expired;
   if (options.keep.empty()) return expired;
-  std::map<Series, std::vector<const Manifest*>> series;
+  std::map<Series, std::vector<const Manifest*>> complete;
+  for (const Manifest& manifest : manifests.intact)
+    if (keep_rules_cover(options, manifest) && manifest.is_complete() &&
+        manifest.number != options.remove)
+      complete[{manifest.cluster, manifest.path}].push_back(&manifest);
+  for (const auto& [source, series] : complete)
+    for (const Manifest* manifest : expired_in_series(series, options.keep))
+      expired.insert(manifest->object);
   for (const Manifest& manifest : manifests.intact) {
-    if (!keep_rules_cover(options, manifest)) continue;
-    if (manifest.is_complete() && manifest.number != options.remove)
-      series[{manifest.cluster, manifest.path}].push_back(&manifest);
-  }
-  for (auto [source, backups] : series) {
-    // A backup that is dated after the newest stays, and counts for no rule.
-    const WallTime newest = backups.back()->taken;
-    std::erase_if(backups, [&](const Manifest* manifest) { return manifest->taken > newest; });
-    std::vector<WallTime> taken;
-    for (const Manifest* manifest : backups) taken.push_back(manifest->taken);
-    for (const size_t i : metadata::expired_indexes(options.keep, taken, newest))
-      expired.insert(backups[i]->object);
-  }
-  for (const Manifest& manifest : manifests.intact) {
-    const auto& complete = series[{manifest.cluster, manifest.path}];
-    if (!manifest.is_complete() && !complete.empty() && complete.back()->number > manifest.number)
+    const auto series = complete.find({manifest.cluster, manifest.path});
+    if (!manifest.is_complete() && series != complete.end() &&
+        is_expired_though_incomplete(manifest, series->second, options.keep))
       expired.insert(manifest.object);
   }
   return expired;
@@ -160,13 +183,18 @@ Result<std::string> manifest_numbered(const Manifests& manifests, uint64_t numbe
 class PruneRun {
  public:
   PruneRun(Repository& repository, const PruneOptions& options)
-      : repository_(repository), options_(options), lock_(repository), sweep_(repository, lock_) {}
+      : repository_(repository),
+        options_(options),
+        lock_(repository),
+        held_(repository),
+        sweep_(repository, lock_, [this] { return held_.refresh(); }) {}
 
   Task<Result<PruneSummary>> run() {
     CO_TRY_VOID(co_await repository_.open());
     repository_.allow_use_of_reserve();
     const auto work = [this](Nursery& children) { return plan_and_delete(children); };
-    CO_TRY_VOID(co_await (options_.dry_run ? plan() : lock_.hold("a prune", work)));
+    CO_TRY_VOID(co_await (options_.dry_run ? plan_only() : lock_.hold("a prune", work)));
+    out_.freed_bytes = sweep_.freed_bytes();
     co_return out_;
   }
 
@@ -179,15 +207,32 @@ class PruneRun {
                     number)};
   }
 
-  // Returns whether the backup will be removed.
+  // Returns whether the backup will be removed, unless it has a reader.
   bool plan_removal(const Manifest& manifest, const std::set<std::string>& expired) {
     if (!expired.contains(manifest.object)) {
       kept_objects_.insert(manifest.object);
       return false;
     }
-    out_.removed.push_back(manifest.number);
-    removed_objects_.push_back(manifest.object);
+    expired_.push_back(manifest);
     return true;
+  }
+
+  // Removes the expired backups. The lock and the readers are checked anew for each of them.
+  Task<Result<void>> remove_expired() {
+    for (const Manifest& manifest : expired_) {
+      if (!options_.dry_run) CO_TRY_VOID(co_await held_.refresh());
+      if (held_.is_held(manifest.object)) {
+        kept_objects_.insert(manifest.object);
+        out_.being_read.push_back(manifest.number);
+        ++out_.kept;
+        continue;
+      }
+      out_.removed.push_back(manifest.number);
+      if (options_.dry_run) continue;
+      CO_TRY_VOID(co_await lock_.confirm());
+      CO_TRY_VOID(co_await repository_.store().remove(manifest.object));
+    }
+    co_return Result<void>();
   }
 
   Task<Result<void>> keep_pending(Manifests pending, Manifests stored, BackupScan& survey) {
@@ -268,8 +313,14 @@ class PruneRun {
           "the store shows no backup, so all its data are kept; if it has none, delete packs/ "
           "there");
     sweeps_ = knows_backups && !damaged_;
-    if (sweeps_) out_.freed_bytes = sweep_.plan(survey.needed);
+    CO_TRY_VOID(co_await held_.refresh());
+    if (sweeps_) sweep_.plan(survey.needed);
     co_return Result<void>();
+  }
+
+  Task<Result<void>> plan_only() {
+    CO_TRY_VOID(co_await plan());
+    co_return co_await remove_expired();
   }
 
   // Data are deleted only if the store now shows no backup but those whose blobs are kept.
@@ -290,18 +341,22 @@ class PruneRun {
     CO_TRY_VOID(co_await lock_.confirm());
     for (const std::string& object : removed_objects_)
       CO_TRY_VOID(co_await repository_.store().remove(object));
+    CO_TRY_VOID(co_await remove_expired());
     CO_TRY_VOID(co_await confirm_removals());
     if (sweeps_) CO_TRY_VOID(co_await sweep_.run(children));
     // Ignore a failure to update the catalog: a stale catalog only causes extra reads.
     if (!out_.removed.empty() && co_await lock_.confirm()) (void)co_await repository_.put_catalog();
+    CO_TRY_VOID(co_await held_.remove_ended());
     co_return co_await lock_.remove_released();
   }
 
   Repository& repository_;
   const PruneOptions& options_;
   StoreLock lock_;
+  HeldBackups held_;
   PackSweep sweep_;
-  std::vector<std::string> removed_objects_;
+  std::vector<std::string> removed_objects_;  // of pending/
+  std::vector<Manifest> expired_;
   std::set<std::string> kept_objects_;
   bool sweeps_ = false;
   std::optional<uint64_t> damaged_;  // the number of a damaged backup that is kept
@@ -314,13 +369,16 @@ Task<Result<VerifySummary>> verify(Repository& repository, VerifyOptions options
   CO_TRY_VOID(co_await repository.open());
   repository.allow_use_of_reserve();
   StoreLock lock(repository);
-  PackSweep sweep(repository, lock);
+  HeldBackups held(repository);
+  PackSweep sweep(repository, lock, [&] { return held.refresh(); });
   VerifySummary out;
   const auto repair = [&](Nursery& children) {
     return verify_store(repository, options, sweep, &children, out);
   };
-  CO_TRY_VOID(co_await (options.repair ? lock.hold("a repair", repair)
-                                       : verify_store(repository, options, sweep, nullptr, out)));
+  const auto check = [&] { return verify_store(repository, options, sweep, nullptr, out); };
+  CO_TRY_VOID(co_await (options.repair
+                            ? lock.hold("a repair", repair)
+                            : while_holding_store(repository, repository.options().notice, check)));
   co_return out;
 }
 

@@ -33,7 +33,7 @@ Task<Result<VerifySummary>> verify(Repository& repository, VerifyOptions options
 using Series = std::pair<ClusterId, std::string>;
 
 struct PruneOptions {
-  metadata::KeepRules keep = {};        // for the complete backups of each cluster and path
+  metadata::KeepRules keep = {};        // for the backups of each cluster and path
   std::optional<uint64_t> remove = {};  // the number of a backup to remove in any case
   bool dry_run = false;
   ProgressObserver observer = {};
@@ -45,7 +45,9 @@ struct PruneSummary {
   std::vector<uint64_t> removed = {};  // numbers of backups
   uint64_t kept = 0;
   uint64_t freed_bytes = 0;
+  std::vector<uint64_t> being_read = {};  // backups that are kept only because they have a reader
 };
+// Passes over the backups that a restore or a verify is reading.
 // kCorrupt, before anything is deleted: a kept backup is damaged. kPrecondition:
 // another run has the store.
 Task<Result<PruneSummary>> prune(Repository& repository, PruneOptions options);

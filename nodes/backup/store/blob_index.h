@@ -33,6 +33,7 @@ struct Pack {
   bool damaged = false;  // some of its blobs cannot be found or read
   bool missing = false;  // it is listed, but the store says that it has no such object
   bool spared = false;   // its damage is not proven, so it must not be deleted
+  bool held = false;     // a reader needs it, so it must not be deleted
 };
 
 // Encodes one blob's row in a pack's table of contents.

@@ -20,23 +20,27 @@ constexpr size_t kPackDeletionsAtOnce = 8;
 
 }  // namespace
 
-uint64_t PackSweep::plan(std::vector<bool> stays) {
+void PackSweep::plan(std::vector<bool> stays) {
   stays_ = std::move(stays);
   BlobIndex& index = repository_.index();
-  uint64_t freed = 0;
   for (Pack& pack : index.packs()) {
-    if (pack.spared || (pack.missing && !MUTANT("M6701"))) continue;
+    if (pack.spared || pack.held || (pack.missing && !MUTANT("M6701"))) continue;
     uint64_t live = 0;
     uint64_t dead = 0;
     for (size_t number = pack.first; number < pack.end; ++number)
       (stays_[number] ? live : dead) += index[number].length;
     if (!pack.doomed && !pack.damaged && dead * 3 < live) continue;
-    chosen_.push_back({&pack, live});
-    freed += live == 0 ? pack.bytes : dead;
+    chosen_.push_back({&pack, live, live == 0 ? pack.bytes : dead});
   }
   std::ranges::sort(chosen_, {}, [](const ChosenPack& chosen) {
     return std::tie(chosen.kept_bytes, chosen.pack->name);
   });
+}
+
+uint64_t PackSweep::freed_bytes() const {
+  uint64_t freed = 0;
+  for (const ChosenPack& chosen : chosen_)
+    if (chosen.pack->deleted || !chosen.pack->held) freed += chosen.freed_bytes;
   return freed;
 }
 
@@ -76,6 +80,8 @@ Task<Result<void>> PackSweep::copy_kept_blobs(Pack pack) {
 }
 
 Task<Result<void>> PackSweep::replace(std::vector<Pack*> packs) {
+  std::erase_if(packs, std::mem_fn(&Pack::held));
+  if (packs.empty()) co_return Result<void>();
   Encoder names;
   for (const Pack* pack : packs) {
     auto copied = co_await copy_kept_blobs(*pack);
@@ -87,6 +93,8 @@ Task<Result<void>> PackSweep::replace(std::vector<Pack*> packs) {
   CO_TRY_VOID(co_await writer_.finish());
   const std::string doomed = "doomed/" + repository_.new_name();
   CO_TRY_VOID(co_await repository_.put_document(doomed, names.bytes()));
+  CO_TRY_VOID(co_await mark_held_());
+  std::erase_if(packs, std::mem_fn(&Pack::held));
   CO_TRY_VOID(co_await lock_.confirm());
   const auto remove = [&](size_t i) {
     packs[i]->doomed = packs[i]->deleted = true;

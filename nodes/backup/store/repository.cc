@@ -31,9 +31,9 @@ constexpr int kDownloadsMax = 8;
 constexpr uint64_t kPausesForSpaceMax = 5;
 constexpr uint64_t kUnlistedSize = UINT64_MAX;
 constexpr const char* kCatalogObject = "catalog";
-constexpr auto kObjectStems =
-    std::to_array<std::string_view>({"packs/data-", "packs/tree-", "index/", "locks/held-",
-                                     "locks/broken-", "doomed/", "partial/", "reserve/"});
+constexpr auto kObjectStems = std::to_array<std::string_view>(
+    {"packs/data-", "packs/tree-", "index/", "locks/held-", "locks/broken-", "locks/reader-",
+     "doomed/", "partial/", "reserve/"});
 
 uint64_t leading_number(std::string_view text) {
   uint64_t number = 0;
@@ -280,6 +280,19 @@ Task<Result<Manifests>> Repository::manifests(std::string folder) {
   co_return out;
 }
 
+Task<Result<std::vector<Manifest>>> Repository::manifests_numbered(uint64_t number) {
+  if (catalog_.empty()) CO_TRY_VOID(co_await manifests());
+  Manifests out;
+  for (const std::string& name : std::vector(catalog_))
+    if (leading_number(std::string_view(name).substr(name.find('/') + 1)) == number)
+      CO_TRY_VOID(co_await read_manifest({name, kUnlistedSize}, out));
+  co_return out.intact;
+}
+
+Task<Result<Buffer>> Repository::get_changing_document(std::string name) {
+  return get_document({std::move(name), kUnlistedSize});
+}
+
 Pack* Repository::find_pack(std::string_view name, size_t* number) {
   const auto found = std::ranges::lower_bound(index_.packs(), name, {}, &Pack::name);
   if (found == index_.packs().end() || found->name != name) return nullptr;
@@ -376,6 +389,17 @@ Task<Result<void>> Repository::load_index(Doomed doomed) {
     CO_TRY_VOID(co_await try_each(env_, kStoreReadsAtOnce, packs.size(), load));
   }
   co_return Result<void>();
+}
+
+// Lists doomed/ first, for the reason given at list_packs().
+Task<Result<void>> Repository::refresh_index() {
+  CO_TRY(lists, co_await list("doomed"));
+  CO_TRY(packs, co_await list("packs"));
+  const auto name = &StoredObject::name;
+  if (std::ranges::equal(lists, doomed_lists_, {}, name, name) &&
+      std::ranges::equal(packs, index_.packs(), {}, name, &Pack::name))
+    co_return Result<void>();
+  co_return co_await load_index(Doomed::kRead);
 }
 
 Task<Result<void>> Repository::cache_index(size_t packs_min) {

@@ -71,6 +71,10 @@ class Repository {
   Task<Result<Buffer>> get_checked(StoredObject object,
                                    std::function<bool(std::string_view)> is_intact);
   Task<Result<Manifests>> manifests(std::string folder = "backups");
+  // Reads again the intact manifests with this number, among those that manifests() has found last.
+  Task<Result<std::vector<Manifest>>> manifests_numbered(uint64_t number);
+  // Reads a document that may be rewritten meanwhile. Errors of get_checked(); kCorrupt.
+  Task<Result<Buffer>> get_changing_document(std::string name);
 
   // From now on, a put into a full store deletes the filler objects (reserve.h) and tries again.
   void allow_use_of_reserve() { may_use_reserve_ = true; }
@@ -85,6 +89,8 @@ class Repository {
   // Whether to index the packs that a prune has marked for deletion. A new backup must ignore them.
   enum class Doomed : uint8_t { kRead, kIgnored };
   Task<Result<void>> load_index(Doomed doomed);
+  // For a reader: loads the index again, unless the store still has just the indexed packs.
+  Task<Result<void>> refresh_index();
   // Copies the tables of uncached packs into index/, if there are at least `packs_min` such packs.
   static constexpr size_t kUncachedPacksMax = 16;
   Task<Result<void>> cache_index(size_t packs_min = kUncachedPacksMax);

@@ -9,6 +9,7 @@
 
 #include "core/base/words.h"
 #include "nodes/backup/rotation.h"
+#include "nodes/backup/store/backup_hold.h"
 #include "nodes/backup/upkeep.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "tools/dogfs/cli/output.h"
@@ -55,13 +56,18 @@ Result<metadata::KeepRules> backups_to_keep(const std::string& rules) {
 void print_pruned(Output& output, const backup::PruneSummary& pruned, bool dry_run) {
   output.object({{"removed", pruned.removed},
                  {"kept", pruned.kept},
+                 {"being_read", pruned.being_read},
                  {"freed_bytes", pruned.freed_bytes},
                  {"dry_run", dry_run}});
   output.line(fmt::format(
-      "{}{} removed{}, {} kept, {} freed", dry_run ? "without --dry-run: " : "",
+      "{}{} removed{}, {} kept{}, {} freed", dry_run ? "without --dry-run: " : "",
       counted(pruned.removed.size(), "backup"),
       pruned.removed.empty() ? "" : fmt::format(" ({})", fmt::join(pruned.removed, ", ")),
-      pruned.kept, size_in_words(pruned.freed_bytes)));
+      pruned.kept,
+      pruned.being_read.empty()
+          ? ""
+          : fmt::format(" (expired, but being read: {})", fmt::join(pruned.being_read, ", ")),
+      size_in_words(pruned.freed_bytes)));
 }
 
 Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRequest request) {
@@ -79,6 +85,12 @@ Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRe
   }
   CO_TRY(pruned, co_await backup::prune(session.repository(), std::move(options)));
   print_pruned(output, pruned, request.dry_run);
+  if (request.remove && std::ranges::count(pruned.being_read, *request.remove) > 0)
+    co_return fail(Code::kPrecondition,
+                   "backup {} is being read, so it stays; repeat the command when the reader has "
+                   "ended, or {} after it was killed",
+                   *request.remove,
+                   seconds_in_words(backup::hold_lifetime(session.repository().options()) / 1s));
   co_return Result<void>();
 }
 

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 #include <fcntl.h>
@@ -27,8 +28,20 @@ Result<void> sync_store_folder(const StorePath& folder) {
   return fail_errno(errno, folder.native());
 }
 
-Result<void> make_store_folder(const StorePath& folder) {
-  if (::mkdir(folder.c_str(), 0700) == 0) return sync_store_folder(folder / "..");
+// What root adds to another user's store, such as the hold of a restore, belongs to that user.
+// Otherwise the user's prunes could not read it. Some file systems have no owners.
+void give_to_owner_of(const StorePath& store, const LocalHandle& added) {
+  struct stat status{};
+  if (::geteuid() == 0 && ::stat(store.c_str(), &status) == 0 && status.st_uid != 0)
+    std::ignore = ::fchown(added.number(), status.st_uid, status.st_gid);
+}
+
+Result<void> make_store_folder(const StorePath& store, const StorePath& folder) {
+  if (::mkdir(folder.c_str(), 0700) == 0) {
+    if (const auto made = LocalHandle::open(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW))
+      give_to_owner_of(store, *made);
+    return sync_store_folder(folder / "..");
+  }
   if (errno == ENOENT)
     return fail(Code::kNotFound,
                 "the directory above {:?} is missing; mount or create it, or begin an S3 store "
@@ -39,10 +52,11 @@ Result<void> make_store_folder(const StorePath& folder) {
 
 Result<void> write_store_object(const StorePath& partial, const StorePath& object,
                                 std::string_view bytes) {
-  for (const StorePath& folder :
-       {partial.parent_path().parent_path(), partial.parent_path(), object.parent_path()})
-    TRY_VOID(make_store_folder(folder));
+  const StorePath store = partial.parent_path().parent_path();
+  for (const StorePath& folder : {store, partial.parent_path(), object.parent_path()})
+    TRY_VOID(make_store_folder(store, folder));
   TRY(file, LocalHandle::open(AT_FDCWD, partial, O_WRONLY | O_CREAT | O_EXCL));
+  give_to_owner_of(store, file);
   TRY_VOID(file.write(0, bytes));
   TRY_VOID(file.sync());
   TRY_VOID(checked_call(::rename(partial.c_str(), object.c_str()), object.native()));

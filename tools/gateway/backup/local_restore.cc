@@ -21,6 +21,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/backup/entries.h"
+#include "nodes/backup/store/backup_hold.h"
 #include "nodes/client/procedures/restoring/restore_rules.h"
 #include "nodes/mount/translation/escaped_names.h"
 #include "tools/gateway/backup/local_attributes.h"
@@ -68,7 +69,9 @@ class LocalRestore {
         crew_(repository.env(), options.observer),
         attributes_([this](const std::string& text) { note_once(text); }) {}
 
-  Task<Result<backup::RestoreSummary>> run(backup::RestoreSelection selection) {
+  const backup::RestoreSummary& counts() const { return counts_; }
+
+  Task<Result<void>> run(backup::RestoreSelection selection) {
     std::error_code ignored;  // opening the directory below reports any error
     const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
     CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
@@ -98,7 +101,7 @@ class LocalRestore {
     CO_TRY_VOID(checked_call(::syncfs(top.number()), options_.directory));
     counts_.failed = crew_.failures();
     counts_.first_failure = crew_.first_failure();
-    co_return counts_;
+    co_return Result<void>();
   }
 
  private:
@@ -296,7 +299,10 @@ Task<Result<backup::RestoreSummary>> restore_locally(backup::Repository& reposit
                                                      backup::RestoreSelection selection,
                                                      LocalRestoreOptions options) {
   LocalRestore run(repository, options);
-  co_return co_await run.run(selection);
+  CO_TRY_VOID(co_await backup::while_holding_backup(repository, selection.manifest.number,
+                                                    options.report.note,
+                                                    [&] { return run.run(selection); }));
+  co_return run.counts();
 }
 
 }  // namespace dogfs::tool
