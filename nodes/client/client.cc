@@ -27,6 +27,7 @@
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/clock/clock_calls.h"
+#include "nodes/transport/members/lost_log.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
@@ -67,7 +68,8 @@ Result<MetadataServerStatus> read_status(const Buffer& message) {
                               .last = reply.last,
                               .snapshot = reply.snapshot,
                               .cluster = reply.cluster,
-                              .voter = votes(reply)};
+                              .voter = votes(reply),
+                              .lost_log = damage_of_lost_log(reply)};
   proto::FreeingReport freeing;
   for (const auto& server : reply.disks) {
     freeing.add(server.freeing);

@@ -1,6 +1,7 @@
 #include "nodes/client/group_admin.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/ranges.h>
 
@@ -10,6 +11,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/members/lost_log.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -53,6 +55,10 @@ Result<std::vector<std::string>> plan_in(const Result<MetadataAnswer>& answer) {
   Reply reply;
   TRY_VOID(rpc::parse(answer->body, reply));
   return std::vector<std::string>(reply.plan().begin(), reply.plan().end());
+}
+
+Error lost_logs_error(const std::set<std::string>& servers) {
+  return {Code::kCorrupt, fmt::format("{}. {}", fmt::join(servers, ". "), kLostLogAdvice)};
 }
 
 }  // namespace
@@ -118,11 +124,8 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   CO_TRY_VOID(rpc::parse(answer.message, reply));
   calls_.members()->note_use();
   leader = Address::parse(reply.leader ? reply.leader->address : "").value_or(Address());
-  if (reply.damage && reply.members.empty())
-    co_return fail(Code::kCorrupt,
-                   "{} has no log. Its latest damage: {}. If most metadata servers have lost their "
-                   "logs, stop all of them and run dogfs admin recover with all their directories",
-                   address.to_string(), reply.damage->reason);
+  if (const auto damage = damage_of_lost_log(reply))
+    co_return fail(Code::kCorrupt, "{}", lost_log_text(address.to_string(), *damage));
   if (reply.role != "leader")
     co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role,
                    reply.term);
@@ -137,6 +140,7 @@ Task<Result<GroupView>> GroupAdmin::view() {
   // Of a follower, which may not know the newest users, or of a server without a certificate yet.
   std::optional<Error> denial;
   std::optional<Error> follower;  // says more than the error of a server that has departed
+  std::set<std::string> lost;
   std::vector<Address> servers = calls_.members()->all();
   std::ranges::partition(servers, [this](const Address& server) {
     return server == calls_.leader() && rpc_.is_connected(server);
@@ -147,25 +151,34 @@ Task<Result<GroupView>> GroupAdmin::view() {
     if (view) co_return view;
     if (view.error().is(Code::kDenied) || rpc_.distrusts(server))
       denial = Error{Code::kDenied, view.error().message};
-    if (view.error().is(Code::kNotLeader) || view.error().is(Code::kCorrupt))
-      follower = view.error();
+    if (view.error().is(Code::kNotLeader)) follower = view.error();
+    if (view.error().is(Code::kCorrupt)) lost.insert(view.error().message);
     if (leader.host.empty() || leader == server) continue;
     Address ignored;
     if (auto from_leader = co_await ask(leader, ignored)) co_return from_leader;
   }
+  if (!lost.empty()) follower = lost_logs_error(lost);
   if (denial && !follower) co_return fail(*denial);
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
                  follower.value_or(view.error()).message);
 }
 
+Task<> GroupAdmin::note_lost_log(Address server, std::set<std::string>& lost) {
+  Address ignored;
+  const auto view = co_await ask(std::move(server), ignored);
+  if (!view && view.error().is(Code::kCorrupt)) lost.insert(view.error().message);
+}
+
+// Asks all servers at once, so that an unresponsive server does not hide the others' answers.
 Task<Result<void>> GroupAdmin::check_no_log_is_lost() {
   const std::vector<Address> servers = calls_.members()->all();
-  for (const Address& server : servers) {
-    Address ignored;
-    const auto view = co_await ask(server, ignored);
-    if (!view && view.error().is(Code::kCorrupt)) co_return fail(view.error());
-  }
-  co_return Result<void>();
+  std::set<std::string> lost;
+  co_await nursery(env_, [&](Nursery& children) {
+    for (const Address& server : servers) children.spawn(note_lost_log(server, lost));
+    return children.join();
+  });
+  if (lost.empty()) co_return Result<void>();
+  co_return fail(lost_logs_error(lost));
 }
 
 // Who replaces a server has often lost it a moment ago, and it may have been the leader.

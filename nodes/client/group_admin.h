@@ -4,6 +4,7 @@
 // thread.
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,7 +67,7 @@ class GroupAdmin {
 
   // What the leader says. kUnavailable when none is found.
   Task<Result<GroupView>> view();
-  // kCorrupt, with the reason, if a server has lost its log to damage.
+  // kCorrupt, with the reasons and the next step, if servers have lost their logs to damage.
   Task<Result<void>> check_no_log_is_lost();
 
   struct Change {
@@ -117,6 +118,7 @@ class GroupAdmin {
   Task<Result<GroupMember>> server_at(Address address);
   Task<Result<GroupMember>> find(std::string who);
   Task<Result<GroupView>> ask(Address address, Address& leader);
+  Task<> note_lost_log(Address server, std::set<std::string>& lost);
   Task<Result<GroupView>> view_of_next_leader();
 
   Env& env_;

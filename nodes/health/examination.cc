@@ -63,17 +63,16 @@ Result<void> mark_unresponsive(NodeId silent, Health& health) {
 }
 
 // Waits for a leader. If there is none, the error also names damage that may be the cause.
-Task<Result<ClusterStatus>> status_from_leader(Env& env, Client& client, GroupAdmin& admin) {
+Task<Result<ClusterStatus>> status_from_leader(Client& client, GroupAdmin& admin) {
   auto status = co_await client.cluster_status();
   if (status || !status.error().is(Code::kUnavailable)) co_return status;
-  const auto logs = co_await within(env, waits::kOpinion, admin.check_no_log_is_lost());
-  if (!logs && logs.error().is(Code::kCorrupt))
-    status.error().message += ". " + logs.error().message;
+  const auto logs = co_await admin.check_no_log_is_lost();
+  if (!logs) status.error().message += ". " + logs.error().message;
   co_return status;
 }
 
 Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
-  CO_TRY(before, co_await status_from_leader(env, client, admin));
+  CO_TRY(before, co_await status_from_leader(client, admin));
   const ProbeResults probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
   CO_TRY(status, co_await procedures::status_with_schedules(client));
   CO_TRY(group, co_await admin.view());

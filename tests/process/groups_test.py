@@ -5,6 +5,7 @@
 The cases of Partitioned share a cluster, and run in their order.
 """
 
+import json
 import pathlib
 import random
 import shutil
@@ -361,6 +362,41 @@ class DamagedLogs(GroupsCase):
         self.cluster.dogfs("admin", "recover", *data, "--unsafe")
         self.cluster.up()
         self.assertEqual([self.cluster.dogfs("cat", f"/{name}") for name in NAMES[:4]], files)
+
+    def test_the_status_names_the_servers_that_set_their_logs_aside(self) -> None:
+        self.cluster = LocalCluster()
+        self.addCleanup(self.cluster.close)
+        self.cluster.up("--meta", 3, "--chunk", 1, "--policy", "rep-1")
+        data = [self.cluster.directory / server / "data" for server in METADATA[:3]]
+        logs = [next(directory.glob("wal/wal-*")) for directory in data]
+        first, last = noise(1000), noise(1001)
+        for content in (first, last):
+            self.cluster.dogfs("put", "-", f"/{len(content)}", given=content)
+            eventually(lambda content=content: all(content in log.read_bytes() for log in logs),
+                       "the entry")
+        self.cluster.dogfs("cluster", "down")
+        for log in logs[:2]:
+            log.write_bytes(log.read_bytes().replace(first, first[::-1]))
+
+        def damaged() -> list[Row]:
+            lines = self.cluster.run("cluster", "status", "--json").stdout.splitlines()
+            rows = [row for row in map(json.loads, lines) if row.get("state") == "damaged"]
+            return rows if len(rows) == 2 else []
+
+        for _ in ("the start that finds the damage", "a later start"):
+            self.cluster.dogfs("cluster", "down")
+            for server in METADATA[:3]:
+                self.cluster.run("cluster", "start", server)
+            for row in eventually(damaged, "two servers are shown as damaged"):
+                self.assertIn("the log was set aside", row["advice"])
+                self.assertIn("dogfs admin recover", row["advice"])
+        said = self.cluster.run("status").stderr.decode()
+        for server in METADATA[:2]:
+            self.assertIn(f"{self.cluster.address(server)} has no log after damage", said)
+            log = self.cluster.directory / server / "server.log"
+            eventually(lambda log=log: "has no log after damage" in log.read_text(), "the warning")
+            self.assertNotIn("is mounted", log.read_text())
+        self.assertIn("dogfs admin recover", said)
 
 
 class Up(GroupsCase):

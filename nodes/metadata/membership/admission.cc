@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/members/lost_log.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -97,7 +99,11 @@ Task<> Admission::ask() {
   const raft::Member member = raft_.host().core().self();
   const bool blank = is_blank();
   const auto reply = co_await ask_leader(blank, false);
-  if (!reply && blank)
+  if (!reply && blank && raft_.damage().found > 0)
+    complaint_.say("{}, and is not admitted to the group yet: {}. {}",
+                   lost_log_text("this server", raft_.damage().reason), reason_of(reply.error()),
+                   kLostLogAdvice);
+  else if (!reply && blank)
     complaint_.say(
         "this server has an empty data directory and is not admitted to the group yet: {}. It goes "
         "on asking. If it had data, see whether its disk is mounted",

@@ -8,9 +8,11 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
+#include "nodes/metadata/raft/damage_history.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/security/trust/own_trust.h"
 #include "nodes/transport/cluster_vote.h"
+#include "nodes/transport/members/lost_log.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -52,6 +54,7 @@ class ClusterDiscovery {
   Env& env_;
   const DiscoveryOptions options_;
   ServerTrust& trust_;
+  proto::DamageReport damage_;  // a server that stopped while it set its log aside has no identity
   bool bootstrap_settings_ = false;
   rpc::Server server_;
   std::optional<CallingMember> seeker_;
@@ -93,6 +96,7 @@ void ClusterDiscovery::handle(rpc::Method method,
 }
 
 Task<Result<DiscoveryResult>> ClusterDiscovery::run() {
+  damage_ = co_await read_damage_history(env_);
   auto listener = env_.network().listen(options_.listen);
   if (!listener) co_return fail(listener.error());
   options_.listening();
@@ -128,6 +132,10 @@ Task<> ClusterDiscovery::ask_others() {
 void ClusterDiscovery::log_wait_reason() {
   if (said_ != Instant::min() && env_.now() < said_ + kSayEvery) return;
   said_ = env_.now();
+  if (damage_.found > 0) {
+    env_.log().warning("{}. {}", lost_log_text("this server", damage_.reason), kLostLogAdvice);
+    return;
+  }
   if (options_.founds) {
     env_.log().info(
         "{} is empty: listens for {} s whether a cluster knows this server, before it "
@@ -197,6 +205,7 @@ Task<Result<rpc::Reply>> ClusterDiscovery::refuse_seeker(rpc::Call call) {
 
 Task<Result<rpc::Reply>> ClusterDiscovery::answer_status_call(rpc::Call) {
   proto::MetadataStatusReply reply{.node = options_.node, .role = "waiting"};
+  if (damage_.found > 0) reply.damage = damage_;
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 

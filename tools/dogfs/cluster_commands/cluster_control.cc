@@ -109,7 +109,8 @@ Task<Result<void>> wait_until_settled(Env& env, nodes::Client& client, ClusterJo
     // Who lost its directory joins by itself; who was removed from the group does not.
     if (all_joined && view.settled() && env.now() >= joined) {
       for (const auto& node : view.nodes)
-        if (node.state() == "blank") report(node.node, "has no vote: dogfs admin add");
+        if (node.state() == "blank" || node.state() == "damaged")
+          report(node.node, "has no vote: dogfs admin add");
       co_return Result<void>();
     }
     for (const auto& node : view.nodes)

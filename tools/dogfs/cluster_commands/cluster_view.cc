@@ -7,6 +7,7 @@
 
 #include "core/base/words.h"
 #include "core/env/deadline.h"
+#include "nodes/transport/members/lost_log.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
 #include "tools/dogfs/cluster_commands/cluster_faults.h"
@@ -227,6 +228,7 @@ std::string NodeView::state() const {
   if (paused) return "paused";
   if (node.metadata() && !metadata) return "silent";
   if (node.metadata() && known && known->state == placement::NodeState::kDraining) return "removed";
+  if (node.metadata() && metadata->lost_log) return "damaged";
   if (node.metadata() && !metadata->voter) return "blank";
   // Others are sent to where the cluster map says.
   if (known && known->address != node.address.to_string()) return "joining";
@@ -240,6 +242,9 @@ std::string NodeView::advice() const {
   const std::string now = state();
   if (now == "live") return "";
   if (now == "paused") return "dogfs cluster heal " + node.name;
+  if (now == "damaged")
+    return fmt::format("{}. {}", nodes::lost_log_text("it", *metadata->lost_log),
+                       nodes::kLostLogAdvice);
   if (now != "down" && !cut_off_from.empty())
     return "the cluster is partitioned; dogfs cluster heal";
   const std::string why = complaint.empty() ? "" : fmt::format("; its log: {}", complaint);
@@ -273,7 +278,8 @@ bool ClusterView::whole() const { return leader() != nullptr && status && missin
 bool ClusterView::settled() const {
   return leader() != nullptr && status && std::ranges::all_of(nodes, [](const NodeView& node) {
            const std::string state = node.state();
-           return state == "live" || state == "draining" || state == "blank" || state == "removed";
+           return state == "live" || state == "draining" || state == "blank" ||
+                  state == "damaged" || state == "removed";
          });
 }
 

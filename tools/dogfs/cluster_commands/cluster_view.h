@@ -31,8 +31,9 @@ struct NodeView {
   std::string role() const;  // "leader", "follower", ..., "chunk"; "" when it is not known
   // "down": no process; "paused"; "joining": it runs, and the cluster does not know it there yet;
   // of a metadata server "live", "silent" (it does not answer, or hears of no leader), "blank" (it
-  // lost its data directory and has no vote) or "removed" (by an operator); of a chunk server what
-  // the leader thinks ("live", "suspect", ...), or "unknown" when none leads.
+  // lost its data directory and has no vote), "damaged" (it has set its log aside) or "removed" (by
+  // an operator); of a chunk server what the leader thinks ("live", "suspect", ...), or "unknown"
+  // when none leads.
   std::string state() const;
   // What to do about it, and why it is so as far as its log tells; empty when it is live.
   std::string advice() const;
@@ -45,7 +46,7 @@ struct ClusterView {
   const NodeView* leader() const;
   // Every server runs, answers and is known as live or draining.
   bool whole() const;
-  // The same but for what no waiting mends: blank servers.
+  // The same but for what no waiting mends: blank and damaged servers.
   bool settled() const;
   // What is missing for whole(): "meta-2 is down, chunk-1 is suspect".
   std::string missing() const;
