@@ -1,6 +1,7 @@
 #include "core/chunk/append_logs.h"
 
 #include <algorithm>
+#include <array>
 
 #include "core/base/limits.h"
 #include "core/env/disk.h"
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::string_view kDirectory = "appends";
 constexpr std::string_view kUnfinishedSuffix = ".new";
+constexpr Duration kDiscardUnmadeEvery = 5s;
 
 }  // namespace
 
@@ -85,8 +87,27 @@ Task<> AppendLogs::keep(Nursery& children) {
     ~Leave() { logs.children_ = nullptr; }
   } leave{*this};
   children_ = &children;
-  Event never(env_);
-  co_await never.wait();
+  for (;;) {
+    while (unmade_.empty()) co_await creation_failed_.wait();
+    co_await env_.sleep(kDiscardUnmadeEvery);
+    for (const ShardName& name : std::set(unmade_))
+      if (!busy_.contains(name))
+        (void)co_await in_turn(&AppendLogs::discard_unmade, {.identity = {cluster_, name}});
+  }
+}
+
+// Removes the files of a failed creation, unless a later creation has taken them over.
+Task<AppendLogs::Log> AppendLogs::discard_unmade(AppendOrigin origin) {
+  const ShardName name = origin.identity.name;
+  if (!unmade_.contains(name)) co_return nullptr;
+  const std::string path = disk_path(directory_, append_file_name(name));
+  const std::array files{path + std::string(kUnfinishedSuffix), path};
+  for (const std::string& file : files) {
+    const auto removed = co_await env_.disk().remove(file);
+    if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
+  }
+  unmade_.erase(name);
+  co_return nullptr;
 }
 
 // Closes those that nobody has used for longest, over what is kept open.
@@ -131,6 +152,7 @@ Task<> AppendLogs::wait_for_a_turn() { co_await idle_.wait(); }
 
 // Begins a log's life in memory.
 AppendLogs::Log AppendLogs::begin(ShardName name, std::shared_ptr<AppendLog> log) {
+  unmade_.erase(name);
   if (children_ == nullptr) return fail(Code::kUnavailable, "this server is stopping");
   log->when_in_doubt([this, name] {
     if (doubt_) doubt_(name);
@@ -157,8 +179,11 @@ Task<AppendLogs::Log> AppendLogs::open_or_create(AppendOrigin origin) {
     auto opened = co_await open_one(origin);
     if (opened || !opened.error().is(Code::kNotFound)) co_return opened;
   }
-  CO_TRY(log, co_await AppendLog::create(env_, directory_sync_, directory_, origin));
-  co_return begin(name, std::move(log));
+  auto log = co_await AppendLog::create(env_, directory_sync_, directory_, origin);
+  if (log) co_return begin(name, *std::move(log));
+  unmade_.insert(name);
+  creation_failed_.notify();
+  co_return log;
 }
 
 Task<AppendLogs::Log> AppendLogs::remove_one(AppendOrigin origin) {
@@ -241,6 +266,7 @@ Task<Result<void>> AppendLogs::remove(ShardName name) {
 }
 
 void AppendLogs::forget_all() {
+  unmade_.clear();
   for (const auto& [name, entry] : std::exchange(logs_, {}))
     if (entry.log) entry.log->close();
 }

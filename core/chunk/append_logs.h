@@ -31,7 +31,8 @@ class AppendLogs {
   static Task<Result<std::unique_ptr<AppendLogs>>> open(Env& env, std::string directory,
                                                         ClusterId cluster);
 
-  // Keeps the tasks of the logs; ends only by cancellation.
+  // Keeps the tasks of the logs, and removes the files of failed creations; ends only by
+  // cancellation.
   Task<> run();
 
   // The log, opened if it was not. kNotFound; kCorrupt, kUnsupported, kIo: it has lost what it
@@ -86,6 +87,7 @@ class AppendLogs {
   Task<Log> open_one(AppendOrigin origin);
   Task<Log> open_or_create(AppendOrigin origin);
   Task<Log> remove_one(AppendOrigin origin);
+  Task<Log> discard_unmade(AppendOrigin origin);
   Log begin(ShardName name, std::shared_ptr<AppendLog> log);
   Result<void> make_room();
   Task<> keep(Nursery& children);
@@ -100,6 +102,8 @@ class AppendLogs {
   uint64_t uses_ = 0;
   std::function<void(const ShardName&)> doubt_;
   Event idle_;
+  std::set<ShardName> unmade_;  // their creation has failed, and may have left a file
+  Event creation_failed_{env_};
 };
 
 }  // namespace dogfs::chunk

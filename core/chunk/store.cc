@@ -197,6 +197,16 @@ Task<Result<Footer>> Store::read_footer(ShardName name) {
 }
 
 Task<> Store::sweep() {
+  for (const std::string& file : std::set(left_over_)) co_await discard(file);
+  co_await discard_abandoned();
+  for (const ShardName& name : std::set(unacknowledged_)) {
+    if (busy_.contains(name)) continue;
+    const Turn turn(*this, name);
+    co_await discard_unacknowledged(name);
+  }
+}
+
+Task<> Store::discard_abandoned() {
   // A cancelled sweep leaves its remaining files to the next sweep.
   struct Remaining {
     std::vector<std::string>& abandoned;
@@ -209,8 +219,17 @@ Task<> Store::sweep() {
 
 Task<> Store::discard(std::string file) {
   const auto removed = co_await env_.disk().remove(path(file));
-  if (!removed && !removed.error().is(Code::kNotFound))
-    env_.log().warning("{} is left over until the next start: {}", path(file), removed.error());
+  if (removed || removed.error().is(Code::kNotFound))
+    left_over_.erase(file);
+  else if (left_over_.insert(file).second)
+    env_.log().warning("{} is removed later: {}", path(file), removed.error());
+}
+
+// The caller holds the shard's lock, because a later writer may publish the same name.
+Task<> Store::discard_unacknowledged(ShardName name) {
+  if (!unacknowledged_.contains(name)) co_return;
+  const auto removed = co_await env_.disk().remove(path(file_name(name)));
+  if (removed || removed.error().is(Code::kNotFound)) unacknowledged_.erase(name);
 }
 
 bool Store::superseded(const ShardName& name) const {
@@ -259,7 +278,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> Store::open_writer(ShardName name, St
   std::unique_ptr<ShardWriter> writer(new ShardWriter(
       *this, name, shape, std::min(expected_bytes, limits::kBlockBytesMax), std::move(origin)));
   writer->moved_ = moved;
-  co_await sweep();
+  co_await discard_abandoned();
   CO_TRY(disk_space, co_await env_.disk().space());
   CO_TRY_VOID(check_reserve(disk_space, reserved_bytes_, use));
   CO_TRY_VOID(co_await writer->create());
@@ -299,16 +318,19 @@ Task<Result<void>> Store::publish(ShardWriter& writer, ShardFacts facts) {
   if (shards_.contains(name)) {
     CO_TRY_VOID(co_await move_file(name, kNoBatch));
     shards_[name] = {.writing = ++last_writing_, .seen = looks_};  // a failed rename may happen
+  } else {
+    unacknowledged_.insert(name);
   }
   const auto renamed = co_await rename_durably(writer.temporary_, name);
   open_shards_.drop(name);
   if (renamed) {
+    unacknowledged_.erase(name);
     if (!shards_.contains(name)) enter(name, kNoBatch);
     shards_[name] = {.writing = ++last_writing_, .facts = facts, .seen = looks_};
-  } else if (!shards_.contains(name)) {
+  } else {
     // It may have its name, but not for sure: not acknowledged, so not kept. When it took the place
     // of the same shard, the old one or this one is there, and either will do.
-    co_await discard(file_name(name));
+    co_await discard_unacknowledged(name);
   }
   co_return renamed;
 }
@@ -464,6 +486,8 @@ Task<Result<Space>> Store::space() {
 void Store::forget_all() {
   open_shards_.clear();
   waiting_.clear();
+  left_over_.clear();
+  unacknowledged_.clear();
   if (busy_.empty()) shards_.clear();  // remove() holds on to an entry
 }
 

@@ -116,7 +116,8 @@ class Store {
   // again, it is listed until it is surely gone.
   Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);
 
-  // Removes the files of dropped writers. What cannot be removed waits for the next start.
+  // Removes the files of writers that failed or were dropped. The next sweep tries again for files
+  // that cannot be removed. Cancel it only when the store is closed: a removal could come late.
   Task<> sweep();
 
   // The first one after that in the order of names, the first of all for a default name.
@@ -185,6 +186,8 @@ class Store {
   Task<Result<void>> publish(ShardWriter& writer, ShardFacts facts);
   Task<Result<void>> rename_durably(std::string temporary, ShardName name);
   Task<> discard(std::string file);
+  Task<> discard_abandoned();
+  Task<> discard_unacknowledged(ShardName name);
   template <class T, class Read>
   Task<Result<T>> at_its_place(ShardName name, Read read);
   Task<Result<std::shared_ptr<OpenShard>>> open_file(ShardName name, OpenMode mode);
@@ -222,6 +225,8 @@ class Store {
   std::set<ShardName> busy_;            // being published or removed: one task at a time
   Event idle_;                          // notified when busy_ shrinks
   std::vector<std::string> abandoned_;  // files of writers that were dropped, to be removed
+  std::set<std::string> left_over_;     // files of writers whose removal has failed
+  std::set<ShardName> unacknowledged_;  // not in `shards_`, but a file may have the name
   uint64_t next_temporary_ = 0;
   uint64_t reserved_bytes_ = 0;
   std::vector<ShardWriter*> writers_;

@@ -117,7 +117,7 @@ Task<Result<std::vector<BatchNumber>>> Store::recover_directory(BatchNumber batc
                          name ? "a second file of its shard" : "no shard file");
     }
   }
-  co_await sweep();
+  co_await discard_abandoned();
   CO_TRY_VOID(co_await names.sync(before));
   co_return below;
 }

@@ -54,6 +54,24 @@ void play(StoreWorld& world, const LogsScript& script) {
   world.run([&](Env& env) { return live(env, script); });
 }
 
+// Even blocks are created again before their files are removed, and must keep their logs.
+Task<> fail_creations(StoreWorld& world, Env& env, Logs& logs) {
+  world.host().disk_model().set_rates({.sync_error = 200'000, .metadata_error = 300'000});
+  for (uint64_t block = 1; block <= 40; ++block)
+    (void)co_await logs.find_or_create(origin_of(block));
+  world.host().disk_model().set_rates({});
+  for (uint64_t block = 2; block <= 40; block += 2)
+    (void)co_await logs.find_or_create(origin_of(block));
+  CHECK_GT((co_await env.disk().list("data/appends")).value().size(), logs.names().size());
+  co_await env.sleep(20s);
+  CHECK_EQ((co_await env.disk().list("data/appends")).value().size(), logs.names().size());
+}
+
+TEST_CASE("the files of failed creations are removed, once the disk works again") {
+  StoreWorld world;
+  play(world, [&](Env& env, Logs& logs) { return fail_creations(world, env, logs); });
+}
+
 constexpr uint64_t kCount = 3 * limits::kAppendLogsKeptOpenMax;
 
 TEST_CASE("many logs are kept, few of them open, and all are found by the next life") {

@@ -142,6 +142,40 @@ TEST_CASE("whichever disk operation fails, what was acknowledged stays and the r
   SUBCASE("a disk that lies from then on") { fail_each_operation({Code::kIo, true, true}); }
 }
 
+// Writes a shard while the disk fails from its N-th operation on. Then the disk recovers.
+Task<> sweep_after_errors(Env& plain, uint64_t nth, bool happens, bool writes_again, bool& stored) {
+  DiskWatch watch;
+  WatchedEnv watched(plain, watch);
+  const auto store = co_await format_and_open(watched.env());
+  const ShardName name{BlockId(1), 0, Generation(1)};
+  const uint64_t first = watch.operations() + nth;
+  watch.decide = [&](uint64_t number, Act act) -> std::optional<DiskWatch::Fault> {
+    if (number < first) return std::nullopt;
+    return DiskWatch::Fault{{Code::kIo, "planted"}, happens && act != Act::kRemove};
+  };
+  stored = (co_await put(*store, name, kShape, block_of(name))).has_value();
+  co_await store->sweep();
+  watch.decide = {};
+  if (writes_again) CHECK(co_await put(*store, name, kShape, block_of(name)));
+  co_await store->sweep();
+  const auto files = co_await plain.disk().list("store/shards");
+  CHECK_EQ(files.value().size(), stored || writes_again ? 1u : 0u);
+  CHECK_EQ((co_await get(*store, name)).has_value(), stored || writes_again);
+}
+
+TEST_CASE("a sweep frees the space of a write that failed, once the disk works again") {
+  for (const bool happens : {false, true}) {
+    for (const bool writes_again : {false, true}) {
+      bool stored = false;
+      for (uint64_t nth = 1; !stored; ++nth) {
+        CAPTURE(nth);
+        StoreWorld(nth).run(
+            [&](Env& env) { return sweep_after_errors(env, nth, happens, writes_again, stored); });
+      }
+    }
+  }
+}
+
 // Ends the process or the machine in or after each disk operation, and looks at what is left.
 void end_at_each_operation(bool power_loss, uint64_t events_later) {
   const uint64_t operations = operations_of_work();
