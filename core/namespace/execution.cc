@@ -6,6 +6,7 @@
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/distributed_writes.h"
 #include "core/namespace/partition/group_import.h"
+#include "core/namespace/partition/path_prefetch.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/partition/steps.h"
 #include "core/namespace/rules/events/key_events.h"
@@ -102,12 +103,14 @@ std::optional<Conflict> run_jointly(const Tables& tables, EntryContext entry,
   out.clock = sources.latest_clock();
   entry.index = transaction.index;
   out.order = entry.order = std::max(entry.order, sources.latest_order() + 1);
-  return catch_conflict([&] {
+  auto conflict = catch_conflict([&] {
     require_readable(tables, key::settings());
     out.response = execute_unless_limit_changes(view.tables(), tables, entry, command);
     out.writes = distribute_writes(view);
     if (out.needed != nullptr) *out.needed = sources.used();
   });
+  if (conflict) prefetch_deep_levels(view, transaction.read_sets, conflict->wants);
+  return conflict;
 }
 
 Result<> check_read_sets(const Transaction& transaction) {

@@ -31,6 +31,13 @@ WantedLock want_block(BlockId block) {
 
 }  // namespace
 
+std::array<KeyInterval, 4> keys_of_name(InodeId directory, const std::string& name) {
+  return {KeyInterval::of(key::dentry(directory, name)),
+          KeyInterval::of(key::dentry(directory, dormant_name(name))),
+          key::all_of(directory.value, Tag::kDentry, std::string(kVersionSign) + name + '\0'),
+          key::all_of(directory.value, Tag::kVersionId, name + '\0')};
+}
+
 JointView::JointView(const RowSources& sources, Tables& tables)
     : sources_(sources), tables_(&tables) {
   known_.insert(key::settings());
@@ -74,10 +81,17 @@ void JointView::load(const key::Parsed& parsed, const std::string& key, std::str
     if (!row.posix.links.empty()) kin_.push_back(row.posix.links);
     if (auto spans = row.spans(); !spans.empty()) kin_.push_back(std::move(spans));
   }
+  if (parsed.tag != Tag::kDentry) return;
+  const InodeId parent(parsed.id);
+  const DentryRow entry = *decode_dentry(value, parent);
+  if (entry.kind == EntryKind::kDirectory) {
+    const auto above = levels_.find(parent);
+    const size_t depth = above == levels_.end() ? 1 : above->second.depth + 1;
+    levels_[entry.id] = {parent, std::string(name_in(parsed)), depth};
+  }
   // Load the row of /.packs with its name, because only that row marks the directory as special.
-  if (parsed.tag == Tag::kDentry && InodeId(parsed.id) == kRootDirectory &&
-      parsed.tail == kPacksDirectory.substr(1))
-    read(key::directory(decode_dentry(value, kRootDirectory)->id));
+  if (parent == kRootDirectory && parsed.tail == kPacksDirectory.substr(1))
+    read(key::directory(entry.id));
 }
 
 // The locks for a missing row, with prefetching: a name's versions, a block's neighbours in its
@@ -86,13 +100,7 @@ std::vector<WantedLock> JointView::locks_wanted_for(const key::Parsed& key, Slot
   const SlotRange slots = SlotRange::of(owner);
   std::vector<WantedLock> out{{slots, WantedLock::Kind::kRows, KeyInterval::of(key::of(key))}};
   if (is_name_key(key)) {
-    const InodeId directory(key.id);
-    const std::string name(name_in(key));
-    for (const KeyInterval& keys :
-         {KeyInterval::of(key::dentry(directory, name)),
-          KeyInterval::of(key::dentry(directory, dormant_name(name))),
-          key::all_of(key.id, Tag::kDentry, std::string(kVersionSign) + name + '\0'),
-          key::all_of(key.id, Tag::kVersionId, name + '\0')})
+    for (const KeyInterval& keys : keys_of_name(InodeId(key.id), std::string(name_in(key))))
       out.push_back({slots, WantedLock::Kind::kRows, keys});
   } else if (key.tag == Tag::kFile) {
     for (const std::vector<FileHandle>& kin : kin_) {
@@ -202,6 +210,7 @@ void JointView::link(const DentryRow& entry) {
 }
 
 void JointView::count(InodeId directory) {
+  if (counted_.contains(directory)) return;
   read(key::directory(directory));
   counted_.insert(directory);
 }

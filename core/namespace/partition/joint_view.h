@@ -3,6 +3,7 @@
 // from its RowSources when an operation first uses it. The operation writes to the view, and the
 // view remembers each row as it was before. Lives within one execution.
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -13,6 +14,9 @@
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
+
+// The rows that belong to one name: the name itself, its dormant directory and its versions.
+std::array<KeyInterval, 4> keys_of_name(InodeId directory, const std::string& name);
 
 class JointView final : private RowGuard {
  public:
@@ -26,6 +30,13 @@ class JointView final : private RowGuard {
 
   // The rows that were written, by key, with their former values.
   const std::map<std::string, RowWrite>& previous_values() const { return former_; }
+  // The directories whose names were loaded.
+  struct Level {
+    InodeId parent;
+    std::string name;
+    size_t depth = 0;  // below the highest directory that the operation has passed
+  };
+  const std::map<InodeId, Level>& levels() const { return levels_; }
   // The directories whose usage the operation changed, and a directory's usage as it was loaded.
   const std::set<InodeId>& counted() const { return counted_; }
   Use loaded_use(InodeId directory) const;
@@ -52,6 +63,7 @@ class JointView final : private RowGuard {
   Tables* const tables_;
   std::set<std::string> known_;  // keys that were loaded, written, or found missing
   std::map<std::string, RowWrite> former_;
+  std::map<InodeId, Level> levels_;
   std::map<InodeId, Use> summed_;
   std::set<InodeId> counted_;
   std::set<FileHandle> with_facts_;

@@ -1,5 +1,6 @@
 // Tests settings changes that lose their coordinator, and trees that were large before a split.
 
+#include "core/namespace/api/objects/labels.h"
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/store/tables.h"
@@ -131,6 +132,39 @@ TEST_CASE("a deletion in a striped folder asks no other group whether the folder
   for (int i = 0; i < 20; ++i) fs.erase(fmt::format("flat/old{}", i));
   CHECK_FALSE(fs.read(StatQuery{"/box/flat"}));
   fs.check();
+}
+
+// Folders from before the first split and cluster version 14 have hashed slots, so the levels of a
+// key belong to different groups.
+uint64_t rounds_to_delete_and_put(size_t levels, uint32_t version, bool versioned) {
+  GroupsFixture fs(version);
+  CreateBucket bucket{.name = "box"};
+  if (versioned) bucket.labels = {{LabelKind::kXattr, std::string(kVersioningLabel), "Enabled"}};
+  REQUIRE(fs.ask(bucket));
+  std::string key;
+  for (size_t i = 0; i < levels; ++i) key += "a/";
+  const ObjectName name{{"box"}, key + "b"};
+  const PutInline put{.content = "x", .object = ObjectWrite{name}};
+  REQUIRE(fs.ask(put));
+  fs.split(fs.split(kRootGroup));
+  fs.split(kRootGroup);
+  REQUIRE(fs.ask(DeleteObject{name}));
+  CHECK_FALSE(fs.read(StatQuery{"/box/a"}));
+  REQUIRE(fs.ask(put));
+  const uint64_t rounds = fs.lock_rounds;
+  CHECK(fs.read(StatQuery{"/box/" + name.key}));
+  fs.check();
+  return rounds;
+}
+
+TEST_CASE("the folders of a deep key are pruned and revived in few rounds") {
+  for (const uint32_t version : {kLocalGroupsVersion - 1, kLatestClusterVersion}) {
+    for (const bool versioned : {false, true}) {
+      CAPTURE(version);
+      CAPTURE(versioned);
+      CHECK_LT(rounds_to_delete_and_put(100, version, versioned), 80);
+    }
+  }
 }
 
 }  // namespace
