@@ -104,7 +104,8 @@ Task<> ClusterClock::run() {
 
 // Votes early when the local clock drifts, so that requests need not wait for a vote later.
 Task<> ClusterClock::keep_voting() {
-  for (;; co_await wanted_.wait_for(kLookAtClockEvery)) {
+  for (Instant next_look;; co_await wanted_.wait_until(next_look)) {
+    next_look = env_.now() + kLookAtClockEvery;
     const bool drifts = std::chrono::abs(own_offset() - own_at_vote_) > kClockStep / 2;
     if (in_force() && (drifts || !is_checked() || env_.now() >= next_vote_)) co_await vote();
     voted_.notify();
@@ -149,6 +150,13 @@ std::vector<Duration> ClusterClock::readings(const Poll& poll) const {
   return all;
 }
 
+// Whether a machine that has not answered could overturn the result. New dates follow the later
+// clock meanwhile, and stay wrong if that clock is.
+bool ClusterClock::is_undecided(const Poll& poll) const {
+  const auto is_silent = [&](const ClockPeer& peer) { return !poll.answers.contains(peer.voter); };
+  return !ClockVote::is_clear(readings(poll)) && std::ranges::any_of(poll.witnesses, is_silent);
+}
+
 Task<> ClusterClock::vote() {
   const size_t servers = root_.state().cluster_map().nodes().size();
   const Duration own_before = own_offset();
@@ -168,6 +176,9 @@ Task<> ClusterClock::vote() {
   const Duration error = std::max(std::chrono::abs(ahead), doubt);
   next_vote_ = env_.now() +
                (alone_among_ || error > kClockTolerance ? kUnclearClockVoteEvery : kClockVoteEvery);
+  if (is_undecided(poll) &&
+      !MUTANT("M8500", "a clock that won a vote by default rules for seconds"))
+    next_vote_ = env_.now();
   if (error > kClockWarningFrom && !alone_among_)
     complaint_.say("this machine's clock {}; see: dogfs admin clock",
                    doubt > kClockWarningFrom

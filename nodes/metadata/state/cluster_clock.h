@@ -54,6 +54,7 @@ class ClusterClock {
   Duration own_offset() const;
   WallTime time_at(Duration offset) const;
   std::vector<Duration> readings(const Poll& poll) const;
+  bool is_undecided(const Poll& poll) const;
   Poll plan_poll() const;
   Task<> keep_voting();
   Task<> vote();

@@ -14,7 +14,7 @@ namespace dogfs::sim::mixed {
 struct SharedRunFacts {
   Timeline trash{0};           // over time, 1 while the cluster's trash is enabled
   WallTime wall_start = {};    // the true time when the run began
-  Duration clock_error = {};   // no wall clock is ever further from the true time
+  Duration clock_error = {};   // no server's time is further from the true time
   Instant calm_from = kNever;  // no step may fail after this time
   bool durable = true;         // the final audit must be able to read every file
 };

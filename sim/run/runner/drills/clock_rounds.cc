@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "nodes/chunk/chunk_node.h"
 #include "sim/run/runner/drills/drill_fixture.h"
@@ -19,6 +20,7 @@ constexpr int64_t kEqualClockSeconds = 3;
 // A restarted server counts on from the time that it has saved last.
 constexpr int64_t kSavedCountSlackSeconds = 600;
 constexpr Duration kClocksComparedWithin = 65s;
+constexpr Duration kOutvotedWithin = 2500ms;
 
 ClusterShape generate_clock_rounds_shape(Random& random, uint32_t machines) {
   ClusterShape shape;
@@ -51,6 +53,9 @@ class ClockRounds {
           fmt::format("sets clock {} of {} off by {} s", wrong_machine_ + 1, machines_, error_),
           std::bind_front(&ClockRounds::play_round, this));
     }
+    if (machines_ > 2 && stage_.violations().empty())
+      stage_.require_success(Oracle::kTrustedTime, "sets the leader's clock ahead in a partition",
+                             std::bind_front(&ClockRounds::play_partition, this));
     return stage_.result();
   }
 
@@ -139,6 +144,23 @@ class ClockRounds {
     set_clock(0);
     if (accepts) CO_TRY_VOID(co_await desk.client.accept_time());
     co_await desk.env.sleep(7s);  // a leader in doubt polls every five seconds
+    co_return co_await check_time(desk, {});
+  }
+
+  // The leader reaches at most one other machine, which cannot outvote its clock. The other
+  // machines must do so as soon as the partition ends.
+  Task<Result<void>> play_partition(OperatorClients desk) {
+    Cluster& cluster = stage_.cluster();
+    Host* const leader = cluster.leader();
+    if (leader == nullptr) co_return fail(Code::kUnavailable, "no metadata server leads");
+    std::vector<Host*> away = cluster.chunk();
+    if (cluster.metadata().size() > 1)
+      away.push_back(cluster.metadata()[cluster.metadata().front() == leader ? 1 : 0]);
+    for (const Host* host : away) stage_.world().fabric().block(*host, *leader);
+    leader->set_wall_offset(std::chrono::days(random_.between(1, 400)));
+    co_await desk.env.sleep(2500ms);
+    for (const Host* host : away) stage_.world().fabric().unblock(*host, *leader);
+    co_await desk.env.sleep(kOutvotedWithin);
     co_return co_await check_time(desk, {});
   }
 

@@ -16,6 +16,7 @@ inline std::vector<Mutant> small_drill_mutants() {
       {"M4310", {Oracle::kTrustedTime}, ""},
       {"M4311", {Oracle::kTrustedTime}, ""},
       {"M4312", {Oracle::kTrustedTime}, ""},
+      {"M8500", {Oracle::kTrustedTime}, ""},
       {"M7680", {Oracle::kFileRules}, ""},
       {"M7681", {Oracle::kFileRules}, ""},
       {"M7682", {Oracle::kTrustedTime}, ""},

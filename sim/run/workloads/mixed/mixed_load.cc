@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/gateway/gateway.h"
+#include "nodes/metadata/state/clock_vote.h"
 #include "sim/check/encryption/secrecy.h"
 #include "sim/run/workloads/mixed/actor.h"
 #include "sim/run/workloads/mixed/settings_operator.h"
@@ -39,6 +40,9 @@ mixed::SharedRunFacts surroundings_of(const Scenario& scenario, WallTime wall_st
       if (fault.kind == FaultKind::kWallClock)
         out.clock_error +=
             std::chrono::milliseconds(fault.amount * times_of(fault, scenario.faults_until).size());
+  // A server that follows another machine's clock has read it over the network, and counts on by
+  // its own monotonic clock, which drifts.
+  if (out.clock_error > 0s) out.clock_error += nodes::kClockTolerance;
   out.calm_from = calm_from(scenario);
   return out;
 }
