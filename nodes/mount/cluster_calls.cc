@@ -1,5 +1,6 @@
 #include "nodes/mount/cluster_calls.h"
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
@@ -45,6 +46,12 @@ bool commits_upload(const metadata::Operation& operation) {
   return write != nullptr && write->bytes && write->bytes->upload;
 }
 
+// The file whose batch the operation commits; 0 for other operations.
+InodeId file_of_batch(const metadata::Operation& operation) {
+  const auto* write = std::get_if<metadata::WriteInode>(&operation);
+  return write != nullptr && (write->changed || write->closes) ? write->inode.file.file : InodeId();
+}
+
 }  // namespace
 
 bool MountParts::takes_leases() const {
@@ -87,21 +94,24 @@ Task<Result<metadata::InodeFound>> ClusterCalls::ask(metadata::InodeQuery query)
 // The session resends under one request id, so the change is applied once.
 Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation operation,
                                                            bool persists) {
-  const auto* write = std::get_if<metadata::WriteInode>(&operation);
+  const InodeId committed = file_of_batch(operation);
   nodes::Session session(
-      persists ? parts_.puts.session.with_limit(kEndlessWait) : parts_.puts.session,
-      [this, write](ClientId sender, RequestId) {
-        if (write != nullptr) parts_.journal.note_sender(write->inode.file.file, sender);
-      });
+      persists ? parts_.puts.session.with_limit(kEndlessWait) : parts_.puts.session, {});
+  session.watch([this, committed](std::optional<nodes::SentRequest> request) {
+    if (request) parts_.journal.note_request(*request);
+    parts_.journal.note_commit(committed, request);
+  });
   for (Backoff backoff = kOutageBackoff;;) {
     ++parts_.counts.entries;
     const Instant asked = parts_.env.now();
     OwnChange own(parts_, operation);
     auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
-    if (done && done->value.obstacle == Obstacle::kNone)
+    if (done && done->value.obstacle == Obstacle::kNone) {
       own.applied(done->value);
-    else if (done || !done.error().is(Code::kUnknown))
+    } else if (done || !done.error().is(Code::kUnknown)) {
       own.refused();
+      parts_.journal.note_commit(committed, std::nullopt);
+    }
     if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
     if (commits_upload(operation)) co_return fail(std::move(done).error());
@@ -352,15 +362,34 @@ Task<MountResult<metadata::UploadStarted>> ClusterCalls::start_upload(InodePoint
   co_return refuse(Obstacle::kStale);
 }
 
-Task<MountResult<>> ClusterCalls::fence_session(ClientId sender, InodePointer inode) {
-  // Each fence's numbers lie above those of the worker, and above those of the fences before it.
-  const RequestId last((uint64_t{1} << 48) + (++parts_.handover.session_fences << 16));
-  nodes::Session session = parts_.puts.session.resumed(sender, last);
+Task<MountResult<bool>> ClusterCalls::was_applied(nodes::SentRequest request) {
   ++parts_.counts.entries;
-  const auto done = co_await session.execute(metadata::WriteInode{.inode = inode->full_name()});
-  if (!done && (MountFailure(done.error()).is_transient() || done.error().is(Code::kNoSpace)))
-    co_return refuse(Code::kUnavailable);
-  co_return MountResult<>();
+  const auto stored = co_await parts_.puts.session.settle(request);
+  if (!stored) co_return refuse(stored.error());
+  const auto* done = *stored ? std::get_if<metadata::InodeChanged>(&**stored) : nullptr;
+  co_return done != nullptr && done->obstacle == Obstacle::kNone;
+}
+
+Task<> ClusterCalls::fence_crashed_workers() {
+  const auto requests = parts_.journal.inherited_requests();
+  if (requests.empty() ||
+      MUTANT("M7842", "a crashed worker's request is applied after its successor's"))
+    co_return;
+  co_await nursery(parts_.env, [&](Nursery& fences) {
+    for (const auto& [slot, last] : requests) fences.spawn(fence_requests(slot, last));
+    return fences.join();
+  });
+}
+
+// A lost group must not keep the next worker from serving the files of the other groups.
+Task<> ClusterCalls::fence_requests(uint32_t slot, nodes::SentRequest last) {
+  ++parts_.counts.entries;
+  nodes::Session session = parts_.puts.session.with_limit(parts_.options.timeout);
+  if (const auto fenced = co_await session.fence(last))
+    parts_.journal.remove_inherited_request(slot);
+  else
+    parts_.env.log().warning("calls that failed in the crash may still take effect: {}",
+                             fenced.error().message);
 }
 
 void ClusterCalls::settle_caches_soon(const InodePointer& inode) {

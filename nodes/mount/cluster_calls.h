@@ -70,9 +70,12 @@ class ClusterCalls {
   Task<MountResult<metadata::InodeChanged>> change(std::vector<InodePointer> named,
                                                    OperationFactory make, bool persists = false);
   Task<MountResult<metadata::UploadStarted>> start_upload(InodePointer inode);
-  // Makes the file's group refuse the requests that a crashed worker has sent in this session.
-  // Fails only in an outage. One call at a time.
-  Task<MountResult<>> fence_session(ClientId sender, InodePointer inode);
+  // Whether a crashed worker's request was applied. If it was not, it never will be. Fails with
+  // kUnavailable in an outage, and with kUnknown if the cluster has forgotten the session.
+  Task<MountResult<bool>> was_applied(nodes::SentRequest request);
+  // Makes the cluster refuse the late requests of crashed workers, and forget their answers. A
+  // group that does not answer within the timeout is left out.
+  Task<> fence_crashed_workers();
 
   // Waits until the kernel has dropped what others have changed since it cached the inode.
   Task<> settle_caches(InodePointer inode);
@@ -90,6 +93,7 @@ class ClusterCalls {
 
  private:
   Task<Result<metadata::InodeChanged>> execute(metadata::Operation operation, bool persists);
+  Task<> fence_requests(uint32_t slot, nodes::SentRequest last);
   Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
   Task<std::optional<metadata::InodeFound>> ask_by_other_names(InodePointer inode,
                                                                metadata::InodeQuery query);

@@ -28,6 +28,8 @@ Task<bool> FileSystem::recall(NodeNumber node) {
 // No request is served before this has succeeded, so none sees a file without its accepted writes.
 Task<MountResult<>> FileSystem::take_over_writes() {
   auto& files = parts_.journal.inherited();
+  for (auto& [id, file] : files) CO_TRY_VOID(co_await writes_.learn_outcome(&file));
+  co_await calls_.fence_crashed_workers();
   if (files.empty()) co_return MountResult<>();
   // The crashed worker may not have heard of its eviction.
   if (const auto known = co_await registration_.announce();
@@ -35,10 +37,12 @@ Task<MountResult<>> FileSystem::take_over_writes() {
     co_return refuse(known.error());
   for (; !files.empty(); files.erase(files.begin())) {
     InheritedFile& file = files.begin()->second;
-    auto taken = co_await recall_file(file.node);
-    if (taken) taken = co_await writes_.take_over(parts_.inodes.get(file.node.file), &file);
-    if (!taken && taken.error().is_transient()) co_return taken;
-    if (!taken) writes_.abandon(file);
+    const auto recalled = co_await recall_file(file.node);
+    if (!recalled && recalled.error().is_transient()) co_return recalled;
+    if (recalled)
+      co_await writes_.take_over(parts_.inodes.get(file.node.file), &file);
+    else
+      writes_.abandon(file, "the file is out of reach");
   }
   co_return MountResult<>();
 }

@@ -13,6 +13,7 @@
 
 #include "core/base/limits.h"
 #include "nodes/mount/requests.h"
+#include "nodes/transport/sent_request.h"
 
 namespace dogfs::mount {
 
@@ -117,8 +118,8 @@ struct Handover {
   SlotTable<HandleRecord, kRecordsMax> handles;
   SlotTable<LossRecord, kRecordsMax> losses;
   std::span<JournalPage> journal;  // has the same owner, and the same address in each worker
-  SlotTable<uint32_t, kRecordsMax> batches;  // the first page of each
-  uint64_t session_fences = 0;  // the attempts so far to fence the sessions of crashed workers
+  SlotTable<uint32_t, kRecordsMax> batches;             // the first page of each
+  SlotTable<nodes::SentRequest, kRecordsMax> requests;  // each worker's last in each group
   SlotTable<LockRecord, kRecordsMax> locks;
   SlotTable<NodeRecord, kRecordsMax> nodes;
   SlotTable<NodeRecord, kRecordsMax> older_names;  // the further names of those nodes

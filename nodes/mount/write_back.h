@@ -46,11 +46,14 @@ class WriteBack {
   // Fails the batches that are not yet sent, in all files that these users have changed.
   void fail_changes_of(const UserIds& users);
 
-  // Queues the batches that a crashed worker has left, except a batch that the cluster has applied.
-  // Fails only in an outage, and must then be repeated.
-  Task<MountResult<>> take_over(InodePointer inode, InheritedFile* file);
+  // Asks the cluster whether the batch that a crashed worker was sending was applied, and drops it
+  // if so. Call it before that worker is fenced. Fails only in an outage, and must then be
+  // repeated.
+  Task<MountResult<>> learn_outcome(InheritedFile* file);
+  // Queues the batches that a crashed worker has left.
+  Task<> take_over(InodePointer inode, InheritedFile* file);
   // Gives those batches up, and notes the loss.
-  void abandon(InheritedFile& file);
+  void abandon(InheritedFile& file, std::string_view cause);
 
   // The inode's status as programs see it, including this mount's uncommitted changes.
   static metadata::InodeStatus shown_status(const Inode& inode);
@@ -73,10 +76,10 @@ class WriteBack {
   Task<MountResult<metadata::InodeChanged>> commit_through_outages(InodePointer inode,
                                                                    BatchPointer batch,
                                                                    BatchPointer before);
-  Task<MountResult<metadata::InodeChanged>> find_outcome(InodePointer inode, BatchPointer batch,
-                                                         metadata::InodeStatus before);
-  Task<MountResult<bool>> holds_bytes(InodePointer inode, metadata::FileRange range, Buffer bytes);
-  Task<MountResult<>> resolve_sent_batch(InodePointer inode, InheritedFile* file);
+  Task<MountResult<metadata::InodeChanged>> prove_outcome(InodePointer inode, BatchPointer batch,
+                                                          metadata::InodeStatus before);
+  Task<MountResult<>> resolve_forgotten_batch(InodePointer inode, InheritedFile* file);
+  void drop_applied_batch(InheritedFile& file);
   bool persists(const WriteBatch& batch) const;
   Task<MountResult<StorageMethod>> first_storage_method(InodePointer inode, BatchPointer batch);
   void settle(Inode& inode, WriteBatch& batch, std::optional<MountFailure> failure);

@@ -196,7 +196,7 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, Ba
       persists(*batch));
   const bool was_answered = done.has_value();
   if (!done && done.error().is(Code::kUnknown) && persists(*batch))
-    done = co_await find_outcome(inode, batch, before);
+    done = co_await prove_outcome(inode, batch, before);
   state->is_committing = false;
   if (done) parts_.inodes.accept(*inode, done->layout, asked);
   const bool is_done = done && done->obstacle == Obstacle::kNone;

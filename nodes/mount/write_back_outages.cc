@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <functional>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +12,22 @@
 #include "nodes/mount/write_back.h"
 
 namespace dogfs::mount {
+namespace {
+
+bool lacks_batch(const metadata::InodeStatus& now, const metadata::InodeStatus& before,
+                 const WriteBatch& batch) {
+  return now.changes == before.changes ||
+         (!batch.bytes.empty() && now.contents == before.contents && now.length == before.length);
+}
+
+// The file's time of change is the batch's own, or a nanosecond later if the file had that time
+// already. A copy is left out, since only its answer has the count of bytes.
+bool ends_with_batch(const metadata::InodeStatus& now, const WriteBatch& batch) {
+  const WallTime own = *batch.changed;
+  return !batch.source && (now.changed == own || now.changed == WallTime{own.nanoseconds + 1});
+}
+
+}  // namespace
 
 bool WriteBack::persists(const WriteBatch& batch) const {
   return (!batch.is_awaited || parts_.options.hard) &&
@@ -32,51 +47,65 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::commit_through_outages(Inod
   }
 }
 
-// Infers from the file whether a batch was applied, after the session that would know has expired.
-// kUnavailable: send the batch again.
-Task<MountResult<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode,
-                                                                  BatchPointer batch,
-                                                                  metadata::InodeStatus before) {
+// For a batch whose session the cluster has forgotten. The file proves the outcome only if it lacks
+// any such change, or if its last change is this batch. Otherwise a repetition could undo another
+// client's write, so the batch fails with EIO. kUnavailable: it was not applied; send it again.
+Task<MountResult<metadata::InodeChanged>> WriteBack::prove_outcome(InodePointer inode,
+                                                                   BatchPointer batch,
+                                                                   metadata::InodeStatus before) {
   // Use an empty write, not a query: its log entry also blocks late duplicates of earlier requests.
   const auto no_change = [&]() -> metadata::Operation {
     return metadata::WriteInode{.inode = inode->full_name(), .writer = inode->open->writer};
   };
-  for (Backoff backoff = ClusterCalls::kOutageBackoff;; co_await parts_.env.sleep(backoff.next())) {
-    auto found = co_await calls_.change({inode}, no_change, true);
-    if (!found && found.error().is_transient()) continue;
-    if (!found) co_return found;
-    const metadata::InodeStatus& now = found->status;
-    if (now.changes == before.changes) break;
-    if (now.changed == batch->changed && !batch->source) co_return found;
-    // Others have changed the file, too. A second truncation could remove their bytes.
-    inode->open->places = nullptr;
-    parts_.inodes.note_foreign_change(*inode);
-    if (batch->is_awaited) co_return refuse(EIO);
-    if (!batch->appends || now.length <= before.length) break;
-    const auto is_there = co_await holds_bytes(inode, {before.length, now.length - before.length},
-                                               Buffer::join(batch->bytes.buffers()));
-    if (!is_there && is_there.error().is_transient()) continue;
-    CO_TRY_VOID(is_there);
-    if (!*is_there) break;
-    parts_.records.note_loss(inode->file.file, EIO);
-    parts_.env.log().warning(
-        "{} has the bytes of an unconfirmed append, but another client may have written them; "
-        "its next fsync will fail",
-        metadata::shown(inode->path()));
-    co_return found;
+  auto found = co_await calls_.change({inode}, no_change, true);
+  for (Backoff backoff = ClusterCalls::kOutageBackoff; !found && found.error().is_transient();) {
+    co_await parts_.env.sleep(backoff.next());
+    found = co_await calls_.change({inode}, no_change, true);
   }
-  co_return refuse(Code::kUnavailable);
+  if (!found) co_return found;
+  if (!batch->changed || lacks_batch(found->status, before, *batch))
+    co_return refuse(Code::kUnavailable);
+  if (ends_with_batch(found->status, *batch)) co_return found;
+  inode->open->places = nullptr;
+  parts_.inodes.note_foreign_change(*inode);
+  if (!batch->is_awaited && !batch->appends && MUTANT("M8400"))
+    co_return refuse(Code::kUnavailable);
+  parts_.env.log().warning(
+      "a change of {} may or may not be stored: the cluster has forgotten its session, and others "
+      "have changed the file since; check the file",
+      metadata::shown(inode->path()));
+  co_return refuse(EIO);
 }
 
-Task<MountResult<>> WriteBack::take_over(InodePointer inode, InheritedFile* file) {
+Task<MountResult<>> WriteBack::learn_outcome(InheritedFile* file) {
+  if (!file->sent) co_return MountResult<>();
+  const auto applied = co_await calls_.was_applied(*file->sent);
+  if (!applied && !applied.error().is(Code::kUnknown)) co_return refuse(applied.error());
+  if (!applied || (!file->batches.front()->appends &&
+                   MUTANT("M8400", "the next worker repeats a write over a newer write")))
+    co_return MountResult<>();
+  if (*applied && !MUTANT("M7843", "the next worker repeats an applied append"))
+    drop_applied_batch(*file);
+  else
+    parts_.journal.forget_sent(*file);
+  co_return MountResult<>();
+}
+
+void WriteBack::drop_applied_batch(InheritedFile& file) {
+  parts_.journal.remove(*file.batches.front());
+  file.batches.erase(file.batches.begin());
+  file.sent.reset();
+}
+
+Task<> WriteBack::take_over(InodePointer inode, InheritedFile* file) {
   if (!inode->open) claims_.open(inode).writer = file->writer;
   // This counts as a handle, so that the file stays open during the waits.
   const std::shared_ptr<OpenState> state = inode->open;
   ++state->handles;
-  const auto resolved = co_await resolve_sent_batch(inode, file);
+  const auto resolved = co_await resolve_forgotten_batch(inode, file);
   --state->handles;
-  if (!resolved && resolved.error().is_transient()) co_return resolved;
-  if (!resolved || file->is_fenced) abandon(*file);
+  if (!resolved) abandon(*file, "their outcome is unknown");
+  if (file->is_fenced) abandon(*file, "their user had locks");
   for (const BatchPointer& batch : std::exchange(file->batches, {})) {
     if (!batch->changed && !batch->closes) {
       parts_.journal.remove(*batch);
@@ -90,49 +119,29 @@ Task<MountResult<>> WriteBack::take_over(InodePointer inode, InheritedFile* file
   state->has_written = true;
   if (state->writing_handles == 0) close(inode);
   claims_.close_if_idle(inode);
+}
+
+Task<MountResult<>> WriteBack::resolve_forgotten_batch(InodePointer inode, InheritedFile* file) {
+  if (!file->sent) co_return MountResult<>();
+  const auto applied = co_await prove_outcome(inode, file->batches.front(), file->before);
+  if (applied)
+    drop_applied_batch(*file);
+  else if (applied.error().is(Code::kUnavailable))
+    parts_.journal.forget_sent(*file);
+  else
+    co_return refuse(EIO);
   co_return MountResult<>();
 }
 
-// The crashed worker's request may still be on its way, and would undo later writes.
-Task<MountResult<>> WriteBack::resolve_sent_batch(InodePointer inode, InheritedFile* file) {
-  if (!file->sender) co_return MountResult<>();
-  if (!MUTANT("M7842", "a crashed worker's request is applied after its successor's"))
-    CO_TRY_VOID(co_await calls_.fence_session(file->sender, inode));
-  CO_TRY_VOID(co_await calls_.inspect(inode));
-  const BatchPointer sent = file->batches.front();
-  if (!sent->changed || MUTANT("M7843", "the next worker repeats an applied append"))
-    co_return MountResult<>();
-  const auto applied = co_await find_outcome(inode, sent, file->before);
-  if (!applied) co_return applied.error().is(Code::kUnavailable) ? MountResult<>() : refuse(EIO);
-  parts_.journal.remove(*sent);
-  file->batches.erase(file->batches.begin());
-  co_return MountResult<>();
-}
-
-void WriteBack::abandon(InheritedFile& file) {
+void WriteBack::abandon(InheritedFile& file, std::string_view cause) {
   if (std::ranges::any_of(file.batches, &WriteBatch::has_accepted_changes)) {
     ++parts_.counts.failed_commits;
     parts_.records.note_loss(file.node.file.file, EIO);
     parts_.env.log().warning("changes of {} are lost with the last worker, because {}",
-                             metadata::shown(file.node.name.data()),
-                             file.is_fenced ? "their user had locks" : "the file is out of reach");
+                             metadata::shown(file.node.name.data()), cause);
   }
   for (const BatchPointer& batch : std::exchange(file.batches, {})) parts_.journal.remove(*batch);
-}
-
-Task<MountResult<bool>> WriteBack::holds_bytes(InodePointer inode, metadata::FileRange range,
-                                               Buffer bytes) {
-  const uint64_t step = std::max<uint64_t>(bytes.size(), limits::kMiB);
-  const std::string_view wanted = bytes.text();
-  const std::boyer_moore_horspool_searcher searcher(wanted.begin(), wanted.end());
-  for (uint64_t offset = range.offset; offset + wanted.size() <= range.end(); offset += step) {
-    CO_TRY(pieces, co_await reads_.read(
-                       inode, {offset, std::min(step + wanted.size(), range.end() - offset)}));
-    const Buffer window = Buffer::join(pieces);
-    const std::string_view text = window.text();
-    if (std::search(text.begin(), text.end(), searcher) != text.end()) co_return true;
-  }
-  co_return false;
+  file.sent.reset();
 }
 
 }  // namespace dogfs::mount

@@ -60,9 +60,11 @@ struct WriteJournal::Head {
   uint64_t number = 0;  // orders the batches of a file; 0 for a batch that began at its commit
   NodeRecord node;
   uint64_t writer = 0;
-  volatile uint64_t length = 0;  // up to the end of the last whole entry
-  volatile uint64_t sender = 0;  // if it is not 0, the next two members are valid
+  volatile uint64_t length = 0;   // up to the end of the last whole entry
+  volatile bool is_sent = false;  // the next four members are valid
+  nodes::SentRequest request = {};
   volatile uint64_t changes_before = 0;
+  volatile uint64_t contents_before = 0;
   volatile uint64_t length_before = 0;
   volatile bool closes = false;
   volatile bool is_fenced = false;
@@ -109,12 +111,16 @@ WriteJournal::WriteJournal(Env& env, Handover& handover)
     file.is_fenced = file.is_fenced || head.is_fenced;
     file.batches.push_back(batch);
     last_batch_ = number;
-    if (head.sender == 0) continue;
-    file.sender = ClientId(uint64_t{head.sender});
+    if (!head.is_sent) continue;
+    file.sent = head.request;
     file.before.changes = head.changes_before;
+    file.before.contents = head.contents_before;
     file.before.length = head.length_before;
   }
   handover.has_voided_locks = false;
+  handover.requests.for_each([this](uint32_t slot, const nodes::SentRequest& request) {
+    inherited_requests_[slot] = request;
+  });
   for (; !taken.empty(); ++used_)
     if (taken.erase(used_) == 0) free_.push_back(used_);
 }
@@ -228,15 +234,42 @@ bool WriteJournal::begin_commit(const Inode& inode, WriteBatch& batch) {
     begin(inode, batch);
   }
   Head& head = head_at(committing_[inode.file.file] = batch.in_journal.pages.front());
-  head.sender = 0;
+  head.is_sent = false;
   head.changes_before = inode.status->changes;
+  head.contents_before = inode.status->contents;
   head.length_before = inode.status->length;
   return true;
 }
 
-void WriteJournal::note_sender(InodeId file, ClientId session) {
-  if (const auto found = committing_.find(file); found != committing_.end())
-    head_at(found->second).sender = session.value;
+// A record is not overwritten, since a kill could leave the numbers of another client's session.
+void WriteJournal::note_request(const nodes::SentRequest& request) {
+  if (pages_.empty()) return;
+  const auto slot = handover_.requests.add(request);
+  if (!slot) return;
+  const auto [last, is_first] = last_requests_.try_emplace(request.group, *slot);
+  if (!is_first) handover_.requests.remove(std::exchange(last->second, *slot));
+}
+
+void WriteJournal::remove_inherited_request(uint32_t slot) {
+  inherited_requests_.erase(slot);
+  handover_.requests.remove(slot);
+}
+
+void WriteJournal::note_commit(InodeId file, const std::optional<nodes::SentRequest>& request) {
+  const auto found = committing_.find(file);
+  if (found == committing_.end()) return;
+  Head& head = head_at(found->second);
+  head.is_sent = false;
+  if (!request) return;
+  order_journal_stores();
+  head.request = *request;
+  order_journal_stores();
+  head.is_sent = true;
+}
+
+void WriteJournal::forget_sent(InheritedFile& file) {
+  head_at(file.batches.front()->in_journal.pages.front()).is_sent = false;
+  file.sent.reset();
 }
 
 void WriteJournal::update_flags(const WriteBatch& batch) {

@@ -1,11 +1,13 @@
 #pragma once
 // WriteJournal: a copy of each uncommitted batch in the Handover's memory, from which the next
 // worker commits the batch after a crash (README.md). A change enters the journal before its reply.
-// Without that memory the journal records nothing. Owned by MountParts; one thread.
+// The journal also has the numbers of the requests that may be in flight, by which the next worker
+// asks for their outcomes. Without that memory it records nothing. Owned by MountParts; one thread.
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <vector>
@@ -20,9 +22,10 @@ struct InheritedFile {
   NodeRecord node;
   uint64_t writer = 0;
   std::vector<BatchPointer> batches = {};  // in order
-  ClientId sender = {};                    // the session that has sent the first batch, if any has
-  metadata::InodeStatus before = {};       // the length and the count of changes at that time
-  bool is_fenced = false;                  // the batches may rely on a lock that is lost
+  // The request that carries the first batch, unless it is known to have had no effect.
+  std::optional<nodes::SentRequest> sent = {};
+  metadata::InodeStatus before = {};  // the length, the contents and the changes at that time
+  bool is_fenced = false;             // the batches may rely on a lock that is lost
 };
 
 class WriteJournal {
@@ -35,6 +38,12 @@ class WriteJournal {
   // The caller removes each file that it has taken over.
   std::map<InodeId, InheritedFile>& inherited() { return inherited_; }
 
+  // The last request of each crashed worker in each group, by its slot, until it is fenced.
+  const std::map<uint32_t, nodes::SentRequest>& inherited_requests() const {
+    return inherited_requests_;
+  }
+  void remove_inherited_request(uint32_t slot);
+
   // The next two calls need room. They record the batch's present time of change, too.
   bool has_room(size_t bytes) const;
   void add_write(const Inode& inode, WriteBatch& batch, const std::set<uint32_t>& users,
@@ -42,8 +51,13 @@ class WriteJournal {
   void add_attributes(const Inode& inode, WriteBatch& batch, uint32_t user);
   // Call before each attempt to commit. False: there is no room until another commit ends.
   bool begin_commit(const Inode& inode, WriteBatch& batch);
-  // Call before a change of the file leaves in this session.
-  void note_sender(InodeId file, ClientId session);
+  // Call before any change leaves.
+  void note_request(const nodes::SentRequest& request);
+  // Call before the file's batch leaves in a request. Pass nothing as soon as the request is known
+  // to have had no effect, since the session's next request makes the cluster forget that answer.
+  void note_commit(InodeId file, const std::optional<nodes::SentRequest>& request);
+  // Records that the request with the first batch has had no effect.
+  void forget_sent(InheritedFile& file);
   // Records `closes` and `is_fenced`.
   void update_flags(const WriteBatch& batch);
   void remove(WriteBatch& batch);
@@ -68,6 +82,8 @@ class WriteJournal {
   uint64_t last_batch_ = 0;
   std::map<InodeId, uint32_t> committing_;  // the first page of the batch that each file is sending
   std::map<InodeId, InheritedFile> inherited_;
+  std::map<GroupId, uint32_t> last_requests_;  // slots of Handover::requests
+  std::map<uint32_t, nodes::SentRequest> inherited_requests_;
 };
 
 }  // namespace dogfs::mount

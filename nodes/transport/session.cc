@@ -66,6 +66,15 @@ class Session::Request {
     return proto::encode_command(command);
   }
 
+  SentRequest numbers(const std::optional<metadata::Route>& route) const {
+    return {.client = registered_->client,
+            .request = number_,
+            .acknowledged_below = registered_->mark(lane_),
+            .is_routed = route.has_value(),
+            .group = route ? route->group : kRootGroup,
+            .seen = route ? route->seen : LogIndex()};
+  }
+
   void ended(const Result<MetadataAnswer>& answer) {
     settled_ = answer ? answer->doubtful_attempts == 0 : !answer.error().is(Code::kUnknown);
   }
@@ -104,15 +113,6 @@ Session::Session(const Session& other, RequestSent sent, std::optional<metadata:
       shared_(other.shared_),
       sent_(std::move(sent)),
       snapshot_(other.snapshot_) {}
-
-Session Session::resumed(ClientId client, RequestId last) const {
-  if (shared_->registered && shared_->registered->client == client) return *this;
-  Session other(env_, calls_, limit_, asker_);
-  other.shared_->registered = std::make_shared<Registered>();
-  other.shared_->registered->client = client;
-  other.shared_->registered->last_request = last;
-  return other;
-}
 
 Task<Result<void>> Session::open(Duration limit) {
   struct Leave {
@@ -198,6 +198,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
                      calls_.leader_in_words(way.group()), to_ms(limit_));
     }
     Request request(*this, registered, lane);
+    if (watcher_) watcher_(request.numbers(route));
     auto answer = co_await way.ask(rpc::Method::kMetadataExecute, request.encode(operation, route));
     request.ended(answer);
     if (!answer) co_return fail(std::move(answer).error());
@@ -205,7 +206,10 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     if (route && answer->doubtful_attempts > 0 &&
         MUTANT("M318", "an unanswered request is resent with a new id"))
       continue;
-    if (decoded && way.follow_redirect(*decoded)) continue;
+    if (decoded && way.follow_redirect(*decoded)) {
+      if (watcher_) watcher_(std::nullopt);
+      continue;
+    }
     note(answer->index);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
     metadata::Response& response = *decoded;
@@ -216,7 +220,45 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     if (++expiries >= tries && shared_->registered == registered) shared_->registered.reset();
     if (expiries > tries || answer->doubtful_attempts > 0)
       co_return fail(std::move(response).error());
+    if (watcher_) watcher_(std::nullopt);
   }
+}
+
+// Sends the request's numbers again, with an operation that needs no right and no space, and that
+// never succeeds. So this works at every cluster version.
+Task<Result<metadata::Response>> Session::settle(SentRequest sent) {
+  metadata::Command command{.client = sent.client,
+                            .request = sent.request,
+                            .acknowledged_below = sent.acknowledged_below,
+                            .wall = {},
+                            .operation = metadata::RenewLease{},
+                            .asker = asker_};
+  if (sent.is_routed) command.route = metadata::Route{sent.group, sent.seen};
+  const auto answer =
+      co_await calls_.ask(rpc::Method::kMetadataExecute,
+                          Buffer::take(proto::encode_command(command)), limit_, sent.group);
+  if (!answer) {
+    // An import may have replaced the cluster by one that lacks the group.
+    const bool is_final = answer.error().is(Code::kDenied) ||
+                          std::ranges::count(calls_.routes().groups(), sent.group) == 0;
+    co_return fail(answer.error().as(is_final ? Code::kUnknown : Code::kUnavailable));
+  }
+  if (metadata::index_at(answer->index) < sent.seen)
+    co_return fail(Code::kUnknown, "metadata group {} has lost entries since request {} was sent",
+                   sent.group, sent.request);
+  auto response = proto::decode_response(answer->body.text());
+  if (!response) co_return fail(response.error().as(Code::kUnknown));
+  if (!*response && response->error().is(Code::kUnknown)) co_return fail(response->error());
+  co_return Result<metadata::Response>(std::in_place, *std::move(response));
+}
+
+Task<Result<void>> Session::fence(SentRequest last) {
+  // A session that goes on confirms its own answers, and may still wait for earlier ones.
+  if (shared_->registered && shared_->registered->client == last.client) co_return Result<void>();
+  last.acknowledged_below = last.request;
+  const auto settled = co_await settle(last);
+  if (!settled && settled.error().is(Code::kUnavailable)) co_return fail(settled.error());
+  co_return Result<void>();
 }
 
 Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query) {

@@ -23,6 +23,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/queries.h"
 #include "nodes/transport/request_window.h"
+#include "nodes/transport/sent_request.h"
 
 namespace dogfs::nodes {
 
@@ -44,9 +45,10 @@ class Session {
 
   // A view of this session with another limit.
   Session with_limit(Duration limit) const { return Session(*this, {}, asker_, limit); }
-  // Continues the session of a process that has died, with numbers above `last`. A group that has
-  // answered a change of the result refuses that process's late requests.
-  Session resumed(ClientId client, RequestId last) const;
+  // `watcher` hears of each request of this view before it is sent. It hears nothing in its place
+  // once that request is known to have had no effect, if the change goes on under another number.
+  using RequestWatcher = std::function<void(std::optional<SentRequest>)>;
+  void watch(RequestWatcher watcher) { watcher_ = std::move(watcher); }
 
   template <class T>
   struct At {
@@ -63,6 +65,14 @@ class Session {
     if (T* value = std::get_if<T>(&done.value)) co_return At<T>{done.position, std::move(*value)};
     co_return fail(Code::kUnknown, "the metadata server answered another question");
   }
+
+  // Fetches the stored answer to a request of a process that has died. A request that has not been
+  // executed gets a refusal or a referral now, so a late copy has no effect. Errors: kUnavailable,
+  // ask again; kUnknown, the cluster has forgotten the answer or the session.
+  Task<Result<metadata::Response>> settle(SentRequest sent);
+  // Makes a group refuse that request and all earlier requests of its session, and forget the
+  // earlier answers. Fails only with kUnavailable.
+  Task<Result<void>> fence(SentRequest last);
 
   // The length up to which the cluster keeps files in their inode. Opens a session if there is
   // none.
@@ -125,6 +135,7 @@ class Session {
   const std::optional<metadata::Asker> asker_;
   const std::shared_ptr<Shared> shared_;
   const RequestSent sent_;  // may be empty
+  RequestWatcher watcher_;  // may be empty
   metadata::SnapshotNumber snapshot_ = 0;
   LogIndex last_position_;
   uint64_t answers_ = 0;
