@@ -20,6 +20,7 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/removed_files.h"
 #include "core/namespace/rules/rewriting/recoding.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
@@ -295,7 +296,7 @@ Result<Found> find_block(const Tables& tables, FileHandle file, BlockId id) {
                 file.file);
   }
   auto row = tables.file(file);
-  if (!row || row->state != FileState::kPublished) {
+  if (!row || !row->readable()) {
     return fail(Code::kNotFound, "file {} was removed or replaced", file.file);
   }
   CHECK(row->unsealed() && row->extents.back().block == id, "block {} is not the last of its file",
@@ -391,12 +392,20 @@ Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend&
   return check_holders(tables, block, operation);
 }
 
+// Stores the row of a file whose open block has ended. A removed file counts for no directory, but
+// may count for quotas while it is open.
+void store_sealed(Tables& tables, FileHandle file, FileRow row) {
+  if (row.state == FileState::kPublished)
+    return tables.resize(tables.directory_of_unsealed(file), file, row);
+  if (!row.posix.charged_quotas.empty()) charge_removed_file(tables, {}, row);
+  tables.put(file, row);
+}
+
 // Ends a block that is no more of its file: one that got no bytes, or one of a pack.
 void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  const InodeId directory = tables.directory_of_unsealed(file);
   const Extent last = row.extents.back();
   row.extents.pop_back();
-  tables.resize(directory, file, row);
+  store_sealed(tables, file, std::move(row));
   release_extents(tables, entry, file.file, {last}, ReferredBlocks({}), Waste::kRemoved);
 }
 
@@ -621,8 +630,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
     return Done{};
   }
   row.extents.back().length = operation.length;
-  const InodeId directory = tables.directory_of_unsealed(operation.file);
-  tables.resize(directory, operation.file, row);
+  store_sealed(tables, operation.file, std::move(row));
   return Done{};
 }
 

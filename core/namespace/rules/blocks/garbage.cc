@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/objects/versions.h"
@@ -253,6 +254,21 @@ void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const 
   if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
 }
 
+// The writers of an open block must not go on, and its readers keep all acknowledged records.
+void keep_for_readers(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
+                      Waste waste) {
+  const bool seals = has_cluster_version(tables, kNeededDataVersion) &&
+                     !MUTANT("M8401", "an open file loses its open block with its name");
+  if (row.unsealed() && !seals) {
+    release_extents(tables, entry, file.file, {row.extents.back()}, ReferredBlocks({}), waste);
+    row.extents.pop_back();
+  }
+  tables.put(file, row);
+  if (!row.unsealed()) return;
+  const Response begun = apply(tables, entry, BeginSeal{file, row.extents.back().block});
+  CHECK(begun.has_value(), "the open block of file {} cannot be sealed", file.file);
+}
+
 // The file no longer refers to the block, which is garbage when no other does.
 void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block, InodeId file,
              Waste waste) {
@@ -318,12 +334,8 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
       row->posix.lingers ||
       (tables.is_pinned(file) && !MUTANT("M475", "a pinned file is dropped like any other"));
   if (row->awaits_readers) {
-    if (row->unsealed()) {  // its writers must not go on, and nobody can seal it any more
-      release_extents(tables, entry, file.file, {row->extents.back()}, ReferredBlocks({}), waste);
-      row->extents.pop_back();
-    }
     row->state = FileState::kDropped;
-    return tables.put(file, *row);
+    return keep_for_readers(tables, entry, file, *std::move(row), waste);
   }
   slot = outbox_slot(tables, slot, file.file);
   const bool local = slot == slot_of(file.file) && std::ranges::all_of(row->extents, [&](auto& e) {

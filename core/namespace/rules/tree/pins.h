@@ -1,7 +1,7 @@
 #pragma once
 // Pins on files that are being read. A pin is an upload without blocks that names another file, so
 // it is renewed, abandoned and expired like any lease. A pinned file that loses its name keeps its
-// row and its sealed blocks until the last pin ends (drop_file() in rules/blocks/garbage.h).
+// row and its blocks until the last pin ends (drop_file() in rules/blocks/garbage.h).
 
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"
