@@ -5,6 +5,12 @@
 #include <utility>
 
 namespace dogfs::sim::posix {
+namespace {
+
+// Fewer bytes could match a change by chance, or as a mixture of other changes.
+constexpr size_t kSightedBytesMin = 16;
+
+}  // namespace
 
 ChangeTimes& FileModel::write(ChangeTimes times, uint64_t offset, Buffer bytes) {
   const uint64_t end = offset + bytes.size();
@@ -36,6 +42,12 @@ void FileModel::explain_range(const Read& read, uint64_t begin, uint64_t end,
       finding.latest_seen = std::max(finding.latest_seen, (*first)->times.began);
     return first != visible.end();
   };
+  const auto gives_all = [&](const Change* change) { return gives(change, 0, got.size()); };
+  if (got.size() >= kSightedBytesMin && std::ranges::count_if(visible, gives_all) == 1) {
+    const Change* seen = *std::ranges::find_if(visible, gives_all);
+    if (seen != nullptr && !seen->bytes.empty() && seen->times.mount != read.times.mount)
+      finding.sightings.push_back({seen, &read.times, begin, end});
+  }
   if (explains(0, got.size())) return;
   for (size_t at = 0; at < got.size(); ++at) {
     if (explains(at, 1)) continue;
@@ -72,6 +84,36 @@ FileModel::Finding FileModel::explain(const Read& read, const ReadTimes& times) 
   return finding;
 }
 
+const FileModel::Change* FileModel::change_between(const Sighting& first,
+                                                   const Sighting& second) const {
+  const uint64_t begin = std::max(first.begin, second.begin);
+  const uint64_t end = std::min(first.end, second.end);
+  if (begin >= end) return nullptr;
+  const auto found = std::ranges::find_if(changes_, [&](const Change& change) {
+    return change.begin < end && begin < change.end && first.read->ended < change.times.began &&
+           second.read->must_see(change.times);
+  });
+  return found == changes_.end() ? nullptr : &*found;
+}
+
+// Close-to-open alone lets a write take effect as late as its confirmation.
+void FileModel::find_returned_writes(std::string_view name, const std::vector<Sighting>& sightings,
+                                     Violations& violations) const {
+  for (const Sighting& first : sightings) {
+    if (first.change->times.confirmed < first.read->ended) continue;
+    for (const Sighting& second : sightings) {
+      const Change* newer = first.change == second.change ? change_between(first, second) : nullptr;
+      if (newer == nullptr) continue;
+      violations.add(
+          {.oracle = Oracle::kPosixModel, .when = second.read->ended},
+          "a write to {} by {}, was read by {}, and overwritten by {}; it is back for {}", name,
+          describe(second.change->times), describe(*first.read), describe(newer->times),
+          describe(*second.read));
+      return;
+    }
+  }
+}
+
 std::optional<std::string> FileModel::length_fault(const ReadTimes& read, uint64_t length) const {
   std::vector<const Change*> cuts;
   for (const Change& change : changes_)
@@ -99,8 +141,10 @@ void FileModel::find_violations(std::string_view name, Violations& violations) c
     if (const auto fault = length_fault(times, length))
       violations.add({.oracle = Oracle::kPosixModel, .when = times.ended},
                      "{} has {} bytes for {}, but {}", name, length, describe(times), *fault);
+  std::vector<Sighting> sightings;
   for (const Read& read : reads_) {
     Finding finding = explain(read, read.times);
+    sightings.insert(sightings.end(), finding.sightings.begin(), finding.sightings.end());
     // A version that contains a change also contains all changes confirmed before that change
     // began.
     const bool may_mix =
@@ -113,6 +157,7 @@ void FileModel::find_violations(std::string_view name, Violations& violations) c
                    read.offset, describe(read.times),
                    may_mix ? "mix two versions" : "are not allowed", finding.fault);
   }
+  find_returned_writes(name, sightings, violations);
 }
 
 }  // namespace dogfs::sim::posix

@@ -1,7 +1,8 @@
 #pragma once
 // FileModel: the history of a file that is written in place, and the oracle of its reads. Each byte
 // that was read must come from a change that close-to-open allows, and so must the length. Bytes
-// beyond the end count as zeros, so a hole and a truncation are writes of zeros. Pure.
+// beyond the end count as zeros, so a hole and a truncation are writes of zeros. A write takes
+// effect once: when others have read it and overwritten it, it never returns. Pure.
 
 #include <cstdint>
 #include <deque>
@@ -46,14 +47,26 @@ class FileModel {
     // The minimum length of the file after this change.
     uint64_t reach() const { return truncates() ? begin : bytes.empty() ? 0 : end; }
   };
+  // A read has shown this range of a change that another mount had made.
+  struct Sighting {
+    const Change* change = nullptr;
+    const ReadTimes* read = nullptr;
+    uint64_t begin = 0;
+    uint64_t end = 0;
+  };
   struct Finding {
     std::string fault = {};    // describes a wrong byte; empty if the read is correct
     Instant latest_seen = {};  // the read saw a change that began at this time or later
+    std::vector<Sighting> sightings = {};
   };
 
   Finding explain(const Read& read, const ReadTimes& times) const;
   static void explain_range(const Read& read, uint64_t begin, uint64_t end,
                             const std::vector<const Change*>& visible, Finding& finding);
+  // The change that lies between two sightings of one change, if there is any.
+  const Change* change_between(const Sighting& first, const Sighting& second) const;
+  void find_returned_writes(std::string_view name, const std::vector<Sighting>& sightings,
+                            Violations& violations) const;
   std::optional<std::string> length_fault(const ReadTimes& read, uint64_t length) const;
 
   std::deque<Change> changes_;

@@ -135,11 +135,13 @@ Task<> Kernel::restart_worker() {
   co_await take_over();
 }
 
-SystemCall<> Kernel::crash_during(SystemCall<> call, Duration delay) {
+SystemCall<> Kernel::crash_during(SystemCall<> call, Duration delay,
+                                  std::function<Task<>()> meanwhile) {
   mount::ErrnoResult<> outcome = std::unexpected(ECONNABORTED);
   const Alarm alarm(env_, env_.now() + delay, [this] { crash(); });
   co_await run_until_crash(store_outcome_of(std::move(call), &outcome));
   while (worker_state_ == WorkerState::kServing) co_await worker_changed_.wait();
+  if (meanwhile) co_await meanwhile();
   co_await take_over();
   co_return outcome;
 }

@@ -94,7 +94,9 @@ class Kernel : private mount::KernelCaches {
   // The mount's worker crashes, and another takes over. No system call may be in progress.
   Task<> restart_worker();
   // The same, `delay` after the start of `call`. ECONNABORTED: the call had not ended by then.
-  SystemCall<> crash_during(SystemCall<> call, Duration delay);
+  // The next worker starts when `meanwhile` has ended, which must not use this mount.
+  SystemCall<> crash_during(SystemCall<> call, Duration delay,
+                            std::function<Task<>()> meanwhile = nullptr);
   Task<> await_releases() { return releases_->join(); }
 
   // System calls with a path below `directory`, defined in kernel_paths.cc.

@@ -35,6 +35,7 @@ constexpr const char* kSharingUser = "sharon";
 constexpr uint32_t kMountUserId = 1000;
 constexpr Duration kMountPause = 200ms;
 constexpr Duration kLockFaultPause = 5s;
+constexpr Duration kCrashPause = 4s;
 constexpr int kRenewalsPerClaim = 6;
 constexpr Duration kClaimsEndWithin = 20s;  // the deadline for cleanup after mounts' leases expire
 constexpr uint64_t kMountTrashSeconds = 5;
@@ -107,6 +108,12 @@ Task<> attach_shared(Env& env, nodes::Client& client, mount::MountOptions option
 }
 
 }  // namespace
+
+struct MountLoad::CrashingMount {
+  nodes::ClientOptions client;  // for each worker
+  mount::MountOptions mount;
+  posix::ProcessTraits traits;  // of the machine's other mount
+};
 
 MountLoad::MountLoad(const RunContext& run)
     : run_(run),
@@ -318,10 +325,12 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, nodes::ClientOpt
         env, client, *record_, {of_client, options, &scenario_, [this] { return is_over(); }});
     const auto served = co_await kernel.serve([&] {
       return nursery(env, [&](Nursery& children) {
-        children.spawn(run_processes(env, kernel, number));
+        const posix::ProcessTraits traits = traits_of_new_mount(env, number);
+        children.spawn(run_processes(env, kernel, traits));
         children.spawn(posix::run_lease_race(env, client, kernel, number, *record_,
                                              [this] { return is_over(); }));
         children.spawn(generated.run());
+        children.spawn(run_crashing_mount(env, client, kernel, {of_client, options, traits}));
         children.spawn(
             posix::run_cache_watcher(env, client, options, *record_, [this] { return is_over(); }));
         return children.join();
@@ -333,8 +342,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, nodes::ClientOpt
   }
 }
 
-// Runs a mount's processes. Of the last two, one only keeps files open, and one only holds locks.
-Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number) {
+posix::ProcessTraits MountLoad::traits_of_new_mount(Env& env, uint32_t number) {
   const auto fills_disk = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull; };
   // With a full disk the cluster refuses leases on open files, but still answers queries.
   const bool may_claim = std::ranges::none_of(scenario_.faults, fills_disk);
@@ -345,10 +353,18 @@ Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_
       .claimed_within = may_claim ? scenario_.cluster.claim_silence / 4 : Duration(),
       .writing_mounts = run_.simulation != nullptr ? &run_.simulation->cluster.writing_mounts()
                                                    : &writing_mounts_,
-      .host = hosts_[number]};
+      .host = hosts_[number],
+      .has_short_sessions = scenario_.cluster.session_silence < ClusterShape().session_silence};
   env.log().info("this is mount {} of the histories", traits.mount);
+  return traits;
+}
+
+// Runs a mount's processes. The last three only keep documents open, hold locks, and keep logs
+// open.
+Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel,
+                                posix::ProcessTraits traits) {
   co_await nursery(env, [&](Nursery& processes) {
-    for (traits.process = 1; traits.process <= load_.at_once + 2; ++traits.process)
+    for (traits.process = 1; traits.process <= load_.at_once + 3; ++traits.process)
       processes.spawn(run_process(env, kernel, traits));
     return processes.join();
   });
@@ -362,7 +378,8 @@ Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
         std::min(2 * scenario_.cluster.claim_silence, Instant(load_.until) - machines_.now());
     co_await (traits.process <= load_.at_once       ? programs.run_any()
               : traits.process == load_.at_once + 1 ? programs.run_holder(hold)
-                                                    : programs.run_locker());
+              : traits.process == load_.at_once + 2 ? programs.run_locker()
+                                                    : programs.run_log_holder(hold));
     const mount::MountCounts counts = kernel.file_system().counts();
     counts_[traits.mount] = {{"mount_commits", counts.commits},
                              {"mount_commits_failed", counts.failed_commits},
@@ -373,6 +390,26 @@ Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
                              {"mount_locks_lost", counts.lost_locks},
                              {"mount_invalidations", counts.invalidations},
                              {"mount_cached_pages_read", kernel.cached_reads()}};
+  }
+}
+
+// A further mount, whose worker crashes. It takes no leases, for which the others would then wait.
+Task<> MountLoad::run_crashing_mount(Env& env, nodes::Client& client, posix::MeasuredKernel& other,
+                                     CrashingMount setting) {
+  setting.mount.leases = false;
+  setting.traits.process = load_.at_once + 4;
+  posix::Programs rival(env, other, *record_, setting.traits);
+  setting.traits.mount = ++lives_;
+  ++setting.traits.process;
+  posix::MeasuredKernel kernel(env, client, setting.mount, {.own_client = setting.client});
+  posix::Programs programs(env, kernel, *record_, setting.traits);
+  std::ignore = co_await kernel.serve([&] { return keep_crashing(env, programs, rival); });
+}
+
+Task<> MountLoad::keep_crashing(Env& env, posix::Programs& programs, posix::Programs& rival) {
+  while (!is_over()) {
+    co_await programs.run_crashing(&rival);
+    co_await pause_unless(env, kCrashPause, [this] { return is_over(); });
   }
 }
 
@@ -402,6 +439,7 @@ Task<> MountLoad::visitor_main(Env& env) {
     return nursery(env, [&](Nursery& visitors) {
       for (uint32_t lane = 0; lane < kVisitors; ++lane)
         visitors.spawn(keep_visiting(env, client, lane));
+      if (record_->keeps_open_logs) visitors.spawn(keep_visiting(env, client, kVisitors));
       return visitors.join();
     });
   });
@@ -412,7 +450,7 @@ Task<> MountLoad::keep_visiting(Env& env, nodes::Client& client, uint32_t lane) 
   posix::UnmountedClient visitor(env, client, machines_.gateway_address(gateway_), *record_,
                                  scenario_.cluster, env.random().fork("visits", lane));
   for (co_await env.sleep(kMountPause); !is_over(); co_await think_time(env))
-    co_await visitor.visit();
+    co_await (lane < kVisitors ? visitor.visit() : visitor.run_native_log());
 }
 
 // --- The final checks ---
@@ -480,6 +518,8 @@ constexpr Floor kMountFloors[] = {
     {"mount_crashes_in_calls", 96},
     {"mount_crashes_between_calls", 119},
     {"mount_writes_lost_in_crashes", 22},
+    {"mount_contended_crashes", 96},
+    {"mount_removed_logs_read", 40},
     {"mount_mapped_writes", 100},
     {"mount_saves_counted", 78},
     {"mount_hard_programs", 27},

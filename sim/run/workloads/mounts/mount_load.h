@@ -18,6 +18,7 @@ namespace dogfs::sim {
 namespace posix {
 class MeasuredKernel;
 class MountRecord;
+class Programs;
 struct ProcessTraits;
 }  // namespace posix
 
@@ -52,8 +53,13 @@ class MountLoad final : public WorkloadRun {
   Task<> mount_main(Env& env, uint32_t number);
   Task<> keep_mounted(Env& env, nodes::Client& client, nodes::ClientOptions of_client,
                       uint32_t number);
-  Task<> run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number);
+  posix::ProcessTraits traits_of_new_mount(Env& env, uint32_t number);
+  Task<> run_processes(Env& env, posix::MeasuredKernel& kernel, posix::ProcessTraits traits);
   Task<> run_process(Env& env, posix::MeasuredKernel& kernel, posix::ProcessTraits traits);
+  struct CrashingMount;
+  Task<> run_crashing_mount(Env& env, nodes::Client& client, posix::MeasuredKernel& other,
+                            CrashingMount setting);
+  Task<> keep_crashing(Env& env, posix::Programs& programs, posix::Programs& rival);
 
   Task<> gateway_main(Env& env);
   Task<> visitor_main(Env& env);

@@ -44,6 +44,8 @@ inline std::vector<Mutant> mount_mutants() {
       {"M7841", model, "mount_writes_lost_in_crashes"},
       {"M7843", model, "mount_crashes_in_calls"},
       {"M7844", model, "mount_saves_counted"},
+      {"M8400", model, "mount_contended_crashes"},
+      {"M8401", model, "mount_removed_logs_read"},
       {"M5401", model, "mount_looks_after_expiry"},
       {"M5402", model, "mount_looks_cached"},
       {"M5403", model, "mount_looks_after_lock"},

@@ -29,10 +29,11 @@ MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random
   for (const std::string_view bucket : kBuckets)
     documents.push_back({{std::string(bucket), "document"}});
   notes = {new_place("notes")};
-  keeps_acls =
-      !scenario.cluster.groups.upgrade_at &&
-      scenario.cluster.version.value_or(scenario.cluster.older_build.value_or(UINT32_MAX)) >=
-          metadata::kProtectionVersion;
+  const ClusterShape& shape = scenario.cluster;
+  const uint32_t version =
+      shape.groups.upgrade_at ? 0 : shape.version.value_or(shape.older_build.value_or(UINT32_MAX));
+  keeps_acls = version >= metadata::kProtectionVersion;
+  keeps_open_logs = version >= metadata::kNeededDataVersion && scenario.expect.durable;
 }
 
 TestPath MountRecord::new_place(std::string_view stem, uint64_t buckets) {
@@ -84,6 +85,7 @@ void MountRecord::find_violations() {
   for (const InPlaceFile& table : tables) table.model.find_violations(table.path(), violations);
   for (const auto* all : {&journals, &logs})
     for (const AppendOnlyFile& log : *all) log.model.find_violations(log.path(), violations);
+  for (const NativeLog& log : native_logs) log.model.find_violations(log.path(), violations);
   for (const CounterFile& ledger : ledgers)
     for (size_t counter = 0; counter < ledger.counters.size(); ++counter) {
       ledger.counters[counter].find_violations(ledger.path(), violations);

@@ -64,6 +64,11 @@ struct AppendOnlyFile : TestPath {
   LogModel model = {};
 };
 
+// A file to which the unmounted client appends, until it removes or replaces the file.
+struct NativeLog : AppendOnlyFile {
+  bool may_be_removed = false;
+};
+
 // A file of counters, guarded by flock(2) or by a range lock on each counter.
 struct CounterFile : TestPath {
   bool uses_flock = false;
@@ -139,11 +144,15 @@ class MountRecord {
   std::deque<CopiedFile> copies;
   std::deque<AppendOnlyFile> journals;
   std::deque<AppendOnlyFile> logs;
+  std::deque<NativeLog> native_logs;
   std::deque<CounterFile> ledgers;
   std::deque<Document> documents;
   std::deque<NameTestDirectory> name_directories;
   std::deque<AclDirectory> guarded;
   bool keeps_acls = true;  // the cluster version supports ACLs from the start
+  // Open files keep their appended records: the cluster version is new enough from the start, and
+  // the faults destroy no records.
+  bool keeps_open_logs = true;
   NotesFile notes;
   std::deque<LeasedDirectory> leased_directories;
   LeaseModel leases;

@@ -25,6 +25,7 @@ struct ProcessTraits {
   // Hosts that pause after a write under a lock, so that faults can target them. May be null.
   std::multiset<std::string>* writing_mounts = nullptr;
   std::string host = {};
+  bool has_short_sessions = false;  // a session may expire between two workers
 };
 
 class Programs {
@@ -37,6 +38,11 @@ class Programs {
   Task<> run_holder(Duration hold_max);
   // Runs and checks a program that mostly holds locks, so that faults hit a lock holder.
   Task<> run_locker();
+  // Runs and checks the program that keeps a NativeLog open, also after its removal.
+  Task<> run_log_holder(Duration hold_max);
+  // Runs and checks a program whose worker crashes. No other process may use this mount. Between
+  // two workers, `rival` uses the same file on another mount.
+  Task<> run_crashing(Programs* rival);
   // Creates the test files that must be made through a mount to get an owner.
   SystemCall<> set_up();
   // Takes every lock and reads every file in full. Reports kDurability for an unreadable file.
@@ -70,6 +76,7 @@ class Programs {
   SystemCall<> edit_table();
   SystemCall<> edit(InPlaceFile* table, Descriptor file, Instant opening);
   SystemCall<> edit_once(InPlaceFile* table, Descriptor file, Instant opening);
+  SystemCall<> overwrite(InPlaceFile* table, Descriptor file, metadata::FileRange range);
   SystemCall<> read_table(InPlaceFile* table, metadata::FileRange range);
   SystemCall<> read_any_table();
   SystemCall<> read_range(InPlaceFile* table, Descriptor file, Instant opening,
@@ -82,10 +89,22 @@ class Programs {
   SystemCall<> append_to_journal();
   SystemCall<> write_log();
   SystemCall<> add_records(AppendOnlyFile* log, Descriptor file, uint64_t records);
+  SystemCall<> add_record(AppendOnlyFile* log, Descriptor file);
   SystemCall<> follow_any_log();
+  SystemCall<> hold_log(NativeLog* log, Descriptor file, Instant opening, Duration hold);
   SystemCall<> read_log(AppendOnlyFile* log, uint64_t times, bool is_last);
   SystemCall<> follow(AppendOnlyFile* log, Descriptor file, Instant opening, uint64_t times,
                       bool is_last);
+
+  // Programs with crashes, and those of their rivals, defined in programs_crashes.cc.
+  SystemCall<> edit_through_crashes(Programs* rival);
+  SystemCall<> append_through_crashes(Programs* rival);
+  SystemCall<> commit_through_crashes(Descriptor file, std::function<SystemCall<>()> write,
+                                      std::function<Task<>()> meanwhile);
+  Task<> contend(InPlaceFile* table, metadata::FileRange range);
+  SystemCall<> read_and_overwrite(InPlaceFile* table, Descriptor file, Instant opening,
+                                  metadata::FileRange range);
+  Task<> run_judged(SystemCall<> program);
 
   // Programs that lock CounterFile files, defined in programs_locks.cc.
   SystemCall<> update_ledger();

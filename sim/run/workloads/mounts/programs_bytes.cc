@@ -62,6 +62,10 @@ SystemCall<> Programs::edit_once(InPlaceFile* table, Descriptor file, Instant op
   if (step >= 84 && step < 87) co_return co_await seek_in(table, file, opening, range.offset);
   if (step >= 90) co_return co_await sync(file);
   if (step >= 87) co_await sleep_randomly(kLongRest);
+  co_return co_await overwrite(table, file, range);
+}
+
+SystemCall<> Programs::overwrite(InPlaceFile* table, Descriptor file, metadata::FileRange range) {
   const Buffer bytes = record_.new_bytes(*table, range.length);
   co_return co_await change(&table->model.write(begin_change(), range.offset, bytes),
                             kernel_.write(file, range.offset, bytes));
@@ -171,14 +175,43 @@ SystemCall<> Programs::write_log() {
 
 SystemCall<> Programs::add_records(AppendOnlyFile* log, Descriptor file, uint64_t records) {
   for (; records > 0; --records) {
-    const uint64_t length = LogModel::kNameBytes + random_.below(random_.chance(1, 6) ? 6000 : 200);
-    const Buffer bytes = record_.new_bytes(*log, length);
-    const uint64_t offset = std::exchange(log->length, log->length + length);
-    CO_TRY_VOID(co_await change(&log->model.append(begin_change(), bytes),
-                                kernel_.write(file, offset, bytes)));
-    if (file.opened.direct) count("mount_appends");
+    CO_TRY_VOID(co_await add_record(log, file));
     if (random_.chance(1, 2)) CO_TRY_VOID(co_await sync(file));
     co_await sleep_randomly(200ms);
+  }
+  co_return mount::ErrnoResult<>();
+}
+
+SystemCall<> Programs::add_record(AppendOnlyFile* log, Descriptor file) {
+  const uint64_t length = LogModel::kNameBytes + random_.below(random_.chance(1, 6) ? 6000 : 200);
+  const Buffer bytes = record_.new_bytes(*log, length);
+  const uint64_t offset = std::exchange(log->length, log->length + length);
+  CO_TRY_VOID(co_await change(&log->model.append(begin_change(), bytes),
+                              kernel_.write(file, offset, bytes)));
+  if (file.opened.direct) count("mount_appends");
+  co_return mount::ErrnoResult<>();
+}
+
+Task<> Programs::run_log_holder(Duration hold_max) {
+  if (record_.native_logs.empty() || record_.native_logs.back().may_be_removed) co_return;
+  NativeLog* log = &record_.native_logs.back();
+  const Duration hold = hold_max * static_cast<int64_t>(random_.between(1, 8)) / 8;
+  const Instant began = record_.now();
+  const auto outcome =
+      co_await with_file(*log, kReads, false, [&](Descriptor file, Instant opening) {
+        return hold_log(log, std::move(file), opening, hold);
+      });
+  if (!outcome && outcome.error() == ENOENT && log->may_be_removed) co_return;
+  record_.check_program_outcome(fmt::format("holding {} on mount {}", log->path(), traits_.mount),
+                                began, outcome);
+}
+
+SystemCall<> Programs::hold_log(NativeLog* log, Descriptor file, Instant opening, Duration hold) {
+  if (log->may_be_removed) co_return mount::ErrnoResult<>();  // this may be its replacement
+  for (const Instant until = record_.now() + hold; record_.now() < until;) {
+    co_await sleep_randomly(2 * kLongRest);
+    CO_TRY_VOID(co_await follow(log, file, opening, 1, false));
+    if (file.node->stat.links == 0) count("mount_removed_logs_read");
   }
   co_return mount::ErrnoResult<>();
 }

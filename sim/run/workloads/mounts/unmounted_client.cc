@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <tuple>
 #include <utility>
 
+#include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
 #include "sim/run/cluster/keyring.h"
@@ -74,8 +76,11 @@ std::unexpected<int> UnmountedClient::failure(const Error& error) const {
 SystemCall<std::string> UnmountedClient::ask_gateway(nodes::S3Request request, Duration pause) {
   // Uses a new connection: a reused one may be broken although the cluster is healthy now.
   GatewayConnection connection(env_, gateway_);
-  const size_t logged = record_.operations->begin(
-      call_of_visitor(record_, request.method == "PUT" ? "s3_put" : "s3_get", request.path, pause));
+  const char* kind = request.method == "DELETE" ? "s3_other"
+                     : request.method == "PUT"  ? "s3_put"
+                                                : "s3_get";
+  const size_t logged =
+      record_.operations->begin(call_of_visitor(record_, kind, request.path, pause));
   auto answer = co_await connection.ask(std::move(request), visitor_key(), pause);
   const bool is_missing = answer && answer->status == kHttpNotFound;
   const auto unless_done = is_missing ? Sample::End::kDeclined : Sample::End::kUnknown;
@@ -208,6 +213,61 @@ SystemCall<> UnmountedClient::replace_document() {
   ChangeTimes& times = document.model.change({.began = record_.now()}, value_of(bytes.text()));
   CO_TRY_VOID(co_await upload(document, bytes));
   times.confirmed = record_.now();
+  co_return mount::ErrnoResult<>();
+}
+
+Task<> UnmountedClient::run_native_log() {
+  uses_s3_ = random_.chance(1, 2);
+  may_fail_ = false;
+  const Instant began = record_.now();
+  const auto outcome = co_await write_native_log();
+  if (!may_fail_) record_.check_program_outcome("the appends to a log", began, outcome);
+}
+
+// Encrypted files take no native appends, and a versioned bucket would keep the removed log.
+SystemCall<> UnmountedClient::write_native_log() {
+  const TestPath directory{std::string(kPlainBucket),
+                           fmt::format("logs-{}", record_.next_number())};
+  const TestPath place{directory.bucket, directory.name + "/log"};
+  if (const auto made = co_await client_.make_directory(directory.path(), false, {}); !made)
+    co_return failure(made.error());
+  const auto appender = co_await client_.open_append(place.path(), {});
+  if (!appender) co_return failure(appender.error());
+  NativeLog* log = &record_.native_logs.emplace_back(NativeLog{{place}});
+  const auto appended = co_await append_records(log, appender->get(), random_.between(2, 8));
+  log->may_be_removed = true;
+  CO_TRY_VOID(co_await remove_log(place, directory));
+  // The appender fails as soon as it learns of the removal. Until then its records count.
+  if (appended) std::ignore = co_await append_records(log, appender->get(), random_.below(4));
+  co_return appended;
+}
+
+SystemCall<> UnmountedClient::append_records(NativeLog* log, nodes::Appender* appender,
+                                             uint64_t records) {
+  for (; records > 0; --records) {
+    const Buffer bytes = record_.new_bytes(*log, LogModel::kNameBytes + random_.below(3000));
+    ChangeTimes& times = log->model.append({.began = record_.now()}, bytes);
+    if (const auto stored = co_await appender->append(bytes); !stored)
+      co_return failure(stored.error());
+    times.confirmed = record_.now();
+    co_await env_.sleep(std::chrono::milliseconds(random_.below(1000)));
+  }
+  co_return mount::ErrnoResult<>();
+}
+
+SystemCall<> UnmountedClient::remove_log(TestPath log, TestPath directory) {
+  const uint64_t way = random_.below(4);
+  const TestPath draft{directory.bucket, directory.name + "/draft"};
+  if (way < 2) CO_TRY_VOID(co_await upload(way == 0 ? log : draft, record_.new_bytes(log, 100)));
+  if (way == 0) co_return mount::ErrnoResult<>();
+  if (way == 2 && uses_s3_) {
+    CO_TRY_VOID(co_await ask_gateway({.method = "DELETE", .path = log.path()}, 0s));
+    co_return mount::ErrnoResult<>();
+  }
+  const std::string removed = (way == 2 ? log : directory).path();
+  const auto done = co_await (way == 1 ? client_.rename(draft.path(), log.path())
+                                       : client_.remove(removed, true, random_.chance(1, 2)));
+  if (!done) co_return failure(done.error());
   co_return mount::ErrnoResult<>();
 }
 

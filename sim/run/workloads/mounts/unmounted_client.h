@@ -28,6 +28,8 @@ class UnmountedClient {
 
   // Performs a randomly chosen operation and checks its outcome.
   Task<> visit();
+  // Appends to a new NativeLog, removes or replaces it, and goes on appending. Checks the outcome.
+  Task<> run_native_log();
 
  private:
   // Downloads a file by S3 or natively. Fails with ENOENT, or with EIO for any other error.
@@ -46,6 +48,9 @@ class UnmountedClient {
   SystemCall<> read_journal();
   SystemCall<> read_document();
   SystemCall<> replace_document();
+  SystemCall<> write_native_log();
+  SystemCall<> append_records(NativeLog* log, nodes::Appender* appender, uint64_t records);
+  SystemCall<> remove_log(TestPath log, TestPath directory);
 
   Env& env_;
   nodes::Client& client_;
