@@ -14,6 +14,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/api/visit_kind.h"
+#include "core/namespace/rules/events/event_sight.h"
 #include "core/namespace/rules/events/key_events.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -75,10 +76,11 @@ std::set<std::string> known_webhooks(LocalRows rows) {
   return webhooks;
 }
 
-void append_event(Tables& tables, const EventQueueId& id, const ChangeEvent& event) {
+void append_event(Tables& tables, const EventQueueId& id, const ChangeEvent& event,
+                  const std::optional<PathRights>& rights = {}) {
   const EventIndex& index = tables.local().events();
   if (id.feed == 0) begin_webhook_queue(tables, id);
-  tables.store().write(id.key_of(index.queue(id).last() + 1), encode(event));
+  tables.store().write(id.key_of(index.queue(id).last() + 1), encode(event, rights));
   while (index.bytes() > kEventBytesPerGroup) {
     const auto largest = std::ranges::max_element(
         index.queues(), {}, [](const auto& queue) { return queue.second.bytes; });
@@ -90,7 +92,7 @@ void distribute_event(Tables& tables, NotedEvents::Note& note) {
   const GroupId group = tables.local().slots().group();
   if (note.watch->feed_epoch != 0) {
     const EventQueueId feed{group, feed_id(tables, note.bucket, note.watch->feed_epoch)};
-    append_event(tables, feed, note.event);
+    append_event(tables, feed, note.event, note.rights);
     if (note.watch->events_max != 0) drop_oldest_events(tables, feed, note.watch->events_max);
   }
   std::set<std::string_view> served;
@@ -160,6 +162,7 @@ Result<EventQueueId> find_event_queue(const Tables& tables, const Asker* asker,
     TRY_VOID(check_may_deliver(asker));
     return EventQueueId{group, 0, query.webhook};
   }
+  TRY_VOID(check_name(query.bucket));
   TRY(bucket, find_bucket_to_watch(tables, asker, '/' + query.bucket, Access::kRead));
   const uint64_t epoch = WatchSettings::of(tables.directory(bucket)->attributes.labels).feed_epoch;
   if (epoch != 0 && has_cluster_version(tables, kEventsVersion))
@@ -167,6 +170,16 @@ Result<EventQueueId> find_event_queue(const Tables& tables, const Asker* asker,
   return fail(Code::kPrecondition,
               "the bucket {} has stopped keeping events; watch it again to begin a new feed",
               shown(query.bucket));
+}
+
+// Stands for an event whose names may be secret: some key with the watched prefix has changed.
+ChangeEvent without_names(const ChangeEvent& event, std::string prefix) {
+  return {.number = event.number,
+          .kind = ChangeKind::kTree,
+          .key = std::move(prefix),
+          .time = event.time,
+          .order = event.order,
+          .ordinal = event.ordinal};
 }
 
 }  // namespace
@@ -244,6 +257,12 @@ Result<> enter_event_group(const Tables& tables, uint32_t group) {
 Result<EventPage> read_events(const Tables& tables, const Asker* asker, const EventsQuery& query) {
   TRY_VOID(enter_event_group(tables, query.group));
   TRY(id, find_event_queue(tables, asker, query));
+  const InodeId bucket = id.feed != 0 ? tables.dentry(kRootDirectory, query.bucket)->id : InodeId();
+  EventSight sight(tables, asker, bucket, query.prefix);
+  // A reader begins by asking the root group for no events. Polls need no row of another group.
+  if (query.limit == 0 && !query.waits && id.group == kRootGroup && !sight.may_list_prefix())
+    return fail(Code::kDenied, "{} may not read {}", shown(asker->user),
+                shown('/' + query.bucket + '/' + query.prefix));
   const EventQueue queue = tables.local().events().queue(id);
   EventPage page{.group = id.group.value,
                  .next_group = uint32_t{tables.local().slots().last} + 1,
@@ -259,10 +278,15 @@ Result<EventPage> read_events(const Tables& tables, const Asker* asker, const Ev
   const uint64_t end = std::min(page.last, page.through + std::min(query.limit, kEventsPerPage));
   size_t bytes = 0;
   for (Cursor at = tables.local().tree().seek(id.key_of(page.through + 1));
-       at.valid() && page.through < end && bytes < kEventPageBytesMax; at.next()) {
-    TRY(event, decode_event(at.value()));
+       at.valid() && page.through < end && bytes < kEventPageBytesMax && !sight.has_read_enough();
+       at.next()) {
+    std::optional<PathRights> rights;
+    TRY(event, decode_event(at.value(), &rights));
     event.number = ++page.through;
     if (!concerns_prefix(event, query.prefix)) continue;
+    const EventSight::Verdict verdict = sight.judge(event.key, rights);
+    if (verdict == EventSight::Verdict::kHidden) continue;
+    if (verdict == EventSight::Verdict::kInDoubt) event = without_names(event, query.prefix);
     if (id.feed != 0) event.bucket = query.bucket;  // the bucket may have been renamed
     bytes += at.value().size() + event.bucket.size();
     page.events.push_back(std::move(event));

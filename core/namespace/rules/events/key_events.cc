@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/rules/events/event_sight.h"
 #include "core/namespace/rules/objects/key_place.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/inodes.h"
@@ -64,7 +65,10 @@ VersionHistory KeyEvents::history() const {
 void KeyEvents::add(ChangeEvent event) const {
   event.bucket = bucket_name_;
   event.key = key_;
-  entry_.events->notes.push_back({bucket_, watch_, std::move(event)});
+  std::optional<PathRights> rights;
+  if (watch_->feed_epoch != 0 && has_cluster_version(tables_, kNeededDataVersion))
+    rights = rights_on_path(tables_, bucket_, key_);
+  entry_.events->notes.push_back({bucket_, watch_, std::move(event), std::move(rights)});
 }
 
 void KeyEvents::note(ChangeKind kind, const Version& version) const {

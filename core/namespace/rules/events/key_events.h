@@ -4,6 +4,7 @@
 // the methods do nothing. Valid inside one log entry.
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@ struct NotedEvents {
     InodeId bucket;
     std::shared_ptr<const WatchSettings> watch;
     ChangeEvent event;
+    std::optional<PathRights> rights;  // for the bucket's feed
   };
   std::vector<Note> notes;
 };

@@ -41,7 +41,7 @@ std::string encode(const EventQueueHead& head) {
   return std::move(out).take();
 }
 
-std::string encode(const ChangeEvent& event) {
+std::string encode(const ChangeEvent& event, const std::optional<PathRights>& rights) {
   Encoder out = begin_row();
   out.u8(std::to_underlying(event.kind)).i64(event.time.nanoseconds).u64(event.order);
   put_number(out, event.ordinal);
@@ -49,10 +49,16 @@ std::string encode(const ChangeEvent& event) {
   for (const std::string* text : {&event.key, &event.version, &event.bucket, &event.etag,
                                   &event.content_type, &event.user, &event.rule})
     put_text(out, *text);
+  if (!rights) return std::move(out).take();
+  put_number(out, rights->size());
+  for (const ClosedDirectory& closed : *rights) {
+    put_number(out, closed.depth);
+    put_attributes(out, closed.rights);
+  }
   return std::move(out).take();
 }
 
-Result<ChangeEvent> decode_event(std::string_view value) {
+Result<ChangeEvent> decode_event(std::string_view value, std::optional<PathRights>* rights) {
   RowReader in(value);
   ChangeEvent event{.kind = in.choice(ChangeKind::kTree, ChangeKind::kAclPut)};
   event.time.nanoseconds = in.plain().i64();
@@ -64,6 +70,14 @@ Result<ChangeEvent> decode_event(std::string_view value) {
   for (std::string* text :
        {&event.bucket, &event.etag, &event.content_type, &event.user, &event.rule})
     *text = in.text(0, kEventTextBytesMax);
+  if (in.good() && !in.plain().at_end()) {
+    PathRights read(in.number_up_to(kClosedDirectoriesMax));
+    for (ClosedDirectory& closed : read) {
+      closed.depth = static_cast<uint32_t>(in.number_up_to(limits::kKeyBytesMax));
+      closed.rights = in.attributes_present();
+    }
+    if (rights != nullptr) *rights = std::move(read);
+  }
   return in.finish(std::move(event), "event");
 }
 

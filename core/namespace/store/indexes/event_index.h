@@ -6,8 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
@@ -43,8 +45,18 @@ struct EventQueue {
 
 std::string encode(const EventQueueHead& head);
 // The row leaves out the event's number, which is in its key.
-std::string encode(const ChangeEvent& event);
-Result<ChangeEvent> decode_event(std::string_view value);
+// A directory on an event's path that not everybody could list when the event happened.
+struct ClosedDirectory {
+  uint32_t depth = 0;  // 1: directly in the bucket
+  InodeAttributes rights = {};
+};
+using PathRights = std::vector<ClosedDirectory>;
+inline constexpr size_t kClosedDirectoriesMax = 16;
+
+// Only the events of feeds have `rights`, from kNeededDataVersion on.
+std::string encode(const ChangeEvent& event, const std::optional<PathRights>& rights = {});
+Result<ChangeEvent> decode_event(std::string_view value,
+                                 std::optional<PathRights>* rights = nullptr);
 Result<> check_event_row(const key::Parsed& key, std::string_view value);
 
 class EventIndex {

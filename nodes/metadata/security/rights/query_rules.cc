@@ -228,7 +228,8 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::TreeSnapshotsQue
   return found;
 }
 
-// Events show the keys that a listing of the prefix without a delimiter shows.
+// Events show the keys that a listing of the prefix without a delimiter shows, if the user may also
+// list each directory from the prefix down to the key.
 QueryResponse answer_to(Authoriser& authoriser, const metadata::EventsQuery& query,
                         const Answerer& answer) {
   TRY_VOID(metadata::enter_event_group(authoriser.tables(), query.group));
@@ -237,7 +238,20 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::EventsQuery& que
   AccessFacts facts = authoriser.facts();
   facts.add("s3:prefix", query.prefix);
   TRY_VOID(authoriser.require("s3:ListBucket", bucket, facts));
-  return answer();
+  TRY(found, answer());
+  std::map<std::string, bool> lists;
+  const auto is_hidden = [&](const metadata::ChangeEvent& event) {
+    for (size_t end = query.prefix.rfind('/') + 1; end < event.key.size();) {
+      bucket.key = event.key.substr(0, end);
+      if (!lists.contains(bucket.key))
+        lists[bucket.key] = authoriser.require_listing(bucket).has_value();
+      if (!lists[bucket.key]) return event.kind != metadata::ChangeKind::kGap;
+      end = std::min(event.key.find('/', end), event.key.size()) + 1;
+    }
+    return false;
+  };
+  std::erase_if(std::get<metadata::EventPage>(found).events, is_hidden);
+  return found;
 }
 
 // Every user may ask for the cluster map, the status and a key grant. A client needs them to write
