@@ -3,11 +3,13 @@
 #include <map>
 
 #include "core/base/check.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/snapshots/old_rows.h"
+#include "core/namespace/store/snapshots/shared_content.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -78,6 +80,16 @@ Result<> check_closed(const BTreeView& rows, SlotRange slots, const key::Parsed&
   return wrong_row(slots, key, "lacks a row at one end of a name");
 }
 
+void put_decided_row(const Tables& group, const RowWrite& write, BTree& rows) {
+  std::optional<ContentSharing> sharing;
+  if (key::tag_of(write.key) == Tag::kFile &&
+      group.settings().settings.cluster_version >= kNeededDataVersion)
+    sharing.emplace(rows, write.key);
+  write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
+  if (!sharing) return;
+  for (const auto& [old, value] : sharing->rewrites(rows)) rows.put(old, value);
+}
+
 }  // namespace
 
 BTree rows_after_decisions(const Tables& group, const std::vector<const Tables*>& groups) {
@@ -90,8 +102,7 @@ BTree rows_after_decisions(const Tables& group, const std::vector<const Tables*>
       const DecisionRow decision = *coordinator->local().decision(id);
       for (const CommittedWrites& outcome : decision.outcomes) {
         if (outcome.group != group.local().slots().group() || outcome.since != lock.since) continue;
-        for (const RowWrite& write : outcome.writes)
-          write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
+        for (const RowWrite& write : outcome.writes) put_decided_row(group, write, rows);
       }
     }
   }

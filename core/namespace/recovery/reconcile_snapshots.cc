@@ -39,11 +39,6 @@ class RecoveredOwners {
   std::map<InodeId, SharedDirectory> marks_;
 };
 
-void restore_old_row(Tables& whole, std::string_view key, std::string_view value) {
-  const auto restored = whole.store().restore(key, value);
-  CHECK(restored.has_value(), "an old row of a group is refused: {}", restored.error());
-}
-
 }  // namespace
 
 std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& groups,
@@ -87,9 +82,10 @@ void add_old_rows(const std::vector<const Tables*>& groups, const std::vector<Sl
   for (const Tables* group : groups) {
     for (Cursor at = group->local().tree().seek(all.begin); at.valid() && at.key() < all.end;
          at.next()) {
-      const std::string key = key::old_key_of(at.key()).key;
+      const auto [key, number] = key::old_key_of(at.key());
       if (is_tree_row(key::tag_of(key)) && owners.owner_of(*key::parse(key)) == group)
-        restore_old_row(whole, at.key(), at.value());
+        whole.store().write_old_row(std::string(at.key()),
+                                    encode(row_at(group->local(), number, key)));
     }
   }
   const auto save_changes_of = [&](const BTreeView& rows) {
@@ -98,7 +94,7 @@ void add_old_rows(const std::vector<const Tables*>& groups, const std::vector<Sl
       const std::string key(at.key());
       const OldRow then = row_at(owners.owner_of(*key::parse(key))->local(), newest, key);
       if (then != row_at(whole.local(), newest, key))
-        restore_old_row(whole, key::old_row(key, newest), encode(then));
+        whole.store().write_old_row(key::old_row(key, newest), encode(then));
     }
   };
   save_changes_of(whole.store().freeze());

@@ -14,6 +14,7 @@
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/object_invariants.h"
 #include "core/namespace/rules/posix/posix_invariants.h"
+#include "core/namespace/store/snapshots/shared_content.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -592,6 +593,10 @@ Result<> check_invariants(const Tables& tables) {
   const Contents all = read(tables.local().tree());
   TRY_VOID(check_rows(all, tables));
   TRY_VOID(check_sessions(all, tables));
+  const BTreeView& rows = tables.local().tree();
+  const KeyInterval old = key::all_old_rows();
+  for (Cursor at = rows.seek(old.begin); at.valid() && at.key() < old.end; at.next())
+    TRY_VOID(whole_old_row(rows, at));
   return check_derived(all, tables);
 }
 
@@ -614,6 +619,7 @@ Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
   for (size_t seen = 0; at.valid() && seen < limits::kImportRowsMax; at.next()) {
     const auto parsed = *key::parse(at.key());
     if (!is_exported(parsed, at.value())) continue;
+    if (parsed.tag == Tag::kOldRow) TRY_VOID(whole_old_row(tables.local().tree(), at));
     read_row(p.read, parsed, at.value());
     p.position = at.key();
     ++p.rows;

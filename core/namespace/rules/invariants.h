@@ -21,6 +21,7 @@ class Tables;
 //   blocks sealed at min_shards or more (k, if older than the last import or recovery);
 // - what every directory holds is what a walk finds;
 // - no two shards of a block are on one server;
+// - an old row that borrows inline bytes finds them;
 // - ids lie below the counters of their slot;
 // - counters and sets kept on the side equal what the rows say; sessions count their results.
 Result<> check_invariants(const Tables& tables);

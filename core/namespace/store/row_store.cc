@@ -1,10 +1,12 @@
 #include "core/namespace/store/row_store.h"
 
 #include "core/base/check.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/row_check.h"
 #include "core/namespace/store/snapshots/row_history.h"
+#include "core/namespace/store/snapshots/shared_content.h"
 #include "core/namespace/store/stored_rows.h"
 
 namespace dogfs::metadata {
@@ -30,6 +32,7 @@ void RowStore::guard_directory(InodeId directory) const {
 
 key::Parsed RowStore::announce_change(const std::string& key,
                                       std::optional<std::string_view> after) {
+  if (guard_ != nullptr && !is_overlay() && key::tag_of(key) == Tag::kOldRow) end_borrowing(key);
   if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   if (indexes_.groups.partitioned() && is_journaled(parsed.tag)) journal_.note(key);
@@ -38,9 +41,21 @@ key::Parsed RowStore::announce_change(const std::string& key,
   return parsed;
 }
 
-void RowStore::write(const std::string& key, std::string_view value,
-                     const BTree::Replaced& replaced) {
-  const auto parsed = announce_change(key, value);
+bool RowStore::shares_content(const key::Parsed& parsed) const {
+  if (is_overlay() || settings_.settings.cluster_version < kNeededDataVersion) return false;
+  if (parsed.tag == Tag::kFile) return indexes_.snapshots.inline_old_rows > 0;
+  return parsed.tag == Tag::kOldRow && key::tag_of(parsed.tail) == Tag::kFile;
+}
+
+// An undo writes its rows back in any order, so the guard must see a value that needs no other row.
+void RowStore::end_borrowing(const std::string& old) {
+  const Cursor at = rows_.seek(old);
+  if (!at.valid() || at.key() != old || !must_decode<OldRow>(at.value()).borrows.value) return;
+  if (const auto row = whole_old_row(rows_, at)) put_accounted(old, must_parse(old), encode(*row));
+}
+
+void RowStore::put_accounted(const std::string& key, const key::Parsed& parsed,
+                             std::string_view value, const BTree::Replaced& replaced) {
   rows_.put(key, value, [&](std::string_view old) {
     if (replaced) replaced(old);
     account(parsed, old, Act::kReplaced);
@@ -48,11 +63,30 @@ void RowStore::write(const std::string& key, std::string_view value,
   account(parsed, value, Act::kWritten);
 }
 
+void RowStore::change(const std::string& key, const key::Parsed& parsed,
+                      std::optional<std::string_view> after, const BTree::Replaced& replaced) {
+  std::optional<ContentSharing> sharing;
+  if (shares_content(parsed)) sharing.emplace(rows_, key);
+  if (after) {
+    put_accounted(key, parsed, *after, replaced);
+  } else {
+    const bool erased =
+        rows_.erase(key, [&](std::string_view old) { account(parsed, old, Act::kErased); });
+    CHECK(erased, "erasing a row that is not there");
+  }
+  if (!sharing) return;
+  for (const auto& [old, value] : sharing->rewrites(rows_))
+    put_accounted(old, must_parse(old), value);
+}
+
+void RowStore::write(const std::string& key, std::string_view value,
+                     const BTree::Replaced& replaced) {
+  change(key, announce_change(key, value), value, replaced);
+}
+
 void RowStore::erase(const std::string& key) {
   const auto parsed = announce_change(key, std::nullopt);
-  const bool erased =
-      rows_.erase(key, [&](std::string_view old) { account(parsed, old, Act::kErased); });
-  CHECK(erased, "erasing a row that is not there");
+  change(key, parsed, std::nullopt);
   if (parsed.tag == Tag::kDirectory) indexes_.usage.forget(InodeId(parsed.id));
 }
 
@@ -179,20 +213,18 @@ void RowStore::relocate(const std::string& key, std::string_view value) {
 }
 
 void RowStore::write_old_row(const std::string& key, std::string_view value) {
-  const auto parsed = must_parse(key);
-  rows_.put(key, value, [&](std::string_view old) { account(parsed, old, Act::kReplaced); });
-  account(parsed, value, Act::kWritten);
+  change(key, must_parse(key), value);
 }
 
-void RowStore::erase_old_row(const std::string& key) {
-  rows_.erase(key, [&](std::string_view old) { account(must_parse(key), old, Act::kErased); });
-}
+void RowStore::erase_old_row(const std::string& key) { change(key, must_parse(key), std::nullopt); }
 
 Result<> RowStore::restore(std::string_view key, std::string_view value) {
   TRY_VOID(check_stored_row(key, value));
   if (key::tag_of(key) == Tag::kNode) map_.restore(*placement::decode_node(value));
   skips_old_rows_ = true;
-  write(std::string(key), value);
+  // The row is stored as it is: the rows whose bytes it borrows may still be to come.
+  const std::string own(key);
+  put_accounted(own, announce_change(own, value), value);
   skips_old_rows_ = false;
   return {};
 }

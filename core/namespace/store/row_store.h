@@ -152,6 +152,13 @@ class RowStore {
   enum class Act { kWritten, kReplaced, kErased };
 
   key::Parsed announce_change(const std::string& key, std::optional<std::string_view> after);
+  // Stores or erases the row, and lets the old rows of a file share its inline bytes.
+  void change(const std::string& key, const key::Parsed& parsed,
+              std::optional<std::string_view> after, const BTree::Replaced& replaced = {});
+  void put_accounted(const std::string& key, const key::Parsed& parsed, std::string_view value,
+                     const BTree::Replaced& replaced = {});
+  bool shares_content(const key::Parsed& parsed) const;
+  void end_borrowing(const std::string& old);
   void account(const key::Parsed& parsed, std::string_view value, Act act);
   void account_directory(InodeId directory, std::string_view value, int sign);
   bool implied(InodeId directory) const;

@@ -199,7 +199,7 @@ Result<void> RequestService::authorise(const metadata::StateMachine& view, const
   const bool from_server =
       role == trust::Role::kChunk || (role == trust::Role::kUnchecked && peer.identity.node);
   if (!from_server && parts_.group.memory_pressure() == MemoryPressure::kFull)
-    TRY_VOID(check_adds_no_rows(command.operation));
+    TRY_VOID(check_adds_no_rows(view.tables(), command.operation));
   return check_possible(view, command);
 }
 

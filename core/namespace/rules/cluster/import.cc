@@ -130,6 +130,11 @@ Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
                   "the export needs cluster version {}; first: dogfs admin upgrade",
                   kFixedProtectionVersion);
   }
+  if (parsed.tag == Tag::kOldRow && decode<OldRow>(value).value_or(OldRow()).borrows.value &&
+      tables.settings().settings.cluster_version < kNeededDataVersion)
+    return fail(Code::kUnsupported,
+                "the export needs cluster version {}; first: dogfs admin upgrade",
+                kNeededDataVersion);
   const bool of_snapshots =
       parsed.tag == Tag::kTreeSnapshot || parsed.tag == Tag::kOldRow ||
       (parsed.tag == Tag::kBlock && decode<BlockRow>(value).value_or(BlockRow()).held_since != 0);

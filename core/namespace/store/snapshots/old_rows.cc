@@ -140,6 +140,7 @@ Result<> check_snapshot_row(const key::Parsed& key, std::string_view value) {
   if (!old) return damaged();
   if (value.empty() && is_tree_row(key::tag_of(old->key))) return {};
   TRY(row, decode<OldRow>(value));
+  if (row.borrows.value && key::tag_of(old->key) != Tag::kFile) return damaged();
   return check_stored_row(old->key, row.value);
 }
 

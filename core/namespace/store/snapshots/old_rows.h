@@ -23,9 +23,13 @@ struct OldRow {
   std::string value = {};  // empty: there was no such row
   InodeId directory = {};  // for a file: its parent directory at the time
   std::string name = {};   // for a directory: its name at the time; empty if hidden
+  // Only as stored: the file's inline bytes are those of its next version (shared_content.h).
+  Appended<bool> borrows = {};
 
   bool exists() const { return !value.empty(); }
-  auto fields(this auto& self) { return std::tie(self.value, self.directory, self.name); }
+  auto fields(this auto& self) {
+    return std::tie(self.value, self.directory, self.name, self.borrows);
+  }
   bool operator==(const OldRow&) const = default;
 };
 

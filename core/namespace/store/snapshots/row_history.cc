@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/snapshots/shared_content.h"
 #include "core/namespace/store/stored_rows.h"
 
 namespace dogfs::metadata {
@@ -127,8 +128,18 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
 OldRow row_at(LocalRows rows, SnapshotNumber snapshot, const std::string& key) {
   const std::string old = key::old_row(key, snapshot);
   const Cursor at = rows.tree().seek(old);
-  if (at.valid() && key::is_same_old_key(old, at.key())) return must_decode<OldRow>(at.value());
-  return as_old_row(rows, must_parse(key), rows.tree().find(key));
+  if (!at.valid() || !key::is_same_old_key(old, at.key()))
+    return as_old_row(rows, must_parse(key), rows.tree().find(key));
+  auto row = whole_old_row(rows.tree(), at);
+  CHECK(row.has_value(), "{}", row.error());
+  return *std::move(row);
+}
+
+bool would_save_old_row(LocalRows rows, const std::string& key) {
+  if (!rows.snapshots().any()) return false;
+  const std::string old = key::old_row(key, rows.snapshots().newest());
+  const Cursor at = rows.tree().seek(old);
+  return !at.valid() || !key::is_same_old_key(old, at.key());
 }
 
 bool would_keep(LocalRows rows, FileHandle file) {
@@ -136,14 +147,19 @@ bool would_keep(LocalRows rows, FileHandle file) {
   return row_at(rows, rows.snapshots().newest(), key::file(file)).exists();
 }
 
-// The tree has no backward cursor, so this bisects the numbers.
 SnapshotNumber previous_old_row(LocalRows rows, const std::string& key, SnapshotNumber number) {
+  return previous_old_row(rows.tree(), key, number);
+}
+
+// The tree has no backward cursor, so this bisects the numbers.
+SnapshotNumber previous_old_row(const BTreeView& rows, const std::string& key,
+                                SnapshotNumber number) {
   SnapshotNumber found = 0;
   SnapshotNumber end = number;
   for (bool halves = false; found + 1 < end; halves = !halves) {
     const SnapshotNumber from = halves ? found + (end - found) / 2 : found + 1;
     const std::string old = key::old_row(key, from);
-    const Cursor at = rows.tree().seek(old);
+    const Cursor at = rows.seek(old);
     if (at.valid() && key::is_same_old_key(old, at.key()) &&
         key::old_row_snapshot_number(at.key()) < end)
       found = key::old_row_snapshot_number(at.key());

@@ -27,6 +27,10 @@ bool would_keep(LocalRows rows, FileHandle file);
 // present row, serves the snapshots after that number.
 SnapshotNumber previous_old_row(LocalRows rows, const std::string& key,
                                 SnapshotNumber number = UINT64_MAX);
+SnapshotNumber previous_old_row(const BTreeView& rows, const std::string& key,
+                                SnapshotNumber number);
+// Whether the next change of the row `key` saves an old row in this metadata group.
+bool would_save_old_row(LocalRows rows, const std::string& key);
 // Whether a reader may use `row`, which row_at() gave. Only a file's owner keeps the places and the
 // storage policy in its old rows up to date.
 bool is_reliable_row(const RowStore& store, const std::string& key, const OldRow& row);

@@ -49,6 +49,7 @@ void SnapshotIndex::account_old_file(const key::Parsed& parsed, std::string_view
   const OldKey old = *key::old_key_in(parsed.tail);
   const FileHandle file = file_in(must_parse(old.key));
   const auto row = must_decode<FileRow>(must_decode<OldRow>(value).value);
+  if (row.extents.empty() && !row.content.empty()) count(inline_old_rows, sign);
   account_spans(file, row, sign);
   for (const Extent& extent : row.extents) {
     if (extent.length == 0) continue;

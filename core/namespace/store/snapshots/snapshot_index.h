@@ -32,6 +32,7 @@ struct SnapshotIndex {
   std::map<SnapshotNumber, TreeSnapshot> records;
   SnapshotNumber highest = 0;  // the latest snapshot that this metadata group has begun
   std::map<OldExtent, std::vector<SnapshotNumber>> old_extents;  // with the old rows' numbers
+  uint64_t inline_old_rows = 0;   // the old rows of files that have inline bytes and no block
   std::set<BlockId> held_blocks;  // blocks that no file uses, but a snapshot may
   // The blocks that snapshots may use beyond files, or whose weakening waits for snapshots.
   std::set<BlockId> counted_blocks;
