@@ -98,37 +98,132 @@ TEST_CASE("after a crash and a listing, a file does not open by a name that it h
   }
 }
 
-std::string appended_with_lost_answer_and_late_request() {
-  LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
-  metadata::WriteInode sent;
-  ClientId sender;
-  cluster.metadata.falsify = [&](const metadata::Operation& operation) {
-    const auto* write = std::get_if<metadata::WriteInode>(&operation);
-    if (write == nullptr || !write->bytes || sent.bytes) return;
-    sent = *write;
-    sender = cluster.metadata.machine.tables().local().leases().sessions().rbegin()->first;
-    cluster.metadata.replies_to_lose = 1;
-  };
-  const auto work = [&](sim::posix::Kernel& kernel, sim::posix::Descriptor file) -> Task<> {
-    CHECK(co_await kernel.write(file, 0, Buffer::copy("once")));
-    const auto synced = co_await kernel.crash_during(kernel.sync(file), 100ms);
-    CHECK_EQ(synced ? 0 : synced.error(), ECONNABORTED);
-    CHECK(sent.bytes.has_value());
-    // A further request of the crashed worker comes out of the network.
-    const metadata::Command late{.client = sender, .request = RequestId(100), .operation = sent};
-    std::ignore = cluster.metadata.machine.apply(LogIndex(++cluster.metadata.index), late);
-  };
-  return appended_by_crashing_mount(cluster, work);
+// What becomes of the request that a worker is sending when it crashes.
+struct CutCommit {
+  bool appends = false;
+  bool arrives_late = false;  // after the next worker has taken over
+  bool has_rival = false;     // another mount writes "new" meanwhile
+  bool loses_session = false;
+};
+
+// Withholds the answer to the first operation that `matches`, and perhaps the operation itself.
+struct CutRequest {
+  CutRequest(MetadataModel& of_cluster, bool withholds,
+             const std::function<bool(const metadata::Operation&)>& matches)
+      : model(of_cluster) {
+    model.falsify = [=, this](metadata::Operation& operation) {
+      if (command.client || !matches(operation)) return;
+      const auto& rows = model.machine.tables().local();
+      const auto& [client, session] = *rows.leases().sessions().rbegin();
+      command = {.client = client, .request = session.acknowledged_below, .operation = operation};
+      while (rows.result(client, command.request)) command.request = command.request.next();
+      model.replies_to_lose = 1;
+      // A session refuses this operation without a trace.
+      if (withholds) operation = metadata::RegisterClient{};
+    };
+  }
+  void deliver() { std::ignore = model.machine.apply(LogIndex(++model.index), command); }
+  void expire_session() {
+    const Epoch epoch = model.machine.tables().local().leases().session(command.client)->epoch;
+    CHECK(model.machine.apply(LogIndex(++model.index),
+                              {.operation = metadata::ExpireSession{command.client, epoch}}));
+  }
+
+  MetadataModel& model;
+  metadata::Command command;
+};
+
+Task<> write_as_rival(Env& env, Client& client, bool appends) {
+  sim::posix::Kernel rival(env, client, {.memory_bytes = 4 << 20, .leases = false});
+  CHECK(co_await rival.serve([&]() -> Task<> {
+    const auto file =
+        co_await rival.open(rival.root(), "file", {1, {.writes = true, .appends = appends}});
+    CHECK(co_await rival.write(file.value(), 0, Buffer::copy("new")));
+    CHECK(co_await rival.close(*file));
+  }));
 }
 
-TEST_CASE("an append that a crashed worker has sent is stored once") {
-  CHECK_EQ(appended_with_lost_answer_and_late_request(), "once");
+// Returns the file's bytes in the end, and " EIO" if the writer's fsync has failed.
+std::string stored_after(CutCommit cut) {
+  LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
+  cluster.metadata.tells_time = true;
+  CutRequest request(cluster.metadata, cut.arrives_late, [](const metadata::Operation& operation) {
+    const auto* write = std::get_if<metadata::WriteInode>(&operation);
+    return write != nullptr && write->bytes;
+  });
+  MemorySink stored;
+  bool has_failed = false;
+  REQUIRE(cluster.run([&](Env& env, Client& client) -> Task<> {
+    sim::posix::Kernel kernel(env, client, {.memory_bytes = 4 << 20, .leases = false},
+                              {.own_client = cluster.client_options});
+    const auto meanwhile = [&]() -> Task<> {
+      if (cut.has_rival) co_await write_as_rival(env, client, cut.appends);
+      if (cut.loses_session) request.expire_session();
+    };
+    CHECK(co_await kernel.serve([&]() -> Task<> {
+      const auto file = co_await kernel.open(kernel.root(), "file",
+                                             {1, {.writes = true, .appends = cut.appends}, true});
+      CHECK(co_await kernel.write(file.value(), 0, Buffer::copy("old")));
+      const auto synced = co_await kernel.crash_during(kernel.sync(*file), 100ms, meanwhile);
+      CHECK_EQ(synced ? 0 : synced.error(), ECONNABORTED);
+      request.deliver();
+      has_failed = !co_await kernel.sync(*file);
+      CHECK(co_await kernel.close(*file));
+    }));
+    CHECK(co_await client.get("/file", stored, {}));
+  }));
+  return stored.bytes + (has_failed ? " EIO" : "");
+}
+
+TEST_CASE("a write that a crashed worker has sent is stored once, and gives no error") {
+  CHECK_EQ(stored_after({.appends = true}), "old");
+  CHECK_EQ(stored_after({.appends = true, .arrives_late = true}), "old");
+  CHECK_EQ(stored_after({.appends = true, .has_rival = true}), "oldnew");
+  CHECK_EQ(stored_after({.appends = true, .arrives_late = true, .has_rival = true}), "newold");
+  CHECK_EQ(stored_after({.has_rival = true}), "new");
 #ifdef DOGFS_MUTANTS
-  for (const char* mutant : {"M7842", "M7843"}) {
-    mutation::plant(mutant);
-    CHECK_EQ(appended_with_lost_answer_and_late_request(), "onceonce");
-    mutation::plant("");
-  }
+  mutation::plant("M7843");
+  CHECK_EQ(stored_after({.appends = true}), "oldold");
+  mutation::plant("M8400");
+  CHECK_EQ(stored_after({.has_rival = true}), "old");
+  mutation::plant("");
+#endif
+}
+
+TEST_CASE("without its session, a write is repeated only if the file proves that it is missing") {
+  CHECK_EQ(stored_after({.appends = true, .loses_session = true}), "old");
+  CHECK_EQ(stored_after({.appends = true, .arrives_late = true, .loses_session = true}), "old");
+  CHECK_EQ(stored_after({.has_rival = true, .loses_session = true}), "new EIO");
+  CHECK_EQ(stored_after({.appends = true, .has_rival = true, .loses_session = true}), "oldnew EIO");
+}
+
+bool survives_late_removal() {
+  LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
+  CutRequest request(cluster.metadata, true, [](const metadata::Operation& operation) {
+    return std::holds_alternative<metadata::RemoveEntry>(operation);
+  });
+  bool survives = false;
+  REQUIRE(cluster.run([&](Env& env, Client& client) -> Task<> {
+    sim::posix::Kernel kernel(env, client, {.memory_bytes = 4 << 20, .leases = false},
+                              {.own_client = cluster.client_options});
+    CHECK(co_await kernel.serve([&]() -> Task<> {
+      const auto file = co_await kernel.open(kernel.root(), "file", {1, {.reads = true}, true});
+      CHECK(co_await kernel.close(file.value()));
+      CHECK_FALSE(co_await kernel.crash_during(kernel.remove(kernel.root(), "file", false), 100ms));
+      request.deliver();
+    }));
+    MemorySink stored;
+    survives = (co_await client.get("/file", stored, {})).has_value();
+  }));
+  return survives;
+}
+
+TEST_CASE("a call that a crash has cut takes no effect once the next worker serves") {
+  CHECK(survives_late_removal());
+#ifdef DOGFS_MUTANTS
+  mutation::plant("M7842");
+  CHECK_FALSE(survives_late_removal());
+  mutation::plant("");
 #endif
 }
 

@@ -51,6 +51,18 @@ TEST_CASE("a read may give old bytes only if it was opened before another mount'
   CHECK(accepts(read_after_open(1, 8, 9), "abba"));
 }
 
+TEST_CASE("a write that another mount has read and overwritten does not return") {
+  const std::string older(20, 'a');
+  for (const bool was_read : {false, true}) {
+    FileModel file;
+    file.write({1, at_second(1), at_second(1) + 1ms, at_second(6)}, 0, Buffer::copy(older));
+    if (was_read) file.read({read_after_open(2, 2, 2), 0, older});
+    file.write(confirmed_change(2, 3), 0, Buffer::copy(std::string(20, 'b')));
+    file.read({read_after_open(2, 7, 7), 0, older});
+    CHECK_EQ(model_accepts(file), !was_read);
+  }
+}
+
 TEST_CASE("a download that has a write also has the writes before it") {
   for (const bool one_version : {false, true}) {
     FileModel file;
