@@ -34,8 +34,8 @@ bool is_one_of(const Operation& operation) {
 bool is_of_root_group(const Operation& operation) {
   return is_one_of<CreateCluster, RegisterNode, SetNodeState, SetNodeSpace, RegisterClient,
                    RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount, CreateTreeSnapshot,
-                   DeleteTreeSnapshot, ScheduleSnapshots, RemoveSchedule, RecordSnapshotRun,
-                   RecordBackupRun>(operation);
+                   DeleteTreeSnapshot, HoldTreeSnapshot, KeepTreeSnapshot, ScheduleSnapshots,
+                   RemoveSchedule, RecordSnapshotRun, RecordBackupRun>(operation);
 }
 
 // These operations need no RowGuard. They change only the group's own state, or check locks and

@@ -12,6 +12,9 @@ nlohmann::json conversions_json(const metadata::ConversionListing& all) {
     row["conversions"].push_back({{"path", path}, {"policy", policy.text()}});
     if (rate) row["conversions"].back()["bytes_per_second"] = *rate;
   }
+  for (const metadata::PostponedConversion& part : all.postponed)
+    row["postponed"].push_back(
+        {{"path", part.path}, {"blocks", part.blocks}, {"bytes", part.bytes}});
   if (!all.obstacle.empty()) row["obstacle"] = all.obstacle;
   return row;
 }

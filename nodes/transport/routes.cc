@@ -28,6 +28,7 @@ RouteKey key_of_request(const Request& request) {
   } else if constexpr (std::is_same_v<Request, metadata::ReserveBlock> ||
                        std::is_same_v<Request, metadata::SnapshotSpaceQuery> ||
                        std::is_same_v<Request, metadata::DirectoryLeaseQuery> ||
+                       std::is_same_v<Request, metadata::CancelPostponed> ||
                        std::is_same_v<Request, metadata::ConversionsQuery>) {
     return {.slot = Slot(static_cast<uint16_t>(request.slot))};
   } else if constexpr (std::is_same_v<Request, metadata::EventsQuery> ||

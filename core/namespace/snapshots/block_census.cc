@@ -8,6 +8,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/mutation.h"
+#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/snapshots/pruning.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
@@ -58,7 +59,8 @@ class BlockUserFinder {
     if (users.empty()) return;
     out.ranges.push_back({users.size() == 1 ? *users.begin() : UsedBlockRange::kSeveralSnapshots,
                           extent.offset, extent.length});
-    out.is_demanded = out.is_demanded || *users.begin() <= question.demands_until;
+    out.is_demanded = out.is_demanded || *users.begin() <= question.demands_until ||
+                      is_stronger_later(question, extent.handle(), number);
   }
 
   void add_present_row(const BlockUsersQuestion& question, FileHandle file, BlockUsersAnswer& out) {
@@ -73,6 +75,14 @@ class BlockUserFinder {
       out.ranges.push_back({UsedBlockRange::kPresentFile, extent.block_offset, extent.length});
     if (!out.is_demanded && question.demands_until != 0 && !extents.empty())
       out.is_demanded = needs_.demands_present_row(file, question.demands_until);
+    if (!out.is_demanded && !extents.empty())
+      out.is_demanded = is_stronger_later(question, file, UINT64_MAX);
+  }
+
+  bool is_stronger_later(const BlockUsersQuestion& question, FileHandle file,
+                         SnapshotNumber number) {
+    return question.weakened_to && needs_.has_in_stronger_directory(
+                                       file, number, question.demands_until, *question.weakened_to);
   }
 
   const Tables& own_;
@@ -115,6 +125,7 @@ BlockUsersQuestion ask_for_block_users(const Tables& own, BlockId block, bool wi
   const BlockRow row = *own.block(block);
   if (const auto& wait = row.snapshots.wait) {
     question.demands_until = wait->until;
+    if (weakenings_ask_again(own)) question.weakened_to = row.converts_to;
     if (!row.shared) question.files = {wait->holder};
   } else if (!with_files) {
     return question;

@@ -67,6 +67,61 @@ bool UnneededRowFinder::demands_present_row(FileHandle file, SnapshotNumber unti
   return false;
 }
 
+bool UnneededRowFinder::has_in_stronger_directory(FileHandle file, SnapshotNumber number,
+                                                  SnapshotNumber after,
+                                                  const placement::Policy& policy) {
+  const LocalRows own = source_.own().local();
+  const std::string key = key::file(file);
+  const OldRow row = row_at(own, number, key);
+  if (!row.exists()) return false;
+  const auto& records = root_.local().snapshots().records;
+  for (auto at = records.upper_bound(std::max(after, previous_old_row(own, key, number)));
+       at != records.end() && at->first <= std::min(number, own.snapshots().newest()); ++at)
+    if (at->second.directory && was_stronger(at->second, file, row, policy)) return true;
+  return false;
+}
+
+// A span stands for the files that led to it, and a file with hard links for all its names.
+bool UnneededRowFinder::was_stronger(const TreeSnapshot& record, FileHandle file, const OldRow& row,
+                                     const placement::Policy& policy) {
+  if (!needs(record.number, *key::parse(key::file(file)), row)) return false;
+  if (peek_file_state(row.value) == FileState::kSpan)
+    return std::ranges::any_of(
+        source_.span_parents(file, newest_complete()), [&](FileHandle parent) {
+          const auto above = source_.try_row(record.number, key::file(parent));
+          return above && above->exists() &&
+                 std::ranges::count(decode<FileRow>(above->value)->spans(), file) > 0 &&
+                 was_stronger(record, parent, *above, policy);
+        });
+  if (policy.is_weaker_than(policy_then(record.number, row.directory))) return true;
+  const FileRow then = *decode<FileRow>(row.value);
+  return std::ranges::any_of(then.posix.links, [&](FileHandle link) {
+    const auto name = source_.try_row(record.number, key::file(link));
+    return name && name->exists() &&
+           policy.is_weaker_than(policy_then(record.number, name->directory));
+  });
+}
+
+placement::Policy UnneededRowFinder::policy_then(SnapshotNumber snapshot, InodeId directory) {
+  const auto [known, is_new] =
+      policies_.try_emplace({snapshot, directory}, source_.own().settings().settings.policy);
+  for (std::set<InodeId> way; is_new && directory && way.insert(directory).second;) {
+    const auto row = source_.try_row(snapshot, key::directory(directory));
+    if (!row || !row->exists()) break;
+    const DirectoryRow then = *decode<DirectoryRow>(row->value);
+    if (then.policy) return known->second = *then.policy;
+    directory = then.parent;
+  }
+  return known->second;
+}
+
+SnapshotNumber UnneededRowFinder::newest_complete() const {
+  const auto& records = root_.local().snapshots().records;
+  return std::find_if(records.rbegin(), records.rend(),
+                      [](const auto& other) { return static_cast<bool>(other.second.directory); })
+      ->first;
+}
+
 // Maps each deleted snapshot that an import would revive to the snapshots of those exports.
 const std::multimap<SnapshotNumber, SnapshotNumber>& UnneededRowFinder::exports_of_deleted() {
   if (exported_) return *exported_;
@@ -109,10 +164,6 @@ bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, c
 bool UnneededRowFinder::has_span(const TreeSnapshot& record, FileHandle span) {
   const auto [known, is_new] = reached_.try_emplace({record.number, span}, true);
   if (!is_new) return known->second;
-  const auto& records = root_.local().snapshots().records;
-  const auto newest_complete =
-      std::find_if(records.rbegin(), records.rend(),
-                   [](const auto& other) { return static_cast<bool>(other.second.directory); });
   const auto leads_to_span = [&](FileHandle parent) {
     const std::string key = key::file(parent);
     const auto row = source_.try_row(record.number, key);
@@ -120,8 +171,7 @@ bool UnneededRowFinder::has_span(const TreeSnapshot& record, FileHandle span) {
            std::ranges::count(decode<FileRow>(row->value)->spans(), span) > 0 &&
            needs(record.number, *key::parse(key), *row);
   };
-  known->second =
-      std::ranges::any_of(source_.span_parents(span, newest_complete->first), leads_to_span);
+  known->second = std::ranges::any_of(source_.span_parents(span, newest_complete()), leads_to_span);
   return known->second;
 }
 

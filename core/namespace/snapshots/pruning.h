@@ -31,8 +31,16 @@ class UnneededRowFinder {
   // Whether a snapshot up to `until` shares the file's present row, and demands the storage policy
   // of its blocks. Snapshots of exports and backups follow the conversions of their files.
   bool demands_present_row(FileHandle file, SnapshotNumber until);
+  // Whether a snapshot after `after` has the file's old row `number`, or with UINT64_MAX its
+  // present row, in a directory whose storage policy was stronger than `policy`.
+  bool has_in_stronger_directory(FileHandle file, SnapshotNumber number, SnapshotNumber after,
+                                 const placement::Policy& policy);
 
  private:
+  bool was_stronger(const TreeSnapshot& record, FileHandle file, const OldRow& row,
+                    const placement::Policy& policy);
+  placement::Policy policy_then(SnapshotNumber snapshot, InodeId directory);
+  SnapshotNumber newest_complete() const;
   bool has_span(const TreeSnapshot& record, FileHandle span);
   bool has_hard_link(const TreeSnapshot& record, const FileRow& file);
   const std::multimap<SnapshotNumber, SnapshotNumber>& exports_of_deleted();
@@ -44,6 +52,7 @@ class UnneededRowFinder {
   const Tables& root_;
   std::map<std::pair<SnapshotNumber, InodeId>, bool> below_;
   std::map<std::pair<SnapshotNumber, FileHandle>, bool> reached_;  // spans, and hard-linked files
+  std::map<std::pair<SnapshotNumber, InodeId>, placement::Policy> policies_;
   std::optional<std::multimap<SnapshotNumber, SnapshotNumber>> exported_;
 };
 

@@ -15,10 +15,13 @@ constexpr uint8_t kUncheckedTail = 3;
 constexpr uint8_t kMarkOwnerTail = 4;
 constexpr uint8_t kWeakeningWaitTail = 5;
 constexpr uint8_t kSnapshotsTail = 6;
+constexpr uint8_t kAgreedTail = 7;
+constexpr uint8_t kPostponedTail = 8;
 
-// Whether any member but the wait is set.
+// Whether any member is set that has no tail of its own.
 bool has_snapshots_tail(const BlockSnapshots& part) {
-  return part != BlockSnapshots{.wait = part.wait};
+  return part != BlockSnapshots{
+                     .wait = part.wait, .agreed = part.agreed, .postponed_by = part.postponed_by};
 }
 
 void put_snapshots_tail(Encoder& out, const BlockSnapshots& part) {
@@ -52,6 +55,24 @@ void put_weakening_wait(Encoder& out, const WeakeningWait& wait) {
 
 WeakeningWait read_weakening_wait(RowReader& in) {
   return {in.number(), {in.id<InodeId>(), in.id<InodeId>()}, in.number_up_to(1) == 1};
+}
+
+void put_agreed_weakening(Encoder& out, const AgreedWeakening& agreed) {
+  put_number(out, agreed.until);
+  for (const FileHandle handle : {agreed.holder, agreed.file}) {
+    put_id(out, handle.home);
+    put_id(out, handle.file);
+  }
+  put_number(out, agreed.asked_until);
+  put_id(out, agreed.next_file);
+}
+
+AgreedWeakening read_agreed_weakening(RowReader& in) {
+  return {in.number(),
+          {in.id<InodeId>(), in.id<InodeId>()},
+          {in.id<InodeId>(), in.id<InodeId>()},
+          in.number(),
+          in.id<InodeId>()};
 }
 
 TreeConversion read_tree_conversion(RowReader& in) {
@@ -90,6 +111,10 @@ void read_directory_tail(RowReader& in, DirectoryRow& row) {
 }
 
 void put_block_tail(Encoder& out, const BlockRow& row) {
+  if (row.converts_to && row.snapshots.postponed_by)
+    put_id(out.u8(kPostponedTail), row.snapshots.postponed_by);
+  if (row.converts_to && row.snapshots.agreed)
+    put_agreed_weakening(out.u8(kAgreedTail), *row.snapshots.agreed);
   if (has_snapshots_tail(row.snapshots)) put_snapshots_tail(out.u8(kSnapshotsTail), row.snapshots);
   if (row.snapshots.wait && row.unchecked_from)
     put_weakening_wait(out.u8(kWeakeningWaitTail), *row.snapshots.wait);
@@ -100,9 +125,12 @@ void put_block_tail(Encoder& out, const BlockRow& row) {
 }
 
 void read_block_tail(RowReader& in, BlockRow& row) {
-  for (uint8_t last = kSnapshotsTail + 1; in.good() && in.plain().remaining() > 0;) {
+  for (uint8_t last = kPostponedTail + 1; in.good() && in.plain().remaining() > 0;) {
     const uint8_t tail = in.plain().u8();
     if (tail == 0 || tail >= last) in.refuse();
+    if (tail == kPostponedTail) row.snapshots.postponed_by = in.id<InodeId>();
+    if (tail == kPostponedTail && !row.snapshots.postponed_by) in.refuse();
+    if (tail == kAgreedTail) row.snapshots.agreed = read_agreed_weakening(in);
     if (tail == kSnapshotsTail) read_snapshots_tail(in, row);
     if (tail == kWeakeningWaitTail) row.snapshots.wait = read_weakening_wait(in);
     if (tail == kMarkOwnerTail) row.marked_by = in.id<InodeId>();
@@ -113,6 +141,7 @@ void read_block_tail(RowReader& in, BlockRow& row) {
     last = tail;
   }
   if ((row.unchecked_from || row.marked_by) && !row.converts_to) in.refuse();
+  if ((row.snapshots.agreed || row.snapshots.postponed_by) && !row.converts_to) in.refuse();
   if (row.snapshots.wait && !row.unchecked_from) in.refuse();
 }
 

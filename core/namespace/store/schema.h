@@ -312,7 +312,14 @@ struct BlockRow {
     if (stands_in_for && is_deferred()) return !has_log();
     return !has_log() && (converts_to || stands_in_for) && !unchecked_from;
   }
-  bool awaits_conversion() const { return has_log() || (append && is_to_be_recoded()); }
+  // A weakening keeps its new shards while files and snapshots are asked again.
+  bool awaits_conversion() const {
+    return has_log() || (append && (is_to_be_recoded() || (snapshots.agreed && !is_deferred())));
+  }
+  // Whether the mark has outlived its conversion, because a snapshot needed the block.
+  bool is_postponed() const {
+    return converts_to && !marked_by && (is_deferred() || snapshots.postponed_by);
+  }
   // The storage policy that it will have without its mark, and with it.
   placement::Policy unmarked_policy() const;
   placement::Policy destined_policy() const;

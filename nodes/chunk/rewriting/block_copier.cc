@@ -20,6 +20,8 @@ constexpr Duration kCopierShardLag =
     waits::kShardLag;  // a server this far behind is given up, unless it is needed
 constexpr Duration kCopierReadHedge = waits::kHedge;
 constexpr Duration kCopierReadLimit = waits::kOperation;
+constexpr Duration kCopierCommitPause = 300ms;
+constexpr int kCopierCommitWaitsMax = 100;
 constexpr size_t kCopierBatchBytes = 1 * limits::kMiB;
 
 Task<Result<Buffer>> read_joined(std::shared_ptr<BlockReader> reader, uint64_t offset,
@@ -90,8 +92,18 @@ Task<Result<void>> BlockCopier::convert(Copy copy) {
   CO_TRY(shards, co_await write(std::move(copy)));
   commit.shards = std::move(shards);
   while (parts_.env.buggify(kRewriteHeldUp)) co_await parts_.env.sleep(kHoldUpStep);
-  CO_TRY_VOID(co_await execute_openly(parts_.metadata, std::move(commit), kCopierCallLimit));
-  co_return Result<void>();
+  // The commit of a weakening takes steps, in which the block's files and snapshots are asked
+  // again.
+  for (int pauses = 0; pauses < kCopierCommitWaitsMax;) {
+    CO_TRY(reply, co_await execute_openly(parts_.metadata, commit, kCopierCallLimit));
+    const auto* step = std::get_if<metadata::StepTaken>(&reply);
+    if (step == nullptr) co_return Result<void>();
+    if (step->entries > 0) continue;
+    ++pauses;
+    co_await parts_.env.sleep(kCopierCommitPause);
+  }
+  co_return fail(Code::kUnavailable, "the snapshots of block {} were not checked in time",
+                 commit.block);
 }
 
 Task<Result<metadata::LocatedBlock>> BlockCopier::locate(BlockId block) {

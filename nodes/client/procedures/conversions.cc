@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -129,6 +130,51 @@ bool delays_weakening(const metadata::TreeSnapshot& snapshot, const std::string&
          (holds(snapshot.path, path) || holds(path, snapshot.path));
 }
 
+// Only the directory's own group surely knows its path.
+Task<Result<std::string>> path_of_conversion(nodes::Client& client, InodeId top) {
+  if (!top) co_return "/";
+  CO_TRY(answer, co_await client.put_parts().session.query_for<metadata::ConversionListing>(
+                     metadata::ConversionsQuery{slot_of(top).value, top}));
+  co_return answer.value.path.empty() ? "/" : answer.value.path;
+}
+
+// Each group's listing by the group's first slot, with the paths of postponed conversions.
+Task<Result<std::map<uint32_t, metadata::ConversionListing>>> conversions_by_group(
+    nodes::Client& client) {
+  std::map<uint32_t, metadata::ConversionListing> groups;
+  std::map<InodeId, std::string> paths;
+  for (uint32_t slot = 0; slot < metadata::kSlots;) {
+    CO_TRY(answer, co_await client.put_parts().session.query_for<metadata::ConversionListing>(
+                       metadata::ConversionsQuery{slot}));
+    metadata::ConversionListing& group = groups[slot] = std::move(answer.value);
+    for (metadata::PostponedConversion& part : group.postponed) {
+      if (!paths.contains(part.conversion)) {
+        CO_TRY(path, co_await path_of_conversion(client, part.conversion));
+        paths[part.conversion] = std::move(path);
+      }
+      part.path = paths[part.conversion];
+    }
+    slot = std::max(slot, std::min(group.last_slot, metadata::kSlots)) + 1;
+  }
+  co_return groups;
+}
+
+// Returns whether there were postponed marks under this path.
+Task<Result<bool>> cancel_postponed(nodes::Client& client, std::string path) {
+  CO_TRY(groups, co_await conversions_by_group(client));
+  bool any = false;
+  for (const auto& [slot, group] : groups) {
+    for (const metadata::PostponedConversion& part : group.postponed) {
+      for (bool more = part.path == path; more; any = true) {
+        CO_TRY(step, co_await client.put_parts().session.execute_for<metadata::StepTaken>(
+                         metadata::CancelPostponed{slot, part.conversion}));
+        more = step.value.more;
+      }
+    }
+  }
+  co_return any;
+}
+
 }  // namespace
 
 Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string path,
@@ -166,9 +212,13 @@ Task<Result<void>> check_conversion_fits(nodes::Client& client, std::string path
 }
 
 Task<Result<void>> cancel_conversion(nodes::Client& client, std::string path) {
-  CO_TRY_VOID(
-      co_await client.put_parts().session.execute(metadata::CancelConversion{std::move(path)}));
-  co_return Result<void>();
+  const auto running =
+      co_await client.put_parts().session.execute(metadata::CancelConversion{path});
+  if (!running && !running.error().is(Code::kNotFound)) co_return fail(running.error());
+  auto postponed = co_await cancel_postponed(client, std::move(path));
+  if (postponed) co_return running || *postponed ? Result<void>() : fail(running.error());
+  // The running conversion may be cancelled, so this is no definite failure.
+  co_return fail(running ? postponed.error().as(Code::kUnknown) : postponed.error());
 }
 
 Task<Result<void>> convert_tree(nodes::Client& client, std::string path,
@@ -179,18 +229,21 @@ Task<Result<void>> convert_tree(nodes::Client& client, std::string path,
 }
 
 Task<Result<metadata::ConversionListing>> list_conversions(nodes::Client& client) {
+  CO_TRY(groups, co_await conversions_by_group(client));
   metadata::ConversionListing all;
-  for (uint32_t slot = 0; slot < metadata::kSlots;) {
-    CO_TRY(answer, co_await client.put_parts().session.query_for<metadata::ConversionListing>(
-                       metadata::ConversionsQuery{slot}));
-    metadata::ConversionListing& group = answer.value;
+  for (auto& [slot, group] : groups) {
     for (metadata::ListedConversion& listed : group.conversions)
       if (std::ranges::count(all.conversions, listed.path, &metadata::ListedConversion::path) == 0)
         all.conversions.push_back(std::move(listed));
     all.blocks += group.blocks;
     all.bytes += group.bytes;
     if (all.obstacle.empty()) all.obstacle = std::move(group.obstacle);
-    slot = std::max(slot, std::min(group.last_slot, metadata::kSlots)) + 1;
+    for (const metadata::PostponedConversion& part : group.postponed) {
+      auto sum = std::ranges::find(all.postponed, part.path, &metadata::PostponedConversion::path);
+      if (sum == all.postponed.end()) sum = all.postponed.insert(sum, {.path = part.path});
+      sum->blocks += part.blocks;
+      sum->bytes += part.bytes;
+    }
   }
   co_return all;
 }

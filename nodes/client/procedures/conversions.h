@@ -38,7 +38,8 @@ Task<Result<void>> check_conversion_fits(nodes::Client& client, std::string path
 Task<Result<void>> convert_tree(nodes::Client& client, std::string path,
                                 std::optional<uint64_t> bytes_per_second = {});
 
-// Errors of metadata::CancelConversion; kUnsupported below cluster version 19.
+// Cancels the running conversion of the path, and the weakenings that are listed as postponed for
+// it. kNotFound if there is neither; kUnsupported below cluster version 19.
 Task<Result<void>> cancel_conversion(nodes::Client& client, std::string path);
 
 // Lists the storage policy conversions of all metadata groups.

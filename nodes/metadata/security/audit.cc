@@ -38,7 +38,11 @@ struct AuditSubject {
   Found operator()(const metadata::RecordBackupRun& op) const { return {{"/", op.name}}; }
   Found operator()(const metadata::CreateTreeSnapshot& op) const { return {{op.path, op.name}}; }
   Found operator()(const metadata::DeleteTreeSnapshot& op) const {
-    return {{"/", fmt::format("snapshot {}", op.number)}};
+    return {{"/", fmt::format("snapshot {}{}", op.number, op.force ? ", by force" : "")}};
+  }
+  Found operator()(const metadata::HoldTreeSnapshot&) const { return std::nullopt; }
+  Found operator()(const metadata::KeepTreeSnapshot& op) const {
+    return {{"/", fmt::format("snapshot {}, until {}", op.number, op.until.seconds())}};
   }
   Found operator()(const metadata::MoveEntry& op) const { return {{op.from, "to " + op.to}}; }
   Found operator()(const metadata::LinkEntry& op) const {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/rules/snapshots/holds.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/snapshots/pruning.h"
 #include "core/namespace/store/tables.h"
@@ -39,6 +40,18 @@ void OldRowPruner::row_changed(const metadata::key::Parsed& key, std::string_vie
     needs_pass_ = true;
 }
 
+// The minute begins anew in each term, and after the entry, so it is never counted short.
+Task<> OldRowPruner::age_holds() {
+  const auto is_held = [](const auto& numbered) { return !numbered.second.holds.empty(); };
+  if (group_.id() != kRootGroup ||
+      std::ranges::none_of(group_.state().tables().local().snapshots().records, is_held))
+    co_return holds_aged_at_.reset();
+  if (holds_aged_at_ && env_.now() - *holds_aged_at_ < 1min) co_return;
+  if (holds_aged_at_)
+    (void)co_await group_.propose(metadata::StepTreeSnapshots{.ages_holds = true});
+  holds_aged_at_ = env_.now();
+}
+
 Task<Result<void>> OldRowPruner::end_snapshots() {
   const metadata::Tables& root = root_.state().tables();
   const bool is_root = group_.id() == kRootGroup;
@@ -46,8 +59,9 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   for (const auto& [number, record] : group_.state().tables().local().snapshots().records) {
     if (is_root ? !record.directory && !taker_.is_busy() : metadata::is_snapshot_gone(root, number))
       if (step.forget.size() < metadata::kTreeSnapshotsMax) step.forget.push_back(number);
-    if (is_root && record.origin == metadata::SnapshotOrigin::kExport && !record.keep_until &&
-        root.settings().trash_clock > record.clock + kExportSnapshotSeconds)
+    if (is_root && record.origin == metadata::SnapshotOrigin::kExport &&
+        root.settings().trash_clock > record.clock + kExportSnapshotSeconds &&
+        metadata::check_unneeded(root, record, metadata::Deleter::kCluster, group_.time()))
       step.remove = number;
   }
   if (step != metadata::StepTreeSnapshots()) CO_TRY_VOID(co_await group_.propose(std::move(step)));
@@ -108,7 +122,8 @@ Task<> OldRowPruner::turn(Term) {
       root_.state().settings().incarnation < group_.state().settings().incarnation;
   if (group_.state().tables().settings().importing) needs_pass_ = true;
   if (!group_.is_current() || is_behind || group_.state().tables().settings().importing) co_return;
-  if (!co_await end_snapshots() || !in_term()) co_return;
+  co_await age_holds();
+  if (!in_term() || !co_await end_snapshots() || !in_term()) co_return;
   const uint32_t version = group_.state().settings().cluster_version;
   if (std::exchange(cluster_version_, version) != version) needs_pass_ = true;
   if (!pass_ && std::exchange(needs_pass_, false)) {

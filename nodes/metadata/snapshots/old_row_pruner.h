@@ -21,6 +21,7 @@ class SnapshotTaker;
 
 struct OldRowPrunerState {
   std::deque<metadata::OldKey> fresh_;
+  std::optional<Instant> holds_aged_at_;  // absent while no snapshot is held
   bool needs_pass_ = true;
   uint32_t cluster_version_ = 0;     // an upgrade may leave further rows unneeded
   std::optional<std::string> pass_;  // the key at which the scan of all old rows resumes
@@ -47,6 +48,7 @@ class OldRowPruner final : public LeaderLoopWith<OldRowPrunerState>, private Row
   void rows_replaced() override { needs_pass_ = true; }
 
   Task<Result<void>> end_snapshots();
+  Task<> age_holds();
   bool are_all_complete() const;
   Verdicts classify_batch(metadata::SnapshotSource& source);
   Task<Result<void>> prune(bool all);

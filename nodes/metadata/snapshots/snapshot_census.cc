@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/snapshots/block_census.h"
 #include "core/namespace/store/access/features.h"
@@ -22,6 +23,7 @@ struct SnapshotCensus::Batch {
   proto::SnapshotUsersRequest request;
   std::vector<metadata::BlockRow> rows;
   int64_t files = 0;
+  std::optional<metadata::SnapshotNumber> asked_until;
 };
 
 void SnapshotCensus::row_changed(const metadata::key::Parsed& key, std::string_view value,
@@ -31,10 +33,12 @@ void SnapshotCensus::row_changed(const metadata::key::Parsed& key, std::string_v
   if (!in_term() || !has_snapshot_references(tables())) return;
   const metadata::SnapshotIndex& index = tables().local().snapshots();
   if (key.tag == kTreeSnapshot) {
-    // In the root group, completing a snapshot replaces its record, and changes no count.
-    if (sign < 0 && metadata::key::id_of(key.tail) != 0 &&
+    // A record that is only replaced, as for a hold, changes no count. An incomplete snapshot was
+    // never counted, but only the root group knows which are.
+    const metadata::SnapshotNumber number = metadata::key::id_of(key.tail);
+    if (sign < 0 && number != 0 &&
         (group_.id() != kRootGroup || metadata::decode<metadata::TreeSnapshot>(value)->directory))
-      needs_pass_ = true;
+      changed_records_.insert(number);
     return;
   }
   const BlockId block(key.id);
@@ -68,6 +72,8 @@ SnapshotAdvice SnapshotCensus::advise(BlockId block, LogIndex since) const {
 
 // A count that a deleted snapshot has outdated is too high, so compaction need not wait for it.
 void SnapshotCensus::continue_pass() {
+  for (const metadata::SnapshotNumber number : std::exchange(changed_records_, {}))
+    needs_pass_ = needs_pass_ || !tables().local().snapshots().records.contains(number);
   if (!pass_ && std::exchange(needs_pass_, false)) pass_ = BlockId();
   const std::set<BlockId>& all = tables().local().snapshots().counted_blocks;
   for (size_t i = 0; pass_ && i < batch_blocks_; ++i) {
@@ -81,6 +87,7 @@ void SnapshotCensus::continue_pass() {
 SnapshotCensus::Batch SnapshotCensus::take_batch() {
   const metadata::SnapshotIndex& index = tables().local().snapshots();
   Batch batch;
+  if (weakenings_ask_again(tables())) batch.asked_until = index.newest();
   for (auto budget = group_.budget(); budget.left() && batch.rows.size() < batch_blocks_;
        budget.spend()) {
     const auto next = changed_.upper_bound(last_taken_);
@@ -124,6 +131,7 @@ Task<Result<void>> SnapshotCensus::count(Batch batch) {
     counted.push_back(question.block);
     auto use = sum_snapshot_use(question.block, row, std::move(answers[done]),
                                 exports_keeping(tables(), root_.state().tables(), row));
+    if (row.snapshots.wait) use.asked_until = batch.asked_until;
     counts += use.exclusive.size();
     if (with_snapshot_use(row, use) != row) record.blocks.push_back(std::move(use));
   }

@@ -23,6 +23,7 @@ struct SnapshotCensusState {
   BlockId last_taken_;                    // the changed blocks take turns
   std::set<BlockId> with_files_;  // blocks that turned out to be in another group's old rows
   size_t batch_blocks_ = metadata::kHeldBlocksPerEntry;
+  std::set<metadata::SnapshotNumber> changed_records_;  // replaced or erased since the last turn
   bool needs_pass_ = true;
   std::optional<BlockId> pass_;  // cursor of the running pass over all counted blocks
   bool has_passed_ = false;      // a pass has ended in this term

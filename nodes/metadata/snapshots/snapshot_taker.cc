@@ -55,11 +55,6 @@ Task<Result<metadata::TreeSnapshotCreated>> SnapshotTaker::create(
   co_return std::get<metadata::TreeSnapshotCreated>(*outcome);
 }
 
-Task<Result<void>> SnapshotTaker::remove(metadata::SnapshotNumber number) {
-  CO_TRY_VOID(co_await group_.propose(metadata::StepTreeSnapshots{.remove = number}));
-  co_return Result<void>();
-}
-
 Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Proposer propose,
                                       FrozenGroups* frozen) {
   const Duration patience =

@@ -25,7 +25,6 @@ class SnapshotTaker {
   // of that moment for an export.
   Task<Result<metadata::TreeSnapshotCreated>> create(metadata::CreateTreeSnapshot wanted,
                                                      FrozenGroups* frozen = nullptr);
-  Task<Result<void>> remove(metadata::SnapshotNumber number);
 
   // Makes a consistent cut across all groups, and lets `propose` write the entry that creates the
   // snapshot. If that entry is going to refuse, it gets an empty cut. After an error `propose` was

@@ -92,7 +92,7 @@ class SnapshotRowCheck {
                                        &metadata::Extent::file_offset);
     if (at == then.extents.begin()) return losses;
     const metadata::BlockRow block = *then_.block((--at)->block);
-    const bool has_agreed = !block.unchecked_from || block.snapshots.wait;
+    const bool has_agreed = !block.unchecked_from || block.snapshots.wait || block.snapshots.agreed;
     return std::min(
         losses, (has_agreed ? block.assured_policy() : block.unmarked_policy()).parity_shards());
   }

@@ -11,6 +11,7 @@ void check_recoding_margin(const CommittedCommand& committed, const metadata::Ta
                            Violations& violations) {
   const auto* commit = std::get_if<metadata::CommitConversion>(&committed.command.operation);
   if (commit == nullptr || !committed.response || !metadata::recoded_in(commit->generation)) return;
+  if (!std::holds_alternative<metadata::Done>(*committed.response)) return;  // only a step
   const auto row = tables.block(commit->block);
   if (!row || !row->append || row->append->former.empty()) return;
   const metadata::FormerRow& old = row->append->former.front();

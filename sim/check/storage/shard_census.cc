@@ -110,7 +110,8 @@ std::set<chunk::ShardName> committed_shards(const std::vector<CommittedCommand>&
     const auto& operation = committed.command.operation;
     if (const auto* commit = std::get_if<metadata::CommitBlocks>(&operation))
       for (const auto& block : commit->blocks) add(block);
-    if (const auto* commit = std::get_if<metadata::CommitConversion>(&operation)) add(*commit);
+    if (const auto* commit = std::get_if<metadata::CommitConversion>(&operation))
+      if (std::holds_alternative<metadata::Done>(*committed.response)) add(*commit);
   }
   return shards;
 }

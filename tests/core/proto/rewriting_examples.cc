@@ -18,6 +18,7 @@ Examples<metadata::Operation> rewriting_operation_examples() {
           {"convert_files", metadata::ConvertFiles{{step}}},
           {"convert_blocks", metadata::ConvertBlocks{{BlockId(1), BlockId(2)}, policy, true}},
           {"cancel_conversion", metadata::CancelConversion{"/directory"}},
+          {"cancel_postponed", metadata::CancelPostponed{1, InodeId(2)}},
           {"withdraw_marks", metadata::WithdrawMarks{InodeId(1), {BlockId(2)}}},
           {"check_demands", metadata::CheckDemands{BlockId(1)}},
           {"finish_conversion", metadata::FinishConversion{InodeId(1), 2, 3, 4}}};

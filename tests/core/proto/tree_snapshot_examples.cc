@@ -16,6 +16,8 @@ Examples<metadata::Operation> tree_snapshot_operation_examples() {
   return {
       {"create_tree_snapshot", create},
       {"delete_tree_snapshot", metadata::DeleteTreeSnapshot{1}},
+      {"hold_tree_snapshot", metadata::HoldTreeSnapshot{1, 2, "reader", true, true}},
+      {"keep_tree_snapshot", metadata::KeepTreeSnapshot{1, WallTime{2}}},
       {"step_tree_snapshots",
        metadata::StepTreeSnapshots{tree_snapshot_example(), create, 3, {4, 5}, {"key"}}},
       {"free_held_blocks", metadata::FreeHeldBlocks{{{BlockId(1), 2}}}},

@@ -33,6 +33,10 @@ void print_conversions(Output& output, const metadata::ConversionListing& all, u
   for (const auto& [path, policy, rate] : all.conversions)
     output.line(fmt::format("{} is being converted to {}{}", metadata::shown(path), policy.text(),
                             conversion_rate_text(rate)));
+  for (const metadata::PostponedConversion& part : all.postponed)
+    output.line(fmt::format("the conversion of {} is postponed for {} in {}, which snapshots need",
+                            metadata::shown(part.path), size_in_words(part.bytes),
+                            counted(part.blocks, "block")));
   output.object(nodes::conversions_json(all));
   if (all.blocks == 0)
     return output.line(all.conversions.empty() ? "no conversion is running"
@@ -145,7 +149,8 @@ void add_conversions_command(CLI::App& admin, Output& output) {
                                  "Show or cancel conversions to other storage policies",
                                  cancel_or_show_conversions);
   made.command.flag("--wait", made.request->wait, "Show it until all conversions have ended")
-      .option("--cancel", made.request->cancel, "Cancel the conversion of this directory");
+      .option("--cancel", made.request->cancel,
+              "Cancel the conversion of this directory, running or postponed");
 }
 
 }  // namespace dogfs::tool

@@ -135,7 +135,8 @@ struct BeginConversion {
 
 // Finishes re-encoding a block: at least min_shards new shards are durable. They become the block,
 // and the logs are deleted later. Done also if that has already happened. A mismatch is
-// kPrecondition and deletes nothing. kNotFound: the block is gone.
+// kPrecondition and deletes nothing. kNotFound: the block is gone. A weakening may be answered
+// with StepTaken: nothing is committed yet, so send it again; after a pause if `entries` is 0.
 struct CommitConversion {
   BlockId block;
   Generation generation;  // the generation from ConversionBegun

@@ -1,6 +1,6 @@
 #pragma once
 // Operations, queries and tasks of the rewriter, which compacts and re-encodes stored data
-// (rules/rewriting/README.md). Plain values. Only ConvertTree and CancelConversion come in a
+// (rules/rewriting/README.md). Plain values. Only ConvertTree and the two cancellations come in a
 // session. The other operations are harmless when late or repeated.
 
 #include <cstdint>
@@ -117,6 +117,18 @@ struct CancelConversion {
   bool operator==(const CancelConversion&) const = default;
 };
 
+// Removes some of the marks that a conversion has postponed for snapshots, in the metadata group of
+// `slot`. Answer: StepTaken.
+struct CancelPostponed {
+  uint32_t slot = 0;
+  InodeId conversion = {};  // as in PostponedConversion
+  void describe(auto& fields) {
+    fields(1, "slot", slot);
+    fields(2, "conversion", conversion);
+  }
+  bool operator==(const CancelPostponed&) const = default;
+};
+
 // Removes the marks that an ended conversion has left on these blocks.
 struct WithdrawMarks {
   InodeId conversion;
@@ -208,7 +220,11 @@ struct FinishConversion {
 // Lists the running storage-policy conversions in the metadata group that owns `slot`.
 struct ConversionsQuery {
   uint32_t slot = 0;
-  void describe(auto& fields) { fields(1, "slot", slot); }
+  InodeId path_of = {};  // a directory of that slot, for ConversionListing::path
+  void describe(auto& fields) {
+    fields(1, "slot", slot);
+    fields(120, "path_of", path_of);
+  }
   bool operator==(const ConversionsQuery&) const = default;
 };
 
@@ -224,18 +240,36 @@ struct ListedConversion {
   bool operator==(const ListedConversion&) const = default;
 };
 
+// The blocks whose weakening has outlived its conversion, because snapshots needed them.
+struct PostponedConversion {
+  InodeId conversion = {};  // the top of the converted tree; 0: unknown
+  uint64_t blocks = 0;
+  uint64_t bytes = 0;
+  std::string path = {};  // the client looks it up; "/" if the directory is unknown or gone
+  void describe(auto& fields) {
+    fields(1, "conversion", conversion);
+    fields(2, "blocks", blocks);
+    fields(3, "bytes", bytes);
+  }
+  bool operator==(const PostponedConversion&) const = default;
+};
+
 struct ConversionListing {
   std::vector<ListedConversion> conversions = {};
   uint64_t blocks = 0;  // blocks marked for conversion
   uint64_t bytes = 0;
   std::string obstacle = {};  // why the first marked block cannot be converted yet
   uint32_t last_slot = 0;     // the last slot of the answering group
+  std::vector<PostponedConversion> postponed = {};
+  std::string path = {};  // of ConversionsQuery::path_of
   void describe(auto& fields) {
     fields(1, "conversions", conversions, limits::kConversionsMax);
     fields(2, "blocks", blocks);
     fields(3, "bytes", bytes);
     fields(4, "obstacle", obstacle, limits::kErrorTextBytesMax);
     fields(5, "last_slot", last_slot);
+    fields(120, "postponed", postponed, limits::kListPageMax);
+    fields(121, "path", path, limits::kPathBytesMax);
   }
   bool operator==(const ConversionListing&) const = default;
 };

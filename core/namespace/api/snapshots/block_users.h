@@ -3,10 +3,12 @@
 // use a block or an extent-tree row (a span). Plain values.
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/namespace/api/inode.h"
 #include "core/namespace/api/snapshots/tree_snapshots.h"
+#include "core/placement/policy.h"
 
 namespace dogfs::metadata {
 
@@ -16,10 +18,13 @@ struct BlockUsersQuestion {
   BlockId block;
   std::vector<FileHandle> files = {};  // the block's present files, if their ranges are wanted
   SnapshotNumber demands_until = 0;    // snapshots up to this number forbid a weaker storage policy
+  // Later snapshots forbid this storage policy if they have the block in a stronger directory.
+  std::optional<placement::Policy> weakened_to = {};
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "files", files, kBlockUsersMax);
     fields(3, "demands_until", demands_until);
+    fields(120, "weakened_to", weakened_to);
   }
   bool operator==(const BlockUsersQuestion&) const = default;
 };

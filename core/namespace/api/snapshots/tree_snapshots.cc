@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/words.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::metadata {
@@ -18,6 +19,15 @@ Result<> check_snapshot_name(std::string_view name) {
               "{} cannot name a snapshot; use 1 to {} letters, digits, '.', '_' and '-', and begin "
               "with a letter or a digit",
               shown(name), kSnapshotNameBytesMax);
+}
+
+std::string readers_in_words(const std::vector<ReaderHold>& holds) {
+  if (holds.empty()) return {};
+  const ReaderHold& first = holds.front();
+  std::string words = first.reader;
+  if (!first.user.empty()) words += " by " + first.user;
+  if (holds.size() > 1) words += " and " + counted(holds.size() - 1, "more reader");
+  return words;
 }
 
 bool is_at_or_below(std::string_view path, std::string_view top) {

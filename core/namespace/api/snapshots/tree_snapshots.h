@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,14 @@ using SnapshotNumber = uint64_t;
 
 inline constexpr size_t kTreeSnapshotsMax = 4096;
 inline constexpr size_t kSnapshotNameBytesMax = 63;
+// Of one snapshot: so many firm holds, and as many that yield.
+inline constexpr size_t kReaderHoldsMax = 128;
+inline constexpr size_t kHoldsOfUserMax = 16;  // on all snapshots together
+inline constexpr size_t kReaderNameBytesMax = 160;
+// The leader counts these minutes one by one, so neither an outage nor a jump of a clock ends a
+// hold.
+inline constexpr uint32_t kHoldLapsesAfterMinutes = 5;
+inline constexpr size_t kHoldTicketBytesMax = 64;
 inline constexpr size_t kHeldBlocksPerEntry = 1000;
 inline constexpr size_t kChangedFilesPerQuery = 32768;
 
@@ -36,6 +45,27 @@ enum class SnapshotOrigin : uint8_t { kManual, kSchedule, kRestore, kBackup, kEx
 constexpr std::pair<SnapshotOrigin, SnapshotOrigin> choices(SnapshotOrigin) {
   return {SnapshotOrigin::kManual, SnapshotOrigin::kExport};
 }
+
+// A reader's lease on a snapshot. Any hold stops the cluster's own deletions.
+struct ReaderHold {
+  uint64_t id = 0;          // the reader's random choice; never sent in a listing
+  std::string reader = {};  // for people, as in "restore of /data"
+  std::string user = {};    // empty for an administrator or a gateway
+  bool yields = false;      // the hold does not stop a client's DeleteTreeSnapshot
+  uint32_t age = 0;         // the minutes that were counted since the last renewal; never sent
+  void describe(auto& fields) {
+    fields(1, "reader", reader, kReaderNameBytesMax);
+    fields(2, "user", user, limits::kPathBytesMax);
+    fields(3, "yields", yields);
+  }
+  auto fields(this auto& self) {
+    return std::tie(self.id, self.reader, self.user, self.yields, self.age);
+  }
+  bool operator==(const ReaderHold&) const = default;
+};
+
+// Names the first reader and counts the others, as in "mount of /data and 2 more readers".
+std::string readers_in_words(const std::vector<ReaderHold>& holds);
 
 struct TreeSnapshot {
   SnapshotNumber number = 0;
@@ -50,6 +80,10 @@ struct TreeSnapshot {
   // For the snapshot behind a metadata export: earlier snapshots that were deleted since, in order.
   // An import revives them, so their blocks stay. Stored in the root group, and never sent.
   std::vector<SnapshotNumber> deleted_since = {};
+  // The monotonic seconds up to which KeepTreeSnapshot keeps it; 0: not extended. Never sent.
+  uint64_t kept_to_clock = 0;
+  std::vector<ReaderHold> holds = {};  // the firm holds first
+  std::string ticket = {};  // only in a user's listing: the user's right to hold the snapshot
   void describe(auto& fields) {
     fields(1, "number", number);
     fields(2, "name", name, kSnapshotNameBytesMax);
@@ -60,6 +94,8 @@ struct TreeSnapshot {
     fields(7, "keep_until", keep_until);
     fields(8, "origin", origin);
     fields(9, "unsealed_files", unsealed_files);
+    fields(120, "holds", holds, 2 * kReaderHoldsMax);
+    fields(121, "ticket", ticket, kHoldTicketBytesMax);
   }
   bool operator==(const TreeSnapshot&) const = default;
 };
@@ -109,14 +145,53 @@ struct TreeSnapshotCreated {
   bool operator==(const TreeSnapshotCreated&) const = default;
 };
 
-// Fails with kNotFound, or with kDenied before TreeSnapshot::keep_until.
+// kNotFound; kDenied: before TreeSnapshot::keep_until; kPrecondition: a reader has a firm hold.
 struct DeleteTreeSnapshot {
   SnapshotNumber number = 0;
-  void describe(auto& fields) { fields(1, "number", number); }
+  bool force = false;  // overrides holds, but not keep_until
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(120, "force", force);
+  }
   bool operator==(const DeleteTreeSnapshot&) const = default;
 };
 
-// Snapshot maintenance that a leader proposes to its own group. Each part is idempotent.
+// Takes, renews or releases a reader's hold. A user's hold always yields. kNotFound: the snapshot
+// is gone; kTooLarge: the snapshot or the user has too many holds.
+struct HoldTreeSnapshot {
+  SnapshotNumber number = 0;
+  uint64_t id = 0;
+  std::string reader = {};
+  bool yields = false;
+  bool releases = false;
+  std::string ticket = {};  // as in TreeSnapshot
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields.fixed(2, "id", id);
+    fields(3, "reader", reader, kReaderNameBytesMax);
+    fields(4, "yields", yields);
+    fields(5, "releases", releases);
+    fields(6, "ticket", ticket, kHoldTicketBytesMax);
+  }
+  bool operator==(const HoldTreeSnapshot&) const = default;
+};
+
+inline constexpr int64_t kKeptSecondsMax = int64_t{100} * 366 * 86'400;
+
+// Sets or extends TreeSnapshot::keep_until. kNotFound; kInvalid: the time is past, or more than
+// kKeptSecondsMax ahead; kPrecondition: the snapshot is kept longer already.
+struct KeepTreeSnapshot {
+  SnapshotNumber number = 0;
+  WallTime until = {};
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(2, "until", until);
+  }
+  bool operator==(const KeepTreeSnapshot&) const = default;
+};
+
+// Snapshot maintenance that a leader proposes to its own group. A part that is repeated does no
+// harm.
 struct StepTreeSnapshots {
   std::optional<TreeSnapshot> begin = {};  // start preserving overwritten rows for this snapshot
   // Creates a snapshot as a client's request would. Like `remove`, only for the root group.
@@ -124,12 +199,17 @@ struct StepTreeSnapshots {
   SnapshotNumber remove = 0;
   std::vector<uint64_t> forget = {};    // snapshots that were deleted, or will never be complete
   std::vector<std::string> prune = {};  // keys of preserved row versions that no snapshot needs
+  // With `remove`: refuse unless the snapshot's schedule still gives it up at this trusted time.
+  std::optional<WallTime> surplus_at = {};
+  bool ages_holds = false;  // a minute has passed for the holds of all snapshots
   void describe(auto& fields) {
     fields(1, "begin", begin);
     fields(2, "create", create);
     fields(3, "remove", remove);
     fields(4, "forget", forget, 2 * kTreeSnapshotsMax);
     fields(5, "prune", prune, limits::kRemoveStepMax, limits::kPathBytesMax);
+    fields(120, "surplus_at", surplus_at);
+    fields(121, "ages_holds", ages_holds);
   }
   bool operator==(const StepTreeSnapshots&) const = default;
 };
@@ -168,13 +248,16 @@ struct SnapshotUse {
   uint64_t bytes = 0;                          // the bytes that snapshots use, and no file does
   std::vector<ExclusiveBytes> exclusive = {};  // by ascending snapshot
   uint64_t weakening = 0;    // not 0: the serial number of the weakening that was checked
-  bool is_demanded = false;  // a snapshot from before that weakening has the block
+  bool is_demanded = false;  // a snapshot forbids that weakening
+  // From cluster version 20 on: the newest snapshot that was asked about the weakening.
+  std::optional<SnapshotNumber> asked_until = {};
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "bytes", bytes);
     fields(3, "exclusive", exclusive, kTreeSnapshotsMax);
     fields(4, "weakening", weakening);
     fields(5, "is_demanded", is_demanded);
+    fields(120, "asked_until", asked_until);
   }
   bool operator==(const SnapshotUse&) const = default;
 };

@@ -22,6 +22,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/removed_files.h"
 #include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -684,6 +685,10 @@ Response commit_conversion(Tables& tables, const CommitConversion& operation,
   TRY(shards, committed(append, operation, needed.value_or(policy.min_shards())));
   if (!block->has_log() && !needed)
     TRY_VOID(check_present(tables, shards, shards_to_replace(tables, *block, policy)));
+  if (!needed && !block->has_log() && block->converts_to == policy &&
+      policy.is_weaker_than(block->unmarked_policy()) && weakenings_ask_again(tables) &&
+      !confirm_weakening(tables, operation.block, *block))
+    return StepTaken{.entries = block->unchecked_from ? 0U : 1U, .more = true};
   block->stands_in_for.reset();
   if (block->converts_to == policy) {
     block->converts_to.reset();

@@ -97,14 +97,18 @@ std::optional<uint64_t> conversion_rate(const Tables& tables) {
   return lowest;
 }
 
+Result<> enter_conversion_slot(const Tables& tables, const Asker* asker, uint32_t number) {
+  TRY_VOID(check_converter(asker));
+  if (number >= kSlots) return fail(Code::kInvalid, "there is no slot {}", number);
+  const Slot slot(static_cast<uint16_t>(number));
+  std::ignore = tables.slot(slot);  // this read redirects the request to the slot's metadata group
+  if (tables.local().owns_slot(slot)) return {};
+  return fail(Code::kUnavailable, "the metadata groups are being split; try again");
+}
+
 Result<ConversionListing> list_conversions(const Tables& tables, const Asker* asker,
                                            const ConversionsQuery& query) {
-  TRY_VOID(check_converter(asker));
-  if (query.slot >= kSlots) return fail(Code::kInvalid, "there is no slot {}", query.slot);
-  const Slot slot(static_cast<uint16_t>(query.slot));
-  std::ignore = tables.slot(slot);  // this read redirects the query to the slot's metadata group
-  if (!tables.local().owns_slot(slot))
-    return fail(Code::kUnavailable, "the metadata groups are being split; try again");
+  TRY_VOID(enter_conversion_slot(tables, asker, query.slot));
   ConversionListing out{.blocks = tables.local().counters().converting_blocks,
                         .bytes = tables.local().counters().converting_bytes,
                         .last_slot = uint32_t{tables.local().slots().last}};
@@ -117,6 +121,11 @@ Result<ConversionListing> list_conversions(const Tables& tables, const Asker* as
     const auto places = place_recoded(tables, *tables.block(BlockId(marked.begin()->first.id)), 0);
     if (!places) out.obstacle = places.error().message;
   }
+  for (const auto& [conversion, marks] : tables.local().snapshots().postponed)
+    if (out.postponed.size() < limits::kListPageMax)
+      out.postponed.push_back({conversion, marks.blocks.size(), marks.bytes});
+  if (query.path_of && tables.directory(query.path_of) && !is_removed_tree(tables, query.path_of))
+    out.path = converted_path(tables, query.path_of);
   return out;
 }
 

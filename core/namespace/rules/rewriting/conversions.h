@@ -28,6 +28,8 @@ std::optional<uint64_t> share_of_rate(const Tables& tables, InodeId directory,
 // The lowest share among this group's conversions. It limits the marks that have no owner.
 std::optional<uint64_t> conversion_rate(const Tables& tables);
 
+// Checks that an administrator asks, and refers the request to the metadata group of the slot.
+Result<> enter_conversion_slot(const Tables& tables, const Asker* asker, uint32_t number);
 Result<ConversionListing> list_conversions(const Tables& tables, const Asker* asker,
                                            const ConversionsQuery& query);
 

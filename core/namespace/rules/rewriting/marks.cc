@@ -11,8 +11,8 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/rewriting/mark_owners.h"
+#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/rules/snapshots/references.h"
-#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
@@ -20,20 +20,6 @@
 
 namespace dogfs::metadata {
 namespace {
-
-placement::Policy stronger_policy(const placement::Policy& first, const placement::Policy& second) {
-  return first.is_weaker_than(second) ? second : first;
-}
-
-// The strongest storage policy among the directories of a file's names.
-placement::Policy policy_of_names(const Tables& tables, InodeId directory, const FileRow& row) {
-  if (row.posix.place) directory = row.posix.place->directory;
-  placement::Policy policy = layout_in(tables, directory).policy;
-  for (const FileHandle link : row.posix.links)
-    policy = stronger_policy(policy,
-                             layout_in(tables, tables.file(link)->posix.place->directory).policy);
-  return policy;
-}
 
 // Below cluster version 19 nothing tells which snapshots have a shared block.
 bool snapshots_keep_shared_blocks(const Tables& tables) {
@@ -70,6 +56,8 @@ class BlockMarker {
                             (weakens || block->unchecked_from);
         set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt,
                        holder);
+        if (block->snapshots.agreed && holder != converted_file)
+          block->snapshots.agreed->file = converted_file;
         rows.blocks[id] = *block;
       }
     }
@@ -129,6 +117,7 @@ class BlockMarker {
   MarkedRows rows;
   uint64_t from = 0;
   InodeId conversion;
+  FileHandle converted_file;
 
  private:
   // Metadata groups convert independently, so the check that the block's first file began may have
@@ -165,17 +154,29 @@ FileProgress store_marked(Tables& tables, const MarkedRows& rows) {
 void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
                     std::optional<InodeId> unchecked_from, FileHandle holder) {
   const bool needed = policy != block.unmarked_policy();
+  const bool weakens = policy.is_weaker_than(block.unmarked_policy());
+  std::optional<AgreedWeakening>& agreed = block.snapshots.agreed;
+  if (!holder.file && agreed) holder = agreed->holder;
+  if (block.converts_to != policy) agreed.reset();
+  if (!weakens) block.snapshots.postponed_by = {};
   block.converts_to = needed ? std::optional(policy) : std::nullopt;
   block.unchecked_from = needed ? unchecked_from : std::nullopt;
   if (!holder.file && block.snapshots.wait) holder = block.snapshots.wait->holder;
   block.snapshots.wait.reset();
+  const SnapshotNumber until = agreed ? agreed->until : tables.local().snapshots().newest();
+  if (!unchecked_from && weakens && !agreed && weakenings_ask_again(tables))
+    agreed = {.until = until, .holder = holder};
   // When the files have agreed to a weaker storage policy, the leader asks the snapshots.
-  if (!unchecked_from && policy.is_weaker_than(block.unmarked_policy()) &&
-      redirects_snapshots(tables) && !MUTANT("M7604", "a conversion weakens a snapshot's block")) {
+  if (!unchecked_from && weakens && redirects_snapshots(tables) &&
+      !MUTANT("M7604", "a conversion weakens a snapshot's block")) {
     block.unchecked_from = InodeId();
-    block.snapshots.wait = {.until = tables.local().snapshots().newest(), .holder = holder};
+    block.snapshots.wait = {.until = until, .holder = holder};
     ++block.snapshots.weakenings;
   }
+  abandon_recoding(tables, block);
+}
+
+void abandon_recoding(const Tables& tables, BlockRow& block) {
   if (!block.append || block.has_log()) return;
   give_up_next(tables, *block.append);
   if (block.append->former.empty()) block.append.reset();
@@ -196,6 +197,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);
   marker.conversion = step.conversion;
+  marker.converted_file = file;
   // In-place writes keep offsets and add no weaker block, so they need not restart the conversion.
   FileProgress& progress = marker.rows.progress;
   progress.stamp = Digest()
@@ -239,24 +241,13 @@ Response apply(Tables& tables, const EntryContext&, const CheckDemands& operatio
   auto block = tables.block(id);
   if (!block || block->is_garbage() || !block->unchecked_from || block->snapshots.wait)
     return Done{};
-  placement::Policy policy = *block->converts_to;
+  auto [policy, next] = ask_files(tables, id, *block, *block->unchecked_from);
   // A snapshot taken since the marking may hold a removed file that needs the stronger policy.
   if (snapshots_keep_shared_blocks(tables))
     policy = stronger_policy(policy, block->unmarked_policy());
-  // Each file of another metadata group costs a round of the transaction.
-  const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;
-  auto file = tables.first_referrer(id, *block->unchecked_from);
-  for (size_t seen = 0; file && seen < most; ++seen) {
-    const FileRow row = *tables.file(*file);
-    policy = stronger_policy(policy, row.policy);
-    const InodeId directory = directory_of_file(tables.unguarded(), *file);
-    if (row.state == FileState::kPublished && tables.directory(directory))
-      policy = stronger_policy(policy, policy_of_names(tables, directory, row));
-    file = tables.first_referrer(id, InodeId(file->file.value + 1));
-  }
   if (policy != block->converts_to && !policy.is_weaker_than(block->unmarked_policy()))
     policy = block->unmarked_policy();
-  set_block_mark(tables, *block, policy, file ? std::optional(file->file) : std::nullopt);
+  set_block_mark(tables, *block, policy, next);
   tables.put(id, *block);
   return Done{};
 }

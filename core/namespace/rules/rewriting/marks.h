@@ -18,6 +18,8 @@ class Tables;
 // `holder` is the file or span of an unshared block.
 void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
                     std::optional<InodeId> unchecked_from, FileHandle holder = {});
+// Gives up the new shards of a recoding that has begun, if there is one.
+void abandon_recoding(const Tables& tables, BlockRow& block);
 
 // The rows that one step of a storage-policy conversion would change.
 struct MarkedRows {

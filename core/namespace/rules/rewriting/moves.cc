@@ -22,6 +22,7 @@
 #include "core/namespace/rules/posix/block_transfer.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/rules/snapshots/held_blocks.h"
 #include "core/namespace/rules/snapshots/references.h"
 #include "core/namespace/rules/stale_work.h"
@@ -217,6 +218,18 @@ bool redirect_old_rows(Tables& tables, FileHandle file, const RangesByBlock& mov
   return any;
 }
 
+// A move to a block's weaker mark carries that mark out, so it asks again who needs the bytes.
+void drop_refused_weakenings(Tables& tables, const placement::Policy& policy,
+                             std::map<FileHandle, RangesByBlock>& files) {
+  for (auto& [file, moved] : files)
+    std::erase_if(moved, [&](const auto& source) {
+      if (!source.first) return false;
+      confirm_weakening_by_move(tables, source.first, file);
+      return tables.block(source.first)->destined_policy() != policy;
+    });
+  std::erase_if(files, [](const auto& file) { return file.second.empty(); });
+}
+
 // A move changes who uses its blocks. So the leaders' running searches for users, which would free
 // or weaken a block, must not count any more.
 void restart_block_checks(Tables& tables, const EntryContext& entry,
@@ -231,9 +244,11 @@ void restart_block_checks(Tables& tables, const EntryContext& entry,
     if (!source.snapshots.wait || target.converts_to) continue;
     target.converts_to = source.converts_to;
     target.marked_by = source.marked_by;
+    target.snapshots.postponed_by = source.snapshots.postponed_by;
   }
   if (target.converts_to) target.unchecked_from = InodeId();
   target.snapshots.wait.reset();
+  target.snapshots.agreed.reset();
   if (!has_referrers(tables, to) && hold_for_snapshots(tables, entry, to, target, Waste::kMoved))
     return;
   target.held_since = 0;
@@ -344,6 +359,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& opera
     TRY(movable, may_move_into(tables, target, range));
     if (movable && range.from != id) files[range.file][range.from][range.offset] = range;
   }
+  if (weakenings_ask_again(tables)) drop_refused_weakenings(tables, target.policy, files);
   StepTaken taken;
   std::set<BlockId> sources;
   for (const auto& [file, moved] : files) {

@@ -143,6 +143,7 @@ Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockR
   TRY(nodes, place_recoded(tables, block, operation.attempt));
   AppendRow& append = generations_of(block);
   give_up_next(tables, append);
+  if (block.snapshots.agreed) block.snapshots.agreed->next_file = {};
   append.next = {
       .generation = recoded_generation(allocate_block_id(tables, slot), block.destined_policy()),
       .attempt = operation.attempt,

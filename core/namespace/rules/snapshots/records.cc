@@ -8,6 +8,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/snapshots/holds.h"
 #include "core/namespace/rules/tree/resolve.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/row_check.h"
@@ -19,23 +20,7 @@ namespace {
 
 constexpr int kSnapshotCounterBits = 32;
 constexpr size_t kSnapshotsPerPage = 256;
-// Slack for a snapshot's expiry: the cluster's clock moves in steps, and loses one per election.
-constexpr int64_t kKeptSnapshotSlackSeconds = 120;
-
-Result<> check_manages_snapshots(const EntryContext& entry) {
-  if (entry.asker == nullptr) return {};
-  return fail(Code::kDenied, "user {} may not create or delete snapshots; ask an administrator",
-              shown(entry.asker->user));
-}
-
-// A snapshot stays protected until both wall and monotonic time pass, so no clock jump frees it.
-int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, WallTime now) {
-  if (!record.keep_until) return 0;
-  const int64_t until = record.keep_until->seconds();
-  const auto counted = static_cast<int64_t>(tables.settings().trash_clock - record.clock);
-  return std::max(until - now.seconds(),
-                  until - record.created.seconds() - counted - kKeptSnapshotSlackSeconds);
-}
+constexpr size_t kHoldsPerPage = 1024;
 
 // Whether snapshots would see a later value of a file if this old row were erased. That value may
 // lie in their trees, and would then keep its blocks.
@@ -88,7 +73,30 @@ void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
   }
 }
 
+Response delete_unneeded_snapshot(Tables& tables, const EntryContext& entry,
+                                  const TreeSnapshot& record, Deleter deleter) {
+  TRY_VOID(check_unneeded(tables, record, deleter, entry.wall));
+  if (record.origin != SnapshotOrigin::kExport &&
+      !MUTANT("M5703", "an export loses the blocks of a deleted snapshot"))
+    keep_for_exports(tables, record.number);
+  tables.store().put_row(key::tree_snapshot(record.number), std::nullopt);
+  return Done{};
+}
+
 }  // namespace
+
+Result<> check_manages_snapshots(const EntryContext& entry) {
+  if (entry.asker == nullptr) return {};
+  return fail(Code::kDenied, "user {} may not create or delete snapshots; ask an administrator",
+              shown(entry.asker->user));
+}
+
+Result<TreeSnapshot> complete_snapshot(const Tables& root, SnapshotNumber number) {
+  const auto found = root.local().snapshots().records.find(number);
+  if (found == root.local().snapshots().records.end() || !found->second.directory)
+    return fail(no_such_snapshot(number));
+  return found->second;
+}
 
 SnapshotNumber next_snapshot_number(const Tables& root) {
   const uint64_t recoveries = std::max<uint64_t>(root.settings().settings.incarnation.value, 1) - 1;
@@ -166,24 +174,19 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapsh
 
 Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapshot& operation) {
   TRY_VOID(check_manages_snapshots(entry));
-  const auto found = tables.local().snapshots().records.find(operation.number);
-  if (found == tables.local().snapshots().records.end() || !found->second.directory)
-    return fail(no_such_snapshot(operation.number));
-  if (const int64_t left = seconds_still_kept(tables, found->second, entry.wall); left > 0)
-    return fail(Code::kDenied,
-                "snapshot {} of {} was created with --keep-until, and cannot be deleted for "
-                "another {} seconds",
-                shown(found->second.name), shown(found->second.path), left);
-  if (found->second.origin != SnapshotOrigin::kExport &&
-      !MUTANT("M5703", "an export loses the blocks of a deleted snapshot"))
-    keep_for_exports(tables, operation.number);
-  tables.store().put_row(key::tree_snapshot(operation.number), std::nullopt);
-  return Done{};
+  TRY(record, complete_snapshot(tables, operation.number));
+  return delete_unneeded_snapshot(tables, entry, record,
+                                  operation.force ? Deleter::kClientByForce : Deleter::kClient);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshots& operation) {
   if (operation.create) return apply(tables, entry, *operation.create);
-  if (operation.remove != 0) return apply(tables, entry, DeleteTreeSnapshot{operation.remove});
+  if (operation.ages_holds) age_holds(tables);
+  if (operation.remove != 0) {
+    TRY(record, complete_snapshot(tables, operation.remove));
+    if (operation.surplus_at) TRY_VOID(check_surplus(tables, record, *operation.surplus_at));
+    return delete_unneeded_snapshot(tables, entry, record, Deleter::kCluster);
+  }
   if (const auto& begun = operation.begin;
       begun && begun->number > tables.local().snapshots().highest) {
     TRY_VOID(check_stored_row(key::tree_snapshot(begun->number), encode(*begun)));
@@ -197,11 +200,13 @@ Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshot
 QueryResponse answer_query(const Tables& tables, const TreeSnapshotsQuery& query) {
   if (!tables.local().owns(kRootDirectory)) return Referral{};
   TreeSnapshotListing page;
+  size_t holds = 0;
   const auto& records = tables.local().snapshots().records;
   for (auto at = records.upper_bound(query.after); at != records.end() && page.next == 0; ++at) {
     if (!at->second.directory || (!query.name.empty() && at->second.name != query.name)) continue;
     page.snapshots.push_back(at->second);
-    if (page.snapshots.size() == kSnapshotsPerPage) page.next = at->first;
+    holds += page.snapshots.back().holds.size();
+    if (page.snapshots.size() == kSnapshotsPerPage || holds >= kHoldsPerPage) page.next = at->first;
   }
   return page;
 }

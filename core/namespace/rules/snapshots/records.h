@@ -16,6 +16,10 @@ SnapshotNumber next_snapshot_number(const Tables& root);
 // Whether the snapshot was deleted or abandoned. A lagging replica returns false.
 bool is_snapshot_gone(const Tables& root, SnapshotNumber number);
 Error no_such_snapshot(SnapshotNumber number);
+// The snapshot's record, or no_such_snapshot().
+Result<TreeSnapshot> complete_snapshot(const Tables& root, SnapshotNumber number);
+// kDenied for a user.
+Result<> check_manages_snapshots(const EntryContext& entry);
 
 // Makes those checks for a new snapshot that need no access to its directory tree.
 Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted);

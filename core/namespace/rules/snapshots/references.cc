@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/rules/rewriting/marks.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
@@ -115,19 +116,32 @@ BlockRow with_snapshot_use(BlockRow block, const SnapshotUse& use) {
   part.exclusive = use.exclusive;
   std::erase_if(part.exclusive, [&](const ExclusiveBytes& own) { return own.bytes > part.bytes; });
   if (!part.wait || use.weakening != part.weakenings) return block;
+  const bool was_deferred = block.is_deferred();
+  if (use.asked_until && use.is_demanded && block.marked_by) part.postponed_by = block.marked_by;
   // A deferred mark outlives its conversion, whose end would withdraw the mark.
-  if (use.is_demanded || block.is_deferred()) block.marked_by = {};
+  if (use.is_demanded || was_deferred) block.marked_by = {};
   part.wait->is_deferred = true;
   if (use.is_demanded) return block;
+  if (use.asked_until) {
+    if (!part.agreed) part.agreed = {.until = part.wait->until, .holder = part.wait->holder};
+    part.agreed->asked_until = *use.asked_until;
+  }
   part.wait.reset();
-  block.unchecked_from.reset();
+  // The files of a deferred block may be anywhere by now, so CheckDemands asks them again.
+  if (!use.asked_until || !was_deferred) block.unchecked_from.reset();
   return block;
 }
 
 Response apply(Tables& tables, const EntryContext&, const RecordSnapshotUse& operation) {
-  for (const SnapshotUse& use : operation.blocks)
-    if (tables.local().snapshots().counted_blocks.contains(use.block))
-      tables.put(use.block, with_snapshot_use(*tables.block(use.block), use));
+  for (const SnapshotUse& use : operation.blocks) {
+    if (!tables.local().snapshots().counted_blocks.contains(use.block)) continue;
+    BlockRow block = with_snapshot_use(*tables.block(use.block), use);
+    // A later snapshot has stopped a recoding whose shards are written already.
+    if (block.is_deferred() && !block.has_log() && block.append && block.append->next &&
+        block.append->policy_of(block.append->next->generation) == block.converts_to)
+      abandon_recoding(tables, block);
+    tables.put(use.block, block);
+  }
   return Done{};
 }
 

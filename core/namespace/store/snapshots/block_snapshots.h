@@ -19,6 +19,17 @@ struct WeakeningWait {
   bool operator==(const WeakeningWait&) const = default;
 };
 
+// From cluster version 20 on: all files of a block have once allowed its weaker mark. This is what
+// asking them and the snapshots again takes (../../rules/rewriting/weakening.h).
+struct AgreedWeakening {
+  SnapshotNumber until = 0;        // as in WeakeningWait
+  FileHandle holder = {};          // likewise
+  FileHandle file = {};            // the file whose step set the mark, if `holder` is a span
+  SnapshotNumber asked_until = 0;  // the snapshots up to this number allow the weakening
+  InodeId next_file = {};          // the commit of the recoding has asked the files before this id
+  bool operator==(const AgreedWeakening&) const = default;
+};
+
 struct BlockSnapshots {
   // The leader's last count, as in SnapshotUse. It guides compaction, and never frees a byte.
   uint64_t bytes = 0;
@@ -31,6 +42,9 @@ struct BlockSnapshots {
 
   uint64_t weakenings = 0;                 // the serial number of the last wait
   std::optional<WeakeningWait> wait = {};  // stored only with BlockRow::unchecked_from
+  // These two are stored only with BlockRow::converts_to.
+  std::optional<AgreedWeakening> agreed = {};
+  InodeId postponed_by = {};  // the conversion that owned the mark when it was deferred
 
   bool operator==(const BlockSnapshots&) const = default;
 };

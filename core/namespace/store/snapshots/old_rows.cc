@@ -1,5 +1,6 @@
 #include "core/namespace/store/snapshots/old_rows.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -28,6 +29,24 @@ struct PackedTreeSnapshot {
                     r.origin, r.unsealed_files, self.deleted_since);
   }
 };
+
+// From cluster version 20 on, a record with holds or an extended retention. No such bytes decode as
+// a PackedTreeSnapshot, which has no room behind its last member.
+struct PackedHeldSnapshot {
+  PackedTreeSnapshot plain;
+  auto fields(this auto& self) {
+    auto& r = self.plain.record;
+    return std::tie(r.number, r.name, r.path, r.directory, self.plain.created, r.clock,
+                    self.plain.keep_until, r.origin, r.unsealed_files,
+                    self.plain.deleted_since.value, r.kept_to_clock, r.holds);
+  }
+};
+
+Result<PackedTreeSnapshot> unpack_tree_snapshot(std::string_view bytes) {
+  if (auto plain = unpack<PackedTreeSnapshot>(bytes)) return plain;
+  TRY(held, unpack<PackedHeldSnapshot>(bytes));
+  return std::move(held.plain);
+}
 
 void append_snapshot_number(std::string& key, SnapshotNumber number) {
   for (int shift = 56; shift >= 0; shift -= 8) key.push_back(static_cast<char>(number >> shift));
@@ -112,12 +131,13 @@ std::string encode(const TreeSnapshot& record) {
   PackedTreeSnapshot packed{
       record, static_cast<uint64_t>(record.created.nanoseconds), {}, {record.deleted_since}};
   if (record.keep_until) packed.keep_until = static_cast<uint64_t>(record.keep_until->nanoseconds);
-  return pack(packed);
+  if (record.holds.empty() && record.kept_to_clock == 0) return pack(packed);
+  return pack(PackedHeldSnapshot{std::move(packed)});
 }
 
 template <>
 Result<TreeSnapshot> decode(std::string_view bytes) {
-  TRY(packed, unpack<PackedTreeSnapshot>(bytes));
+  TRY(packed, unpack_tree_snapshot(bytes));
   packed.record.created = WallTime{static_cast<int64_t>(packed.created)};
   if (packed.keep_until)
     packed.record.keep_until = WallTime{static_cast<int64_t>(*packed.keep_until)};
@@ -133,6 +153,11 @@ Result<> check_snapshot_row(const key::Parsed& key, std::string_view value) {
     const SnapshotNumber number = key::id_of(key.tail);
     if (number == 0) return {};
     if (number != record.number || !parse_path(record.path) || !check_snapshot_name(record.name))
+      return damaged();
+    const auto is_too_long = [](const ReaderHold& hold) {
+      return hold.reader.size() > kReaderNameBytesMax || hold.user.size() > limits::kPathBytesMax;
+    };
+    if (record.holds.size() > 2 * kReaderHoldsMax || std::ranges::any_of(record.holds, is_too_long))
       return damaged();
     return {};
   }

@@ -38,6 +38,12 @@ void SnapshotIndex::account_block(BlockId block, std::string_view value, int sig
   if (row.held_since != 0) keep_in(held_blocks, sign, block);
   if (row.held_since != 0 || row.snapshots.wait || (row.pack && row.state == BlockState::kSealed))
     keep_in(counted_blocks, sign, block);
+  if (row.is_postponed()) {
+    PostponedBlocks& marks = postponed[row.snapshots.postponed_by];
+    keep_in(marks.blocks, sign, block);
+    count(marks.bytes, sign, row.length);
+    if (marks.blocks.empty()) postponed.erase(row.snapshots.postponed_by);
+  }
   if (row.snapshot_bytes() == 0) return;
   for (const auto& [snapshot, bytes] : row.snapshots.exclusive) {
     count(exclusive_bytes[snapshot], sign, bytes);

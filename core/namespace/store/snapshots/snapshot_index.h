@@ -27,6 +27,11 @@ struct OldExtent {
   auto operator<=>(const OldExtent&) const = default;
 };
 
+struct PostponedBlocks {
+  std::set<BlockId> blocks;
+  uint64_t bytes = 0;
+};
+
 struct SnapshotIndex {
   // The snapshots known to this group. Only the root group knows which of them are complete.
   std::map<SnapshotNumber, TreeSnapshot> records;
@@ -36,6 +41,7 @@ struct SnapshotIndex {
   std::set<BlockId> held_blocks;  // blocks that no file uses, but a snapshot may
   // The blocks that snapshots may use beyond files, or whose weakening waits for snapshots.
   std::set<BlockId> counted_blocks;
+  std::map<InodeId, PostponedBlocks> postponed;  // by BlockSnapshots::postponed_by; none is empty
   std::map<SnapshotNumber, uint64_t> exclusive_bytes;  // sums over this group's blocks
   // Each extent-tree row (span), with the files and spans that name it now or in an old row.
   std::multiset<std::pair<FileHandle, FileHandle>> span_parents;

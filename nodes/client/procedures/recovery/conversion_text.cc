@@ -22,7 +22,28 @@ nlohmann::json block_snapshots_to_json(const metadata::BlockSnapshots& part) {
                    {"home", hex(wait->holder.home)},
                    {"file", hex(wait->holder.file)},
                    {"deferred", wait->is_deferred}};
+  if (const auto& agreed = part.agreed)
+    out["agreed"] = {{"until", agreed->until},
+                     {"holder_home", hex(agreed->holder.home)},
+                     {"holder", hex(agreed->holder.file)},
+                     {"home", hex(agreed->file.home)},
+                     {"file", hex(agreed->file.file)},
+                     {"asked_until", agreed->asked_until},
+                     {"next_file", hex(agreed->next_file)}};
+  if (part.postponed_by) out["postponed_by"] = hex(part.postponed_by);
   return out;
+}
+
+InodeId inode_id_in(const nlohmann::json& object, const char* name) {
+  return InodeId(number_of(object.at(name).get<std::string>()));
+}
+
+metadata::AgreedWeakening agreed_weakening_of(const nlohmann::json& value) {
+  return {.until = integer<uint64_t>(value.at("until")),
+          .holder = {inode_id_in(value, "holder_home"), inode_id_in(value, "holder")},
+          .file = {inode_id_in(value, "home"), inode_id_in(value, "file")},
+          .asked_until = integer<uint64_t>(value.at("asked_until")),
+          .next_file = inode_id_in(value, "next_file")};
 }
 
 metadata::BlockSnapshots block_snapshots_of(const nlohmann::json& value) {
@@ -34,13 +55,12 @@ metadata::BlockSnapshots block_snapshots_of(const nlohmann::json& value) {
                                 .weakenings = number("weakenings")};
   for (const nlohmann::json& pair : value.value("exclusive", nlohmann::json::array()))
     part.exclusive.push_back({integer<uint64_t>(pair.at(0)), integer<uint64_t>(pair.at(1))});
+  if (value.contains("agreed")) part.agreed = agreed_weakening_of(value.at("agreed"));
+  if (value.contains("postponed_by")) part.postponed_by = inode_id_in(value, "postponed_by");
   if (!value.contains("wait")) return part;
   const nlohmann::json& wait = value.at("wait");
-  const auto id = [&](const char* name) {
-    return InodeId(number_of(wait.at(name).get<std::string>()));
-  };
   part.wait = {integer<uint64_t>(wait.at("until")),
-               {id("home"), id("file")},
+               {inode_id_in(wait, "home"), inode_id_in(wait, "file")},
                wait.at("deferred").get<bool>()};
   return part;
 }

@@ -136,6 +136,12 @@ metadata::Opening Authoriser::opening_of(metadata::FileHandle handle, std::strin
   return {std::move(path), std::move(ticket)};
 }
 
+// No file has this path, so the ticket opens none.
+std::string Authoriser::ticket_to_hold(metadata::SnapshotNumber snapshot) const {
+  return capability::opening_ticket(parts_.ticket_key, user().key.key, {},
+                                    fmt::format("snapshot {}", snapshot));
+}
+
 bool Authoriser::names_file(std::string_view path, metadata::FileHandle handle) const {
   const auto entry = entry_at(tables(), path);
   return entry && entry->kind == EntryKind::kFile &&

@@ -72,6 +72,8 @@ class Authoriser {
   Result<S3Resource> opened_file(metadata::FileHandle handle, const metadata::Opening& opening);
   bool names_file(std::string_view path, metadata::FileHandle handle) const;
   metadata::Opening opening_of(metadata::FileHandle handle, std::string path) const;
+  // The proof for HoldTreeSnapshot that this user may see the snapshot.
+  std::string ticket_to_hold(metadata::SnapshotNumber snapshot) const;
 
   // Looks up a path, and makes the result a precondition of the command that is being authorised.
   std::optional<metadata::DentryRow> look(std::string_view path, bool tree = false);

@@ -287,6 +287,15 @@ Result<void> clear(Authoriser& authoriser, metadata::HoldFile& operation) {
   return authoriser.require("s3:GetObject", file);
 }
 
+// The ticket shows that the user was listed the snapshot. The rule reads no row, because the root
+// group applies the operation alone.
+Result<void> clear(Authoriser& authoriser, metadata::HoldTreeSnapshot& operation) {
+  const std::string ticket = std::exchange(operation.ticket, {});
+  if (operation.releases || crypto::same(ticket, authoriser.ticket_to_hold(operation.number)))
+    return {};
+  return fail(Code::kDenied, "a user may hold only a snapshot that the user can list");
+}
+
 // --- The operations of mounts need the rights of the native operations that do their work ---
 
 template <class Native>

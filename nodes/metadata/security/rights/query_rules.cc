@@ -223,8 +223,17 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::TreeSnapshotsQue
   const auto is_hidden = [&](const metadata::TreeSnapshot& snapshot) {
     return !require_sight(authoriser, snapshot.path);
   };
-  if (auto* page = found ? std::get_if<metadata::TreeSnapshotListing>(&*found) : nullptr)
-    std::erase_if(page->snapshots, is_hidden);
+  // The name of another reader may have a path that this user cannot see.
+  const auto is_foreign = [&](const metadata::ReaderHold& hold) {
+    return hold.user != authoriser.user().asker.user;
+  };
+  auto* page = found ? std::get_if<metadata::TreeSnapshotListing>(&*found) : nullptr;
+  if (page == nullptr) return found;
+  std::erase_if(page->snapshots, is_hidden);
+  for (metadata::TreeSnapshot& snapshot : page->snapshots) {
+    std::erase_if(snapshot.holds, is_foreign);
+    snapshot.ticket = authoriser.ticket_to_hold(snapshot.number);
+  }
   return found;
 }
 

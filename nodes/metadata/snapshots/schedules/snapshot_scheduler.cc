@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"
-#include "core/namespace/api/schedules/keep_rules.h"
 #include "core/namespace/rules/cluster/schedules.h"
+#include "core/namespace/rules/snapshots/holds.h"
+#include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/metadata/state/cluster_clock.h"
 
@@ -22,24 +24,6 @@ bool is_snapshot_due(const metadata::Schedule& schedule, WallTime last, WallTime
   const auto every = static_cast<int64_t>(schedule.every_seconds);
   return now.seconds() / every > last.seconds() / every ||
          last.seconds() > now.seconds() + std::min(every, kScheduleSkewSeconds);
-}
-
-struct ScheduledSeries {
-  std::vector<metadata::SnapshotNumber> numbers;
-  std::vector<WallTime> dates;
-};
-
-std::map<std::string, ScheduledSeries> scheduled_series(const metadata::Tables& tables) {
-  std::map<std::string, ScheduledSeries> by_path;
-  for (const auto& [number, record] : tables.local().snapshots().records) {
-    const bool counts = record.origin == metadata::SnapshotOrigin::kSchedule ||
-                        MUTANT("M4605", "retention deletes manual snapshots");
-    if (!counts || !record.directory) continue;
-    ScheduledSeries& series = by_path[record.path];
-    series.numbers.push_back(number);
-    series.dates.push_back(record.created);
-  }
-  return by_path;
 }
 
 }  // namespace
@@ -84,7 +68,7 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
 Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
   metadata::RecordSnapshotRun run{.directory = schedule.name};
   // The last leader may have taken the snapshot, and died before recording that in the schedule.
-  const auto dates = scheduled_series(group_.state().tables())[schedule.name].dates;
+  const auto dates = metadata::scheduled_series(group_.state().tables())[schedule.name].dates;
   if (!dates.empty()) run.taken = dates.back();
   if (is_snapshot_due(schedule, run.taken, group_.time())) {
     const auto made = co_await taker_.create({.path = schedule.name,
@@ -106,17 +90,29 @@ Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
   (void)co_await group_.propose(std::move(run));  // if this fails, the schedule stays due
 }
 
+// The entry asks again. Asking here only keeps a snapshot that stays for long out of the log.
+Task<Result<void>> SnapshotScheduler::delete_unneeded(metadata::SnapshotNumber number,
+                                                      WallTime trusted) {
+  const metadata::Tables& root = group_.state().tables();
+  CO_TRY(record, metadata::complete_snapshot(root, number));
+  CO_TRY_VOID(metadata::check_unneeded(root, record, metadata::Deleter::kCluster, group_.time()));
+  metadata::StepTreeSnapshots step{.remove = number};
+  if (root.settings().settings.cluster_version >= metadata::kNeededDataVersion)
+    step.surplus_at = trusted;
+  CO_TRY_VOID(co_await group_.propose(std::move(step)));
+  co_return Result<void>();
+}
+
 Task<> SnapshotScheduler::delete_surplus() {
   const auto trusted = group_.trusted_time();
   if (!trusted) co_return;
   may_have_surplus_ = false;
-  auto by_path = scheduled_series(group_.state().tables());
+  auto by_path = metadata::scheduled_series(group_.state().tables());
   for (const metadata::Schedule& schedule : schedules_) {
-    const ScheduledSeries& series = by_path[schedule.name];
+    const metadata::ScheduledSeries& series = by_path[schedule.name];
     if (!series.dates.empty() && series.dates.back() > *trusted) may_have_surplus_ = true;
-    const metadata::KeepRules rules = *metadata::parse_keep_rules(schedule.keep);
-    for (const size_t index : metadata::expired_indexes(rules, series.dates, *trusted)) {
-      if (!co_await taker_.remove(series.numbers[index])) may_have_surplus_ = true;
+    for (const auto number : metadata::surplus_snapshots(schedule, series, *trusted)) {
+      if (!co_await delete_unneeded(number, *trusted)) may_have_surplus_ = true;
       if (!in_term() || outdated_) co_return;  // the schedule may keep more snapshots by now
     }
   }

@@ -32,6 +32,7 @@ class SnapshotScheduler final : public LeaderLoopWith<SnapshotSchedulerTerm>, Ro
 
   void read_schedules();
   Task<> take(metadata::Schedule schedule);
+  Task<Result<void>> delete_unneeded(metadata::SnapshotNumber number, WallTime trusted);
   Task<> delete_surplus();
 
   SnapshotTaker& taker_;
