@@ -10,6 +10,8 @@
 #include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/backup/store/store_lock.h"
 #include "nodes/backup/tree_saver.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/snapshot_hold.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 
 namespace dogfs::backup {
@@ -51,7 +53,9 @@ class BackupRun {
     CO_TRY_VOID(co_await repository_.create());
     CO_TRY(previous, co_await read_store());
     CO_TRY_VOID(co_await crew_.with_retries([this] { return take_snapshot(); }));
-    auto saved = co_await save_snapshot(std::move(previous));
+    auto saved = co_await nodes::while_holding_snapshot(
+        client_.put_parts().env, client_, snapshot_.number, reader_name(),
+        [&] { return save_snapshot(std::move(previous)); });
     if (saved && MUTANT("M4700", "a manifest is stored before its data")) saved = co_await commit();
     // The open packs are stored even after a failure, so the next run need not send them again.
     if (auto finished = co_await packs_.finish(); saved) saved = std::move(finished);
@@ -61,6 +65,18 @@ class BackupRun {
       repository_.options().notice("the backup's snapshot stays until the next backup: " +
                                    deleted.error().message);
     co_return saved;
+  }
+
+  // The same for all runs that take this store's lock.
+  std::string reader_name() const { return fmt::format("backup to store {:.8}", repository_.id()); }
+
+  // Only this run has the store's lock, so the hold of an earlier run does not count.
+  Task<> delete_left_snapshot(metadata::TreeSnapshot left) {
+    const bool is_unread = std::ranges::all_of(
+        left.holds,
+        [this](const metadata::ReaderHold& hold) { return hold.reader == reader_name(); });
+    if (is_unread)
+      (void)co_await nodes::delete_tree_snapshot(client_, left.number, !left.holds.empty());
   }
 
   // Numbers the new backup, and returns the blobs of the previous backup's root.
@@ -90,7 +106,7 @@ class BackupRun {
     for (const metadata::TreeSnapshot& left : all) {
       if (left.origin != metadata::SnapshotOrigin::kBackup) continue;
       if (left.name.starts_with(stem))
-        (void)co_await nodes::delete_tree_snapshot(client_, left.number);
+        co_await delete_left_snapshot(left);
       else if (left.name.starts_with(of_store))
         notice(fmt::format(
             "the snapshot {} of {:?} belongs to another backup run, perhaps to a copy of this "

@@ -132,6 +132,8 @@ nlohmann::json snapshot_json(const metadata::TreeSnapshot& snapshot, TimeAsText 
                      {"origin", kOrigins.at(std::to_underlying(snapshot.origin))},
                      {"unsealed_files", snapshot.unsealed_files}};
   if (snapshot.keep_until) out["keep_until"] = as_text(*snapshot.keep_until);
+  for (const metadata::ReaderHold& hold : snapshot.holds)
+    out["readers"].push_back(metadata::readers_in_words({hold}));
   return out;
 }
 

@@ -159,7 +159,7 @@ void BlockingClient::Worker::leave_env() {
 
 Task<> BlockingClient::Worker::serve() {
   client_.emplace(env(), options_);
-  views_.emplace(*client_);
+  views_.emplace(*client_, "client library");
   co_await nursery(env(), [this](Nursery& children) { return run_actions(children); });
 }
 

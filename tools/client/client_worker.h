@@ -62,6 +62,8 @@ class BlockingClient::Worker {
   nodes::Client& client() { return *client_; }
   // A client that reads the named tree snapshot containing `path`, or the live tree without a name.
   Task<Result<nodes::Client*>> reader(std::string path, std::string snapshot);
+  // Keeps the snapshot of a reader() held while the result lives.
+  std::shared_ptr<void> use(const nodes::Client& reader) { return views_->use(reader.snapshot()); }
   const nodes::ClientOptions& options() const { return options_; }
   Task<Result<uint64_t>> append(std::string path, Buffer record);
   // Both overloads return a new handle. The upload overload also starts the upload.

@@ -201,6 +201,7 @@ Task<Result<nodes::GetResult>> get_into(nodes::Client& client, std::string path,
 Outcome get_range(Worker& worker, std::string path, Range range, std::string key,
                   nodes::ByteSink* sink, std::string snapshot) {
   CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
+  const auto snapshot_use = worker.use(*reader);
   std::vector<Buffer> pieces;
   nodes::BuffersSink gathered(pieces);
   CO_TRY(got, co_await get_into(*reader, std::move(path), range, std::move(key),
@@ -215,7 +216,10 @@ Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options,
   CO_TRY(file, co_await reader->open(path, std::move(options)));
   Reply reply{.text = fmt::format("{:x}-{:x}", file->file().file.value, file->contents()),
               .entries = {{.name = name_in_directory(path), .bytes = file->length()}}};
-  reply.number = worker.keep(std::shared_ptr<nodes::OpenFile>(std::move(file)));
+  reply.number = worker.keep(std::shared_ptr<nodes::OpenFile>(
+      file.release(), [snapshot_use = worker.use(*reader)](nodes::OpenFile* closed) {
+        std::default_delete<nodes::OpenFile>()(closed);
+      }));
   co_return reply;
 }
 

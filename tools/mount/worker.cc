@@ -17,6 +17,7 @@
 #include "net/gate.h"
 #include "net/loop.h"
 #include "net/process.h"
+#include "nodes/client/snapshots/snapshot_hold.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/mount/file_system.h"
 #include "nodes/transport/session.h"
@@ -66,6 +67,11 @@ nodes::ClientOptions tuned_client_of(const MountPlan& plan) {
   return options;
 }
 
+std::string mounting_host() {
+  utsname machine{};
+  return ::uname(&machine) == 0 ? machine.nodename : "";
+}
+
 mount::MountOptions options_of(const MountPlan& plan, uint16_t generation,
                                mount::Handover& handover) {
   mount::MountOptions options = plan.options;
@@ -73,7 +79,7 @@ mount::MountOptions options_of(const MountPlan& plan, uint16_t generation,
   options.page_bytes = static_cast<uint32_t>(::getpagesize());
   options.handover = &handover;
   options.mount_point = plan.directory.string();
-  if (utsname machine{}; ::uname(&machine) == 0) options.host = machine.nodename;
+  options.host = mounting_host();
   return options;
 }
 
@@ -104,7 +110,15 @@ class MountWorker {
     shell_.requests = &children;
     children.spawn(client_.run());
     children.spawn(files_.run());
+    std::optional<nodes::SnapshotHold> hold;
+    if (client_.snapshot() != 0) {
+      hold.emplace(client_, client_.snapshot(), reader_name());
+      // A successor must serve at once, also while the cluster is down.
+      if (shell_.generation == 0) (void)co_await hold->renew();
+      children.spawn(keep_held(*hold));
+    }
     const Result<void> started = co_await start(children);
+    if (!started && hold) co_await hold->release();
     send_report(ready, started);
     if (!started) ::_exit(kFailed);
     children.spawn(attach());
@@ -113,7 +127,16 @@ class MountWorker {
     co_await stop_.wait();
     // Reject further requests, so that the final commit includes every acknowledged write.
     shell_.is_stopping = true;
+    if (hold) co_await hold->release();
     ::_exit(co_await files_.detach() ? kOk : kUnknown);
+  }
+
+  std::string reader_name() const {
+    return fmt::format("mount on {}:{}", mounting_host(), plan_.directory.string());
+  }
+
+  Task<> keep_held(nodes::SnapshotHold& hold) const {
+    while (!shell_.is_stopping && co_await hold.renew()) co_await hold.pause();
   }
 
   Task<Result<void>> start(Nursery& children) {

@@ -13,6 +13,7 @@
 
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/snapshot_hold.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
 
@@ -168,7 +169,11 @@ Task<Result<void>> diff_tree_snapshots(Client& client, std::string path,
                                        ChangeFound found) {
   if (from == 0 || to == 0) co_return fail(Code::kInvalid, "a diff needs two snapshots");
   SnapshotDiff diff(client, from, to, std::move(found));
-  co_return co_await diff.run(std::move(path));
+  Env& env = client.put_parts().env;
+  const std::string reader = "diff of " + path;
+  co_return co_await while_holding_snapshot(env, client, from, reader, [&] {
+    return while_holding_snapshot(env, client, to, reader, [&] { return diff.run(path); });
+  });
 }
 
 }  // namespace dogfs::nodes

@@ -16,7 +16,11 @@ struct SnapshotPart {
 
 // Returns the parts of all snapshots at or below `path`, oldest first.
 Task<Result<std::vector<SnapshotPart>>> snapshot_parts(Client& client, std::string path);
-// Deletes the snapshot of exactly this directory, and never that of a directory above. kNotFound.
-Task<Result<Changed>> delete_named_snapshot(Client& client, std::string path, std::string name);
+// These two change the snapshot of exactly this directory, and never that of a directory above.
+// kNotFound, and the errors of metadata::DeleteTreeSnapshot and metadata::KeepTreeSnapshot.
+Task<Result<Changed>> delete_named_snapshot(Client& client, std::string path, std::string name,
+                                            bool force = false);
+Task<Result<metadata::TreeSnapshot>> keep_named_snapshot(Client& client, std::string path,
+                                                         std::string name, WallTime until);
 
 }  // namespace dogfs::nodes

@@ -26,8 +26,10 @@ Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
   co_return done.value;
 }
 
-Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number) {
-  CO_TRY(done, co_await client.put_parts().session.execute(metadata::DeleteTreeSnapshot{number}));
+Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number,
+                                           bool force) {
+  CO_TRY(done,
+         co_await client.put_parts().session.execute(metadata::DeleteTreeSnapshot{number, force}));
   co_return Changed{done.position};
 }
 

@@ -21,7 +21,9 @@ namespace dogfs::nodes {
 // Takes a snapshot of a directory tree. For administrators. Errors: the operation's, or kUnknown.
 Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
     Client& client, metadata::CreateTreeSnapshot wanted);
-Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number);
+// kPrecondition: a reader holds the snapshot, and `force` is not set.
+Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number,
+                                           bool force = false);
 
 // Lists snapshots oldest first, filtered by `name` if given. A user gets the snapshots of the paths
 // that the user may see.
@@ -39,7 +41,8 @@ Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::str
 // Gives `found` every path at or below the directory `path` that differs between two snapshots,
 // once, parents before their entries. A rename is a removal and an addition. A directory counts as
 // changed by its attributes, not by its entries or times. Memory follows the number of changes,
-// where a whole tree that came or went counts once. An error of `found` ends the call.
+// where a whole tree that came or went counts once. An error of `found` ends the call. It holds
+// both snapshots.
 using ChangeFound = std::function<Task<Result<void>>(metadata::SnapshotChange)>;
 Task<Result<void>> diff_tree_snapshots(Client& client, std::string path,
                                        metadata::SnapshotNumber from, metadata::SnapshotNumber to,

@@ -124,6 +124,10 @@ class ObjectStore {
   Client& reader_of(const ObjectRequest& request) {
     return views_.at(request.bucket ? request.bucket->snapshot : 0);
   }
+  // For a long read: keeps the request's snapshot held while the result lives.
+  std::shared_ptr<void> use_snapshot_of(const ObjectRequest& request) {
+    return views_.use(request.bucket ? request.bucket->snapshot : 0);
+  }
 
   // --- Buckets ---
 
@@ -241,7 +245,7 @@ class ObjectStore {
 
   Env& env_;
   Client& client_;
-  SnapshotViews views_{client_};
+  SnapshotViews views_{client_, "gateway"};
   Md5Streams md5_;
   std::map<std::string, BucketPointer> buckets_;  // settings by name, as last read
   size_t bucket_bytes_ = 0;                       // total size of the labels in buckets_

@@ -126,6 +126,7 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   const auto present = checksum_of_source(copy.from, source.labels);
   const s3::Algorithm algorithm =
       copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);
+  const auto snapshot_use = use_snapshot_of(copy.from);
   ObjectFileSource file(reader_of(copy.from), source.file, 0, source.length,
                         copy.from.encryption.customer_key);
   file.expect(copy.from.bucket->name, source);

@@ -85,6 +85,7 @@ Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::Obje
   range.file = object.file;
   range.hold = true;
   const uint64_t length = range.length;
+  const auto snapshot_use = use_snapshot_of(request);
   CO_TRY(got, co_await reader_of(request).get("/", sink, std::move(range)));
   if (length == UINT64_MAX || got.bytes == length) co_return got;
   co_return fail(got.bytes == 0 ? Code::kNotFound : Code::kUnavailable,

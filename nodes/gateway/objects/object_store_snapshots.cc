@@ -12,21 +12,20 @@ namespace {
 constexpr std::string_view kSnapshotInfix = "--snap-";
 
 // Uses the bucket's current settings, if the bucket is still the same directory.
-Task<Result<BucketPointer>> bucket_in_snapshot(SnapshotViews& views, std::string name,
+Task<Result<BucketPointer>> bucket_in_snapshot(Client& present, std::string name,
                                                std::string snapshot_name) {
   const std::string path = '/' + name;
   if (!metadata::check_name(name) || !metadata::check_snapshot_name(snapshot_name))
     co_return fail(Code::kNotFound, "no snapshot can have this name");
-  Client& present = views.at(0);
   CO_TRY(snapshot, co_await find_tree_snapshot(present, path, snapshot_name));
-  CO_TRY(then, co_await views.at(snapshot.number).attributes(path));
+  const auto past = present.at_snapshot(snapshot.number);
+  CO_TRY(then, co_await past->attributes(path));
   CO_TRY(info, co_await present.ask_objects<metadata::BucketFound>(metadata::BucketQuery{name}));
   const auto now = co_await present.attributes(path);
   if (!now && !now.error().is(Code::kNotFound)) co_return fail(now.error());
   const bool is_removed = !now || now->id != then.id;
   if (is_removed) {
-    CO_TRY(old, co_await views.at(snapshot.number)
-                    .ask_objects<metadata::BucketFound>(metadata::BucketQuery{name}));
+    CO_TRY(old, co_await past->ask_objects<metadata::BucketFound>(metadata::BucketQuery{name}));
     info = std::move(old);
   }
   if (info.outcome != metadata::ObjectOutcome::kDone)
@@ -49,7 +48,7 @@ Task<s3::Result<BucketPointer>> ObjectStore::bucket_or_snapshot(ObjectRequest& r
   const size_t infix = name.rfind(kSnapshotInfix);
   if (real || real.error().code != s3::ErrorCode::kNoSuchBucket || infix == std::string::npos)
     co_return real;
-  const auto found = co_await bucket_in_snapshot(views_, name.substr(0, infix),
+  const auto found = co_await bucket_in_snapshot(client_, name.substr(0, infix),
                                                  name.substr(infix + kSnapshotInfix.size()));
   if (!found && (found.error().is(Code::kNotFound) || found.error().is(Code::kUnsupported)))
     co_return real;

@@ -83,6 +83,7 @@ Task<Result<void>> evict_mount(RestCall& call);
 Task<Result<void>> list_snapshots(RestCall& call);
 Task<Result<void>> create_snapshot(RestCall& call);
 Task<Result<void>> delete_snapshot(RestCall& call);
+Task<Result<void>> keep_snapshot(RestCall& call);
 Task<Result<void>> list_snapshot_files(RestCall& call);
 Task<Result<void>> restore_snapshot_file(RestCall& call);
 

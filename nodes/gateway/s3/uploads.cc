@@ -220,6 +220,7 @@ Task<Done> store_copied_part(S3Call& call, ObjectRequest& lookup) {
   CO_TRY(source, co_await find_copy_source(call));
   CO_TRY(range, copied_range(call, source.object.length));
   CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
+  const auto snapshot_use = call.objects.use_snapshot_of(source.request);
   ObjectFileSource bytes(call.objects.reader_of(source.request), source.object.file, range.offset,
                          range.length, source.request.encryption.customer_key);
   bytes.expect(source.request.bucket->name, source.object);

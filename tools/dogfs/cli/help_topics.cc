@@ -122,6 +122,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs snapshot restore", "dogfs snapshot restore /photos/dog.jpg monday\n"
                                "dogfs snapshot restore /photos monday --to /photos-of-monday"},
     {"dogfs snapshot delete", "dogfs snapshot delete /photos monday"},
+    {"dogfs snapshot keep", "dogfs snapshot keep /photos monday --keep-until 90d"},
     {"dogfs snapshot schedule", "dogfs snapshot schedule /photos --every 1h --keep 24h,30d"}}},
   {"The whole cluster", "tasks/cluster.md", {
     {"dogfs cluster up", "dogfs cluster up --dir /tmp/dogs --secure --gateway\n"

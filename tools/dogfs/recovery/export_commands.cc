@@ -63,7 +63,7 @@ Task<Result<std::string>> replace_export_snapshots(nodes::Client& client,
   const metadata::SnapshotNumber last = before.empty() ? 0 : before.back().number;
   if (now.empty() || now.back().number <= last) co_return std::string();
   for (const metadata::TreeSnapshot& earlier : now)
-    if (earlier.number <= last)
+    if (earlier.number <= last && earlier.holds.empty())
       (void)co_await nodes::delete_tree_snapshot(client, earlier.number);  // or it expires
   co_return now.back().name;
 }

@@ -4,9 +4,11 @@
 
 #include "nodes/client/client.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/snapshot_hold.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/session/broken_pipe_stop.h"
 #include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
@@ -19,16 +21,25 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 namespace {
 
 bool reads_stale = false;  // as the command line says of the one command that runs
-std::optional<metadata::TreeSnapshot> snapshot_to_read;  // likewise; only its name and a path
+struct SnapshotToRead {
+  std::string path;
+  std::string name;
+  std::string reader;
+};
+std::optional<SnapshotToRead> snapshot_to_read;  // likewise
+
+Task<Result<void>> run_at_snapshot(Env& env, nodes::Client& client, ClientBody body) {
+  CO_TRY(found, co_await nodes::find_tree_snapshot(client, snapshot_to_read->path,
+                                                   snapshot_to_read->name));
+  client.put_parts().session.set_snapshot(found.number);
+  const BrokenPipeStop broken_pipe;
+  co_return co_await nodes::while_holding_snapshot(
+      env, client, found.number, snapshot_to_read->reader, [&] { return body(env, client); });
+}
 
 // Who has no such method is of another kind, or older: then that is the mistake to be told.
 Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody body) {
-  if (snapshot_to_read) {
-    CO_TRY(found, co_await nodes::find_tree_snapshot(client, snapshot_to_read->path,
-                                                     snapshot_to_read->name));
-    client.put_parts().session.set_snapshot(found.number);
-  }
-  auto done = co_await body(env, client);
+  auto done = co_await (snapshot_to_read ? run_at_snapshot(env, client, body) : body(env, client));
   if (done || !done.error().is(Code::kUnsupported)) co_return done;
   for (const auto& server : co_await client.metadata_status())
     if (!server.status && server.status.error().is(Code::kUnsupported))
@@ -49,8 +60,8 @@ Error name_key(Error error, const std::optional<Profile>& profile,
 
 }  // namespace
 
-void read_at_snapshot(std::string path, std::string name) {
-  snapshot_to_read = {.name = std::move(name), .path = std::move(path)};
+void read_at_snapshot(std::string path, std::string name, std::string reader) {
+  snapshot_to_read = {std::move(path), std::move(name), std::move(reader)};
 }
 
 void add_stale_option(CLI::App& command) {

@@ -21,7 +21,8 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 void add_stale_option(CLI::App& command);
 
 // --snapshot: the command reads the tree snapshot of this name that has the path.
-void read_at_snapshot(std::string path, std::string name);
+// The command holds the snapshot under the name `reader`.
+void read_at_snapshot(std::string path, std::string name, std::string reader);
 
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.
 void run_command(Output& output, const std::string& cluster, const ClientBody& body);

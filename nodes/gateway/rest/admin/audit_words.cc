@@ -32,6 +32,7 @@ constexpr auto kRouteTitles = std::to_array<RouteTitle>({
     {"POST versions/restore", "Restore version"},
     {"POST snapshots", "Take snapshot"},
     {"DELETE snapshots", "Delete snapshot"},
+    {"POST snapshots/keep", "Protect a snapshot from deletion"},
     {"POST snapshots/restore", "Restore from a snapshot"},
     {"POST uploads", "Begin upload"},
     {"PUT uploads", "Upload part"},

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/http/date.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
@@ -65,8 +66,27 @@ Task<Result<void>> delete_snapshot(RestCall& call) {
   const std::string name = call.parameter("name");
   CO_TRY_VOID(metadata::parse_path(path));
   call.exchange.request().note->path = path;
-  CO_TRY_VOID(co_await delete_named_snapshot(call.client, path, name));
+  CO_TRY_VOID(co_await delete_named_snapshot(call.client, path, name, call.flag("force")));
   co_return co_await call.answer({{"path", path}, {"name", name}});
+}
+
+Task<Result<void>> keep_snapshot(RestCall& call) {
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(path, text_of(body, "path"));
+  CO_TRY(name, text_of(body, "name"));
+  CO_TRY(date, text_of(body, "keep_until"));
+  CO_TRY_VOID(metadata::parse_path(path));
+  call.exchange.request().note->path = path;
+  constexpr int64_t kSecondNanoseconds = 1'000'000'000;
+  const auto seconds = http::parse_iso_date(date);
+  if (!seconds || *seconds < 0 || *seconds > INT64_MAX / kSecondNanoseconds)
+    co_return fail(Code::kInvalid,
+                   "keep_until {} is not a time in the next 100 years; give one such as "
+                   "2040-01-31T00:00:00Z",
+                   metadata::shown(date));
+  CO_TRY(kept, co_await keep_named_snapshot(call.client, path, name,
+                                            WallTime{*seconds * kSecondNanoseconds}));
+  co_return co_await call.answer(snapshot_json(kept, time_text));
 }
 
 Task<Result<void>> list_snapshot_files(RestCall& call) {

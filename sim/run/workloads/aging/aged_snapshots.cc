@@ -58,7 +58,7 @@ Task<Result<void>> AgedSnapshots::delete_snapshots(std::string path) {
   CO_TRY(all, co_await nodes::list_tree_snapshots(desk_.client));
   for (const metadata::TreeSnapshot& snapshot : all)
     if (path.empty() ? snapshot.path.starts_with("/aged-") : snapshot.path == path)
-      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk_.client, snapshot.number));
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk_.client, snapshot.number, true));
   co_return Result<void>();
 }
 

@@ -20,7 +20,7 @@ Task<Result<void>> remove_backed_up_trees(nodes::Client& client, std::string pre
   CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client));
   for (const metadata::TreeSnapshot& snapshot : snapshots)
     if (snapshot.path.starts_with(prefix))
-      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client, snapshot.number));
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client, snapshot.number, true));
   for (nodes::DirectoryPages pages(client, "/"); !pages.at_end();) {
     CO_TRY(entries, co_await pages.next());
     for (const metadata::ListEntry& entry : entries)

@@ -249,7 +249,7 @@ class RewriterSteps final : public StepFamily {
     for (const metadata::TreeSnapshot& snapshot : all) {
       using enum metadata::SnapshotOrigin;
       if (snapshot.origin == kManual || snapshot.origin == kSchedule) continue;
-      const auto deleted = co_await nodes::delete_tree_snapshot(client_, snapshot.number);
+      const auto deleted = co_await nodes::delete_tree_snapshot(client_, snapshot.number, true);
       // The leader deletes the snapshots of old exports by itself.
       if (!deleted && !(snapshot.origin == kExport && deleted.error().is(ErrorReason::kNoSnapshot)))
         co_return fail(deleted.error());

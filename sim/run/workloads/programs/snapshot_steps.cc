@@ -118,7 +118,7 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
         Code::kDenied);
     if (!prediction.must_fail) co_await read(number);
     const CallEnd end = co_await program_.attempt(
-        prediction, program_.execute(metadata::DeleteTreeSnapshot{number}));
+        prediction, program_.execute(metadata::DeleteTreeSnapshot{number, true}));
     if (end == CallEnd::kDone || (end == CallEnd::kInDoubt && !prediction.must_fail))
       kept_.erase(number);
     co_await program_.insist([this] { return delete_others(false); });
@@ -132,7 +132,7 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
       if (other.path.starts_with(program_.top) && !kept_.contains(other.number) &&
           !other.keep_until &&
           (of_any_origin || other.origin == kManual || other.origin == kRestore))
-        if (auto gone = co_await program_.execute(metadata::DeleteTreeSnapshot{other.number});
+        if (auto gone = co_await program_.execute(metadata::DeleteTreeSnapshot{other.number, true});
             !gone && !gone.error().is(Code::kNotFound))
           co_return gone;
     co_return Result<void>();

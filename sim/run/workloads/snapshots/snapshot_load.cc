@@ -304,7 +304,7 @@ class SnapshotLoad final : public WorkloadRun {
     log().snapshots().check(log().tables());
     const metadata::SnapshotNumber number = kept_[index].number;
     kept_.erase(kept_.begin() + static_cast<ptrdiff_t>(index));
-    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, number));
+    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, number, true));
     co_return Result<void>();
   }
 
@@ -324,7 +324,7 @@ class SnapshotLoad final : public WorkloadRun {
   static Step delete_all(OperatorClients desk) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
     for (const metadata::TreeSnapshot& snapshot : all)
-      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number, true));
     co_return Result<void>();
   }
 

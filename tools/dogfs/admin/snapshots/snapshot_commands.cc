@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/text/table.h"
+#include "tools/dogfs/session/broken_pipe_stop.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -23,7 +24,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr int64_t kKeptSecondsMax = int64_t{100} * 366 * 86'400;
+using metadata::kKeptSecondsMax;
 
 // The arguments of all snapshot subcommands; each uses only some fields.
 struct TreeSnapshotRequest {
@@ -33,6 +34,7 @@ struct TreeSnapshotRequest {
   std::string later;
   std::vector<std::string> names;
   std::optional<std::string> keep_until;
+  bool force = false;
 };
 
 // Parses a date, or a time span with a unit. A bare "2027" is rejected: it would be read as a span,
@@ -50,20 +52,37 @@ Result<WallTime> parse_keep_until(const std::string& text, WallTime now) {
               metadata::shown(text));
 }
 
+Task<Result<WallTime>> keep_until_as_asked(Context context, std::string text) {
+  CO_TRY(now, co_await context.client.cluster_time());
+  CO_TRY(until, parse_keep_until(text, now.stamp));
+  // A span from a doubtful time could keep the snapshot many times longer than was meant.
+  if (parse_age(text, 's') &&
+      now.stamp.seconds() - now.trusted.seconds() > until.seconds() - now.stamp.seconds())
+    co_return fail(Code::kPrecondition,
+                   "the cluster's time is in doubt by more than {}; give --keep-until a date, or "
+                   "see: dogfs admin clock",
+                   text);
+  co_return until;
+}
+
+Task<Result<void>> keep_snapshot_as_asked(Context context, TreeSnapshotRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  if (!request.keep_until)
+    co_return fail(Code::kInvalid, "say how long to keep the snapshot, as in: --keep-until 90d");
+  CO_TRY(until, co_await keep_until_as_asked(context, *request.keep_until));
+  CO_TRY(kept, co_await nodes::keep_named_snapshot(context.client, path, request.name, until));
+  context.output.object(nodes::snapshot_json(kept, utc));
+  context.output.line(
+      printable(fmt::format("snapshot {} of {} is kept until {}", kept.name, path, utc(until))));
+  co_return Result<void>();
+}
+
 Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest request) {
   CO_TRY(path, remote_path(request.path));
   metadata::CreateTreeSnapshot wanted{path, request.name};
   if (wanted.name.empty()) wanted.name = metadata::dated_name("manual", context.env.wall_now());
   if (request.keep_until) {
-    CO_TRY(now, co_await context.client.cluster_time());
-    CO_TRY(until, parse_keep_until(*request.keep_until, now.stamp));
-    // A span from a doubtful time could keep the snapshot many times longer than was meant.
-    if (parse_age(*request.keep_until, 's') &&
-        now.stamp.seconds() - now.trusted.seconds() > until.seconds() - now.stamp.seconds())
-      co_return fail(Code::kPrecondition,
-                     "the cluster's time is in doubt by more than {}; give --keep-until a date, or "
-                     "see: dogfs admin clock",
-                     *request.keep_until);
+    CO_TRY(until, co_await keep_until_as_asked(context, *request.keep_until));
     wanted.keep_until = until;
   }
   CO_TRY(made, co_await nodes::create_tree_snapshot(context.client, wanted));
@@ -102,6 +121,9 @@ Task<Result<void>> print_tree_snapshots(Context context, TreeSnapshotRequest req
     if (snapshot.unsealed_files > 0)
       note += fmt::format("{}lacks the last records of {}", note.empty() ? "" : "; ",
                           counted(snapshot.unsealed_files, "file"));
+    if (!snapshot.holds.empty())
+      note += fmt::format("{}read by {}", note.empty() ? "" : "; ",
+                          printable(metadata::readers_in_words(snapshot.holds)));
     table.add({printable(snapshot.path), snapshot.name, utc(snapshot.created),
                row["origin"].get<std::string>(),
                sizes ? size_in_words((*sizes)[snapshot.number]) : "-", note});
@@ -113,8 +135,9 @@ Task<Result<void>> print_tree_snapshots(Context context, TreeSnapshotRequest req
   co_return Result<void>();
 }
 
-Task<Result<void>> delete_one_snapshot(Context context, std::string path, std::string name) {
-  CO_TRY_VOID(co_await nodes::delete_named_snapshot(context.client, path, name));
+Task<Result<void>> delete_one_snapshot(Context context, std::string path, std::string name,
+                                       bool force) {
+  CO_TRY_VOID(co_await nodes::delete_named_snapshot(context.client, path, name, force));
   context.output.object({{"deleted", name}, {"path", path}});
   co_return Result<void>();
 }
@@ -122,7 +145,7 @@ Task<Result<void>> delete_one_snapshot(Context context, std::string path, std::s
 Task<Result<void>> delete_snapshots_as_asked(Context context, TreeSnapshotRequest request) {
   CO_TRY(path, remote_path(request.path));
   co_return co_await for_all(context.output, request.names, [&](std::string name) {
-    return delete_one_snapshot(context, path, std::move(name));
+    return delete_one_snapshot(context, path, std::move(name), request.force);
   });
 }
 
@@ -168,7 +191,7 @@ Task<Result<void>> diff_with_present(Context context, std::string path,
   const auto compared = co_await nodes::diff_tree_snapshots(
       context.client, path, earlier, now.number,
       [&](auto change) { return gather_snapshot_change(all, std::move(change)); });
-  if (!co_await nodes::delete_tree_snapshot(context.client, now.number))
+  if (!co_await nodes::delete_tree_snapshot(context.client, now.number, true))
     context.output.note(fmt::format("snapshot {} of {} may remain; delete it", now.name, now.path));
   CO_TRY_VOID(compared);
   for (auto& change : all)
@@ -181,6 +204,7 @@ Task<Result<void>> print_snapshot_diff(Context context, TreeSnapshotRequest requ
   CO_TRY(from, co_await nodes::find_tree_snapshot(context.client, path, request.name));
   if (request.later.empty()) co_return co_await diff_with_present(context, path, from.number);
   CO_TRY(to, co_await nodes::find_tree_snapshot(context.client, path, request.later));
+  const BrokenPipeStop broken_pipe;
   co_return co_await nodes::diff_tree_snapshots(
       context.client, path, from.number, to.number,
       [&](auto change) { return print_snapshot_change(context.output, std::move(change)); });
@@ -197,7 +221,7 @@ void add_snapshot_option(CLI::App& command) {
       throw CLI::ValidationError("--snapshot", valid.error().message);
     const auto path = remote_path(typed);
     if (!path) throw CLI::ValidationError(path.error().message);
-    read_at_snapshot(*path, name);
+    read_at_snapshot(*path, name, fmt::format("dogfs {} {}", command.get_name(), *path));
   };
   command.add_option_function<std::string>("--snapshot", choose,
                                            "Read the files as they are in this snapshot");
@@ -232,7 +256,15 @@ void add_snapshot_commands(CLI::App& app, Output& output) {
   add_snapshot_restore_command(group, output);
   auto erase = add_client_command(group, output, "delete", "Delete snapshots of a directory",
                                   delete_snapshots_as_asked);
-  erase.command.argument("PATH", erase.request->path).arguments("NAME", erase.request->names);
+  erase.command.argument("PATH", erase.request->path)
+      .arguments("NAME", erase.request->names)
+      .flag("--force", erase.request->force, "Also if it is being read; its readers then fail");
+  auto keep = add_client_command(group, output, "keep", "Protect a snapshot from deletion",
+                                 keep_snapshot_as_asked);
+  keep.command.argument("PATH", keep.request->path)
+      .argument("NAME", keep.request->name)
+      .option("--keep-until", keep.request->keep_until,
+              "A date or a time span, which can only be extended: 2040-01-31, 90d");
   add_snapshot_schedule_command(group, output);
 }
 
