@@ -36,7 +36,7 @@ struct FileHandle {
 };
 
 // Names a state of a file's inode, and never returns: each file published has an id of its own, and
-// each change of it counts.
+// each change of it counts. Below cluster version 20 it may return after a recovery or an import.
 struct FileVersion {
   InodeId file;
   uint64_t changes = 0;

@@ -73,7 +73,6 @@ bool truncate_to_intact_blocks(const UnreconciledRows& rows, FileHandle file, Fi
   if (broken == row.extents.end()) return false;
   row.extents.erase(broken, row.extents.end());
   ++row.cuts;
-  ++row.changes;
   return true;
 }
 

@@ -9,7 +9,8 @@
 namespace dogfs::metadata {
 
 // Truncates the file before its first extent whose block is unavailable. Returns false if the file
-// was intact. A garbage block counts as available until its deletion is ordered.
+// was intact; otherwise the caller counts the change. A garbage block counts as available until its
+// deletion is ordered.
 bool truncate_to_intact_blocks(const UnreconciledRows& rows, FileHandle file, FileRow& row);
 
 // Rebuilds referrers, garbage and the deduplication index from the files, which must be intact.

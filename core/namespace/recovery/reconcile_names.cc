@@ -8,6 +8,7 @@
 #include "core/namespace/recovery/reconcile_blocks.h"
 #include "core/namespace/recovery/reconcile_inodes.h"
 #include "core/namespace/rules/objects/object_invariants.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -99,6 +100,7 @@ class NameReconciler {
       auto& [file, row] = *at;
       const bool cut = truncate_to_intact_blocks(rows_, file, row);
       if (cut) cut_.insert(file);
+      if (cut) count_change(settings_.settings, file, row);
       const bool useless = cut && (row.state != FileState::kPublished || !row.segments.empty() ||
                                    !row.pieces.empty());
       at = useless ? tree_.files.erase(at) : std::next(at);

@@ -559,6 +559,23 @@ TEST_CASE("what took appends when it was exported is to be sealed, and is sealed
   CHECK(check_invariants(fresh.machine).has_value());
 }
 
+TEST_CASE("a version that an import has lost does not return") {
+  const auto change = [](ClusterFixture& fs, uint16_t mode) {
+    REQUIRE_EQ(outcome(fs.ask(SetAttributes{.path = "/notes", .mode = mode})), "ok");
+    const Tables& tables = fs.machine.tables();
+    return tables.file(tables.dentry(kRootDirectory, "notes")->file())->changes;
+  };
+  OldCluster old;
+  REQUIRE(old.put_inline("/notes", "monday").has_value());
+  const Export all = export_all(old.machine);
+  const uint64_t lost = change(old, 0600);
+  ClusterFixture fresh(0);
+  import_all(fresh, all);
+  const uint64_t first = change(fresh, 0644);
+  CHECK_GT(first, lost);
+  CHECK_EQ(change(fresh, 0640), first + 1);
+}
+
 TEST_CASE("an import gives a webhook a gap") {
   const WatchSettings watch{.routes = {{"hook", "rule", {}}}};
   const Label routes{LabelKind::kXattr, std::string(kEventRoutesLabel), watch.routes_label()};

@@ -28,6 +28,7 @@
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 
@@ -539,7 +540,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   if (target.made) target.file = {target.place.parent(), allocate_inode(tables, slot)};
   if (target.change) target.change->begin_version(tables, entry, row, false);
   ++row.appends;
-  ++row.changes;
+  count_change(tables, target.file, row);
   if (target.made) row.changes = 0;
   forget_content(tables, row);
   drop_set_id_bits(tables, row.attributes);
@@ -611,7 +612,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   if (found.block.state == BlockState::kSealed) return Done{};
   TRY_VOID(check_fix(tables, found.block, operation));
   FileRow& row = found.row;
-  ++row.changes;
+  count_change(tables, operation.file, row);
   if (!changes_protected_date(tables, row, entry.wall, kAppendWriter)) row.modified = entry.wall;
   if (operation.length == 0) {
     leave_file(tables, entry, operation.file, std::move(row));

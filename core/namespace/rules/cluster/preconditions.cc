@@ -5,6 +5,7 @@
 #include "core/base/digest.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/store/access/change_count.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -100,7 +101,7 @@ void give_owner(Tables& tables, const Clearance& clearance) {
   }
   FileRow row = *tables.file(entry->file());
   if (!replace_acl(row.attributes.labels, clearance.acl)) return;
-  ++row.changes;
+  count_change(tables, entry->file(), row);
   tables.put(entry->file(), row);
 }
 

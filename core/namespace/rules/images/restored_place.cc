@@ -16,6 +16,7 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
@@ -109,7 +110,7 @@ bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
   preserve_object_lock(old->row.attributes.labels, restored_->mode, labels);
   if (old->row.posix.is_linked() && counts_as_locked(labels)) return false;
   Version file = old->resolve_hard_link(tables);
-  ++file.row.changes;
+  count_change(tables, file.dentry.file(), file.row);
   keeps_date_ = changes_protected_date(tables, file.row, restored_->image.modified, 0);
   if (stays_current) {
     erase_label(labels, LabelKind::kXattr, kVersionLabel);

@@ -20,6 +20,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
@@ -158,7 +159,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
       attributes_of_changed_file(tables, entry, row, std::move(asked), operation.name.key));
   Version file = as_file(tables, found.place, *found.version);
   file.row.attributes = std::move(changed);
-  ++file.row.changes;
+  count_change(tables, file.dentry.file(), file.row);
   tables.resize(file.directory, file.dentry.file(), file.row);
   KeyEvents(tables, entry, operation.name)
       .labels_changed(operation.labels, operation.replace_tags, file);

@@ -15,6 +15,7 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/access/object_rows.h"
@@ -266,7 +267,7 @@ NewVersion take_original(Tables& tables, const EntryContext& entry, Version curr
   NewVersion original{.file = current.dentry.file(), .row = current.row};
   original.row.attributes = without_lock(tables, copy.row.attributes);
   set_version_id(original.row.attributes.labels, "");
-  ++original.row.changes;
+  count_change(tables, original.file, original.row);
   return original;
 }
 

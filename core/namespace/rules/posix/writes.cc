@@ -23,6 +23,7 @@
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/hidden_names.h"
 
@@ -284,7 +285,7 @@ class FileWrite {
       const bool repeats = now == before && now.nanoseconds < INT64_MAX;
       row_.posix.changed = WallTime{now.nanoseconds + (repeats ? 1 : 0)};
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
-      ++row_.changes;
+      count_change(tables_, file_, row_);
     }
     if (operation_.bytes && !MUTANT("M3007", "a write in place keeps the ETag of a put"))
       forget_content(tables_, row_);

@@ -26,6 +26,7 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
@@ -63,7 +64,7 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
 
 // Writes a file that has another length than before.
 void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
-  ++found.row.changes;
+  count_change(tables, found.file, found.row);
   found.row.modified = entry.wall;
   found.row.posix.changed.reset();
   found.row.posix.writer = 0;

@@ -25,6 +25,7 @@
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/resolve.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 
@@ -197,7 +198,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
   if (from.entry->kind == EntryKind::kFile && keeps_objects(tables)) {
     FileRow row = *tables.file(from.entry->file());
     const bool had_acl = drop_foreign_acl(operation.from, operation.to, row);
-    if (had_acl) ++row.changes;
+    if (had_acl) count_change(tables, from.entry->file(), row);
     if (forget_upload(operation.from, row) || had_acl) tables.put(from.entry->file(), row);
   }
   tables.put(to.parent(), to.name, *from.entry);

@@ -24,6 +24,7 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/change_count.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 
@@ -215,7 +216,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   if (needs_version) return change_as_new_version(tables, entry, operation, target, std::move(row));
   row.modified = operation.modified.value_or(row.modified);
   if (tables.settings().serves_mounts) row.posix.changed = entry.wall;
-  ++row.changes;
+  count_change(tables, target.entry->file(), row);
   tables.resize(target.parent(), target.entry->file(), row);
   KeyEvents(tables, entry, operation.path)
       .labels_changed(operation.labels, false, {.dentry = *target.entry, .row = std::move(row)});

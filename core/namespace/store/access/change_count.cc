@@ -1,0 +1,26 @@
+#include "core/namespace/store/access/change_count.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/base/ids.h"
+#include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
+
+namespace dogfs::metadata {
+
+void count_change(const ClusterSettings& settings, FileHandle file, FileRow& row) {
+  constexpr int kChangesPerIncarnationBits = 36;
+  ++row.changes;
+  const Incarnation born = incarnation_of(row.identity(file).file);
+  if (settings.cluster_version < kNeededDataVersion || born >= settings.incarnation) return;
+  if (MUTANT("M8304", "a file's version returns after a recovery")) return;
+  const uint64_t recoveries = settings.incarnation.value - born.value;
+  row.changes = std::max(row.changes, recoveries << kChangesPerIncarnationBits);
+}
+
+void count_change(const Tables& tables, FileHandle file, FileRow& row) {
+  count_change(tables.settings().settings, file, row);
+}
+
+}  // namespace dogfs::metadata
