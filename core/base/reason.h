@@ -20,6 +20,7 @@ enum class ErrorReason : uint8_t {
   kRightsPending = 5,      // a change of rights has not reached every group yet
   kStaleDecision = 6,      // a key or its bucket changed after the gateway had checked the request
   kEarlierSession = 7,     // the upload belongs to a session that has expired
+  kOtherHistory = 8,       // the change was made up before a recovery or an import
 
   // Errors in resolving a path.
   kNotDirectory = 10,

@@ -157,12 +157,17 @@ GroupReplica* ReplicaRouter::find(const std::optional<metadata::Route>& route) c
   return found == replicas_.end() ? nullptr : found->second.replica.get();
 }
 
+// After an import the group may not exist at all. The incarnation makes the caller route anew.
+rpc::Reply ReplicaRouter::redirect_to(GroupId group) const {
+  return with_incarnation(shared_.directory.redirect(group, nullptr),
+                          shared_.root.state().settings().incarnation);
+}
+
 void ReplicaRouter::execute(rpc::Call call, rpc::Responder respond) {
   auto command = proto::decode_command(call.message.text());
   if (!command) return respond(fail(command.error()));
   GroupReplica* replica = find(command->route);
-  if (replica == nullptr)
-    return respond(shared_.directory.redirect(command->route->group, nullptr));
+  if (replica == nullptr) return respond(redirect_to(command->route->group));
   replica->requests.execute(std::move(call), std::move(respond), *std::move(command));
 }
 
@@ -170,8 +175,7 @@ void ReplicaRouter::query(rpc::Call call, rpc::Responder respond) {
   auto question = proto::decode_query(call.message.text());
   if (!question) return respond(fail(question.error()));
   GroupReplica* replica = find(question->route);
-  if (replica == nullptr)
-    return respond(shared_.directory.redirect(question->route->group, nullptr));
+  if (replica == nullptr) return respond(redirect_to(question->route->group));
   replica->requests.query(std::move(call.peer), std::move(respond), *std::move(question));
 }
 
@@ -179,7 +183,7 @@ Task<Result<rpc::Reply>> ReplicaRouter::stale_query(rpc::Call call) {
   CO_TRY(question, proto::decode_query(call.message.text()));
   GroupReplica* replica = find(question.route);
   if (replica == nullptr || (replica != root_ && !replica->group.host().is_member()))
-    co_return shared_.directory.redirect(question.route->group, nullptr);
+    co_return redirect_to(question.route->group);
   co_return co_await replica->requests.stale_query(std::move(call.peer), std::move(question));
 }
 

@@ -54,6 +54,7 @@ class ReplicaRouter {
   Task<> drive(Nursery& children);
   Task<> exchange_status_reports();
   void hibernate_or_wake(const proto::GroupStatus& status);
+  rpc::Reply redirect_to(GroupId group) const;
   void execute(rpc::Call call, rpc::Responder respond);
   void query(rpc::Call call, rpc::Responder respond);
   Task<Result<rpc::Reply>> stale_query(rpc::Call call);

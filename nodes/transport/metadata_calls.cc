@@ -75,6 +75,7 @@ struct MetadataCalls::Search {
   // Later redirects, and the attempt that the deadline cuts short, must not hide this cause.
   std::optional<Error> missing_group = {};
   Instant missing_group_heard = {};
+  KnownWorld::Asked world = {};  // when the last attempt began
 
   Instant end() const { return refused ? refused_deadline : deadline; }
   void postpone(Duration transit) {
@@ -95,7 +96,13 @@ MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions opt
       first_server_(env.random().below(members_->preferred().size())),
       ways_(
           env, rpc, [this] { return options_.relays ? options_.relays() : members_->preferred(); },
-          first_server_) {}
+          first_server_),
+      world_(options_.world ? options_.world : std::make_shared<KnownWorld>()),
+      watch_(world_, [this](WorldChange change) {
+        if (change != WorldChange::kHistory) return;
+        routes_ = {};
+        silences_.clear();
+      }) {}
 
 Task<> MetadataCalls::run() {
   return nursery(env_, [this](Nursery& children) {
@@ -160,6 +167,10 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
       .refused_deadline = env_.now() + std::min(deadline - env_.now(), options_.refused_limit),
       .next_server = first_server_,
       .redirect = leader(group)};
+  const uint64_t history = world_->history();
+  const auto is_outdated = [&] {
+    return (outdated && outdated()) || (world_->history() != history && !routes_.knows(group));
+  };
   do {
     auto answer = co_await attempt(search, method, message);
     if (answer) budget.answered();
@@ -184,7 +195,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
     const Duration waited = env_.now() - search.begun;
     if (waited >= kLostGroupLimit && silent_for(group) >= limit) co_return give_up(search, waited);
     co_await pause(search);
-  } while (env_.now() < search.end() && !(outdated && outdated()));
+  } while (env_.now() < search.end() && !is_outdated());
   co_return give_up(search, limit);
 }
 
@@ -290,6 +301,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   const Address to = next_server(search);
   const Duration limit = limit_of_attempt(search);
   search.attempted = env_.now();
+  search.world = world_->ask(search.group);
   auto outcome = co_await ways_.call({.to = to,
                                       .method = method,
                                       .message = std::move(message),
@@ -312,22 +324,42 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
       slow_answer_ = std::max(slow_answer_, limit);
       search.outlasted = true;
     }
+    // The refusal of a query for want of a right comes as an answer.
+    if (search.only_reads && outcome.reply.error().is(Code::kDenied))
+      world_->hear_refusal(search.world);
     co_return fail(co_await after_failure(search, to, std::move(outcome)));
   }
+  co_return take_reply(search, method, to, body);
+}
+
+Result<MetadataAnswer> MetadataCalls::take_reply(Search& search, rpc::Method method,
+                                                 const Address& from, proto::MetadataReply& body) {
+  const Incarnation incarnation(static_cast<uint16_t>(body.incarnation()));
   search.refused = false;
   if (body.has_redirect()) {
-    forget_leader(search.group, to);
-    redirected(search, to, body.redirect().address());
-    co_return fail(Code::kNotLeader, "{} is not the leader{}", to.to_string(),
-                   body.redirect().address().empty() ? " and knows of none" : "");
+    world_->hear_of(incarnation);
+    forget_leader(search.group, from);
+    redirected(search, from, body.redirect().address());
+    return fail(Code::kNotLeader, "{} is not the leader{}", from.to_string(),
+                body.redirect().address().empty() ? " and knows of none" : "");
   }
-  note_answer(search, to);
+  note_answer(search, from);
+  if (method != rpc::Method::kMetadataStaleQuery &&
+      !world_->hear(search.world, {search.group, incarnation, body.rights(), LogIndex(body.index()),
+                                   search.only_reads})) {
+    ++search.doubtful_attempts;
+    search.redirect = from;
+    return fail(Code::kUnknown, "the answer of {} is from before a recovery or a change of rights",
+                from.to_string());
+  }
   if (body.avoid_inline()) inline_avoided_until_ = env_.now() + kAvoidInlineFor;
   for (const uint32_t group : body.groups()) routes_.learn(GroupId(group));
-  routes_.answered(search.group, metadata::index_at(LogIndex(body.index())));
-  co_return MetadataAnswer{.index = LogIndex(body.index()),
-                           .body = Buffer::take(std::move(*body.mutable_body())),
-                           .doubtful_attempts = search.doubtful_attempts};
+  // After a change of the history, the next request gets the whole list of groups.
+  if (search.world.history == world_->history())
+    routes_.answered(search.group, metadata::index_at(LogIndex(body.index())));
+  return MetadataAnswer{.index = LogIndex(body.index()),
+                        .body = Buffer::take(std::move(*body.mutable_body())),
+                        .doubtful_attempts = search.doubtful_attempts};
 }
 
 // Decides where the search goes on.

@@ -36,9 +36,14 @@
 #include "nodes/transport/overload/retry_budget.h"
 #include "nodes/transport/relay/server_paths.h"
 #include "nodes/transport/routes.h"
+#include "nodes/transport/world/known_world.h"
 
 namespace dogfs::rpc {
 class Client;
+}
+
+namespace dogfs::proto {
+class MetadataReply;
 }
 
 namespace dogfs::nodes {
@@ -56,6 +61,8 @@ struct MetadataCallOptions {
   std::function<std::vector<Address>()> relays{};
   // To share with other callers, or with saved servers. Null: made of `servers`.
   std::shared_ptr<KnownMembers> members{};
+  // To share with the other callers of a client. Null: its own.
+  std::shared_ptr<KnownWorld> world{};
 };
 
 struct MetadataAnswer {
@@ -78,7 +85,7 @@ class MetadataCalls {
   // Errors: the leader's own, passed through; kUnsupported
   // when none of the servers is a metadata server; kUnavailable when no attempt was executed,
   // naming what the servers said; kUnknown when one may have been. The message is not sent again
-  // once `outdated` says so.
+  // once `outdated` says so, or once its group may be gone with an import.
   Task<Result<MetadataAnswer>> ask(rpc::Method method, Buffer message, Duration limit,
                                    GroupId group = kRootGroup, std::function<bool()> outdated = {});
 
@@ -99,6 +106,7 @@ class MetadataCalls {
   Routes& routes() { return routes_; }
   Env& env() const { return env_; }
   const std::shared_ptr<KnownMembers>& members() const { return members_; }
+  const std::shared_ptr<KnownWorld>& world() const { return world_; }
   // For how long requests to the group were in transit, so far.
   Duration transit_time(GroupId group) const;
   // The servers that were given.
@@ -121,6 +129,8 @@ class MetadataCalls {
   void note_failure(Search& search);
   Duration silent_for(GroupId group) const;
   Task<Result<MetadataAnswer>> attempt(Search& search, rpc::Method method, Buffer message);
+  Result<MetadataAnswer> take_reply(Search& search, rpc::Method method, const Address& from,
+                                    proto::MetadataReply& body);
   Task<bool> is_stranger(Address server, Duration limit);
   bool is_known_stranger(const Address& server) const;
   bool knows_only_strangers() const;
@@ -145,6 +155,8 @@ class MetadataCalls {
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server
   ServerPaths ways_;
+  const std::shared_ptr<KnownWorld> world_;
+  const KnownWorld::Watch watch_;
 };
 
 }  // namespace dogfs::nodes

@@ -6,6 +6,7 @@
 #include "core/rpc/waits.h"
 #include "nodes/transport/appender.h"
 #include "nodes/transport/metadata_calls.h"
+#include "nodes/transport/routed_request.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -21,7 +22,11 @@ Packer::Packer(const Parts& parts, const Session& session)
       session_(Session::for_nobody(session)),
       first_number_(static_cast<uint32_t>(parts.env.random().next() % limits::kPacksPerPolicy)),
       layouts_(parts.env),
-      directory_made_(parts.env) {}
+      directory_made_(parts.env),
+      // The log may have lost the packs or their blocks, which their servers would still append to.
+      watch_(parts.calls.world(), [this](WorldChange change) {
+        if (change == WorldChange::kHistory) packs_.clear();
+      }) {}
 
 Packer::~Packer() = default;
 
@@ -85,8 +90,14 @@ Task<Result<std::shared_ptr<Appender>>> Packer::find(std::string pack) {
   auto appender = known;
   if (appender->file().file) co_return appender;
   const uint64_t made_before = directories_made_;
+  const uint64_t history = parts_.calls.world()->history();
   auto opened = co_await appender->open();
   if (!opened && opened.error().is(Code::kNotFound)) {
+    // This may be a new cluster in the place of the known cluster, which must stay empty for an
+    // import. A query shows that.
+    RoutedRequest way(parts_.calls, kStoreLimit);
+    CO_TRY_VOID(co_await way.greet());
+    if (history != parts_.calls.world()->history()) co_return other_history();
     CO_TRY_VOID(co_await make_directory(made_before));
     opened = co_await appender->open();
   }

@@ -20,6 +20,7 @@
 #include "nodes/transport/directory_layouts.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/session.h"
+#include "nodes/transport/world/known_world.h"
 
 namespace dogfs::rpc {
 class Client;
@@ -82,6 +83,7 @@ class Packer {
   bool making_directory_ = false;
   uint64_t directories_made_ = 0;
   Event directory_made_;
+  const KnownWorld::Watch watch_;
 };
 
 }  // namespace dogfs::nodes

@@ -30,6 +30,13 @@ void RoutedRequest::begin(RouteKey key) {
   switch_to_group(calls_.routes().group_of(*key_));
 }
 
+void RoutedRequest::begin_anew() {
+  history_ = calls_.world()->history();
+  key_.reset();
+  referrals_ = 0;
+  switch_to_group(kRootGroup);
+}
+
 Task<Result<void>> RoutedRequest::greet() {
   const metadata::Question question{.query = metadata::MapQuery{MapVersion(UINT64_MAX)},
                                     .asker = {},

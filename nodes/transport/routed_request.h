@@ -22,6 +22,7 @@ class RoutedRequest {
   // The route for the next step; none in a cluster with one group.
   template <class Request>
   std::optional<metadata::Route> route(const Request& request) {
+    if (is_from_other_history()) begin_anew();
     if (!calls_.routes().partitioned()) return std::nullopt;
     if (!key_) begin(route_key(request));
     return metadata::Route{group_, calls_.routes().seen(group_), referrals_};
@@ -32,6 +33,8 @@ class RoutedRequest {
   Task<bool> wait(Event& event);
   // The limit for the next step.
   Duration left() const;
+  // Whether the last route is from before a recovery or an import. The next route is not.
+  bool is_from_other_history() const { return history_ != calls_.world()->history(); }
   GroupId group() const { return group_; }
   Task<Result<MetadataAnswer>> ask(rpc::Method method, std::string message);
 
@@ -41,6 +44,7 @@ class RoutedRequest {
 
  private:
   void begin(RouteKey key);
+  void begin_anew();
   void switch_to_group(GroupId group);
   Instant deadline() const;
   bool follows(const metadata::Elsewhere* referral, const Error* error);
@@ -51,6 +55,7 @@ class RoutedRequest {
   std::optional<RouteKey> key_;  // absent while the request has been sent without a route
   GroupId group_;
   uint32_t referrals_ = 0;
+  uint64_t history_ = calls_.world()->history();
   bool begun_ = false;  // a part of the time limit is used up
 };
 

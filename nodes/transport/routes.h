@@ -29,6 +29,7 @@ class Routes {
  public:
   bool partitioned() const { return seen_.size() > 1; }
   void learn(GroupId group);
+  bool knows(GroupId group) const { return seen_.contains(group); }
   std::vector<GroupId> groups() const;  // in ascending order
   GroupId group_of(Slot slot) const { return metadata::group_owning_slot(seen_, slot)->first; }
   GroupId group_of(const RouteKey& key) const;
@@ -41,7 +42,7 @@ class Routes {
   void learn_names(std::string path, const metadata::Elsewhere& names);
 
   // The highest log index that the group has answered with; 0: it has not answered.
-  LogIndex seen(GroupId group) const { return seen_.at(group); }
+  LogIndex seen(GroupId group) const { return knows(group) ? seen_.at(group) : LogIndex(); }
   void answered(GroupId group, LogIndex index);
 
  private:

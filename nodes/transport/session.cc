@@ -52,7 +52,8 @@ class Session::Request {
   Request(const Request&) = delete;
   Request& operator=(const Request&) = delete;
 
-  std::string encode(metadata::Operation operation, std::optional<metadata::Route> route) const {
+  std::string encode(metadata::Operation operation, std::optional<metadata::Route> route,
+                     Incarnation incarnation) const {
     if (route && !MUTANT("M413", "a waiting request keeps later answers in memory") &&
         !MUTANT("M410"))
       route->unsettled = lane_.window.unsettled();
@@ -62,7 +63,8 @@ class Session::Request {
                                     .wall = {},
                                     .operation = std::move(operation),
                                     .asker = asker_,
-                                    .route = std::move(route)};
+                                    .route = std::move(route),
+                                    .incarnation = incarnation};
     return proto::encode_command(command);
   }
 
@@ -112,7 +114,10 @@ Session::Session(const Session& other, RequestSent sent, std::optional<metadata:
       asker_(std::move(asker)),
       shared_(other.shared_),
       sent_(std::move(sent)),
-      snapshot_(other.snapshot_) {}
+      snapshot_(other.snapshot_),
+      history_(other.history_) {}
+
+void Session::stay_in_present_history() { history_ = calls_.world()->history(); }
 
 Task<Result<void>> Session::open(Duration limit) {
   struct Leave {
@@ -184,9 +189,13 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     CO_TRY(registered, co_await this->registered(way));
     auto route = way.route(operation);
     if (route && !route->seen) {
-      CO_TRY_VOID(co_await way.greet());
+      const auto greeted = co_await way.greet();
+      if (way.is_from_other_history()) continue;
+      CO_TRY_VOID(greeted);
       route = way.route(operation);
     }
+    const KnownWorld& world = *calls_.world();
+    if (history_ && *history_ != world.history()) co_return other_history();
     Lane& lane = registered->lanes.try_emplace(way.group(), env_).first->second;
     if (!registered->has_room(lane)) {
       if (co_await way.wait(lane.room)) continue;
@@ -199,8 +208,14 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     }
     Request request(*this, registered, lane);
     if (watcher_) watcher_(request.numbers(route));
-    auto answer = co_await way.ask(rpc::Method::kMetadataExecute, request.encode(operation, route));
+    const Incarnation incarnation = history_ ? world.incarnation(way.group()) : Incarnation();
+    auto answer = co_await way.ask(rpc::Method::kMetadataExecute,
+                                   request.encode(operation, route, incarnation));
     request.ended(answer);
+    if (!answer && answer.error().is(Code::kUnavailable) && way.is_from_other_history()) {
+      if (watcher_) watcher_(std::nullopt);
+      continue;
+    }
     if (!answer) co_return fail(std::move(answer).error());
     auto decoded = proto::decode_response(answer->body.text());
     if (route && answer->doubtful_attempts > 0 &&
@@ -269,6 +284,7 @@ Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query
   for (RoutedRequest way(calls_, std::max(limit_, least));;) {
     question.route = way.route(question.query);
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
+    if (!answer && way.is_from_other_history()) continue;
     // A question that may have been asked in vain changed nothing.
     if (!answer && answer.error().is(Code::kUnknown))
       co_return fail(answer.error().as(Code::kUnavailable));

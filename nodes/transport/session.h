@@ -49,6 +49,9 @@ class Session {
   // once that request is known to have had no effect, if the change goes on under another number.
   using RequestWatcher = std::function<void(std::optional<SentRequest>)>;
   void watch(RequestWatcher watcher) { watcher_ = std::move(watcher); }
+  // For changes that rest on earlier answers. Once the metadata have another history than now, the
+  // changes of this view fail with ErrorReason::kOtherHistory, and are never applied after that.
+  void stay_in_present_history();
 
   template <class T>
   struct At {
@@ -137,6 +140,7 @@ class Session {
   const RequestSent sent_;  // may be empty
   RequestWatcher watcher_;  // may be empty
   metadata::SnapshotNumber snapshot_ = 0;
+  std::optional<uint64_t> history_;  // see stay_in_present_history()
   LogIndex last_position_;
   uint64_t answers_ = 0;
 };

@@ -78,6 +78,8 @@ struct Command {
   std::optional<Clearance> clearance = std::nullopt;  // only the leader writes it
   std::optional<Route> route = std::nullopt;
   std::string transaction = {};  // only the leader writes it (partition/read_set.h)
+  // Not 0: the leader proposes the command only in this incarnation. The state machine ignores it.
+  Incarnation incarnation = {};
   void describe(auto& fields) {
     fields.constant(1, "format", kCommandFormat);
     fields(2, "client", client);
@@ -89,6 +91,7 @@ struct Command {
     fields(8, "route", route);
     fields(9, "transaction", transaction, limits::kProposalBytesMax);
     fields.one_of("operation", operation);
+    fields(140, "incarnation", incarnation);
   }
   bool operator==(const Command&) const = default;
 };

@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/read/append_tail.h"
+#include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -96,6 +97,7 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
       file_(location.file),
       opening_(std::move(location.opening)),
       contents_(location.contents),
+      history_(session.calls().world()->history()),
       head_(Buffer::take(std::move(location.content))),
       incomplete_(location.more),
       in_pieces_(location.in_pieces),
@@ -182,6 +184,9 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
   query.contents = contents_;
   auto located = co_await locate_reachable(path_.calls, session_, std::move(query),
                                            path_.options.operation_limit, TailWait::kOnlyIfFirst);
+  // In another history, the same content id may name other bytes.
+  if (located && history_ != session_.calls().world()->history())
+    co_return fail(changed_meanwhile("recovered or imported"));
   if (located && located->unknown_end) co_return fail(*located->unknown_end);
   if (located && located->location.in_pieces != in_pieces_)
     co_return fail(changed_meanwhile("changed"));

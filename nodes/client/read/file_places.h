@@ -100,6 +100,7 @@ class FilePlaces {
   const metadata::FileHandle file_;
   const metadata::Opening opening_;
   const uint64_t contents_;  // the content id of this version; 0 if the leader sent none
+  const uint64_t history_;   // of the KnownWorld
   Buffer head_;
   const bool incomplete_;
   uint64_t located_ahead_ = 0;

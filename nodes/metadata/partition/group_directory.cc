@@ -120,12 +120,8 @@ rpc::Reply GroupDirectory::redirect(GroupId group, const RaftHost* host) const {
                      peers_);
 }
 
-rpc::Reply GroupDirectory::reply_with_groups(LogIndex index, std::string_view body) const {
-  proto::MetadataReply reply;
-  reply.set_index(index.value);
-  reply.set_body(body.data(), body.size());
+void GroupDirectory::add_groups(proto::MetadataReply& reply) const {
   for (const auto& [group, entry] : groups_) reply.add_groups(group.value);
-  return {rpc::serialize(reply), {}};
 }
 
 Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest request,

@@ -64,8 +64,8 @@ class GroupDirectory {
 
   // The reply of a server that does not lead the group. `host`: null if it is not hosted here.
   rpc::Reply redirect(GroupId group, const RaftHost* host) const;
-  // As leader_reply(), with the ids of all groups.
-  rpc::Reply reply_with_groups(LogIndex index, std::string_view body) const;
+  // Adds the ids of all groups.
+  void add_groups(proto::MetadataReply& reply) const;
 
   // Errors as for MetadataCalls::ask; they name the group. Slow links extend `limit`.
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);

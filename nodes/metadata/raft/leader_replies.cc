@@ -9,13 +9,17 @@
 
 namespace dogfs::nodes {
 
-// The body is written behind the other fields, straight into the bytes that are sent.
 rpc::Reply leader_reply(LogIndex index, std::string_view body) {
+  proto::MetadataReply head;
+  head.set_index(index.value);
+  return leader_reply(head, body);
+}
+
+// The body is written behind the other fields, straight into the bytes that are sent.
+rpc::Reply leader_reply(const proto::MetadataReply& head, std::string_view body) {
   using Out = google::protobuf::io::CodedOutputStream;
   constexpr uint32_t kWithLength = 2;  // protobuf's wire type
   constexpr uint32_t kBodyTag = proto::MetadataReply::kBodyFieldNumber << 3 | kWithLength;
-  proto::MetadataReply head;
-  head.set_index(index.value);
   const size_t size = head.ByteSizeLong() + Out::VarintSize32(kBodyTag) +
                       Out::VarintSize64(body.size()) + body.size();
   thread_work.copied_bytes += body.size();
@@ -27,10 +31,11 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body) {
   return {Buffer::written(size, write), {}};
 }
 
-void ask_to_avoid_inline(rpc::Reply& reply) {
+rpc::Reply with_incarnation(rpc::Reply redirect, Incarnation incarnation) {
   proto::MetadataReply hint;
-  hint.set_avoid_inline(true);
-  reply.message = Buffer::take(hint.SerializeAsString().append(reply.message.text()));
+  hint.set_incarnation(incarnation.value);
+  redirect.message = Buffer::take(hint.SerializeAsString().append(redirect.message.text()));
+  return redirect;
 }
 
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers) {

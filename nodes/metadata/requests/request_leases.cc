@@ -29,10 +29,13 @@ Task<> RequestService::respond_about_leases(rpc::Peer peer, rpc::Responder respo
   if (!parts_.group.leads(term)) co_return respond(redirect());
   if (auto known = identify(peer, question); !known)
     co_return respond(fail(std::move(known).error()));
-  const auto response = co_await answer_about_leases(std::move(peer), std::move(question));
+  const auto response = co_await answer_about_leases(peer, std::move(question));
   if (!parts_.group.leads(term)) co_return respond(redirect());
+  // The key may have lost its rights while a renewal was held.
+  if (auto known = gatekeeper_.identify(peer.principal); !known)
+    co_return respond(fail(std::move(known).error()));
   const bool with_groups = !response || std::holds_alternative<metadata::Referral>(*response);
-  respond(reply(parts_.group.state().applied(), proto::encode_answer(response), with_groups));
+  respond(reply(peer, parts_.group.state().applied(), proto::encode_answer(response), with_groups));
 }
 
 Task<metadata::QueryResponse> RequestService::answer_about_leases(rpc::Peer peer,

@@ -148,7 +148,7 @@ std::optional<Result<rpc::Reply>> RequestService::answer_locally(rpc::Peer& peer
     if (!response && response.error().is(Code::kUnavailable) &&
         parts_.keys.watch().expects_successor(parts_.group))
       return fail(response.error());
-    return reply(state.applied(), proto::encode_answer(response), with_groups);
+    return reply(peer, state.applied(), proto::encode_answer(response), with_groups);
   };
   if (!partitioned() || std::holds_alternative<metadata::MapQuery>(question.query))
     return tell(answer(state, peer, question), !question.route);
@@ -200,12 +200,12 @@ metadata::QueryResponse RequestService::answer_at_snapshot(
 // An answer from a tree snapshot corresponds to no log index.
 Task<Result<rpc::Reply>> RequestService::read_snapshot(rpc::Peer peer,
                                                        metadata::Question question) {
-  auto response = co_await parts_.snapshot_reader.answer(std::move(peer), std::move(question));
+  auto response = co_await parts_.snapshot_reader.answer(peer, std::move(question));
   if (!response &&
       (response.error().is(Code::kNotLeader) || response.error().is(Code::kUnavailable)))
     co_return redirect_or(std::move(response).error());
   const bool refers = response && std::holds_alternative<metadata::Referral>(*response);
-  co_return reply({}, proto::encode_answer(response), refers);
+  co_return reply(peer, {}, proto::encode_answer(response), refers);
 }
 
 // The counters of a status come from different moments. Other answers show one moment, which
@@ -217,16 +217,16 @@ Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer, metadata
     const auto known = identify(peer, question);
     auto status = known ? answer(parts_.group.state(), peer, question) : fail(known.error());
     if (status) add_others_(std::get<metadata::ClusterStatus>(*status));
-    co_return reply(parts_.group.state().applied(), proto::encode_answer(status), true);
+    co_return reply(peer, parts_.group.state().applied(), proto::encode_answer(status), true);
   }
-  auto read = co_await read_jointly(std::move(peer), std::move(question), stale);
+  auto read = co_await read_jointly(peer, std::move(question), stale);
   if (!read) co_return redirect_or(std::move(read).error());
   const metadata::QueryResponse& response = *read;
   if (!response && response.error().is(Code::kUnavailable) &&
       (response.error().is(ErrorReason::kRightsPending) ||
        parts_.keys.watch().expects_successor(parts_.group)))
     co_return fail(response.error());
-  co_return reply({}, proto::encode_answer(response), false);
+  co_return reply(peer, {}, proto::encode_answer(response), false);
 }
 
 Task<Result<metadata::QueryResponse>> RequestService::read_jointly(rpc::Peer peer,

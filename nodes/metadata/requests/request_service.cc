@@ -7,6 +7,7 @@
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/overload.h"
 #include "core/rpc/request_queue.h"
@@ -23,6 +24,7 @@
 #include "nodes/metadata/security/keys/encryption_key_guard.h"
 #include "nodes/metadata/snapshots/snapshot_taker.h"
 #include "nodes/metadata/state/cluster_clock.h"
+#include "nodes/transport/world/known_world.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -79,16 +81,19 @@ Task<> RequestService::run(Nursery& children) {
   co_await parts_.group.leases().run(children);
 }
 
-rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool with_groups) const {
-  const LogIndex position = index ? metadata::make_group_position(parts_.group.id(), index) : index;
-  with_groups = with_groups && partitioned();
-  if (with_groups) parts_.directory.learn(parts_.group.state().tables().local().slots());
-  rpc::Reply out = with_groups ? parts_.directory.reply_with_groups(position, body)
-                               : leader_reply(position, body);
-  if (parts_.group.memory_pressure() != MemoryPressure::kNone &&
-      !MUTANT("M4323", "clients make inline files while memory is short"))
-    ask_to_avoid_inline(out);
-  return out;
+rpc::Reply RequestService::reply(const rpc::Peer& peer, LogIndex index, std::string_view body,
+                                 bool with_groups) {
+  proto::MetadataReply head;
+  if (index) head.set_index(metadata::make_group_position(parts_.group.id(), index).value);
+  head.set_incarnation(parts_.group.state().settings().incarnation.value);
+  head.set_rights(gatekeeper_.rights_of(peer.principal));
+  if (with_groups && partitioned()) {
+    parts_.directory.learn(parts_.group.state().tables().local().slots());
+    parts_.directory.add_groups(head);
+  }
+  head.set_avoid_inline(parts_.group.memory_pressure() != MemoryPressure::kNone &&
+                        !MUTANT("M4323", "clients make inline files while memory is short"));
+  return leader_reply(head, body);
 }
 
 rpc::Reply RequestService::redirect() const {
@@ -141,6 +146,9 @@ void RequestService::execute(Pending pending) {
   Result<void> allowed = gatekeeper_.identify(pending->call.peer.principal);
   if (allowed && partitioned() && command.client && !command.route)
     return refer(std::move(pending), std::nullopt);
+  if (allowed && is_of_other_history(command))
+    return pending->respond(
+        reply(pending->call.peer, state.applied(), proto::encode_response(other_history()), true));
   if (allowed && !pending->was_held && children_ != nullptr &&
       !parts_.group.holds().readers_blocking(command.operation).empty())
     return children_->spawn(wait_for_readers(std::move(pending)));
@@ -169,6 +177,14 @@ void RequestService::execute(Pending pending) {
   auto entry = entry_for_user(command, pending->call.peer);
   if (!entry) return refuse(std::move(pending), std::move(entry).error());
   propose(std::move(pending), *std::move(entry));
+}
+
+// A request that the present history has answered gets that answer again.
+bool RequestService::is_of_other_history(const metadata::Command& command) const {
+  const metadata::StateMachine& state = parts_.group.state();
+  return command.incarnation && command.incarnation != state.settings().incarnation &&
+         !state.tables().local().result(command.client, command.request) &&
+         !MUTANT("M8303", "a write from before a recovery is applied after it");
 }
 
 void RequestService::execute_again(Pending pending) {
@@ -249,8 +265,8 @@ void RequestService::refer(Pending pending, const std::optional<metadata::Elsewh
   if (auto cleared = gatekeeper_.clear_session(pending->call.peer.principal, stand_in); !cleared)
     return refuse(std::move(pending), std::move(cleared).error());
   if (!stand_in.client)
-    return pending->respond(
-        reply(parts_.group.state().applied(), proto::encode_response(*elsewhere), true));
+    return pending->respond(reply(pending->call.peer, parts_.group.state().applied(),
+                                  proto::encode_response(*elsewhere), true));
   stand_in.operation = metadata::RenewLease{};
   stand_in.wall = parts_.group.time();
   if (elsewhere)
@@ -368,14 +384,14 @@ void RequestService::finish(Pending pending, Result<Committed> committed) {
     return execute_when_current(std::move(pending));
   if (const auto unfinished = unfinished_in(*committed))
     return resume_later(std::move(pending), *unfinished, committed->index);
-  if (is_referral(*committed)) return pending->respond(reply(committed->index, bytes, true));
+  if (is_referral(*committed)) return pending->respond(reply(peer, committed->index, bytes, true));
   const metadata::Operation& operation = pending->command.operation;
   const bool unrouted = !pending->command.route;
   Audit(parts_.env, peer, pending->command).answered(bytes);
   const capability::CapabilityIssuer issuer(parts_.env.trust(), parts_.group.state().tables(),
                                             peer.principal);
   if (!issuer.grants_for(operation))
-    return pending->respond(reply(committed->index, bytes, unrouted));
+    return pending->respond(reply(peer, committed->index, bytes, unrouted));
   auto response = proto::decode_response(bytes);
   if (!response) return pending->respond(fail(Code::kUnknown, "{}", response.error().message));
   // The stored answer may be for another file than was authorised now, or predate a mode change.
@@ -383,7 +399,7 @@ void RequestService::finish(Pending pending, Result<Committed> committed) {
     *response =
         fail(Code::kUnavailable, "a repeated request gets no capability; open the file again");
   if (*response) issuer.grant(operation, **response);
-  pending->respond(reply(committed->index, proto::encode_response(*response), unrouted));
+  pending->respond(reply(peer, committed->index, proto::encode_response(*response), unrouted));
 }
 
 }  // namespace dogfs::nodes

@@ -83,6 +83,7 @@ class RequestService {
                          metadata::Command& command);
   Result<void> check_possible(const metadata::StateMachine& view,
                               const metadata::Command& command) const;
+  bool is_of_other_history(const metadata::Command& command) const;
   void refuse(Pending pending, Error error);
   bool reopens(const metadata::Command& command) const;
   void propose(Pending pending, std::string entry);
@@ -122,7 +123,7 @@ class RequestService {
 
   bool partitioned() const { return parts_.group.state().tables().local().partitioned(); }
   // Builds the leader's reply. `with_groups` adds all group ids, for a caller that may lack some.
-  rpc::Reply reply(LogIndex index, std::string_view body, bool with_groups) const;
+  rpc::Reply reply(const rpc::Peer& peer, LogIndex index, std::string_view body, bool with_groups);
   rpc::Reply redirect() const;
   Result<rpc::Reply> redirect_or(Error error) const;
   Result<void> check_bootstrapped() const;

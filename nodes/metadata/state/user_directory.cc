@@ -131,11 +131,14 @@ std::optional<KnownUser> UserDirectory::read_holder(const crypto::Key& key,
   if (tables.local().slots().group() == kRootGroup && is_listed_as_disabled(tables, out.caller))
     return std::nullopt;
   out.expires = stored.expires;
+  for (const std::string& name : out.asker.groups) out.rights.add(name);
   for (const std::string& name : policies) {
     const BuiltInPolicy* built_in = find_built_in(name);
     const auto policy = built_in != nullptr ? std::optional<std::string>(built_in->text)
                                             : record(kPolicyKind, name);
-    if (policy) out.caller.policies.push_back(s3::Policy::load_user_policy(*policy, name));
+    if (!policy) continue;
+    out.caller.policies.push_back(s3::Policy::load_user_policy(*policy, name));
+    out.rights.add(*policy);
   }
   return out;
 }

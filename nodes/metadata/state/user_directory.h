@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/digest.h"
 #include "core/namespace/state_machine.h"
 #include "core/trust/client_key.h"
 #include "nodes/access/caller.h"
@@ -20,6 +21,7 @@ struct KnownUser {
   Caller caller;
   metadata::Asker asker;
   std::optional<int64_t> expires = {};  // the access key's expiry, in seconds since 1970
+  Digest rights = {};                   // of the groups and the access policies
   mutable VerdictCache verdicts = {};   // cached access decisions for `caller`
 };
 

@@ -1,5 +1,6 @@
 #include "nodes/metadata/security/rights/gatekeeper.h"
 
+#include "core/base/digest.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/visit_kind.h"
@@ -111,6 +112,14 @@ Result<void> Gatekeeper::identify(Principal& principal) {
       "the cluster does not know this access key: its secret is wrong, the key was removed, "
       "or its user is disabled. Check DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY, or run: dogfs "
       "login");
+}
+
+uint64_t Gatekeeper::rights_of(const Principal& principal) {
+  Digest rights;
+  rights.add(static_cast<uint64_t>(principal.role));
+  if (principal.role == Role::kUser && principal.key)
+    if (const KnownUser* user = users_.find(*principal.key)) rights.add(user->rights.value());
+  return rights.value() | 1;
 }
 
 Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,

@@ -35,6 +35,8 @@ class Gatekeeper {
   // Brings the principal up to date: the state may have moved on since the call arrived. kDenied:
   // the cluster does not know the key; kUnavailable: it has just begun to require authentication.
   Result<void> identify(trust::Principal& principal);
+  // A digest of all that the identified caller's rights depend on, apart from the files; never 0.
+  uint64_t rights_of(const trust::Principal& principal);
 
   // Gives the command of a checked caller its user and its preconditions. Errors: kDenied, and
   // those of user_rules.h. `view`: the state, or a view of it with the rows of other groups.
