@@ -9,6 +9,7 @@
 #include "nodes/mount/errors.h"
 #include "nodes/mount/open_state.h"
 #include "nodes/mount/write_back.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::mount {
@@ -54,6 +55,8 @@ InodeId file_of_batch(const metadata::Operation& operation) {
 
 }  // namespace
 
+const nodes::KnownWorld& MountParts::world() const { return *puts.session.calls().world(); }
+
 bool MountParts::takes_leases() const {
   return options.leases && cluster_version >= metadata::kDirectoryLeasesVersion &&
          puts.session.snapshot() == 0;
@@ -78,13 +81,20 @@ Task<bool> ClusterCalls::wait_if_transient(Error error, Backoff* backoff) const 
 // Whether a stale path may explain the error. For a user even kDenied: paths are authorised first.
 bool ClusterCalls::may_be_stale(const Error& error) const {
   return error.is(Code::kNotFound) || error.is(Code::kPrecondition) ||
-         (error.is(Code::kDenied) && parts_.user);
+         (error.is(Code::kDenied) && parts_.may_be_user());
 }
 
 Task<Result<metadata::InodeFound>> ClusterCalls::ask(metadata::InodeQuery query) {
   for (Backoff backoff = kOutageBackoff;;) {
     ++parts_.counts.queries;
+    query.asker |= parts_.doubts_user;
     auto found = co_await parts_.puts.session.query_for<metadata::InodeFound>(query);
+    if (found && query.asker && found->value.obstacle == Obstacle::kNone &&
+        std::exchange(parts_.doubts_user, false)) {
+      const auto& asker = found->value.asker;
+      parts_.user = asker && !asker->user.empty() ? asker : std::nullopt;
+      parts_.cluster_version = found->value.cluster_version;
+    }
     if (found) co_return std::move(found->value);
     if (!co_await wait_if_transient(found.error(), &backoff))
       co_return fail(std::move(found).error());
@@ -101,6 +111,8 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     if (request) parts_.journal.note_request(*request);
     parts_.journal.note_commit(committed, request);
   });
+  // Other changes name paths, and mean the same in any history.
+  if (std::holds_alternative<metadata::WriteInode>(operation)) session.stay_in_present_history();
   for (Backoff backoff = kOutageBackoff;;) {
     ++parts_.counts.entries;
     const Instant asked = parts_.env.now();
@@ -114,7 +126,8 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     }
     if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
-    if (commits_upload(operation)) co_return fail(std::move(done).error());
+    if (commits_upload(operation) || done.error().is(ErrorReason::kOtherHistory))
+      co_return fail(std::move(done).error());
     if (!co_await wait_if_transient(done.error(), &backoff))
       co_return fail(std::move(done).error());
   }
@@ -128,17 +141,20 @@ Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound&
   if (found.status.appending) {
     const metadata::LocateQuery end{
         .file = inode->file, .offset = UINT64_MAX, .length = 0, .opening = found.opening};
+    const uint64_t history = parts_.world().history();
     auto tail = co_await nodes::locate_reachable(parts_.client.read_path().calls,
                                                  parts_.puts.session, end, parts_.options.timeout,
                                                  nodes::TailWait::kWhileServersLive);
     if (!tail && !tail.error().is(Code::kDenied)) co_return failure(inode->path(), tail.error());
+    if (history != parts_.world().history()) co_return refuse(nodes::other_history().error());
     if (tail) found.status.data_bytes = found.status.length = tail->location.length;
     lacks_end = tail && tail->unknown_end;
     found.location.reset();
   }
   // A file with an unknown end gets one more byte, which cannot be read. So a program that reads to
   // the end fails, and makes no short copy.
-  const bool is_same = inode->status && inode->status->changes == found.status.changes;
+  const bool is_same =
+      inode->status && !inode->may_be_lost && inode->status->changes == found.status.changes;
   const uint64_t known_length =
       is_same ? inode->status->length - (inode->has_unknown_end ? 1 : 0) : 0;
   if (lacks_end)
@@ -198,6 +214,7 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
   const bool is_gone =
       found ? found->obstacle == Obstacle::kStale : found.error().is(Code::kNotFound);
   if (is_gone && !inode->removed) parts_.inodes.drop_cached();
+  if (is_gone) parts_.inodes.settle_doubt(*inode, nullptr);
   if (is_gone) co_return refuse(Obstacle::kStale);
   if (!found) co_return failure(inode->path(), found.error());
   if (found->obstacle != Obstacle::kNone) co_return refuse(found->obstacle);
@@ -221,6 +238,11 @@ Task<MountResult<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode
   }
   inode->removed = found->status.links == 0;
   co_return *std::move(found);
+}
+
+Task<MountResult<>> ClusterCalls::confirm_state(InodePointer inode) {
+  if (inode->may_be_lost) CO_TRY_VOID(co_await inspect(inode));
+  co_return MountResult<>();
 }
 
 Task<MountResult<bool>> ClusterCalls::refresh_inode_path(InodePointer inode) {
@@ -315,7 +337,16 @@ Task<MountResult<metadata::InodeChanged>> ClusterCalls::change(std::vector<Inode
     if (std::ranges::any_of(named, [](auto& inode) { return is_too_long(*inode); }))
       co_return refuse(ENAMETOOLONG);
     const metadata::Operation operation = make();
+    if (std::holds_alternative<metadata::WriteInode>(operation) && named.front()->open) {
+      const InodePointer& file = named.front();
+      if (file->open->has_outdated_commit) co_return refuse(EIO);
+      if (file->may_be_lost) {
+        CO_TRY_VOID(co_await confirm_state(file));
+        continue;
+      }
+    }
     auto done = co_await execute(operation, persists);
+    if (!done && done.error().is(ErrorReason::kOtherHistory)) continue;
     const std::string path = named.empty() ? parts_.options.path : named.front()->path();
     if (!done && !named.empty() && metadata::is_plain_put_refusal(done.error())) {
       // The leader keeps plain inline bytes out of its log. It decides by the path, which a removed

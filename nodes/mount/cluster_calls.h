@@ -20,6 +20,7 @@
 #include "nodes/mount/kernel/kernel_names.h"
 #include "nodes/mount/translation/mount_clock.h"
 #include "nodes/mount/write_journal.h"
+#include "nodes/transport/world/known_world.h"
 
 namespace dogfs::mount {
 
@@ -40,11 +41,14 @@ struct MountParts {
   MountCounts counts = {};
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks
-  Nursery* background = nullptr;             // set only while FileSystem::run() is active
-  uint32_t cluster_version = 0;              // the cluster's version when the mount last asked
+  bool doubts_user = false;       // the rights have changed, and no answer has named the user since
+  Nursery* background = nullptr;  // set only while FileSystem::run() is active
+  uint32_t cluster_version = 0;   // the cluster's version when the mount last asked
 
   // Whether this is an ordinary user's mount, where the cluster checks modes and not the kernel.
   bool is_users() const { return user && !user->root; }
+  bool may_be_user() const { return user || doubts_user; }
+  const nodes::KnownWorld& world() const;
   bool takes_leases() const;
   void spawn(Task<> task) const {
     if (background != nullptr) background->spawn(std::move(task));
@@ -58,6 +62,9 @@ class ClusterCalls {
   // Fetches an inode's status by its id. `query` selects further details.
   Task<MountResult<metadata::InodeFound>> inspect(InodePointer inode,
                                                   metadata::InodeQuery query = {});
+  // After a recovery or an import, learns whether the inode still has the state that the mount
+  // knew.
+  Task<MountResult<>> confirm_state(InodePointer inode);
   Task<MountResult<InodePointer>> look_up(InodePointer directory, std::string name);
   Task<MountResult<metadata::Listing>> list(InodePointer directory, std::string after,
                                             uint32_t count);

@@ -89,6 +89,18 @@ void FileRecords::remove(HandleNumber handle) {
   if (file->second.empty()) inherited_.erase(file);
 }
 
+void FileRecords::revoke(HandleNumber handle) {
+  const auto found = handles_.find(handle);
+  if (found == handles_.end()) return;
+  found->second.record.is_revoked = true;
+  save(found->second);
+}
+
+void FileRecords::revoke_inherited() {
+  for (const auto& [file, handles] : std::exchange(inherited_, {}))
+    for (const HandleNumber handle : handles) revoke(handle);
+}
+
 InodeId FileRecords::file_of(HandleNumber handle) const {
   const auto found = handles_.find(handle);
   return found == handles_.end() ? InodeId() : found->second.record.file.file;

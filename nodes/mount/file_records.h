@@ -21,7 +21,7 @@ class FileRecords {
   // Records an open handle. If the table is full the handle works, but does not survive a crash.
   void add(const HandleRecord& record);
   void remove(HandleNumber handle);
-  // A mount with a user's key must call keep_ticket() after each add(). Other mounts call neither.
+  // Must follow each add().
   void keep_ticket(HandleNumber handle, const metadata::Opening& opening);
   metadata::Opening ticket_of(HandleNumber handle) const;
   // The handle's file, even if the handle is revoked; 0 for an unknown handle.
@@ -29,6 +29,10 @@ class FileRecords {
   // The file's handles from a crashed worker process that this worker may serve, but does not yet.
   std::vector<HandleRecord> inherited(InodeId file) const;
   void adopt(InodeId file) { inherited_.erase(file); }
+  // No later worker serves the handle.
+  void revoke(HandleNumber handle);
+  // Gives up all handles of a crashed worker that this worker does not serve yet.
+  void revoke_inherited();
   // The users who have the file open read-write, and so may dirty its shared pages by mmap.
   std::set<uint32_t> mappers_of(InodeId file) const;
   std::set<InodeId> mappable_by(const std::set<uint32_t>& users) const;

@@ -50,7 +50,9 @@ FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Ac
               [this](const LockHolder& holder) { fail_lock_holder(holder); }),
       reads_(parts_, calls_, quarter_of_memory(options)),
       writes_(parts_, calls_, claims_, fence_, reads_, quarter_of_memory(options)),
-      locks_(parts_, calls_, claims_, lock_table_, writes_, barrier_) {}
+      locks_(parts_, calls_, claims_, lock_table_, writes_, barrier_) {
+  parts_.inodes.on_lost_state([this](Inode& inode) { fail_open_file(inode); });
+}
 
 // Breaks reference cycles: a copy's batch refers to its source inode, which may own the batch.
 FileSystem::~FileSystem() {

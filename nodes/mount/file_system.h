@@ -22,6 +22,7 @@
 #include "nodes/mount/page_cache.h"
 #include "nodes/mount/translation/inode_numbers.h"
 #include "nodes/mount/translation/owner_mapping.h"
+#include "nodes/mount/world_changes.h"
 
 namespace dogfs::mount {
 
@@ -200,10 +201,12 @@ class FileSystem {
   MountResult<Description> writer_of_pages(HandleNumber handle);
   Task<> await_late_release(InodePointer inode);
   Task<bool> may_open_unasked(InodePointer inode, OpenMode mode, bool retry);
+  Task<MountResult<metadata::InodeFound>> inspect_to_open(InodePointer inode, OpenMode mode);
   Task<MountResult<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                        bool retry);
   Task<MountResult<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
                                            OpenMode mode);
+  void fail_open_file(Inode& inode);
   Opened add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode);
   void describe(const InodePointer& inode, const HandleRecord& record);
   bool is_direct(OpenMode mode) const;
@@ -235,6 +238,7 @@ class FileSystem {
   FileReads reads_;
   WriteBack writes_;
   CacheBarrier barrier_{parts_, calls_, claims_, writes_};
+  WorldChanges world_{parts_, calls_, claims_, barrier_, registration_};
   FileLocks locks_;
   PageCache pages_{parts_, calls_};
   DentryCache names_{parts_.inodes, parts_.options.memory_bytes};

@@ -108,6 +108,9 @@ Task<ErrnoResult<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle, C
   CO_TRY_VOID(co_await learn_owners(inode));
   co_await pages_.reveal_remote_change(inode);
   if (parts_.records.hides_loss_from(handle)) co_return refuse(EIO);
+  if (const auto file = descriptions_.find(handle);
+      file != descriptions_.end() && file->second->has_lost_state)
+    co_return refuse(EIO);
   barrier_.note_stat(node);
   co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))
                         : pages_.for_program(*inode, stat_of(*inode));

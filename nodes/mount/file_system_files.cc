@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/set_id_bits.h"
 #include "nodes/mount/caches/kept_opens.h"
 #include "nodes/mount/errors.h"
@@ -31,7 +32,7 @@ bool may_be_head_of_write(uint64_t offset, size_t length, uint32_t page_bytes) {
 MountResult<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) return refuse(EBADF);
-  if (found->second->has_lost_locks) return refuse(EIO);
+  if (found->second->is_revoked()) return refuse(EIO);
   return found->second;
 }
 
@@ -62,6 +63,19 @@ void FileSystem::describe(const InodePointer& inode, const HandleRecord& record)
                         std::make_shared<FileDescription>(inode, record.mode, record.uid));
 }
 
+// Programs may have read bytes that the file does not have any more, and would write them back.
+void FileSystem::fail_open_file(Inode& inode) {
+  for (const auto& [handle, file] : descriptions_) {
+    if (file->inode.get() != &inode || std::exchange(file->has_lost_state, true)) continue;
+    parts_.records.revoke(handle);
+    parts_.env.log().warning(
+        "{} was open during a recovery or an import, and has another state now; open it again",
+        metadata::shown(inode.path()));
+  }
+  inode.open->places = nullptr;
+  writes_.fail_outdated_changes(inode);
+}
+
 Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode) {
   HandleRecord record{.handle = ++parts_.handover.last_handle,
                       .file = inode->file,
@@ -72,7 +86,7 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
                       .is_encrypted = inode->layout && !inode->layout->key_name.empty()};
   inode->name.copy(record.name.data(), record.name.size() - 1);
   parts_.records.add(record);
-  if (parts_.user) parts_.records.keep_ticket(record.handle, inode->ticket);
+  parts_.records.keep_ticket(record.handle, inode->ticket);
   describe(inode, record);
   return {record.handle, is_direct(mode)};
 }
@@ -96,7 +110,7 @@ Task<bool> FileSystem::may_open_unasked(InodePointer inode, OpenMode mode, bool 
   if (!mode.writes && !retry && parts_.options.keep_for > Duration() &&
       co_await may_reopen(parts_, calls_, inode))
     co_return true;
-  if (parts_.user) co_return false;
+  if (parts_.may_be_user()) co_return false;
   const RequestTime begun = parts_.inodes.now();
   co_await leases_.resume(inode);
   if (!parts_.inodes.is_leased(*inode) || (begun.when < inode->suspect_until && !retry) ||
@@ -104,6 +118,17 @@ Task<bool> FileSystem::may_open_unasked(InodePointer inode, OpenMode mode, bool 
     co_return false;
   if (mode.reads) inode->last_open = begun;
   co_return true;
+}
+
+// Asks again if the answer shows that the mount has got other rights, which the query must name.
+Task<MountResult<metadata::InodeFound>> FileSystem::inspect_to_open(InodePointer inode,
+                                                                    OpenMode mode) {
+  metadata::InodeQuery query{.access = parts_.may_be_user() || mode.writes ? access_of(mode) : 0};
+  if (mode.reads) query.locate = FileReads::range_to_locate(0);
+  auto found = co_await calls_.inspect(inode, query);
+  if (!found || query.access != 0 || !parts_.may_be_user()) co_return found;
+  query.access = access_of(mode);
+  co_return co_await calls_.inspect(inode, query);
 }
 
 Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
@@ -120,9 +145,7 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
     CO_TRY_VOID(co_await writes_.drain(inode));
   const uint32_t links = inode->status->links;
-  metadata::InodeQuery query{.access = parts_.user || mode.writes ? access_of(mode) : 0};
-  if (mode.reads) query.locate = FileReads::range_to_locate(0);
-  auto found = co_await calls_.inspect(inode, query);
+  auto found = co_await inspect_to_open(inode, mode);
   if (!found && found.error().is(metadata::Obstacle::kStale))
     co_return retry ? refuse(metadata::Obstacle::kMissing)
                     : retries_.retry_open(caller.thread, inode->file.file.value);
@@ -290,7 +313,7 @@ Task<ErrnoResult<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) 
     stored = co_await writes_.drain(file->inode);
   std::ignore = co_await unlock(handle, {.owner = lock_owner});
   if (!file->mode.writes || !stored) co_return stored;
-  co_return unless_error(file->has_lost_locks ? EIO : parts_.records.report_to_close(handle));
+  co_return unless_error(file->is_revoked() ? EIO : parts_.records.report_to_close(handle));
 }
 
 // The kernel sends fsync only between writes, so the last append is complete.
@@ -299,9 +322,10 @@ Task<ErrnoResult<>> FileSystem::sync(HandleNumber handle) {
   co_await accept_gathered(file->inode);
   WriteBack::end_append(*file->inode);
   CO_TRY_VOID(co_await writes_.drain(file->inode));
+  if (!co_await calls_.confirm_state(file->inode)) co_return refuse(EIO);
   if (file->state().batches.empty()) parts_.records.mark_unsynced(handle, false);
   CO_TRY_VOID(unless_error(parts_.records.report_to_sync(handle)));
-  co_return unless_error(file->has_lost_locks ? EIO : 0);
+  co_return unless_error(file->is_revoked() ? EIO : 0);
 }
 
 // A file's version ends here and not in flush(), since mapped pages are written after close(2). It

@@ -17,11 +17,13 @@ void FileSystem::fail_lock_holder(const LockHolder& holder) {
 // file last, which may have been revoked when another user lost a lock.
 MountResult<FileSystem::Description> FileSystem::writer_of_pages(HandleNumber handle) {
   const InodeId id = parts_.records.file_of(handle);
-  if (!page_fence_.fences_off(id)) {
+  const auto mapper = descriptions_.find(handle);
+  const bool is_outdated = mapper != descriptions_.end() && mapper->second->has_lost_state;
+  if (!page_fence_.fences_off(id) && !is_outdated) {
     if (auto own = description(handle)) return own;
     for (const auto& [number, file] : descriptions_)
       if (file->inode->file.file == id && file->mode.reads && file->mode.writes &&
-          !file->has_lost_locks)
+          !file->is_revoked())
         return file;
   }
   // The kernel keeps a refused page, and would send its bytes again with the next store.

@@ -1,12 +1,18 @@
 // FileSystem: recovers the nodes, handles and uncommitted writes of a crashed worker.
 
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "core/base/mutation.h"
 #include "nodes/mount/file_system.h"
 
 namespace dogfs::mount {
+namespace {
+
+constexpr std::string_view kOtherHistoryCause = "the metadata were recovered or imported meanwhile";
+
+}  // namespace
 
 Task<bool> FileSystem::recall(NodeNumber node) {
   if (node == kRootNode) co_return true;
@@ -28,6 +34,9 @@ Task<bool> FileSystem::recall(NodeNumber node) {
 // No request is served before this has succeeded, so none sees a file without its accepted writes.
 Task<MountResult<>> FileSystem::take_over_writes() {
   auto& files = parts_.journal.inherited();
+  const uint64_t history = parts_.world().history();
+  if (!world_.continues_last_worker())
+    for (auto& [id, file] : std::exchange(files, {})) writes_.abandon(file, kOtherHistoryCause);
   for (auto& [id, file] : files) CO_TRY_VOID(co_await writes_.learn_outcome(&file));
   co_await calls_.fence_crashed_workers();
   if (files.empty()) co_return MountResult<>();
@@ -39,7 +48,9 @@ Task<MountResult<>> FileSystem::take_over_writes() {
     InheritedFile& file = files.begin()->second;
     const auto recalled = co_await recall_file(file.node);
     if (!recalled && recalled.error().is_transient()) co_return recalled;
-    if (recalled)
+    if (history != parts_.world().history())
+      writes_.abandon(file, kOtherHistoryCause);
+    else if (recalled)
       co_await writes_.take_over(parts_.inodes.get(file.node.file), &file);
     else
       writes_.abandon(file, "the file is out of reach");
@@ -69,8 +80,7 @@ Task<MountResult<>> FileSystem::recall_file(NodeRecord record) {
   if (!inode->status && directory) InodeTable::place(*inode, directory, record.name.data());
   if (!inode->status && !directory) inode->own_path = "/";
   for (const HandleRecord& handle : parts_.records.inherited(record.file.file))
-    if (parts_.user && inode->ticket.ticket.empty())
-      inode->ticket = parts_.records.ticket_of(handle.handle);
+    if (inode->ticket.ticket.empty()) inode->ticket = parts_.records.ticket_of(handle.handle);
   CO_TRY(found, co_await calls_.inspect(inode));
   const auto handles = parts_.records.inherited(record.file.file);
   // Give up on an encrypted file that was removed: no directory names its key for new writes.

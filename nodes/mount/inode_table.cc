@@ -1,6 +1,7 @@
 #include "nodes/mount/inode_table.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
@@ -100,8 +101,45 @@ void InodeTable::note_foreign_change(Inode& inode) {
   inode.suspect_until = env_.now() + cache_for_;
 }
 
+void InodeTable::forget_answers() {
+  invalidate_all();
+  drop_cached();
+  for (const auto& [id, known] : *known_) {
+    Inode& inode = *known.lock();
+    inode.fresh_until = inode.lease_refused_until = {};
+    inode.xattrs_asked.reset();
+    inode.last_open.reset();
+    inode.target.clear();
+  }
+}
+
+void InodeTable::doubt_states() {
+  for (const auto& [id, known] : *known_) {
+    Inode& inode = *known.lock();
+    if (!inode.status) continue;
+    inode.may_be_lost = true;
+    inode.has_unknown_end = false;
+    ++inode.foreign_lock_uses;
+    note_foreign_change(inode);
+  }
+}
+
+// The times count, too: below cluster version 20, another history may reach the same count.
+void InodeTable::settle_doubt(Inode& inode, const metadata::InodeStatus* present) {
+  if (!std::exchange(inode.may_be_lost, false)) return;
+  const metadata::InodeStatus& known = *inode.status;
+  if (present != nullptr && present->changes == known.changes && present->length == known.length &&
+      present->changed == known.changed && present->modified == known.modified)
+    return;
+  note_foreign_change(inode);
+  if (inode.open && on_lost_state_) on_lost_state_(inode);
+}
+
 bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, RequestTime asked) {
-  if (const auto& known = inode.status) {
+  if (inode.may_be_lost) {
+    if (status.partial) return false;
+    settle_doubt(inode, &status);
+  } else if (const auto& known = inode.status) {
     const bool is_same = status.changes == known->changes;
     if (status.changes < known->changes || status.partial ||
         (is_same && (asked.own_changes < inode.own_change || status.length < known->length)))

@@ -3,6 +3,7 @@
 // status, and whether the kernel's pages of it are outdated. Owned by the FileSystem; one thread.
 
 #include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -46,6 +47,7 @@ struct Inode {
   bool has_unknown_end = false;  // its open append block is out of reach; see ClusterCalls::take()
 
   std::optional<metadata::InodeStatus> status = {};
+  bool may_be_lost = false;  // the status is from before a recovery or an import
   Instant fresh_until = {};
   uint64_t own_change = 0;  // the sequence number of this mount's last change to the inode
   std::optional<metadata::WriteLayout> layout = {};
@@ -136,6 +138,16 @@ class InodeTable {
   // Caches the inode's "user.*" attributes, unless they are large or may be outdated.
   void accept_xattrs(Inode& inode, std::vector<metadata::Label> xattrs, RequestTime asked) const;
 
+  // --- When the world changes (world_changes.h) ---
+  // Ends every cached answer.
+  void forget_answers();
+  // Lets the next status of each inode replace the known status, also if it seems older.
+  void doubt_states();
+  // Hears of each open file that does not have the state which the mount knew.
+  void on_lost_state(std::function<void(Inode&)> handler) { on_lost_state_ = std::move(handler); }
+  // Ends the doubt about an inode. `present` is null if the inode is gone.
+  void settle_doubt(Inode& inode, const metadata::InodeStatus* present);
+
   // --- Leases on directories (caches/README.md) ---
   // The directory's lease, if it is valid now. Asking counts as a use, which keeps it renewed.
   const DirectoryLease* valid_lease(const Inode& directory) const;
@@ -162,6 +174,7 @@ class InodeTable {
   const bool takes_over_;
   const Instant started_ = env_.now();
   const MountOptions::LeaseObserver on_lease_use_;
+  std::function<void(Inode&)> on_lost_state_;
   // All inodes in memory, by id. Each removes its entry when it is destroyed.
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();
   std::map<NodeNumber, InodePointer> held_;

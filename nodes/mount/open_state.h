@@ -85,8 +85,9 @@ struct OpenState {
   GatheredAppend gathered;
   HandleNumber hidden_appender = 0;  // made the last write, which may be a part of a writev(2)
   bool is_committing = false;
-  bool has_written = false;  // the file was written since the last batch with `closes`
-  uint64_t losses = 0;       // how often acknowledged changes were lost
+  bool has_outdated_commit = false;  // the last commit or its merge rests on a state that is lost
+  bool has_written = false;          // the file was written since the last batch with `closes`
+  uint64_t losses = 0;               // how often acknowledged changes were lost
   int last_error = 0;
   uint64_t length_allowed = 0;  // the length that the quotas allowed at the last check
   Instant quota_asked = {};
@@ -112,11 +113,13 @@ struct FileDescription {
   OpenMode mode;
   uint32_t uid = 0;  // the user who opened the file
   bool has_lost_locks = false;
+  bool has_lost_state = false;  // a recovery or an import has given the file another state
   // For how many more appends the mount looks at the system call, to find a long writev(2).
   uint32_t looks_left = 16;
   std::optional<Instant> last_look = {};
   bool has_hidden_writer = false;  // any long append may be a part of a writev(2)
 
+  bool is_revoked() const { return has_lost_locks || has_lost_state; }
   OpenState& state() const { return *inode->open; }
 };
 

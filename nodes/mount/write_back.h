@@ -45,6 +45,9 @@ class WriteBack {
   void await_hidden_rest(Inode& inode);
   // Fails the batches that are not yet sent, in all files that these users have changed.
   void fail_changes_of(const UserIds& users);
+  // Fails all changes of the file that the cluster has not applied, since they rest on a lost
+  // state.
+  void fail_outdated_changes(Inode& inode);
 
   // Asks the cluster whether the batch that a crashed worker was sending was applied, and drops it
   // if so. Call it before that worker is fenced. Fails only in an outage, and must then be

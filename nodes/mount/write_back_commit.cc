@@ -102,6 +102,15 @@ void WriteBack::fail_changes_of(const UserIds& users) {
   }
 }
 
+// A batch between two attempts is not being committed, and fails here.
+void WriteBack::fail_outdated_changes(Inode& inode) {
+  inode.open->has_outdated_commit = true;
+  // This fails the writes that are waiting for memory or for a quota.
+  ++inode.open->losses;
+  inode.open->last_error = EIO;
+  fail_waiting(inode, MountFailure(EIO));
+}
+
 Task<MountResult<StorageMethod>> WriteBack::first_storage_method(InodePointer inode,
                                                                  BatchPointer batch) {
   CO_TRY(inline_bytes, co_await payloads_.inline_bytes());
@@ -129,6 +138,8 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer
     const BatchPointer oldest = batches.front();
     co_await oldest->settled.wait();
   }
+  CO_TRY_VOID(co_await calls_.confirm_state(inode));
+  if (batch->failure) co_return refuse(*batch->failure);
   CO_TRY(way, co_await first_storage_method(inode, batch));
   if (!batch->appends && MUTANT("M503", "a file grows before its bytes are there"))
     std::ignore = co_await calls_.change({inode}, [&]() -> metadata::Operation {
@@ -186,6 +197,7 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::send(InodePointer inode, Ba
   const RequestTime asked = parts_.inodes.now();
   if (batch->appends) batch->append_end = before.length + batch->bytes.end();
   state->is_committing = true;
+  state->has_outdated_commit = false;
   auto done = co_await fence_.change(
       batch->users, named,
       [&]() -> metadata::Operation {

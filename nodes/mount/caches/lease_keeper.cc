@@ -42,7 +42,8 @@ LeaseKeeper::LeaseKeeper(MountParts& parts, ClusterCalls& calls)
       calls_(calls),
       held_calls_(parts.env, parts.puts.rpc,
                   {.servers = parts.puts.session.calls().servers(),
-                   .members = parts.puts.session.calls().members()}),
+                   .members = parts.puts.session.calls().members(),
+                   .world = parts.puts.session.calls().world()}),
       held_session_(parts.env, held_calls_, waits::kOperation, std::nullopt),
       session_(parts.puts.session.with_limit(waits::kCommit)),
       answered_(parts.env) {}

@@ -44,6 +44,10 @@ const Buffer* WrittenFiles::find(const metadata::InodeStatus& status) const {
                                                                                       : nullptr;
 }
 
+void WrittenFiles::clear() {
+  while (!files_.empty()) drop(files_.begin()->first);
+}
+
 void WrittenFiles::drop(InodeId file) {
   const auto known = files_.extract(file);
   if (!known) return;

@@ -22,6 +22,7 @@ class WrittenFiles {
   void note_commit(const WriteBatch& batch, const metadata::InodeStatus& status);
   // The bytes of the file in exactly this state, or null.
   const Buffer* find(const metadata::InodeStatus& status) const;
+  void clear();
 
  private:
   struct File {
