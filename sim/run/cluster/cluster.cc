@@ -118,7 +118,9 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   const Duration true_tick = shape_.tick * kPpmInOne / (kPpmInOne + host.options().drift_ppm);
   options.raft.observer = watch_.observer(host.name(), true_tick);
   keyring_.add_server(host, trust::Role::kMetadata, {""});
-  host.set_main([this, options, &host](Env& env) mutable {
+  host.set_main([this, options, &host, bootstrap = options.raft.bootstrap,
+                 founded = foundations_](Env& env) mutable {
+    if (std::exchange(founded, foundations_) != foundations_) options.raft.bootstrap = bootstrap;
     options.newest_version = builds_.newest_version(host.name());
     give_addresses(host, options);
     auto task = metadata_main(env, keyring_, host, options);

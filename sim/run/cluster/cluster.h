@@ -80,6 +80,8 @@ class Cluster final : public Machines {
   World& world() const { return world_; }
   // Kills a server that runs, and starts it again.
   void restart(Host& host);
+  // At their next start, the metadata servers create the cluster again. Their disks must be empty.
+  void found_anew() { ++foundations_; }
   // Lets time pass without events. All wall clocks move on, and so do the monotonic clocks of the
   // metadata servers, which count every age.
   void skip_time(Duration time);
@@ -182,6 +184,7 @@ class Cluster final : public Machines {
   MasterKeyFiles master_key_files_;
   uint64_t requests_relayed_ = 0;
   Host* relay_ = nullptr;
+  uint64_t foundations_ = 0;
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   uint64_t refused_for_overload_ = 0;

@@ -426,7 +426,8 @@ enum class Drill : uint8_t {
   kSites,
   kDamage,
   kImport,
-  kProgram
+  kProgram,
+  kRunningMounts
 };
 
 struct Scenario {

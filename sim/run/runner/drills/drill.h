@@ -50,6 +50,8 @@ RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options)
 
 // Runs a generated program, which also draws crashes, wrong clocks and full disks.
 RunResult run_program_drill(uint64_t seed, const RunOptions& options);
+// Recovers, imports and changes a user's rights under running mounts, amid generated calls.
+RunResult run_running_mounts_drill(uint64_t seed, const RunOptions& options);
 
 // Runs the drill that the scenario names.
 RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& options);

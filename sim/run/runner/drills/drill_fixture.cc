@@ -74,6 +74,7 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kDamage: return run_damage_drill(seed, secure, options);
     case Drill::kImport: return run_import_drill(seed, options);
     case Drill::kProgram: return run_program_drill(seed, options);
+    case Drill::kRunningMounts: return run_running_mounts_drill(seed, options);
     case Drill::kNone: break;
   }
   return {};

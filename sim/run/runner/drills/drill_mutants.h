@@ -1,6 +1,6 @@
 #pragma once
-// The mutants that the drills of large disks, clocks, memory and damage must find. They are part of
-// the list in sim/run/runner/mutants.h.
+// The mutants that the drills of large disks, clocks, memory, damage and running mounts must find.
+// They are part of the list in sim/run/runner/mutants.h.
 
 #include <vector>
 
@@ -47,6 +47,11 @@ inline std::vector<Mutant> small_drill_mutants() {
       {"M7627", {Oracle::kSpace}, "drill_disks_filled"},
       {"M7628", {Oracle::kDurability}, "drill_open_blocks_lost"},
       {"M7629", {Oracle::kDurability}, "drill_open_blocks_lost"},
+      {"M8300", {Oracle::kPosixModel}, "drill_mount_calls"},
+      {"M8301", {Oracle::kRights, Oracle::kPosixModel}, "drill_mount_rights_changed"},
+      {"M8302", {Oracle::kPosixModel}, "drill_edits_outdated"},
+      {"M8303", {Oracle::kPosixModel}, "drill_edits_outdated"},
+      {"M8304", {Oracle::kPosixModel}, "drill_mount_calls"},
   };
 }
 

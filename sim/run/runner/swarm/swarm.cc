@@ -317,7 +317,7 @@ constexpr uint64_t kLongRunEvery = 5;
 // A prime, so that each drill follows every kind of run.
 constexpr uint64_t kDrillTurns = 47;
 
-// How many smaller seeds have a kind of run that a drill may follow.
+// How many smaller seeds have a kind of run that the drills follow in turn.
 uint64_t drill_places_before(uint64_t seed) {
   constexpr uint64_t kKindsPeriod = 2 * kReservedPeriod;
   uint64_t places = 0;
@@ -424,7 +424,11 @@ Scenario draw_unreserved_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return generate_storm_scenario(seed);
   if (is_corner_seed(seed)) return generate_corner_scenario(seed);
   if (is_themed_seed(seed)) return generate_service_scenario(seed);
-  if (is_service_seed(seed)) return with_background_work(random, generate_service_scenario(seed));
+  if (is_service_seed(seed)) {
+    Scenario scenario = with_background_work(random, generate_service_scenario(seed));
+    scenario.drill = Drill::kRunningMounts;
+    return scenario;
+  }
   if (is_aging_seed(seed)) {
     Scenario scenario = generate_aging_scenario(seed);
     add_features(random, kFewFeatures, scenario);
