@@ -19,7 +19,6 @@ constexpr int kHoldRenewalsPerSilence = 8;
 constexpr int kHoldLooksPerSilence = 16;
 constexpr int kHoldAttemptsMax = 3;
 
-using HoldNote = std::function<void(const std::string&)>;
 using HeldWork = std::function<Task<Result<void>>()>;
 
 // The count of renewals comes first, so that each renewal differs even if the clock stands still.

@@ -14,16 +14,16 @@
 
 namespace dogfs::backup {
 
+using HoldNote = std::function<void(const std::string&)>;
+
 // Runs `work` while prunes pass over the backup `number` and its packs. Brings the repository's
 // index up to date first. If the store takes no hold, because it is read-only or full, `note` says
 // so and `work` runs all the same. kNotFound, before `work` begins: the backup is gone. A cancelled
 // call leaves the hold to lapse.
-Task<Result<void>> while_holding_backup(Repository& repository, uint64_t number,
-                                        std::function<void(const std::string&)> note,
+Task<Result<void>> while_holding_backup(Repository& repository, uint64_t number, HoldNote note,
                                         std::function<Task<Result<void>>()> work);
 // The same for all backups and packs of the store. `work` reads the manifests and the index itself.
-Task<Result<void>> while_holding_store(Repository& repository,
-                                       std::function<void(const std::string&)> note,
+Task<Result<void>> while_holding_store(Repository& repository, HoldNote note,
                                        std::function<Task<Result<void>>()> work);
 
 // A hold lapses once its date is so far from the clock of a prune, which then also sees no renewal
