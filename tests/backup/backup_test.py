@@ -383,6 +383,55 @@ class Backups(mounted.MachineCase):
         self.dogfs(*self.restore, self.top + "/other", "--backup", 2, "--into", self.local)
         self.assertEqual((self.local / "other").read_bytes(), other)
         self.dogfs("rm", self.top + "/folder/dog")
+        self.assertEqual(self.summary(*self.backup, "--keep", 2)["removed"], [])
+        self.assertEqual(self.summary(*self.backup, "--keep", 2)["removed"], [1, 2])
+
+    def run_at(self, beginning, *commands, after=""):
+        """Runs the commands during the first such request behind `after`. Returns their results."""
+        done, seen, first = [], [], itertools.count()
+
+        def meddle(request):
+            if seen and request.startswith(beginning) and next(first) == 0:
+                done.extend(self.cluster.run(*words) for words in commands)
+            if request.startswith(after):
+                seen.append(request)
+
+        self.store.meddle = meddle
+        return done
+
+    def two_backups(self):
+        self.dogfs(*self.backup)
+        self.put("folder/dog")
+        self.dogfs(*self.backup)
+
+    def test_a_prune_passes_over_a_backup_that_is_being_read(self):
+        self.two_backups()
+        first = (*self.restore, "--backup", 1)
+        for reader in (*first, "--into", self.local), (*first, "--to", self.standby), self.verify:
+            done = self.run_at("GET packs/data", (*self.prune, "--keep", 1),
+                               (*self.prune, "--remove", 1), after="PUT locks/reader")
+            self.dogfs(*reader)
+            self.assertIn(b"being read: 1", done[0].stdout)
+            self.assert_fails(done[1], 4, "backup 1 is being read")
+        self.assertEqual((self.local / "folder/dog").read_bytes(), self.data)
+        self.assert_standby_has("folder/dog", self.data)
+        self.assertEqual(self.store.names("locks/"), [])
+        self.assertEqual(self.summary(*self.prune, "--keep", 1)["removed"], [1])
+
+    def test_a_restore_notices_a_prune_that_came_before_its_hold(self):
+        self.two_backups()
+        self.run_at("PUT locks/reader", (*self.prune, "--keep", 1))
+        self.fails((*self.restore, "--backup", 1, "--into", self.local), 3, "has been removed")
+        self.assertFalse(self.local.exists())
+
+    def test_a_read_only_or_full_store_is_restored_without_a_hold(self):
+        self.dogfs(*self.backup)
+        for refusal in (403, "AccessDenied"), (507, "XMinioStorageFull"):
+            self.store.refuse("PUT", *refusal)
+            done = self.cluster.run(*self.restore, "--into", self.local)
+            self.assertEqual(done.returncode, 0)
+            self.assertIn(b"prunes cannot see", done.stderr)
+        self.assertEqual((self.local / "folder/dog").read_bytes(), self.data)
 
     def fail_one_read(self, beginning, number):
         reads = itertools.count()

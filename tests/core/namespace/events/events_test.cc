@@ -103,6 +103,56 @@ TEST_CASE("each change of a key gives one event, and other commands give none") 
   CHECK_EQ(tail.after(DeleteObject{{{"top"}, "b", "null"}}), "Delete b");
 }
 
+TEST_CASE("a watcher sees no name that a listing refuses, today or when the event happened") {
+  PosixFixture fs;
+  watch_top_in_any_layout(fs);
+  const auto seen_by = [&](const char* user) {
+    fs.asker = Asker{.user = user};
+    std::string seen = EventTail{.fs = fs}.next();
+    fs.asker.reset();
+    return seen;
+  };
+  fs.must(MakeDirectory{.path = "/top/board"});
+  fs.must(put_of_three_bytes("/top/board/early"));
+  fs.must(SetAttributes{.path = "/top/board", .owner = "boss", .mode = 0711});
+  fs.must(put_of_three_bytes("/top/board/secret"));
+  fs.must(Rename{"/top/board/secret", "/top/public"});
+  CHECK_EQ(seen_by("clerk"), "Put board/, Put public 3");
+  CHECK(seen_by("boss").contains("Put board/secret 3, Delete board/secret"));
+  fs.must(Remove{"/top/board", true});
+  CHECK_FALSE(seen_by("clerk").contains("secret"));
+  fs.must(MakeDirectory{.path = "/top/board"});
+  fs.restart();
+  CHECK_FALSE(seen_by("clerk").contains("secret"));
+  CHECK(seen_by("boss").contains("Put board/secret 3"));
+}
+
+TEST_CASE("a watcher need only enter the directories above the watched one") {
+  PosixFixture fs;
+  watch_top_in_any_layout(fs);
+  fs.must(MakeDirectory{.path = "/top/home/ada", .parents = true});
+  fs.must(SetAttributes{.path = "/top/home", .owner = "boss", .mode = 0711});
+  fs.must(put_of_three_bytes("/top/home/ada/notes"));
+  fs.asker = Asker{.user = "ada"};
+  CHECK(fs.read(EventsQuery{.bucket = "top", .prefix = "home/"}).error().is(Code::kDenied));
+  std::string keys;
+  for (const auto& [group, machine] : fs.groups) {
+    const auto page = fs.read(EventsQuery{group.value, "top", "home/ada/", "", 0, 0, 100}).value();
+    for (const ChangeEvent& event : std::get<EventPage>(page).events) keys += event.key;
+  }
+  CHECK(keys.contains("home/ada/notes"));
+}
+
+TEST_CASE("an old event whose directory is gone shows no name") {
+  GroupsFixture fs(kEventsVersion);
+  for (const Operation& operation : std::vector<Operation>{
+           MakeDirectory{.path = "/top/board", .parents = true}, WatchBucket{"/top"},
+           put_of_three_bytes("/top/board/secret"), Remove{"/top/board", true}})
+    REQUIRE(fs.ask(operation));
+  fs.asker = Asker{.user = "clerk"};
+  CHECK_EQ(EventTail{.fs = fs}.next(), "Tree , Tree board/");
+}
+
 TEST_CASE("a put into another bucket writes no row of events") {
   PosixFixture fs;
   watch_top_in_any_layout(fs);
