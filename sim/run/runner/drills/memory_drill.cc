@@ -3,14 +3,18 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/health/memory.h"
 #include "nodes/metadata/metadata_node.h"
 #include "nodes/metadata/state/memory_gauge.h"
+#include "nodes/transport/session.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_fixture.h"
@@ -46,8 +50,10 @@ class MemoryDrill {
         census_(stage_.cluster(), stage_.watch(), stage_.violations()) {}
 
   RunResult run() {
-    if (stage_.start(3s) && step("stores tiny files", &MemoryDrill::store_tiny_files) &&
+    if (stage_.start(3s) && step("changes inline files", &MemoryDrill::change_inline_files) &&
+        step("stores tiny files", &MemoryDrill::store_tiny_files) &&
         step("fills the memory", &MemoryDrill::fill) &&
+        step("changes files beside a snapshot", &MemoryDrill::change_while_full) &&
         step("starts a conversion", &MemoryDrill::convert_while_full) && stage_.read_everything())
       step("frees the memory", &MemoryDrill::free_memory);
     return stage_.result();
@@ -62,6 +68,61 @@ class MemoryDrill {
     const uint64_t bytes = census_.state().tables().local().row_bytes();
     if (bytes <= kDrilledMemoryBytes) return {};
     return fail(Code::kTooLarge, "the rows take {} of {} bytes", bytes, kDrilledMemoryBytes);
+  }
+
+  Task<Result<void>> change_mode(OperatorClients desk, std::string path) {
+    co_await desk.env.sleep(kBetweenGrowth);
+    const metadata::SetAttributes change{.path = path, .mode = ++mode_};
+    CO_TRY_VOID(co_await desk.client.put_parts().session.execute(change));
+    co_return Result<void>();
+  }
+
+  Task<Result<metadata::SnapshotNumber>> take_snapshot(OperatorClients desk) {
+    CO_TRY(taken, co_await nodes::create_tree_snapshot(
+                      desk.client, {.path = "/", .name = fmt::format("mode-{:o}", mode_)}));
+    co_return taken.number;
+  }
+
+  // The snapshots show more bytes than fit in the memory, but the bytes never change.
+  Task<Result<void>> change_inline_files(OperatorClients desk) {
+    constexpr size_t kFiles = 5;
+    for (size_t i = 0; i < kFiles; ++i)
+      CO_TRY_VOID(co_await stage_.put(desk, fmt::format("/changed-{}", i), kDrilledFileBytes));
+    std::vector<metadata::SnapshotNumber> snapshots;
+    while (snapshots.size() * kFiles < kFilesBeyondMemory) {
+      CO_TRY(number, co_await take_snapshot(desk));
+      snapshots.push_back(number);
+      for (size_t i = 0; i < kFiles; ++i)
+        CO_TRY_VOID(co_await change_mode(desk, fmt::format("/changed-{}", i)));
+    }
+    CO_TRY_VOID(check_within_limit());
+    for (size_t i = 0; i < kFiles; ++i)
+      CO_TRY_VOID(co_await stage_.remove(desk, fmt::format("/changed-{}", i)));
+    for (const metadata::SnapshotNumber number : snapshots)
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, number));
+    co_return Result<void>();
+  }
+
+  // Each old row has a copy of its file's labels, so these changes may be refused.
+  Task<Result<void>> change_while_full(OperatorClients desk) {
+    CO_TRY(snapshot, co_await take_snapshot(desk));
+    for (size_t file = 1; file <= puts_; ++file) {
+      const std::string path = fmt::format("/labelled/{}", file);
+      const auto changed =
+          co_await (random_.chance(1, 2) ? change_mode(desk, path) : rename(desk, path));
+      if (!changed && !changed.error().is(Code::kNoSpace) && !changed.error().is(Code::kNotFound))
+        co_return changed;
+    }
+    CO_TRY_VOID(check_within_limit());
+    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot));
+    co_await desk.env.sleep(3s);
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> rename(OperatorClients desk, std::string path) {
+    co_await desk.env.sleep(kBetweenGrowth);
+    CO_TRY_VOID(co_await desk.client.rename(path, path + "-renamed"));
+    co_return Result<void>();
   }
 
   // Stores more inline files than fit in the metadata server's memory. No put may be refused.
@@ -157,6 +218,7 @@ class MemoryDrill {
   DrillFixture stage_;
   CensusTaker census_;  // provides the merged state of all groups
   size_t puts_ = 0;
+  uint16_t mode_ = 0600;  // rises with each change
 };
 
 }  // namespace

@@ -2,14 +2,19 @@
 // removes and reconfigures the parents of this client's files while they are open.
 
 #include <algorithm>
+#include <set>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/posix/acl.h"
+#include "nodes/client/events/event_feed.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
 #include "sim/run/workloads/programs/program.h"
 
 namespace dogfs::sim {
 namespace {
+
+constexpr uint64_t kNeighboursEventsMax = 64;
 
 bool denies_neighbour(const metadata::InodeAttributes& attributes, bool is_file) {
   return !grants_rights(attributes, attributes.mode.value_or(0777), program_neighbour(),
@@ -21,6 +26,7 @@ class NeighbourSteps final : public StepFamily, nodes::ByteSource {
   explicit NeighbourSteps(Program& program) : program_(program) {
     program.add_step(2, [this] { return put_slowly(); });
     program.add_step(2, [this] { return read_slowly(); });
+    if (program.random.chance(1, 2)) program.add_step(2, [this] { return watch(); });
   }
 
  private:
@@ -82,6 +88,33 @@ class NeighbourSteps final : public StepFamily, nodes::ByteSource {
                                            (*opened)->read(0, file.bytes.size(), sink), refusals) &&
         sink.bytes != file.bytes)
       program_.report(Oracle::kDurability, "the open file " + path + " has other bytes");
+  }
+
+  // Each name in an event must lie in a directory that the neighbour may list, if it still exists.
+  ProgramCall compare_feed_with_listings() {
+    nodes::EventFeed feed(client_, program_.top.substr(1), "");
+    CO_TRY_VOID(co_await feed.open(std::string(nodes::kStartCursor), false));
+    CO_TRY(events, co_await feed.read(false));
+    std::set<std::string> directories;
+    for (const nodes::FeedEvent& event : events)
+      for (size_t end = event.key.find('/'); end < event.key.size() - 1;
+           end = event.key.find('/', end + 1))
+        directories.insert(program_.top + '/' + event.key.substr(0, end));
+    for (const std::string& directory : directories)
+      if (const auto listed = co_await client_.list(directory, "", 1);
+          !listed && listed.error().is(Code::kDenied))
+        program_.report(Oracle::kFileRules, "the neighbour's watch shows a name in " + directory);
+    ++program_.tally["neighbour_watches"];
+    co_return Result<void>();
+  }
+
+  Task<> watch() {
+    if (program_.cluster_version < metadata::kEventsVersion) co_return;
+    const metadata::WatchBucket begin{.path = program_.top, .events_max = kNeighboursEventsMax};
+    if (!co_await program_.insist([&] { return program_.execute(begin); })) co_return;
+    co_await program_.make_changes();
+    Prediction prediction{"neighbour's watch", Code::kDenied};
+    co_await program_.attempt(prediction, compare_feed_with_listings());
   }
 
   Program& program_;
