@@ -93,8 +93,8 @@ dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/opena
 dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
 # Backups, over the gateway's S3 client.
-dogfs_library(backup_store nodes/backup/store LINK gateway_import)
-dogfs_library(backup       nodes/backup       LINK backup_store procedures)
+dogfs_library(backup_store nodes/backup/store LINK gateway_import procedures)
+dogfs_library(backup       nodes/backup       LINK backup_store)
 
 # Nodes wait: they perform what the pure code decides.
 dogfs_library(mount       nodes/mount      LINK s3 node_client)

@@ -10,6 +10,7 @@
 #include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/backup/store/store_lock.h"
 #include "nodes/backup/tree_saver.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/snapshot_hold.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
@@ -35,6 +36,10 @@ class BackupRun {
                      options_.path);
     CO_TRY(status, co_await client_.cluster_status());
     out_.manifest = {.cluster = status.settings.cluster, .path = options_.path};
+    if (options_.path == "/") {
+      CO_TRY(settings, co_await procedures::unrestored_settings(client_));
+      out_.manifest.settings = std::move(settings);
+    }
     if (const auto opened = co_await repository_.open();
         !opened && !opened.error().is(Code::kNotFound))
       co_return fail(opened.error());

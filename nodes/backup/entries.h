@@ -9,16 +9,17 @@
 #include "nodes/backup/job_pool.h"
 #include "nodes/backup/store/repository.h"
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/restoring/name_pairs.h"
 
 namespace dogfs::backup {
 
-class SavedEntries {
+class SavedEntries final : public procedures::SavedListing {
  public:
   SavedEntries(Repository& repository, std::vector<BlobId> blobs)
       : repository_(repository), blobs_(std::move(blobs)) {}
   // The next record, or null at the end. After an error, the next call skips the unreadable blob.
-  Task<Result<const Record*>> peek();
-  Record take();
+  Task<Result<const Record*>> peek() override;
+  Record take() override;
 
  private:
   Repository& repository_;

@@ -6,11 +6,12 @@
 #include <vector>
 
 #include "nodes/client/open_file.h"
+#include "nodes/client/procedures/file_holes.h"
 
 namespace dogfs::backup {
 namespace {
 
-using Holes = std::vector<metadata::FileRange>;
+using procedures::holes_of;
 
 // A file of more chunks gets chunks of eight times the size, which keeps the index small.
 constexpr uint64_t kSmallChunksMax = 1024;
@@ -51,31 +52,6 @@ class ChunkSink final : public nodes::ByteSink {
   uint64_t taken_ = 0;
   std::vector<Buffer> pieces_;
 };
-
-void keep_largest_holes(Holes& holes) {
-  if (holes.size() <= metadata::kImageHolesMax) return;
-  std::ranges::sort(holes, {},
-                    [](const auto& hole) { return std::pair(~hole.length, hole.offset); });
-  holes.resize(metadata::kImageHolesMax);
-  std::ranges::sort(holes, {}, &metadata::FileRange::offset);
-}
-
-Task<Result<Holes>> holes_of(nodes::Client& client, metadata::ImageFound file) {
-  Holes holes;
-  for (uint64_t offset = 0; file.has_holes && offset < file.image.length;) {
-    CO_TRY(location, co_await client.locate(file.file, offset));
-    if (location.pieces.empty()) break;
-    for (const metadata::LocatedPiece& piece : location.pieces) {
-      const uint64_t begin = std::exchange(offset, piece.offset + piece.length);
-      if (!piece.is_hole()) continue;
-      if (holes.empty() || holes.back().end() != begin) holes.push_back({begin, 0});
-      holes.back().length += offset - begin;
-    }
-    if (holes.size() > 2 * metadata::kImageHolesMax) keep_largest_holes(holes);
-  }
-  keep_largest_holes(holes);
-  co_return holes;
-}
 
 // Reads a file without decrypting it, by clearing the encryption fields of its location.
 Task<Result<void>> read_as_stored(nodes::Client& client, metadata::FileHandle file,

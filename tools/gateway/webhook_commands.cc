@@ -30,6 +30,7 @@ struct WebhookCommandRequest {
   std::string name;
   std::string url;
   std::optional<std::string> token_file;
+  std::optional<std::string> bucket;
   std::string root_key;
   bool replace = false;
   bool all = false;
@@ -60,6 +61,28 @@ Task<Result<void>> run_webhook_list(Context context, WebhookCommandRequest /*req
     context.output.line("no webhook; add one with: dogfs admin webhook add NAME URL");
   else
     table.print(context.output);
+  CO_TRY(inactive, co_await webhooks.inactive_buckets());
+  for (const std::string& bucket : inactive)
+    context.output.note(fmt::format(
+        "the restored rules of the bucket {} send no event until: dogfs admin webhook activate",
+        printable(bucket)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> run_webhook_activate(Context context, WebhookCommandRequest request) {
+  nodes::SecretStore secrets(context.env, context.client, {});
+  nodes::Webhooks webhooks(context.client, secrets);
+  CO_TRY(buckets, co_await webhooks.inactive_buckets());
+  if (request.bucket) buckets = {*request.bucket};
+  if (buckets.empty()) context.output.line("no bucket has inactive rules");
+  for (const std::string& bucket : buckets) {
+    if (const auto done = co_await webhooks.activate(bucket); !done) {
+      context.output.error(done.error());
+      continue;
+    }
+    context.output.object({{"activated", bucket}});
+    context.output.line("activated the rules of " + printable(bucket));
+  }
   co_return Result<void>();
 }
 
@@ -126,6 +149,10 @@ void add_webhook_commands(CLI::App& admin, Output& output) {
   auto remove = add_client_command(
       app, output, "remove", "Remove an unused webhook and its waiting events", run_webhook_remove);
   remove.command.argument("NAME", remove.request->name);
+  auto activate = add_client_command(app, output, "activate",
+                                     "Let the rules that a restore has brought send events",
+                                     run_webhook_activate);
+  activate.command.option("BUCKET", activate.request->bucket, "Name of a bucket (default: all)");
   auto skip = add_client_command(app, output, "skip", "Discard a webhook's oldest waiting event",
                                  run_webhook_skip);
   skip.command.argument("NAME", skip.request->name)

@@ -93,10 +93,17 @@ bool needs_encryption(const Kind& op) {
   return false;
 }
 
+// The version that a restore's step needs; 0 for other operations.
 template <class Kind>
-bool is_restored(const Kind& op) {
-  if constexpr (requires { op.restored.front(); }) return !op.restored.empty();
-  return std::is_same_v<Kind, RestoreEntry>;
+uint32_t version_of_restore(const Kind& op) {
+  if constexpr (std::is_same_v<Kind, RestoreEntry>) {
+    return op.from_snapshot ? kNeededDataVersion : kSnapshotsVersion;
+  } else if constexpr (requires { op.restored.front(); }) {
+    if (op.restored.empty()) return 0;
+    return std::is_same_v<Kind, CopyFromSnapshot> ? kNeededDataVersion
+                                                  : version_of_restore(op.restored.front());
+  }
+  return 0;
 }
 
 template <class Kind>
@@ -154,8 +161,9 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
-  if (visit_kind([](const auto& op) { return is_restored(op); }, command.operation))
-    return kSnapshotsVersion;
+  if (const uint32_t version =
+          visit_kind([](const auto& op) { return version_of_restore(op); }, command.operation))
+    return version;
   if (operation_version(command.operation) > kAdmissionVersion)
     return operation_version(command.operation);
   if (operation_version(command.operation) == kAdmissionVersion ||

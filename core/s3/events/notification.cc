@@ -150,8 +150,11 @@ std::vector<metadata::LabelChange> notification_labels(const std::vector<Notific
     return metadata::LabelChange{metadata::LabelKind::kXattr, std::string(name),
                                  rules.empty() ? std::nullopt : std::optional(std::move(value))};
   };
-  return {change(metadata::kNotificationLabel, write_notifications(rules)),
-          change(metadata::kEventRoutesLabel, watch.routes_label())};
+  return {
+      change(metadata::kNotificationLabel, write_notifications(rules)),
+      change(metadata::kEventRoutesLabel, watch.routes_label()),
+      {metadata::LabelKind::kXattr, std::string(metadata::kInactiveRuleLabels[0].inactive), {}},
+      {metadata::LabelKind::kXattr, std::string(metadata::kInactiveRuleLabels[1].inactive), {}}};
 }
 
 }  // namespace dogfs::s3

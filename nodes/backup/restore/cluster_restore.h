@@ -1,17 +1,17 @@
 #pragma once
-// Restores a backup into a cluster. It compares the two and writes only the differences, so the
-// same call resumes a restore and keeps a standby. Each file appears whole; the tree does not.
+// Restores a backup into a cluster, and holds the backup meanwhile. It gives the restorer a source
+// that reads the store, reuses the bytes of present files, and adapts users.
 
-#include "nodes/backup/restore/restore_options.h"
 #include "nodes/backup/restore/restore_selection.h"
-#include "nodes/client/client.h"
+#include "nodes/backup/restore/restored_users.h"
+#include "nodes/client/procedures/restoring/cluster_restore.h"
 
 namespace dogfs::backup {
 
-// A file that fails is reported to the observer and is no error, but nothing is removed then.
-// kPrecondition, before any change: a mirror would lose a file that no restore has written, or its
-// backup is incomplete.
+// Errors of procedures::restore(). A mirror removes nothing after a failure. It refuses a backup
+// that is incomplete, or that was not chosen by number and is dated in the future: kPrecondition.
 Task<Result<RestoreSummary>> restore(Repository& repository, nodes::Client& client,
-                                     RestoreSelection selection, RestoreOptions options);
+                                     RestoreSelection selection, RestoreOptions options,
+                                     RootKeys keys = {});
 
 }  // namespace dogfs::backup

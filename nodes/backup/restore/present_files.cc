@@ -7,10 +7,12 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/backup/file_saver.h"
-#include "nodes/backup/restore/wanted_images.h"
+#include "nodes/client/procedures/restoring/wanted_images.h"
 
 namespace dogfs::backup {
 namespace {
+
+using procedures::version_id_of;
 
 uint64_t digest_of_form(const metadata::EntryImage& image) {
   const Record form{.image = {.type = image.type,

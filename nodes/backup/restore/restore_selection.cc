@@ -84,7 +84,7 @@ Task<Result<RestoreSelection>> select(Repository& repository, std::optional<uint
   CO_TRY(all, co_await repository.manifests());
   CO_TRY(manifest, choose_manifest(all, number, path));
   if (path.empty()) path = manifest.path;
-  RestoreSelection out{manifest, path, {manifest.root}};
+  RestoreSelection out{manifest, path, {manifest.root}, 0, number.has_value()};
   for (const Manifest& later : all.intact)
     if (!number && later.number > manifest.number && covers(later, path))
       out.newer_incomplete = later.number;

@@ -10,14 +10,19 @@
 
 #include "nodes/backup/store/repository.h"
 #include "nodes/client/byte_stream.h"
+#include "nodes/client/procedures/restoring/restore_options.h"
 
 namespace dogfs::backup {
+
+using procedures::RestoreOptions;
+using procedures::RestoreSummary;
 
 struct RestoreSelection {
   Manifest manifest;
   std::string path;
   std::vector<Record> way;        // from the root of the backup to the entry at `path`
   uint64_t newer_incomplete = 0;  // the number of a newer backup that was passed over
+  bool is_by_number = false;
 
   // True if an early release has made the backup, which did not record the directories above it.
   bool lacks_parents() const { return manifest.parents.empty() && manifest.path.rfind('/') != 0; }
@@ -54,17 +59,6 @@ class SavedBytes final : public nodes::ByteSource {
   size_t next_blob_ = 0;
   std::vector<Buffer> chunks_;  // fetched chunks not yet read; the next chunk is last
   Result<void> state_;
-};
-
-struct RestoreSummary {
-  uint64_t files = 0;  // files that were written or changed
-  uint64_t bytes = 0;  // file data that was read from the store
-  uint64_t unchanged = 0;
-  uint64_t removed = 0;
-  uint64_t locked = 0;           // versions that a mirror has kept because of their object lock
-  uint64_t unreadable_keys = 0;  // access keys whose secrets need another root key
-  uint64_t failed = 0;
-  Code first_failure = Code::kIo;
 };
 
 }  // namespace dogfs::backup

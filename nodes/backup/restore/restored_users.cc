@@ -20,7 +20,7 @@ std::string users_record_path(std::string_view kind, std::string_view name) {
   return fmt::format("{}/{}/{}", nodes::kUsersHome, kind, name);
 }
 
-bool is_record_of_kind(const RecordPair& record, std::string_view kind) {
+bool is_record_of_kind(const NamePair& record, std::string_view kind) {
   return record.path.starts_with(users_record_path(kind, ""));
 }
 
@@ -35,12 +35,13 @@ std::string digest_of_users_text(const metadata::EntryImage& image) {
 
 }  // namespace
 
-RestoredUsers::RestoredUsers(Env& env, nodes::Client& client, const RestoreOptions& options)
+RestoredUsers::RestoredUsers(Env& env, nodes::Client& client,
+                             const procedures::RestoreOptions& options, const RootKeys& keys)
     : env_(env),
       options_(options),
       records_(client),
-      secrets_(env, client, options.root_key),
-      old_secrets_(env, client, options.old_root_key) {}
+      secrets_(env, client, keys.target),
+      old_secrets_(env, client, keys.saved) {}
 
 Task<Result<void>> RestoredUsers::find_caller() {
   if (env_.trust() == nullptr) co_return Result<void>();
@@ -59,7 +60,7 @@ Task<Result<void>> RestoredUsers::find_caller() {
   co_return Result<void>();
 }
 
-void RestoredUsers::adapt_key(RecordPair& record) {
+void RestoredUsers::adapt_key(NamePair& record) {
   if (!record.saved || !is_record_of_kind(record, nodes::kKeyKind)) return;
   const std::string& id = record.saved->name;
   const nodes::StoredKey saved = nodes::read_stored_key(users_text_in(record.saved->image));
@@ -77,7 +78,7 @@ void RestoredUsers::adapt_key(RecordPair& record) {
             text_of_key(wanted));
 }
 
-bool RestoredUsers::keeps(const RecordPair& record) const {
+bool RestoredUsers::keeps(const NamePair& record) const {
   if (!record.present) return false;
   if (callers_paths_.contains(record.path)) return true;
   if (!options_.mirror || options_.force || !record.present->fingerprint.empty()) return false;
@@ -87,7 +88,7 @@ bool RestoredUsers::keeps(const RecordPair& record) const {
          (is_record_of_kind(record, nodes::kUserKind) && !has_same_subject(record));
 }
 
-bool RestoredUsers::has_same_subject(const RecordPair& record) {
+bool RestoredUsers::has_same_subject(const NamePair& record) {
   const std::string saved = users_text_in(record.saved->image);
   const std::string present = users_text_in(record.present->image);
   if (is_record_of_kind(record, nodes::kUserKind))
@@ -96,13 +97,13 @@ bool RestoredUsers::has_same_subject(const RecordPair& record) {
 }
 
 // Access keys get no digest, because a new root key rewrites their records.
-void RestoredUsers::add_digest(RecordPair& record) {
+void RestoredUsers::add_digest(NamePair& record) {
   if (!record.saved || is_record_of_kind(record, nodes::kKeyKind)) return;
   set_label(record.saved->image.attributes.labels, metadata::LabelKind::kXattr, kRecordDigestLabel,
             digest_of_users_text(record.saved->image));
 }
 
-bool RestoredUsers::is_edited(const RecordPair& record) {
+bool RestoredUsers::is_edited(const NamePair& record) {
   if (!record.saved || !record.present) return false;
   const std::string digest = digest_of_users_text(record.present->image);
   const auto restored = find_label(record.present->image.attributes.labels,

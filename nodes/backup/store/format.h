@@ -2,7 +2,6 @@
 // The values in a store, their bytes and encryption (tools/manual/internals/backup-format.md).
 // Pure. Decoders accept untrusted bytes, and return kCorrupt for malformed input.
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,43 +14,18 @@
 #include "core/crypto/mac.h"
 #include "core/namespace/api/images/entry_image.h"
 #include "core/namespace/api/images/entry_order.h"
+#include "nodes/client/procedures/restoring/saved_entry.h"
 
 namespace dogfs::backup {
 
 inline constexpr uint32_t kBackupFormat = 1;
 
-// A blob is a chunk of a file's data, or some records of a directory. Its id is a keyed hash.
-inline constexpr size_t kBlobIdBytes = 16;
-using BlobId = std::array<char, kBlobIdBytes>;
+using procedures::BlobId;
+using procedures::kBlobIdBytes;
 inline std::string_view view_of(const BlobId& id) { return {id.data(), id.size()}; }
 BlobId blob_id_at(std::string_view bytes);
 
-// One entry of a directory.
-struct Record {
-  std::string name = {};
-  uint64_t sequence = 0;  // not 0: a noncurrent version or a delete marker
-  bool dormant = false;   // a directory that holds only noncurrent versions and delete markers
-  metadata::EntryImage image = {};
-  uint64_t contents = 0;           // names the file's bytes in the source cluster
-  uint64_t link_group = 0;         // the same for all hard links of a file; 0: it has one name
-  std::vector<BlobId> blobs = {};  // the file's data, or the directory's records
-
-  void describe(auto& fields) {
-    fields(1, "name", name, limits::kNameBytesMax);
-    fields(2, "sequence", sequence);
-    fields(3, "dormant", dormant);
-    fields(4, "image", image);
-    fields.fixed(5, "contents", contents);
-    fields.fixed(6, "link_group", link_group);
-  }
-  // Whether the file of the source cluster still has these bytes. Ids recur after a repeated
-  // import, so length and time must agree, too.
-  bool has_bytes_of(const metadata::ImageFound& file) const {
-    return contents == file.contents && image.length == file.image.length &&
-           image.modified == file.image.modified;
-  }
-};
-
+using Record = procedures::SavedEntry;
 using metadata::is_history;
 using metadata::rank_of;
 
@@ -70,7 +44,8 @@ struct Manifest {
   // The directories above `path`, from "/" down to its parent. Empty in older backups.
   std::vector<metadata::EntryImage> parents = {};
   std::string store_path =
-      {};                   // where the cluster held the store itself, whose objects are left out
+      {};  // where the cluster held the store itself, whose objects are left out
+  std::vector<std::string> settings = {};  // procedures::unrestored_settings() of the cluster
   std::string object = {};  // the manifest's object name in the store; not serialised
 
   bool is_complete() const { return unreadable == 0; }
@@ -84,6 +59,7 @@ struct Manifest {
     fields(7, "unreadable", unreadable);
     fields(8, "parents", parents, limits::kPathDepthMax);
     fields(9, "store_path", store_path, limits::kPathBytesMax);
+    fields(10, "settings", settings, limits::kListPageMax, 2 * limits::kPathBytesMax);
   }
 };
 

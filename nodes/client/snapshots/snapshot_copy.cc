@@ -15,12 +15,11 @@
 namespace dogfs::nodes {
 namespace {
 
-// Returns nothing if the blocks cannot be shared, and the bytes have to be copied.
-Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client& past,
-                                                         SnapshotCopy copy) {
+Task<Result<std::optional<Changed>>> try_to_share(Client& client, Client& past, SnapshotCopy copy) {
   const PutParts parts = client.put_parts();
   metadata::SnapshotFileQuery query{copy.from, copy.file};
   metadata::CopyFromSnapshot step{copy.to, !copy.overwrite, copy.attributes};
+  step.restored = std::move(copy.restored);
   for (std::optional<Lease> lease;; query.from = step.part.next) {
     auto part = co_await past.put_parts().session.query_for<metadata::SnapshotFilePart>(query);
     if (!part && part.error().is(Code::kDenied)) co_return std::nullopt;
@@ -84,16 +83,21 @@ Task<Result<Changed>> copy_bytes_from_snapshot(Client& client, Client& past, Sna
 
 }  // namespace
 
-Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy) {
-  const auto past = client.at_snapshot(copy.snapshot);
-  auto shared = co_await share_from_snapshot(client, *past, copy);
+Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client& past,
+                                                         SnapshotCopy copy) {
+  auto shared = co_await try_to_share(client, past, copy);
   // A block is also gone if its bytes have just moved. A deleted snapshot fails each attempt.
   constexpr int kSharingAttemptsMax = 4;
   for (int i = 1; i < kSharingAttemptsMax && !shared && shared.error().is(ErrorReason::kNoSnapshot);
        ++i)
-    shared = co_await share_from_snapshot(client, *past, copy);
-  if (!shared) co_return fail(std::move(shared).error());
-  if (*shared) co_return **std::move(shared);
+    shared = co_await try_to_share(client, past, copy);
+  co_return shared;
+}
+
+Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy) {
+  const auto past = client.at_snapshot(copy.snapshot);
+  CO_TRY(shared, co_await share_from_snapshot(client, *past, copy));
+  if (shared) co_return *std::move(shared);
   co_return co_await copy_bytes_from_snapshot(client, *past, std::move(copy));
 }
 

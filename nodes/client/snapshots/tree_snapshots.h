@@ -56,6 +56,7 @@ struct SnapshotCopy {
   bool overwrite = true;
   // If absent, the source's attributes are used, without its lock. The mtime is always kept.
   std::optional<metadata::InodeAttributes> attributes = {};
+  std::vector<metadata::RestoreEntry> restored = {};  // only for share_from_snapshot()
 };
 // Copies a file of any type into the live namespace, where it appears whole or not at all. A name
 // with hard links gives a file of its own, and a bucket that keeps versions gets a new version. The
@@ -63,6 +64,9 @@ struct SnapshotCopy {
 // policy or encryption, or if the caller is a user. `client` is set to no snapshot. Errors of
 // Client::copy().
 Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy);
+// The same, if the blocks can be shared; otherwise returns nothing. `past` is set to the snapshot.
+Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client& past,
+                                                         SnapshotCopy copy);
 
 // Client::use() at a snapshot: it walks the tree, and does not count noncurrent versions.
 Task<Result<UseResult>> usage_by_tree_walk(Client& client, std::string path);

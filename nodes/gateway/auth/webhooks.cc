@@ -9,6 +9,8 @@
 #include "nodes/access/user_texts.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/events/webhook_queues.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -107,6 +109,42 @@ Task<Result<void>> Webhooks::remove(std::string name) {
   }
   CO_TRY_VOID(co_await skip_webhook_events(client_, name, true));
   co_return co_await records_.remove(std::string(metadata::kWebhookKind), std::move(name));
+}
+
+Task<Result<std::vector<std::string>>> Webhooks::inactive_buckets() {
+  const auto [active, inactive] = metadata::kInactiveRuleLabels.back();
+  metadata::ListQuery query{.path = "/", .after = {}, .limit = 100};
+  query.labels = {std::string(active), std::string(inactive)};
+  std::vector<std::string> names;
+  for (DirectoryPages pages(client_, query); !pages.at_end();) {
+    CO_TRY(buckets, co_await pages.next());
+    for (const metadata::ListEntry& bucket : buckets)
+      if (const metadata::Labels& labels = bucket.attributes.inode.labels;
+          has_label(labels, inactive) && !has_label(labels, active))
+        names.push_back(bucket.name);
+  }
+  co_return names;
+}
+
+Task<Result<void>> Webhooks::activate(std::string bucket) {
+  constexpr auto kKind = metadata::LabelKind::kXattr;
+  CO_TRY(found, co_await client_.attributes('/' + bucket));
+  metadata::Labels& labels = found.inode.labels;
+  metadata::ChangeBucket change{{bucket}, {}};
+  for (const auto& [active, inactive] : metadata::kInactiveRuleLabels) {
+    const auto rules = find_label(labels, kKind, inactive);
+    if (!rules || has_label(labels, active))
+      co_return fail(Code::kNotFound, "the bucket {} has no inactive rules",
+                     metadata::shown(bucket));
+    set_label(labels, kKind, active, *rules);
+    change.labels.push_back({kKind, std::string(active), rules});
+    change.labels.push_back({kKind, std::string(inactive), std::nullopt});
+  }
+  for (const metadata::EventRoute& route : metadata::WatchSettings::of(labels).routes)
+    if (const auto webhook = co_await find(route.webhook); !webhook)
+      co_return fail(webhook.error().in("a rule of the bucket " + metadata::shown(bucket)));
+  CO_TRY_VOID(co_await client_.put_parts().session.execute(std::move(change)));
+  co_return Result<void>();
 }
 
 }  // namespace dogfs::nodes

@@ -274,10 +274,8 @@ bool ProgramTree::restore(const ProgramTree& saved, const RestoreRequest& reques
     if (!request.of_backup && may_stay) {
       entry.is_encrypted = false;
       entry.attributes.accessed.reset();
-    }
-    if (!request.of_backup &&
-        (may_stay || encrypts(path) || inherited_policy(path).parity_shards() > 1))
       entry.hole_bytes.reset();
+    }
     if (present != nullptr && present->is_directory() != entry.is_directory() && !request.removes)
       is_complete = false;
     else if (present != nullptr && present->is_directory() && entry.is_directory())

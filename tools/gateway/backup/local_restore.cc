@@ -152,7 +152,7 @@ class LocalRestore {
       const Record record = entries.take();
       if (skips_users_ && path == options_.directory && metadata::is_bookkeeping('/' + record.name))
         continue;
-      if (is_history(record) && !options_.versions)
+      if (backup::is_history(record) && !options_.versions)
         note_once("noncurrent versions are left out; --versions restores them");
       else if (record.image.is_directory)
         co_await crew_.start_directory(children, restore(directory, path, record));
@@ -168,7 +168,7 @@ class LocalRestore {
     if (path == options_.directory) protect(record.image);
     path += '/' + record.name;
     const auto before =
-        is_history(record) ? std::nullopt : present_rights(directory, record.name, record);
+        backup::is_history(record) ? std::nullopt : present_rights(directory, record.name, record);
     // Never widen an existing directory's mode, which may be all that protects newer files in it.
     if (auto& mode = record.image.attributes.mode;
         before && before->is_directory && !options_.settings)
@@ -184,7 +184,7 @@ class LocalRestore {
 
   Task<Result<void>> restore_entry(int directory, std::string path, Record record) {
     std::optional<LocalHandle> history;
-    if (is_history(record)) {
+    if (backup::is_history(record)) {
       CO_TRY(entered, enter_local_history(directory, record));
       directory = history.emplace(std::move(entered)).number();
     }

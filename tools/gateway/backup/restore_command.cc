@@ -148,12 +148,10 @@ Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
                                        .settings = request.settings,
                                        .allow_public = request.allow_public,
                                        .saves_target = !request.no_snapshot,
-                                       .root_key = root,
-                                       .old_root_key = old_root,
                                        .observer = session.observer(),
                                        .report = printer.report()};
-  const auto done =
-      co_await backup::restore(session.repository(), context.client, selection, options);
+  const auto done = co_await backup::restore(session.repository(), context.client, selection,
+                                             options, {root, old_root});
   const bool lacks_keys = done && done->unreadable_keys > 0;
   const std::string advice = fmt::format(
       "the secrets of {} open only with the root key of the old cluster; if this cluster has "

@@ -2,6 +2,7 @@
 // WatchSettings: where the events of a bucket go, as its labels say. A bucket is watched while it
 // has a feed for readers, or a route to a webhook. Plain values.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -18,6 +19,14 @@ inline constexpr std::string_view kFeedLabel = "s3.events";
 inline constexpr std::string_view kNotificationLabel = "s3.notification";
 inline constexpr std::string_view kEventRoutesLabel = "s3.event-routes";
 bool is_watch_label(const Label& label);
+// A restore brings both labels of the rules under these names, where they send no event.
+struct InactiveLabel {
+  std::string_view active;
+  std::string_view inactive;
+};
+inline constexpr std::array kInactiveRuleLabels{
+    InactiveLabel{kNotificationLabel, "s3.restore-notification"},
+    InactiveLabel{kEventRoutesLabel, "s3.restore-event-routes"}};
 
 // The directory below kUsersDirectory that has a record for each webhook.
 inline constexpr std::string_view kWebhookKind = "webhooks";

@@ -89,6 +89,7 @@ struct ImageFound {
   bool has_holes = false;
   bool partial = false;          // abridged in a listing; an ImageQuery returns the full image
   std::string fingerprint = {};  // content identifier set by a restore; valid until the next write
+  std::optional<placement::Policy> policy = {};  // a file's storage policy
   void describe(auto& fields) {
     fields(1, "name", name, limits::kNameBytesMax);
     fields(2, "sequence", sequence);
@@ -100,6 +101,7 @@ struct ImageFound {
     fields(8, "has_holes", has_holes);
     fields(9, "partial", partial);
     fields(10, "fingerprint", fingerprint, kFingerprintBytesMax);
+    fields(11, "policy", policy);
   }
   bool operator==(const ImageFound&) const = default;
 };
@@ -125,7 +127,7 @@ constexpr std::pair<RestoreStep, RestoreStep> choices(RestoreStep) {
   return {RestoreStep::kWrite, RestoreStep::kRemove};
 }
 
-// Restores one entry's metadata from a backup. Inside a put, it describes the uploaded file.
+// Restores one entry's metadata. Inside a put or a CopyFromSnapshot, it describes the new file.
 struct RestoreEntry {
   std::string path;
   uint64_t sequence = 0;  // nonzero: the entry is a noncurrent version or a delete marker
@@ -135,6 +137,9 @@ struct RestoreEntry {
   std::string fingerprint = {};  // the sender's printable identifier of the file's content
   FileHandle donor = {};
   std::string linked_path = {};
+  // From cluster version 20 on. The entry gets a new ctime, no fingerprint, and no rights of the
+  // file that it replaces.
+  bool from_snapshot = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "sequence", sequence);
@@ -144,6 +149,7 @@ struct RestoreEntry {
     fields(6, "fingerprint", fingerprint, kFingerprintBytesMax);
     fields.if_set(7, "donor", donor);
     fields(8, "linked_path", linked_path, limits::kPathBytesMax);
+    fields(9, "from_snapshot", from_snapshot);
   }
   bool operator==(const RestoreEntry&) const = default;
 };

@@ -16,6 +16,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/namespace/api/images/entry_image.h"
 #include "core/namespace/api/inode.h"
 
 namespace dogfs::metadata {
@@ -288,12 +289,15 @@ struct CopyFromSnapshot {
   std::optional<InodeAttributes> attributes = {};
   SnapshotFilePart part = {};
   std::optional<FileHandle> upload = {};  // the upload that holds the earlier parts
+  // At most one item, from cluster version 20 on. It replaces the first three fields.
+  std::vector<RestoreEntry> restored = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "no_replace", no_replace);
     fields(3, "attributes", attributes);
     fields(4, "part", part);
     fields(5, "upload", upload);
+    fields(6, "restored", restored, 1);
   }
   bool operator==(const CopyFromSnapshot&) const = default;
 };

@@ -70,7 +70,7 @@ void add_directory_image(const Tables& tables, InodeId id, bool exact, ImageFoun
                  .modified = row.modified,
                  .layout = row.layout(),
                  .quota = row.quota};
-  std::erase_if(found.image.attributes.labels, is_watch_label);
+  erase_label(found.image.attributes.labels, LabelKind::kXattr, kFeedLabel);
   if (!tables.settings().serves_mounts || found.dormant) return;
   found.partial = !exact && !tables.local().owns_slot(slot_of(id));
   if (const auto times = found.partial ? std::nullopt : tables.times(id)) {
@@ -87,6 +87,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
   found.more_names = static_cast<uint32_t>(row.posix.links.size());
   found.has_holes = row.data_bytes() < row.shown_length();
   found.partial = row.posix.link.has_value();
+  found.policy = row.policy;
   found.fingerprint = fingerprint_of(version.dentry.file(), row);
 
   Labels& labels = row.attributes.labels;

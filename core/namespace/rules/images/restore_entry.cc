@@ -107,7 +107,8 @@ Response restore_directory(Tables& tables, const EntryContext& entry,
   if (tables.dentry(id, kOwnObject)) note_own_object(tables, id, kOwnObject);
   if (tables.settings().serves_mounts)
     tables.put(id, TimesRow{image.names_modified.value_or(image.modified),
-                            image.changed.value_or(image.modified)});
+                            operation.from_snapshot ? entry.wall
+                                                    : image.changed.value_or(image.modified)});
   if (row.quota == image.quota) return Done{};
   return apply(tables, entry, SetQuota{operation.path, image.quota});
 }

@@ -37,7 +37,9 @@ Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryConte
   if (!tables.local().groups().has_inodes(slot_of(out.home_), kImageHolesMax))
     return fail(Code::kTooLarge, "the directory of {} has used up its file numbers",
                 shown(restored.path));
-  if (out.current_ && !out.mirrors() && !out.attributes_.mode)
+  out.changed_ = restored.image.changed;
+  if (restored.from_snapshot && tables.settings().serves_mounts) out.changed_ = entry.wall;
+  if (out.current_ && !out.mirrors() && !restored.from_snapshot && !out.attributes_.mode)
     copy_permissions(nullptr, out.current_->row, true, out.attributes_);
   if (out.key_) {
     TRY_VOID(out.find_among_versions(tables));
@@ -95,8 +97,8 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
 void RestoredPlace::describe(FileHandle file, FileRow& row) const {
   row.attributes = attributes_;
   if (!keeps_date_) row.modified = restored_->image.modified;
-  row.posix.changed = restored_->image.changed;
-  set_fingerprint(file, row, restored_->fingerprint);
+  row.posix.changed = changed_;
+  if (!restored_->from_snapshot) set_fingerprint(file, row, restored_->fingerprint);
 }
 
 bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {

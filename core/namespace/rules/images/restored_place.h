@@ -53,6 +53,7 @@ class RestoredPlace {
   InodeId home_;
   std::string name_;
   InodeAttributes attributes_;
+  std::optional<WallTime> changed_;
   std::optional<KeyPlace> key_;
   std::string id_;                   // the version id; empty: the bucket chooses it
   std::optional<Version> current_;   // the file that is currently at the destination

@@ -318,7 +318,10 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
   const std::optional<ObjectWrite> no_object;
   const auto condition =
       operation.no_replace ? PublishCondition::kIfAbsent : PublishCondition::kOverwrite;
-  TRY(to, Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, no_object));
+  TRY(to,
+      operation.restored.empty()
+          ? Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, no_object)
+          : Destination::of_restore(tables, entry, operation.restored.front(), no_keep));
   TRY_VOID(check_file_part(tables, part));
   drop_foreign_acl(part.packed.path, operation.path, part.head);
   forget_upload(part.packed.path, part.head);
@@ -327,6 +330,9 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
                     operation.attributes.value_or(without_lock(tables, part.head.attributes)),
                     Destination::Origin::kSnapshot));
   TRY(row, row_with_part(tables, entry, operation, part));
+  for (const RestoreEntry& restored : operation.restored)
+    if (restored.image.type != row.posix.type || !restored.image.holes.empty())
+      return damaged_file_part();
   TRY_VOID(check_blocks_of_part(tables, part));
   TRY_VOID(admit_file_part(tables, to, part));
   TRY_VOID(to.check_room(tables));

@@ -29,6 +29,9 @@ class Destination {
       return of_rewrite(tables, entry, wanted, put.keep, put.object);
     return find(tables, entry, wanted, put.keep, put.object);
   }
+  static Result<Destination> of_restore(const Tables& tables, const EntryContext& entry,
+                                        const RestoreEntry& restored,
+                                        const std::optional<Keep>& keep);
 
   // The refusal, if nothing may be stored here. No other method may be called then.
   std::optional<Response> refusal() const;
@@ -78,9 +81,6 @@ class Destination {
   static Result<Destination> of_rewrite(const Tables& tables, const EntryContext& entry,
                                         const PlaceWanted& wanted, const std::optional<Keep>& keep,
                                         const std::optional<ObjectWrite>& object);
-  static Result<Destination> of_restore(const Tables& tables, const EntryContext& entry,
-                                        const RestoreEntry& restored,
-                                        const std::optional<Keep>& keep);
   Result<> find_object(const Tables& tables, const ObjectWrite& object);
   std::optional<FileRow> replaced_row(const Tables& tables) const;
 

@@ -1,7 +1,6 @@
 #pragma once
-// NamePairs: compares a saved directory with a present directory, name by name. The saved side is a
-// tree snapshot or a backup: any reader with peek() and take() that sorts by rank_of(). It holds
-// one page of each side. The client and the reader outlive it; one call at a time.
+// NamePairs: compares a saved directory with a present directory, name by name. It holds one page
+// of each side. The client and the listing outlive it; one call at a time.
 
 #include <optional>
 #include <string>
@@ -11,14 +10,22 @@
 #include "nodes/client/procedures/deep_directories.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/procedures/restoring/live_entries.h"
+#include "nodes/client/procedures/restoring/saved_entry.h"
 
 namespace dogfs::procedures {
 
+// The entries of a directory in a snapshot or a backup, sorted by rank_of().
+class SavedListing {
+ public:
+  virtual ~SavedListing() = default;
+  virtual Task<Result<const SavedEntry*>> peek() = 0;  // null at the end
+  virtual SavedEntry take() = 0;
+};
+
 // One name with its entry in the snapshot or backup, its entry in the target, or both.
-template <class Saved>
 struct NamePair {
   std::string path;  // the entry's path in the restore's target
-  std::optional<Saved> saved = {};
+  std::optional<SavedEntry> saved = {};
   std::optional<metadata::ImageFound> present = {};
 
   bool saves_directory() const { return saved && saved->image.is_directory; }
@@ -38,12 +45,10 @@ struct NamePairsOptions {
   LiveEntries::Retry retry = {};
 };
 
-template <class Reader>
 class NamePairs {
  public:
-  using Pair = NamePair<decltype(std::declval<Reader>().take())>;
-
-  NamePairs(Reader& saved, nodes::Client& client, const Pair& directory, NamePairsOptions options)
+  NamePairs(SavedListing& saved, nodes::Client& client, const NamePair& directory,
+            NamePairsOptions options)
       : saved_(saved),
         path_(directory.path),
         options_(std::move(options)),
@@ -54,7 +59,7 @@ class NamePairs {
 
   // Returns the next name, or nothing at the end. The caller may change the entries that were
   // already returned, and may continue after an error of the snapshot's or backup's reader.
-  Task<Result<std::optional<Pair>>> next() {
+  Task<Result<std::optional<NamePair>>> next() {
     for (;;) {
       CO_TRY(saved, co_await saved_.peek());
       const bool is_saved = saved != nullptr && metadata::is_history(*saved) == options_.history;
@@ -64,7 +69,7 @@ class NamePairs {
       using metadata::rank_of;
       const bool takes_saved = is_saved && (!is_present_ || rank_of(*saved) <= rank_of(*present));
       const bool takes_present = is_present_ && (!is_saved || rank_of(*present) <= rank_of(*saved));
-      Pair pair{path_below(path_, takes_saved ? saved->name : present->name)};
+      NamePair pair{path_below(path_, takes_saved ? saved->name : present->name)};
       if (takes_saved) pair.saved = saved_.take();
       if (takes_present) pair.present = present_.take();
       if (takes_saved || options_.new_names) co_return std::move(pair);
@@ -82,7 +87,7 @@ class NamePairs {
     co_return entry;
   }
 
-  Reader& saved_;
+  SavedListing& saved_;
   const std::string path_;
   const NamePairsOptions options_;
   LiveEntries present_;

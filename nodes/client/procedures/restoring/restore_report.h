@@ -24,6 +24,8 @@ struct RestoreReport {
   std::function<void(const std::string&)> note = [](const std::string&) {};
   // Called before the first change, with the snapshot that undoes the restore.
   std::function<void(const metadata::TreeSnapshot&)> saved = [](const metadata::TreeSnapshot&) {};
+  // Names each file or directory that is restored or removed.
+  std::function<void(const std::string& path, bool is_removed)> step = [](const auto&, bool) {};
   // Names the user in the record of an access key. The record itself is never reported.
   std::function<std::string(std::string_view)> key_holder = {};
 

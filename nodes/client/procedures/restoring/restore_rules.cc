@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/users_directory.h"
 #include "nodes/client/procedures/paths.h"
@@ -68,7 +69,8 @@ bool is_s3_setting(std::string_view directory, const metadata::Label& label) {
   if (parent_path(directory) != "/" || directory == "/") return false;
   return label.kind == metadata::LabelKind::kTag ||
          (is_s3_label(label) && label.name != metadata::kImpliedLabel &&
-          label.name != metadata::kOwnLabel && !label.name.starts_with("s3.restore"));
+          label.name != metadata::kOwnLabel && !label.name.starts_with("s3.restore") &&
+          !is_watch_label(label));
 }
 
 std::string RestoreRules::saved_path(std::string_view path) const {
@@ -86,7 +88,7 @@ metadata::EntryImage RestoreRules::directory(std::string_view path, metadata::En
       if (!is_s3_label(label)) return false;
       if (!is_bucket || !was_bucket) return is_bucket || was_bucket;
       return !settings && label.name != metadata::kPublicAccessLabel &&
-             !(versions && enables_versions(label));
+             label.name != metadata::kVersioningLabel && !(locks && enables_versions(label));
     });
     // A directory that is restored to another place loses its exemption from encryption.
     if (!settings && saved.layout.encryption_key == "") saved.layout.encryption_key.reset();
@@ -104,7 +106,7 @@ metadata::EntryImage RestoreRules::directory(std::string_view path, metadata::En
 metadata::InodeAttributes RestoreRules::file(std::string_view path,
                                              metadata::InodeAttributes saved) const {
   if (in_place()) return saved;
-  if (!versions && MUTANT("M4601", "a clone loses its owners")) saved.owner.clear();
+  if (MUTANT("M4601", "a clone loses its owners")) saved.owner.clear();
   if (!settings && top_level_of(saved_path(path)) != top_level_of(path))
     erase_label(saved.labels, metadata::LabelKind::kXattr, metadata::kAclLabel);
   return saved;

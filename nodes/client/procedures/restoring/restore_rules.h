@@ -16,7 +16,7 @@ struct RestoreRules {
   std::string to;
   bool removes = false;       // names that were not saved are removed
   bool settings = false;      // existing and renamed directories get their saved settings
-  bool versions = false;      // noncurrent versions are restored
+  bool locks = false;         // object lock follows a bucket to another name
   bool allow_public = false;  // private files may go into a public bucket
 
   bool in_place() const { return from == to; }

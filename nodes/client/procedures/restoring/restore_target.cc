@@ -8,6 +8,7 @@
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"
+#include "nodes/client/procedures/job_pool.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/procedures/restoring/live_entries.h"
 #include "nodes/client/procedures/restoring/public_buckets.h"
@@ -59,20 +60,33 @@ Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, Rest
   co_return parents;
 }
 
+Task<Result<std::vector<metadata::TreeSnapshot>>> mirror_snapshots(nodes::Client& client,
+                                                                   std::string directory) {
+  CO_TRY(all, co_await nodes::list_tree_snapshots(client));
+  std::erase_if(all, [&](const metadata::TreeSnapshot& old) {
+    return old.origin != metadata::SnapshotOrigin::kRestore || old.path != directory ||
+           !old.name.starts_with("before-mirror");
+  });
+  co_return all;
+}
+
 Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
-                                                 bool is_routine) {
+                                                 bool is_routine,
+                                                 std::optional<std::string> unfinished) {
   const metadata::CreateTreeSnapshot wanted{.path = directory,
                                             .name = is_routine ? "before-mirror" : "before-restore",
                                             .origin = metadata::SnapshotOrigin::kRestore};
+  if (unfinished && MUTANT("M8000", "a repeated mirror deletes the last whole state"))
+    unfinished.reset();
   // Delete the old snapshots first, so that the limit on snapshots cannot stop a standby's mirror.
   if (is_routine && !MUTANT("M6715", "the snapshots of a standby pile up")) {
-    CO_TRY(all, co_await nodes::list_tree_snapshots(client));
+    CO_TRY(all, co_await mirror_snapshots(client, directory));
     for (const metadata::TreeSnapshot& old : all) {
-      if (old.origin != wanted.origin || old.path != directory ||
-          !old.name.starts_with(wanted.name))
-        continue;
+      if (old.name == unfinished) co_return old;
+      if (unfinished) continue;
+      // A snapshot that is held or protected stays until a later mirror.
       const auto deleted = co_await nodes::delete_tree_snapshot(client, old.number);
-      if (!deleted && !deleted.error().is(Code::kNotFound)) co_return fail(deleted.error());
+      if (!deleted && is_transient(deleted.error())) co_return fail(deleted.error());
     }
   }
   auto saved = co_await create_dated_snapshot(client.put_parts().env, client, wanted);

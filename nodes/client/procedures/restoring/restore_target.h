@@ -26,10 +26,16 @@ Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, Rest
                                                      std::vector<metadata::EntryImage> saved,
                                                      metadata::EntryImage& top);
 
+// The snapshots `before-mirror-…` of the directory, oldest first.
+Task<Result<std::vector<metadata::TreeSnapshot>>> mirror_snapshots(nodes::Client& client,
+                                                                   std::string directory);
+
 // Takes a snapshot `before-restore-…` of the directory. If `is_routine`, the name is
-// `before-mirror-…`, and the directory's earlier snapshots with that name are deleted.
+// `before-mirror-…`, and the snapshot replaces the earlier snapshots of that name. But after an
+// `unfinished` mirror those have the last whole state: they stay, and its own is returned again.
 Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
-                                                 bool is_routine = false);
+                                                 bool is_routine,
+                                                 std::optional<std::string> unfinished);
 
 // Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name and path.
 Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,

@@ -80,4 +80,19 @@ Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) 
   co_return std::move(status);
 }
 
+Task<Result<std::vector<std::string>>> unrestored_settings(nodes::Client& client) {
+  CO_TRY(status, co_await client.cluster_status());
+  CO_TRY(schedules, co_await read_schedules(client));
+  std::vector<std::string> out{"the default storage policy " + status.settings.policy.text()};
+  if (const uint64_t seconds = status.settings.trash_seconds; seconds > 0)
+    out.push_back(fmt::format("a trash of {} s", seconds));
+  for (const metadata::Schedule& schedule : schedules)
+    if (schedule.kind == metadata::ScheduleKind::kSnapshots && out.size() < limits::kListPageMax)
+      out.push_back(fmt::format("snapshots of {:?} every {} s (keep {})", schedule.name,
+                                schedule.every_seconds,
+                                schedule.keep.empty() ? "all" : schedule.keep));
+  std::ranges::sort(out);
+  co_return out;
+}
+
 }  // namespace dogfs::procedures

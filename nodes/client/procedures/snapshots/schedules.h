@@ -22,5 +22,8 @@ Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBack
 Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& client);
 // Client::cluster_status() with the cluster's time and the schedules. A user is shown no schedule.
 Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client);
+// The sorted settings of the cluster that belong to no directory, in words. Backups record them, so
+// that a standby can say which it lacks; the words therefore never change.
+Task<Result<std::vector<std::string>>> unrestored_settings(nodes::Client& client);
 
 }  // namespace dogfs::procedures

@@ -126,12 +126,13 @@ Task<Result<void>> restore_snapshot_file(RestCall& call) {
   if (present && !flag_of(body, "replace"))
     co_return fail(Code::kExists, "{} exists; replace it, or give another path",
                    metadata::shown(to));
-  CO_TRY(done, co_await procedures::restore_tree_snapshot(
-                   call.env, call.client,
-                   {.snapshot = snapshot, .path = path, .to = to, .removes = false}));
-  if (done.failure) co_return fail(*done.failure);
   nlohmann::json answer{{"path", to}};
-  if (done.saved) answer["saved"] = done.saved->name;
+  Result<void> outcome;
+  procedures::RestoreOptions options{.to = to};
+  options.observer.fails = [&](const Error& error) { outcome = fail(error); };
+  options.report.saved = [&](const metadata::TreeSnapshot& saved) { answer["saved"] = saved.name; };
+  CO_TRY_VOID(co_await procedures::restore_tree_snapshot(call.client, snapshot, path, options));
+  CO_TRY_VOID(outcome);
   co_return co_await call.answer(std::move(answer));
 }
 

@@ -4,9 +4,11 @@
 #include <map>
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
@@ -63,6 +65,7 @@ class StandbyRounds final : public BackupRounds {
     if (const auto count = std::ranges::count(snapshots, standby_, &metadata::TreeSnapshot::path);
         count > 2)
       violations_.add(Oracle::kBackup, "mirrors have left {} snapshots of {}", count, standby_);
+    CO_TRY_VOID(co_await clone_from_snapshot(tree));
     CO_TRY_VOID(co_await fail_back(std::move(tree)));
     co_return co_await (versioned_ ? mirror_over_legal_hold(again.manifest.number)
                                    : mirror_deep_tree());
@@ -171,6 +174,22 @@ class StandbyRounds final : public BackupRounds {
                       "a second mirror of backup {} of {} would write {} files and remove {}",
                       number, top_, left.files, left.removed);
     co_return Result<void>();
+  }
+
+  // A snapshot brings back all that a backup does, versions included.
+  Task<Result<void>> clone_from_snapshot(TreeDescription tree) {
+    CO_TRY(status, co_await client_.cluster_status());
+    if (status.settings.cluster_version < metadata::kNeededDataVersion) co_return Result<void>();
+    const std::string name = fmt::format("clone-{:x}", random_.next());
+    CO_TRY(made, co_await nodes::create_tree_snapshot(client_, {top_, name}));
+    Result<void> outcome;
+    procedures::RestoreOptions options{.to = top_ + '-' + name, .settings = true};
+    options.observer.fails = [&](const Error& error) { outcome = fail(error); };
+    CO_TRY_VOID(co_await procedures::restore_tree_snapshot(client_, {made.number, name, top_}, top_,
+                                                           options));
+    CO_TRY_VOID(outcome);
+    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client_, made.number));
+    co_return co_await compare(site_.newest(), std::move(tree), options.to);
   }
 
   Task<bool> has_link_outside(TreeDescription tree) {

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <set>
 
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 
 namespace dogfs::sim {
@@ -16,7 +17,9 @@ class RestoreCheck {
  public:
   RestoreCheck(Program& program, const RestoreSource& source, DrawnRestore request)
       : program_(program), source_(source), request_(std::move(request)) {
-    request_.report.saved = [this](const metadata::TreeSnapshot& saved) { undo_ = saved; };
+    request_.report.saved = [this](const metadata::TreeSnapshot& saved) {
+      undos_.push_back(saved);
+    };
     request_.report.change = [this](const procedures::SettingChange& change) {
       if (!change.kept) reported_.insert(fmt::format("{} {}", change.path, change.setting));
     };
@@ -28,16 +31,14 @@ class RestoreCheck {
 
   size_t entries_after() const { return after_.below(program_.top).size(); }
 
-  // A quota stops a restore at a point that depends on its order, which the model does not know.
-  // A backup's restore gives a new directory its quota last, and a mirror lifts the quotas below
-  // its top.
+  // A restore gives a new directory its quota last, and a mirror lifts the quotas below its top.
   bool may_exceed_quota() const {
     const auto binds = [this](const auto& named) {
       const auto& [path, entry] = named;
       const PromisedUse old = before_.use(path), use = after_.use(path);
       return (metadata::is_at_or_below(path, request_.to) || request_.to.starts_with(path + '/')) &&
              !(source_.is_backup && request_.removes && path > request_.to) &&
-             !(source_.is_backup && !before_.has_directory(path) && path >= request_.to) &&
+             (before_.has_directory(path) || path < request_.to) &&
              (old.entries + use.entries > entry.settings.quota.entries.value_or(UINT64_MAX) ||
               old.bytes_max + use.bytes_max > entry.settings.quota.bytes.value_or(UINT64_MAX));
     };
@@ -45,7 +46,20 @@ class RestoreCheck {
            std::ranges::any_of(after_.entries, binds);
   }
 
+  // Whether the model knows if the restore fits. Hard links and open append blocks are charged
+  // late, saved settings replace quotas, and a name that is in the way fails its whole tree.
+  bool knows_quotas() const {
+    const auto is_exact = [](const auto& named) {
+      return !named.second.was_linked && named.second.unsealed_bytes == 0;
+    };
+    return program_.is_alone && !request_.settings && !prediction_.must_fail &&
+           before_.has_directory(directory_above(request_.to)) &&
+           std::ranges::all_of(before_.entries, is_exact) &&
+           std::ranges::all_of(source_.tree.entries, is_exact);
+  }
+
   Task<> run() {
+    prediction_.may_fail_if(ends_above_quota(), Code::kNoSpace);
     const auto older = co_await nodes::list_tree_snapshots(program_.client);
     std::optional<std::set<std::string>> announced;
     if (request_.dry_run && !prediction_.must_fail) {
@@ -58,12 +72,18 @@ class RestoreCheck {
     int attempts = 1;
     for (; !program_.has_ended(); ++attempts) {
       prediction_.is_long = attempts == 1;
-      const CallEnd end = co_await program_.attempt(prediction_, source_.restore(request_));
+      const CallEnd end = co_await program_.attempt(prediction_, send());
       if (end == CallEnd::kDone || end == CallEnd::kRefused) break;
       co_await program_.await_calm();
       co_await program_.env.sleep(1s);
       if (attempts == kProgramRestoreAttemptsMax)
         program_.report(Oracle::kErrors, "the " + prediction_.text + " keeps failing");
+    }
+    if (lacks_room_ && ends_above_quota()) {
+      ++program_.tally["restores_without_room"];
+      co_await program_.compare("after the refused " + prediction_.text, program_.tree,
+                                program_.top);
+      co_return;
     }
     if (!co_await check_tree()) co_return;
     if (const auto left = co_await nodes::list_tree_snapshots(program_.client);
@@ -76,12 +96,13 @@ class RestoreCheck {
           complain("deletes the snapshot " + old.name);
     ++program_.tally[source_.is_backup ? "backups_restored" : "restores_judged"];
     program_.tally["restores_cut_off"] += attempts > 1 ? 1 : 0;
+    if (!prediction_.must_fail) co_await check_undo();
     if (attempts > 1 || prediction_.must_fail) co_return;
     std::vector<std::string> differing;
     std::ranges::set_symmetric_difference(announced.value_or(reported_), reported_,
                                           std::back_inserter(differing));
     if (!differing.empty()) complain("disagrees with its dry run about " + differing[0]);
-    co_await check_reports();
+    check_reports();
     // A second restore finds no difference, unless encryption has separated hard links.
     if (program_.has_encryption || !program_.is_alone || program_.random.chance(4, 5)) co_return;
     request_.saves_target = false;
@@ -92,6 +113,22 @@ class RestoreCheck {
  private:
   void complain(const std::string& flaw) {
     program_.report(Oracle::kBackup, fmt::format("the {} {}", prediction_.text, flaw));
+  }
+
+  ProgramCall send() {
+    const auto done = co_await source_.restore(request_);
+    lacks_room_ = !done && done.error().is(Code::kNoSpace);
+    co_return done;
+  }
+
+  bool ends_above_quota() const {
+    return std::ranges::any_of(before_.entries, [this](const auto& named) {
+      const metadata::Quota& quota = named.second.settings.quota;
+      if (!after_.has_directory(named.first)) return false;
+      const PromisedUse use = after_.use(named.first);
+      return use.entries > quota.entries.value_or(UINT64_MAX) ||
+             use.bytes_max > quota.bytes.value_or(UINT64_MAX);
+    });
   }
 
   void predict() {
@@ -173,22 +210,31 @@ class RestoreCheck {
     co_return !program_.has_ended();
   }
 
-  Task<> check_reports() {
-    bool has_changed = false;
-    for (const std::string& path : before_.below(request_.to)) {
-      const ProgramEntry& old = *before_.find(path);
-      const ProgramEntry* entry = after_.find(path);
-      has_changed = has_changed || entry == nullptr || entry->describe() != old.describe();
-      if (old.is_directory() && after_.has_directory(path) &&
-          old.attributes.mode != entry->attributes.mode && !reported_.contains(path + " mode"))
+  void check_reports() {
+    for (const std::string& path : before_.below(request_.to))
+      if (before_.has_directory(path) && after_.has_directory(path) &&
+          before_.find(path)->attributes.mode != after_.find(path)->attributes.mode &&
+          !reported_.contains(path + " mode"))
         complain("does not report the new mode of " + path);
-    }
-    if (!has_changed || !request_.saves_target) co_return;
-    if (undo_.number == 0) co_return complain("cannot be undone");
-    if (discards_work_ && !undo_.name.starts_with("before-restore"))
+  }
+
+  // However often the restore was repeated, the oldest of its snapshots has the state before it.
+  Task<> check_undo() {
+    const auto has_changed = [this](const std::string& path) {
+      return !after_.entries.contains(path) ||
+             after_.find(path)->describe() != before_.find(path)->describe();
+    };
+    if (!request_.saves_target || std::ranges::none_of(before_.below(request_.to), has_changed))
+      co_return;
+    const auto left = co_await nodes::list_tree_snapshots(program_.client);
+    if (!left) co_return;
+    const auto number = &metadata::TreeSnapshot::number;
+    const auto undo = std::ranges::find_first_of(undos_, *left, {}, number, number);
+    if (undo == undos_.end()) co_return complain("cannot be undone");
+    if (discards_work_ && !undo->name.starts_with("before-restore"))
       complain("leaves its undo to the next mirror");
     co_await program_.compare("in the snapshot before the " + prediction_.text, undone_,
-                              request_.to, undo_.number);
+                              request_.to, undo->number);
   }
 
   Program& program_;
@@ -198,7 +244,8 @@ class RestoreCheck {
   const ProgramTree before_ = program_.tree;
   ProgramTree after_ = before_;
   ProgramTree undone_ = program_.saved_tree();
-  metadata::TreeSnapshot undo_;
+  std::vector<metadata::TreeSnapshot> undos_;
+  bool lacks_room_ = false;
   bool discards_work_ = false;
   std::set<std::string> reported_;
 };
@@ -215,6 +262,23 @@ ProgramCall make_restore_target(Program& program, std::string path) {
 
 }  // namespace
 
+ProgramCall restore_snapshot(nodes::Client& client, metadata::TreeSnapshot snapshot,
+                             DrawnRestore drawn) {
+  Result<void> outcome;
+  procedures::RestoreOptions options{.to = drawn.to,
+                                     .removes = drawn.removes,
+                                     .dry_run = drawn.dry_run,
+                                     .settings = drawn.settings,
+                                     .allow_public = drawn.allow_public,
+                                     .saves_target = drawn.saves_target,
+                                     .report = drawn.report};
+  options.observer.fails = [&](const Error& error) {
+    if (outcome || outcome.error().is(Code::kExists)) outcome = fail(error);
+  };
+  CO_TRY_VOID(co_await procedures::restore_tree_snapshot(client, snapshot, drawn.from, options));
+  co_return outcome;
+}
+
 Task<> restore_anywhere(Program& program, RestoreSource source) {
   Random& random = program.random;
   DrawnRestore request;
@@ -228,7 +292,7 @@ Task<> restore_anywhere(Program& program, RestoreSource source) {
   request.force = random.chance(3, 4);
   RestoreCheck check(program, source, request);
   if (check.entries_after() <= std::max(kProgramEntriesMax, program.tree.entries.size()) &&
-      !check.may_exceed_quota())
+      (!check.may_exceed_quota() || check.knows_quotas()))
     co_await check.run();
 }
 

@@ -26,6 +26,9 @@ struct RestoreSource {
   std::function<ProgramCall(DrawnRestore)> restore;
 };
 
+// Restores from a snapshot, and returns the gravest failure.
+ProgramCall restore_snapshot(nodes::Client& client, metadata::TreeSnapshot snapshot,
+                             DrawnRestore drawn);
 // Restores any part of the source to any path.
 Task<> restore_anywhere(Program& program, RestoreSource source);
 // Restores all of the source to a new path, and removes the copy.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "nodes/client/procedures/snapshots/snapshot_restore.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "sim/run/workloads/programs/restore_step.h"
 
@@ -219,17 +218,7 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
   }
 
   ProgramCall send_restore(Number number, DrawnRestore drawn) {
-    procedures::SnapshotRestore request{kept_.at(number).record, drawn.from,         drawn.to,
-                                        drawn.removes,           drawn.saves_target, drawn.dry_run};
-    request.settings = drawn.settings;
-    request.allow_public = drawn.allow_public;
-    request.report = drawn.report;
-    Result<void> outcome;
-    request.on_failure = [&](const Error& error) {
-      if (outcome || outcome.error().is(Code::kExists)) outcome = fail(error);
-    };
-    CO_TRY_VOID(co_await procedures::restore_tree_snapshot(program_.env, client_, request));
-    co_return outcome;
+    return restore_snapshot(client_, kept_.at(number).record, std::move(drawn));
   }
 
   RestoreSource source_of(Number number) {

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/labels.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/directories.h"
@@ -191,9 +192,12 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
 Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot kept,
                                            std::string path, std::string to,
                                            Violations& violations) {
-  const procedures::SnapshotRestore request{{kept.number, "kept", kept.path}, path, to};
-  CO_TRY(done, co_await procedures::restore_tree_snapshot(desk.env, desk.client, request));
-  if (done.failure) co_return fail(*done.failure);
+  Result<void> outcome;
+  procedures::RestoreOptions options{.to = to, .removes = true};
+  options.observer.fails = [&](const Error& error) { outcome = fail(error); };
+  CO_TRY_VOID(co_await procedures::restore_tree_snapshot(
+      desk.client, {kept.number, "kept", kept.path}, path, options));
+  CO_TRY_VOID(outcome);
   TreeOfMoment wanted, found;
   add_tree_of_moment(*kept.then, path, wanted);
   wanted.erase(path);
@@ -214,6 +218,8 @@ Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot ke
     CO_TRY(copy, co_await desk.client.attributes(restored));  // a listing omits the labels
     // A restored file keeps its ETag in a label.
     erase_label(copy.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel);
+    // Below cluster version 20, a file that was stored anew gets the label of a backup's restore.
+    erase_label(copy.inode.labels, metadata::LabelKind::kXattr, metadata::kRestoredLabel);
     if (copy.kind != then.kind || copy.inode != then.inode) report(name);
     CO_TRY_VOID(co_await check_filled_file(desk.client, restored, then, violations));
   }

@@ -30,8 +30,8 @@ struct SnapshotRestoreRequest {
 };
 
 void print_snapshot_restored(Output& output, const RestorePrinter& printer,
-                             const procedures::SnapshotRestore& asked,
-                             const procedures::SnapshotRestored& done) {
+                             const procedures::RestoreOptions& asked,
+                             const procedures::RestoreSummary& done) {
   nlohmann::json row{{"to", asked.to},
                      {"files", done.files},
                      {"bytes", done.bytes},
@@ -39,7 +39,7 @@ void print_snapshot_restored(Output& output, const RestorePrinter& printer,
                      {"removals", done.removed},
                      {"same", done.unchanged},
                      {"separated_links", done.separated_links},
-                     {"failures", done.failures}};
+                     {"failures", done.failed}};
   printer.summarise(row);
   output.object(row);
   output.line(fmt::format(
@@ -53,40 +53,35 @@ void print_snapshot_restored(Output& output, const RestorePrinter& printer,
 }
 
 Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreRequest request) {
-  using Step = procedures::SnapshotRestore::Step;
   Output& output = context.output;
   if (request.keep_new && request.remove)
     co_return fail(Code::kInvalid, "--keep-new and --delete contradict each other; give only one");
   CO_TRY(path, remote_path(request.path));
   CO_TRY(to, request.to ? remote_destination(*request.to, path) : path);
   CO_TRY(snapshot, co_await nodes::find_tree_snapshot(context.client, path, request.name));
-  const auto print_step = [&](Step step, const std::string& changed) {
-    const char* verb = step == Step::kRemoved ? "remove" : "restore";
-    if (!request.verbose && !request.dry_run) return;
-    output.object({{verb, changed}});
-    output.line(fmt::format("{} {}", verb, printable(changed)));
-  };
   RestorePrinter printer(output, request.cluster, request.dry_run);
-  const procedures::SnapshotRestore asked{
-      .snapshot = snapshot,
-      .path = path,
+  procedures::RestoreOptions asked{
       .to = to,
       .removes = request.to ? request.remove : !request.keep_new,
-      .saves_target = !request.no_snapshot,
       .dry_run = request.dry_run,
-      .on_step = print_step,
-      .on_failure = [&](const Error& error) { output.error(error); },
-      .settings = request.settings,
       .users = request.users,
+      .settings = request.settings,
       .allow_public = request.allow_public,
+      .saves_target = !request.no_snapshot,
+      .observer = {.fails = [&](const Error& error) { output.error(error); }},
       .report = printer.report()};
-  CO_TRY(done, co_await procedures::restore_tree_snapshot(context.env, context.client, asked));
-  printer.saved = done.saved;
+  if (request.verbose || request.dry_run)
+    asked.report.step = [&](const std::string& changed, bool is_removed) {
+      const char* verb = is_removed ? "remove" : "restore";
+      output.object({{verb, changed}});
+      output.line(fmt::format("{} {}", verb, printable(changed)));
+    };
+  CO_TRY(done, co_await procedures::restore_tree_snapshot(context.client, snapshot, path, asked));
   print_snapshot_restored(output, printer, asked, done);
-  if (!done.failure) co_return Result<void>();
-  co_return fail(done.failure->code,
+  if (done.failed == 0) co_return Result<void>();
+  co_return fail(done.first_failure,
                  "the restore is incomplete after {}; run the command again to continue",
-                 counted(done.failures, "error"));
+                 counted(done.failed, "error"));
 }
 
 }  // namespace

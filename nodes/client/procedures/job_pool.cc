@@ -1,4 +1,4 @@
-#include "nodes/backup/job_pool.h"
+#include "nodes/client/procedures/job_pool.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 #include "core/base/limits.h"
 
-namespace dogfs::backup {
+namespace dogfs::procedures {
 namespace {
 
 // The memory for concurrent file jobs: enough for 48 small files, or three large files.
@@ -73,4 +73,4 @@ void JobPool::stop(const Error& error) {
   if (state_) state_ = fail(error);
 }
 
-}  // namespace dogfs::backup
+}  // namespace dogfs::procedures

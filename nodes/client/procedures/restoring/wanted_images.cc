@@ -1,4 +1,4 @@
-#include "nodes/backup/restore/wanted_images.h"
+#include "nodes/client/procedures/restoring/wanted_images.h"
 
 #include <algorithm>
 #include <string_view>
@@ -6,16 +6,19 @@
 
 #include <fmt/format.h>
 
+#include "core/base/mutation.h"
+#include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/placement/placement.h"
 
-namespace dogfs::backup {
+namespace dogfs::procedures {
 
 using metadata::EntryImage;
 
 namespace {
 
+constexpr auto kOwnLabelKind = metadata::LabelKind::kXattr;
 // This label marks a directory that a restore has created, until it gets its saved quota.
 constexpr std::string_view kQuotaDueLabel = "s3.restore-quota";
 constexpr std::string_view kUnfitPolicyLabel = "s3.restore-policy";
@@ -43,18 +46,17 @@ void keep_longer_retention(const metadata::Labels& present, metadata::Labels& la
   const metadata::RetentionLabel saved = retention_of(labels).value_or(*running);
   const metadata::RetentionLabel kept{std::max(running->mode, saved.mode),
                                       std::max(running->until, saved.until)};
-  set_label(labels, metadata::LabelKind::kXattr, metadata::kRetentionLabel, kept.label().value);
+  set_label(labels, kOwnLabelKind, metadata::kRetentionLabel, kept.label().value);
 }
 
 }  // namespace
 
 void WantedImages::fit_policy(EntryImage& image) const {
-  constexpr auto kKind = metadata::LabelKind::kXattr;
   auto& policy = image.layout.policy;
-  if (const auto text = find_label(image.attributes.labels, kKind, kUnfitPolicyLabel)) {
+  if (const auto text = find_label(image.attributes.labels, kOwnLabelKind, kUnfitPolicyLabel)) {
     if (const auto original = placement::Policy::parse(*text); original && !policy)
       policy = *original;
-    erase_label(image.attributes.labels, kKind, kUnfitPolicyLabel);
+    erase_label(image.attributes.labels, kOwnLabelKind, kUnfitPolicyLabel);
   }
   if (!policy || placement::check_fits(cluster.map, *policy)) return;
   note(
@@ -62,43 +64,66 @@ void WantedImages::fit_policy(EntryImage& image) const {
                   "policy of the directory above",
                   policy->text()));
   if (image.is_directory)
-    set_label(image.attributes.labels, kKind, kUnfitPolicyLabel, policy->text());
+    set_label(image.attributes.labels, kOwnLabelKind, kUnfitPolicyLabel, policy->text());
   policy.reset();
 }
 
-EntryImage WantedImages::directory(const RecordPair& pair) const {
+// A standby must not notify for each file that a mirror writes, so saved rules arrive inactive.
+void WantedImages::deactivate_rules(const NamePair& pair, metadata::Labels& labels) const {
+  const metadata::Labels own =
+      pair.has_directory() ? pair.present->image.attributes.labels : metadata::Labels();
+  for (const auto& [active, inactive] : metadata::kInactiveRuleLabels) {
+    const auto saved = find_label(labels, kOwnLabelKind, active);
+    const auto present = find_label(own, kOwnLabelKind, active);
+    erase_label(labels, kOwnLabelKind, active);
+    if (present) set_label(labels, kOwnLabelKind, active, *present);
+    if (saved && !present) set_label(labels, kOwnLabelKind, inactive, *saved);
+    if (present) erase_label(labels, kOwnLabelKind, inactive);
+    if (active == metadata::kNotificationLabel && saved && saved != present)
+      note(fmt::format("the saved rules for webhooks of the bucket {:?} {}", pair.path,
+                       present ? "are left out, because it has other rules"
+                               : "send no event until: dogfs admin webhook activate"));
+  }
+}
+
+EntryImage WantedImages::directory(const NamePair& pair) const {
   EntryImage saved = pair.saved->image;
   const EntryImage* present = pair.present_image();
   fit_policy(saved);
+  erase_label(saved.attributes.labels, kOwnLabelKind, kUnfinishedMirrorLabel);
+  if (unfinished_mirror && pair.path == rules.to)
+    set_label(saved.attributes.labels, kOwnLabelKind, kUnfinishedMirrorLabel, *unfinished_mirror);
+  EntryImage wanted = is_mirror ? saved : rules.directory(pair.path, saved, present);
+  deactivate_rules(pair, wanted.attributes.labels);
   // The top of a standby keeps the layout and the quota that its administrator has added.
-  if (rules.removes)
-    return present != nullptr && pair.path == rules.to ? with_settings_of(*present, saved) : saved;
-  EntryImage wanted = rules.directory(pair.path, saved, present);
+  if (is_mirror)
+    return present != nullptr && pair.path == rules.to ? with_settings_of(*present, wanted)
+                                                       : wanted;
   if (is_new_cluster && pair.path == "/") wanted = with_settings_of(saved, std::move(wanted));
   if (has_label(wanted.attributes.labels, kQuotaDueLabel) && wanted.quota == metadata::Quota())
     wanted.quota = saved.quota;
-  erase_label(wanted.attributes.labels, metadata::LabelKind::kXattr, kQuotaDueLabel);
+  erase_label(wanted.attributes.labels, kOwnLabelKind, kQuotaDueLabel);
   return wanted;
 }
 
-EntryImage WantedImages::unfinished_directory(const RecordPair& pair, bool needs_space) const {
+EntryImage WantedImages::unfinished_directory(const NamePair& pair, bool needs_space) const {
   EntryImage image = directory(pair);
   const bool is_standbys_own =
-      pair.path == rules.to && pair.saved->image.quota == metadata::Quota();
+      is_mirror && pair.path == rules.to && pair.saved->image.quota == metadata::Quota();
   const bool lifts_quota =
       !pair.has_directory() || (rules.settings && needs_space && !is_standbys_own);
   metadata::Quota meanwhile = lifts_quota ? metadata::Quota() : pair.present->image.quota;
   // A limit that only the standby has is recorded nowhere else, so it must stay.
-  if (rules.removes && pair.path == rules.to) {
+  if (is_mirror && pair.path == rules.to) {
     if (!pair.saved->image.quota.bytes) meanwhile.bytes = image.quota.bytes;
     if (!pair.saved->image.quota.entries) meanwhile.entries = image.quota.entries;
   }
-  if (std::exchange(image.quota, meanwhile) != meanwhile && !rules.removes)
-    set_label(image.attributes.labels, metadata::LabelKind::kXattr, kQuotaDueLabel, "");
+  if (std::exchange(image.quota, meanwhile) != meanwhile && !is_mirror)
+    set_label(image.attributes.labels, kOwnLabelKind, kQuotaDueLabel, "");
   return image;
 }
 
-void WantedImages::adapt_file(RecordPair& pair, placement::Policy inherited,
+void WantedImages::adapt_file(NamePair& pair, placement::Policy inherited,
                               bool keeps_versions) const {
   EntryImage& image = pair.saved->image;
   if (image.layout.policy && !inherited.is_weaker_than(*image.layout.policy))
@@ -107,19 +132,18 @@ void WantedImages::adapt_file(RecordPair& pair, placement::Policy inherited,
   metadata::InodeAttributes& inode = image.attributes;
   inode = rules.file(pair.path, std::move(inode));
   // A version that leaves its bucket is like a copy: it has no id and no lock.
-  if (!keeps_versions && has_label(inode.labels, metadata::kVersionLabel)) {
-    erase_label(inode.labels, metadata::LabelKind::kXattr, metadata::kVersionLabel);
+  if (!rules.locks || (!keeps_versions && has_label(inode.labels, metadata::kVersionLabel)))
     std::erase_if(inode.labels, metadata::is_lock_label);
-  }
+  if (!keeps_versions) erase_label(inode.labels, kOwnLabelKind, metadata::kVersionLabel);
   if (!pair.has_file()) return;
   const metadata::InodeAttributes& present = pair.present->image.attributes;
   if (version_id_of(image) == version_id_of(pair.present->image)) {
     keep_longer_retention(present.labels, inode.labels, now);
-    if (!rules.removes && has_legal_hold(present.labels))
-      set_label(inode.labels, metadata::LabelKind::kXattr, metadata::kLegalHoldLabel, "ON");
+    if (!is_mirror && has_legal_hold(present.labels))
+      set_label(inode.labels, kOwnLabelKind, metadata::kLegalHoldLabel, "ON");
   }
   // A file that was saved without a mode stays as private as the file that it replaces.
-  if (rules.removes || inode.mode || !present.mode) return;
+  if (is_mirror || is_snapshot || inode.mode || !present.mode) return;
   if (inode.owner.empty()) inode.owner = present.owner;
   if (inode.group.empty()) inode.group = present.group;
   inode.mode = static_cast<uint16_t>(*present.mode & 0644);
@@ -127,11 +151,21 @@ void WantedImages::adapt_file(RecordPair& pair, placement::Policy inherited,
 }
 
 std::string version_id_of(const EntryImage& image) {
-  return find_label(image.attributes.labels, metadata::LabelKind::kXattr, metadata::kVersionLabel)
+  return find_label(image.attributes.labels, kOwnLabelKind, metadata::kVersionLabel)
       .value_or("null");
 }
 
-bool images_match(EntryImage one, EntryImage other) {
+bool WantedImages::match(EntryImage one, EntryImage other) const {
+  if (is_snapshot && MUTANT("M4602", "a restore compares only lengths and times"))
+    one.attributes.labels = other.attributes.labels;
+  if (is_snapshot) one.changed = other.changed = WallTime();
+  if (is_snapshot && !one.is_directory) one.attributes.accessed = other.attributes.accessed;
+  // An earlier restore has added the version under a new id, perhaps with the default retention.
+  if (!is_mirror && version_id_of(one) != version_id_of(other))
+    for (EntryImage* image : {&one, &other})
+      std::erase_if(image->attributes.labels, [](const metadata::Label& label) {
+        return is_lock_label(label) || label.name == metadata::kVersionLabel;
+      });
   for (EntryImage* image : {&one, &other}) {
     image->changed = image->changed.value_or(image->modified);
     image->names_modified = image->names_modified.value_or(image->modified);
@@ -141,4 +175,4 @@ bool images_match(EntryImage one, EntryImage other) {
   return one == other;
 }
 
-}  // namespace dogfs::backup
+}  // namespace dogfs::procedures
