@@ -117,26 +117,30 @@ std::vector<Mutant> backup_mutants() {
           {"M6722", oracle, "backups"},
           {"M6723", oracle, "backup_store_faults"},
           {"M6724", oracle, "backups"},
-          {"M6725", oracle, "backups"}};
+          {"M6725", oracle, "backups"},
+          {"M8200", oracle, "backups_incomplete"},
+          {"M8201", oracle, "prunes_amid_restores"},
+          {"M8202", oracle, "prunes_amid_restores"}};
 }
 
 }  // namespace
 
 WorkloadKind backups_workload() {
-  return {.name = "the backups",
-          .is_in = [](const Scenario& scenario) { return scenario.backup_every > 0s; },
-          .make = make_workload<BackupLoad>,
-          .verifies = "the last backups were restored",
-          .verified_within = 600s,
-          .draw = draw_backups,
-          .weight = 3,
-          .figures = {"backups", "backups_restored", "backup_prunes", "backup_races",
-                      "backup_repairs", "backup_store_faults"},
-          .floors = {{"backups_restored", 123, 3},
+  return {
+      .name = "the backups",
+      .is_in = [](const Scenario& scenario) { return scenario.backup_every > 0s; },
+      .make = make_workload<BackupLoad>,
+      .verifies = "the last backups were restored",
+      .verified_within = 600s,
+      .draw = draw_backups,
+      .weight = 3,
+      .figures = {"backups", "backups_restored", "backup_prunes", "backup_races", "backup_repairs",
+                  "backup_store_faults", "backups_incomplete", "prunes_amid_restores"},
+      .floors = {{"backups_restored", 123, 3},
 
-                     {"backup_races", 43},
-                     {"backup_store_faults", 127, 6}},
-          .mutants = {backup_mutants()}};
+                 {"backup_races", 43},
+                 {"backup_store_faults", 127, 6}},
+      .mutants = {backup_mutants()}};
 }
 
 }  // namespace dogfs::sim

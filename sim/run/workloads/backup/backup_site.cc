@@ -60,6 +60,11 @@ Task<Result<backup::BackupSummary>> BackupSite::back_up(std::string path, uint32
   backup::RotationOptions options{
       .backup = {path, faults.read_all, {.advances = faults.advances}},
       .on_backup = [&](const backup::BackupSummary& stored) { done = stored; }};
+  const bool had_holds = has_holds();
+  size_t being_read = 0;
+  options.on_prune = [&](const backup::PruneSummary& pruned) {
+    being_read = had_holds || has_holds() ? pruned.being_read.size() : 0;
+  };
   Result<void> of_file;
   options.backup.observer.fails = [&](const Error& error) { of_file = fail(error); };
   if (keep > 0) {
@@ -68,13 +73,17 @@ Task<Result<backup::BackupSummary>> BackupSite::back_up(std::string path, uint32
   }
   kept_max_.erase(path);
   const auto outcome = co_await backup::back_up_and_prune(connection.repository, client, options);
-  if (!done.manifest.is_complete()) co_return fail(of_file ? outcome.error() : of_file.error());
+  if (!done.manifest.is_complete()) {
+    incomplete_[done.manifest.number] = path;
+    ++tally["backups_incomplete"];
+    co_return fail(of_file ? outcome.error() : of_file.error());
+  }
   if (done.manifest.number != 0) {
     acknowledged_[done.manifest.number] = path;
     ++tally["backups"];
   }
   if (!outcome) co_return fail(outcome.error());
-  if (keep > 0) kept_max_[path] = keep;
+  if (keep > 0) kept_max_[path] = keep + static_cast<uint32_t>(being_read);
   co_return done;
 }
 
@@ -97,14 +106,21 @@ Task<Result<backup::VerifySummary>> BackupSite::repair(CommandFaults faults) {
 
 Task<Result<backup::RestoreSummary>> BackupSite::restore(uint64_t number,
                                                          backup::RestoreOptions options,
-                                                         std::string path) {
-  Connection connection(*this, {});
+                                                         std::string path, CommandFaults faults) {
+  Connection connection(*this, {.proxy = faults.proxy});
   CO_TRY(selection, co_await backup::select(connection.repository, number, path));
+  connection.store.interrupt(std::move(faults.interruption));
   Result<void> failure;
   options.observer.fails = [&](const Error& error) { failure = fail(error); };
   CO_TRY(done, co_await backup::restore(connection.repository, client, selection, options));
   CO_TRY_VOID(failure);
   co_return done;
+}
+
+bool BackupSite::has_holds() const {
+  return std::ranges::any_of(bucket.objects, [](const auto& object) {
+    return object.first.starts_with("locks/reader-") && !object.second.empty();
+  });
 }
 
 Task<> BackupSite::check_store() {
@@ -122,7 +138,7 @@ Task<> BackupSite::check_store() {
       return manifest.is_complete() && manifest.path == path && manifest.number > number;
     });
   };
-  std::erase_if(acknowledged_, [&](const auto& known) {
+  const auto is_gone = [&](const auto& known) {
     const auto& [number, path] = known;
     if (std::ranges::count(stored->intact, number, &backup::Manifest::number) > 0) return false;
     const auto expires = [&](const auto& rule) {
@@ -132,7 +148,9 @@ Task<> BackupSite::check_store() {
       violations.add(Oracle::kBackup, "backup {} of {} is gone, though no rule expired it", number,
                      path);
     return true;
-  });
+  };
+  std::erase_if(acknowledged_, is_gone);
+  std::erase_if(incomplete_, is_gone);
   kept_min_.clear();
   for (const auto& [path, keep] : std::exchange(kept_max_, {}))
     if (const size_t left = count_ruled_backups(stored->intact, path); left > keep)

@@ -42,8 +42,11 @@ class BackupSite {
   Task<Result<void>> prune(uint32_t keep, CommandFaults faults = {});
   Task<Result<backup::VerifySummary>> repair(CommandFaults faults = {});
   // Restores backup `number`, or a path in it. Returns an error if any file cannot be restored.
+  // An interruption counts the calls from the moment when the backup has been chosen.
   Task<Result<backup::RestoreSummary>> restore(uint64_t number, backup::RestoreOptions options,
-                                               std::string path = {});
+                                               std::string path = {}, CommandFaults faults = {});
+  // Whether the store has the hold of a reader. A reader that was cut off leaves its hold behind.
+  bool has_holds() const;
 
   // Entitles prunes to leave only `keep` backups of `path` ("": of each path).
   void allow_pruning(const std::string& path, uint32_t keep);
@@ -63,6 +66,7 @@ class BackupSite {
 
  private:
   std::map<uint64_t, std::string> acknowledged_;
+  std::map<uint64_t, std::string> incomplete_;  // likewise, the backups that lack files
   // The fewest and most backups that prunes since check_store() may leave, by path ("": all paths).
   std::map<std::string, uint32_t> kept_min_;
   std::map<std::string, uint32_t> kept_max_;

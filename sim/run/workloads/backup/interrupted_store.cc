@@ -6,9 +6,13 @@
 
 namespace dogfs::sim {
 
-Task<Result<void>> InterruptedStore::admit(std::string write) {
-  while (is_paused_) co_await env_.sleep(50ms);
-  if (!state_ || write.empty() || !write.starts_with(interruption_.at)) co_return state_;
+Task<Result<void>> InterruptedStore::admit(std::string call) {
+  while (is_paused_ && (pauses_holds_ || !call.contains(" locks/reader-")))
+    co_await env_.sleep(50ms);
+  const bool is_read = call.starts_with("get ");
+  if (!state_ || call.empty() || !call.starts_with(interruption_.at) ||
+      is_read != interruption_.at.starts_with("get "))
+    co_return state_;
   if (interruption_.passes > 0) {
     --interruption_.passes;
   } else if (interruption_.is_full) {
@@ -16,6 +20,7 @@ Task<Result<void>> InterruptedStore::admit(std::string write) {
   } else if (interruption_.meanwhile) {
     interruption_.at = "never";
     is_paused_ = true;
+    pauses_holds_ = !is_read;
     co_await interruption_.meanwhile();
     is_paused_ = false;
   } else {
@@ -27,8 +32,8 @@ Task<Result<void>> InterruptedStore::admit(std::string write) {
 }
 
 template <class Value>
-Task<Result<Value>> InterruptedStore::perform(Task<Result<Value>> call, std::string write) {
-  CO_TRY_VOID(co_await admit(std::move(write)));
+Task<Result<Value>> InterruptedStore::perform(Task<Result<Value>> call, std::string name) {
+  CO_TRY_VOID(co_await admit(std::move(name)));
   auto outcome = co_await std::move(call);
   // Reports a transient store error here, since callers would mistake it for a cluster fault.
   if (!outcome && backup::is_transient(outcome.error()))
@@ -42,7 +47,7 @@ Task<Result<void>> InterruptedStore::put(std::string name, Buffer bytes) {
 }
 
 Task<Result<Buffer>> InterruptedStore::get(std::string name, backup::ObjectRange range) {
-  return perform(s3_.get(std::move(name), range));
+  return perform(s3_.get(name, range), "get " + name);
 }
 
 Task<Result<std::vector<backup::StoredObject>>> InterruptedStore::list(std::string folder) {

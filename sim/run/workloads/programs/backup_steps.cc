@@ -6,6 +6,7 @@
 #include <set>
 
 #include "nodes/backup/browser.h"
+#include "nodes/backup/store/backup_hold.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
 #include "sim/check/programs/keep_promise.h"
@@ -22,10 +23,7 @@ class BackupSteps final : public StepFamily {
     servers.spawn(site_.proxy.serve(servers));
     program.backups = &site_;
     program.add_step(9, [this] { return back_up(); });
-    program.add_step(9, [this] {
-      return saved_.empty() ? back_up()
-                            : restore_anywhere(program_, program_.any_of(saved_).second);
-    });
+    program.add_step(9, [this] { return saved_.empty() ? back_up() : restore(); });
     for (const auto step :
          {&BackupSteps::prune, &BackupSteps::prune, &BackupSteps::repair, &BackupSteps::search})
       program.add_step(2, [this, step] { return saved_.empty() ? back_up() : (this->*step)(); });
@@ -34,6 +32,7 @@ class BackupSteps final : public StepFamily {
   Task<> finish() override {
     co_await check_store();
     for (const auto& [number, source] : saved_) co_await restore_whole(program_, source);
+    co_await check_holds_lapse();
   }
 
  private:
@@ -71,7 +70,21 @@ class BackupSteps final : public StepFamily {
     return faults;
   }
 
+  Task<> restore() {
+    may_prune_amid_restore_ = random_.chance(1, 2);
+    co_await restore_anywhere(program_, program_.any_of(saved_).second);
+    may_prune_amid_restore_ = false;
+    if (std::exchange(has_pruned_unchecked_, false)) co_await check_store();
+  }
+
   ProgramCall send_restore(uint64_t number, DrawnRestore drawn) {
+    CommandFaults faults;
+    if (may_prune_amid_restore_ && !has_pruned_unchecked_)
+      faults = {
+          .interruption = {.at = "get packs/",
+                           .passes = random_.below(2),
+                           .meanwhile = [this, number] { return prune_amid_restore(number); }},
+          .proxy = ProxyFault()};
     return ignore_answer(site_.restore(number,
                                        {.to = drawn.to,
                                         .mirror = drawn.removes,
@@ -81,14 +94,14 @@ class BackupSteps final : public StepFamily {
                                         .allow_public = drawn.allow_public,
                                         .saves_target = drawn.saves_target,
                                         .report = drawn.report},
-                                       drawn.from));
+                                       drawn.from, faults));
   }
 
   // An outage in the middle of a backup outlasts one attempt to read a file, or all attempts.
   void begin_outage() {
     --outages_left_;
     program_.cut_power(program_.cluster.chunk(), 100us * static_cast<int64_t>(random_.below(50)),
-                       random_.chance(2, 3) ? 13s : 37s);
+                       random_.chance(1, 2) ? 13s : 37s);
   }
 
   Task<> back_up() {
@@ -104,7 +117,7 @@ class BackupSteps final : public StepFamily {
     if (in_outage) co_await program_.await_calm();
     const std::string path =
         in_outage || random_.chance(1, 2) ? program_.top : program_.any_directory();
-    const auto keep = static_cast<uint32_t>(random_.chance(1, 3) ? 0 : random_.below(3));
+    const auto keep = static_cast<uint32_t>(random_.chance(1, 3) ? 0 : random_.below(4));
     Prediction prediction{fmt::format("backup of {} that keeps {}", path, keep)};
     prediction.fails_if(!program_.tree.has_directory(path),
                         {Code::kNotFound, Code::kPrecondition, Code::kInvalid});
@@ -128,6 +141,7 @@ class BackupSteps final : public StepFamily {
       };
     const auto older = site_.bucket.objects;
     const uint64_t previous = site_.newest();
+    const bool had_holds = site_.has_holds();
     const int64_t began = program_.now();
     const CallEnd end =
         co_await program_.attempt(prediction, ignore_answer(site_.back_up(path, keep, faults)));
@@ -138,7 +152,7 @@ class BackupSteps final : public StepFamily {
     if (end == CallEnd::kDone && !program_.has_ended())
       program_.check_date("a backup", (co_await complete_backups()).back().taken, began);
     const auto is_of_series = [&](const auto& old) { return old.second.path == path; };
-    if (end == CallEnd::kRefused && prediction.refusals.has(Code::kNoSpace) &&
+    if (end == CallEnd::kRefused && prediction.refusals.has(Code::kNoSpace) && !had_holds &&
         !prediction.must_fail && keep > 0 && std::ranges::count_if(saved_, is_of_series) > keep)
       program_.report(Oracle::kBackup, "a store is full of backups that have expired");
     if (end == CallEnd::kDone && keep == 0 && !prediction.has_inner_steps && random_.chance(1, 2))
@@ -230,22 +244,28 @@ class BackupSteps final : public StepFamily {
         [this, number](DrawnRestore drawn) { return send_restore(number, std::move(drawn)); }};
   }
 
-  Task<std::vector<backup::Manifest>> complete_backups() {
+  Task<std::vector<backup::Manifest>> stored_backups() {
     BackupSite::Connection connection(site_, {.proxy = ProxyFault()});
     auto stored =
         co_await site_.errors.watch("a listing of backups", connection.repository.manifests());
-    auto all = std::move(stored).value_or(backup::Manifests()).intact;
+    co_return std::move(stored).value_or(backup::Manifests()).intact;
+  }
+
+  Task<std::vector<backup::Manifest>> complete_backups() {
+    auto all = co_await stored_backups();
     std::erase_if(all, [](const auto& manifest) { return !manifest.is_complete(); });
     co_return all;
   }
 
-  // The rules count each path by itself, and pass over backups that are dated after its newest.
+  // The rules count each path by itself, and pass over backups that are dated after its newest. An
+  // incomplete backup is judged like a complete one, but counts for no other backup.
   static bool must_stay(const backup::Manifest& manifest, std::vector<backup::Manifest> series,
                         const KeepPromise& keep, const backup::PruneOptions& options) {
     if (options.dry_run || manifest.number == options.remove) return options.dry_run;
     if (options.path && options.path != manifest.path) return true;
     std::erase_if(series, [&](const auto& other) {
-      return other.path != manifest.path || other.number == options.remove;
+      return other.path != manifest.path || other.number == options.remove ||
+             (!other.is_complete() && other.number != manifest.number);
     });
     std::map<uint64_t, int64_t> dates;
     for (const backup::Manifest& other : series)
@@ -254,28 +274,85 @@ class BackupSteps final : public StepFamily {
            keep.kept(dates, INT64_MAX).contains(manifest.number);
   }
 
-  Task<> prune() {
-    const auto before = co_await complete_backups();
-    const KeepPromise keep = KeepPromise::generate(random_, true);
-    backup::PruneOptions options{.keep = *metadata::parse_keep_rules(keep.text()),
-                                 .dry_run = random_.chance(1, 5)};
+  struct DrawnPrune {
+    KeepPromise keep;
+    backup::PruneOptions options = {};
+    std::string text = {};
+    std::vector<backup::Manifest> before = {};
+    bool had_holds = false;
+    uint64_t reading = 0;  // the backup that a restore is reading all the while
+    std::optional<backup::PruneSummary> done = {};
+  };
+
+  Task<DrawnPrune> draw_prune() {
+    DrawnPrune drawn{KeepPromise::generate(random_, true)};
+    drawn.before = co_await stored_backups();
+    backup::PruneOptions& options = drawn.options;
+    options.keep = *metadata::parse_keep_rules(drawn.keep.text());
+    options.dry_run = random_.chance(1, 5);
     if (random_.chance(1, 3)) options.remove = program_.any_of(saved_).first;
     if (random_.chance(1, 3)) options.path = program_.any_of(saved_).second.path;
-    Prediction prediction{fmt::format("prune of {:?} to {:?} without backup {} (dry {})",
-                                      options.path.value_or(""), keep.text(),
-                                      options.remove.value_or(0), options.dry_run)};
-    BackupSite::Connection connection(site_, generate_faults(prediction));
-    const CallEnd end = co_await program_.attempt(
-        prediction, ignore_answer(backup::prune(connection.repository, options)));
+    drawn.text =
+        fmt::format("prune of {:?} to {:?} without backup {} (dry {})", options.path.value_or(""),
+                    drawn.keep.text(), options.remove.value_or(0), options.dry_run);
+    drawn.had_holds = site_.has_holds();
     site_.allow_pruning("", 0);
-    co_await check_store();
-    const auto after = co_await complete_backups();
-    for (const backup::Manifest& manifest : before) {
+    co_return drawn;
+  }
+
+  ProgramCall send_prune(DrawnPrune& drawn, CommandFaults faults) {
+    BackupSite::Connection connection(site_, std::move(faults));
+    CO_TRY(done, co_await backup::prune(connection.repository, drawn.options));
+    drawn.had_holds |= site_.has_holds();
+    drawn.done = std::move(done);
+    co_return Result<void>();
+  }
+
+  Task<> judge_prune(DrawnPrune drawn) {
+    const auto after = co_await stored_backups();
+    for (const backup::Manifest& manifest : drawn.before) {
       const bool stays = std::ranges::count(after, manifest.object, &backup::Manifest::object) > 0;
-      if (must_stay(manifest, before, keep, options) ? !stays : stays && end == CallEnd::kDone)
-        program_.report(Oracle::kBackup, fmt::format("the {} {} backup {}", prediction.text,
+      const bool may_stay =
+          !drawn.done ||
+          (drawn.had_holds && std::ranges::count(drawn.done->being_read, manifest.number) > 0);
+      const bool is_needed = manifest.number == drawn.reading ||
+                             must_stay(manifest, drawn.before, drawn.keep, drawn.options);
+      if (is_needed ? !stays : stays && !may_stay)
+        program_.report(Oracle::kBackup, fmt::format("the {} {} backup {}", drawn.text,
                                                      stays ? "keeps" : "removes", manifest.number));
     }
+  }
+
+  Task<> prune() {
+    DrawnPrune drawn = co_await draw_prune();
+    Prediction prediction{drawn.text};
+    const CommandFaults faults = generate_faults(prediction);
+    co_await program_.attempt(prediction, send_prune(drawn, faults));
+    co_await check_store();
+    co_await judge_prune(std::move(drawn));
+  }
+
+  // It is cut off together with the restore. The restore's own oracle notices missing data.
+  Task<> prune_amid_restore(uint64_t number) {
+    has_pruned_unchecked_ = true;
+    DrawnPrune drawn = co_await draw_prune();
+    drawn.reading = number;
+    program_.env.log().info("amid the restore of backup {}: {}", number, drawn.text);
+    if (co_await site_.errors.watch("a prune amid a restore",
+                                    send_prune(drawn, {.proxy = ProxyFault()})))
+      ++program_.tally["prunes_amid_restores"];
+    co_await judge_prune(std::move(drawn));
+  }
+
+  // A hold that a cut-off restore has left behind must not keep its backup for ever.
+  Task<> check_holds_lapse() {
+    if (!site_.has_holds()) co_return;
+    BackupSite::Connection connection(site_, {.proxy = ProxyFault()});
+    co_await program_.env.sleep(backup::hold_lifetime(connection.repository.options()) + 2s);
+    const auto pruned =
+        co_await site_.errors.watch("the last prune", backup::prune(connection.repository, {}));
+    if (pruned && site_.has_holds() && !program_.clocks_were_wrong)
+      program_.report(Oracle::kBackup, "the hold of a dead reader outlasts a prune");
   }
 
   // No fault of the proxy is damage.
@@ -335,6 +412,8 @@ class BackupSteps final : public StepFamily {
   BackupSite site_;
   metadata::Schedule record_{metadata::ScheduleKind::kBackup, "program"};
   int outages_left_ = program_.is_alone ? 2 : 0;
+  bool may_prune_amid_restore_ = false;
+  bool has_pruned_unchecked_ = false;        // saved_ may have backups that are gone
   std::map<uint64_t, RestoreSource> saved_;  // by the backup's number
 };
 
