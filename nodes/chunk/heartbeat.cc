@@ -431,7 +431,11 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   if (reply.cluster_version >= metadata::kAgingVersion ||
       MUTANT("M4302", "shards move into subdirectories before the upgrade"))
     parts_.disks.use_batches();
-  if (reply.applied) witness_.advance_mark(*reply.applied);
+  if (reply.applied) {
+    witness_.advance_mark(*reply.applied);
+    parts_.metadata.world()->hear_of(
+        Incarnation(static_cast<uint16_t>(reply.applied->incarnation)));
+  }
   parts_.trust.heard(reply.trust_stamp);
   if (reply.report_wanted) report_wanted_.set();
   if (!reply.map) return {};

@@ -13,6 +13,7 @@
 #include "nodes/capability/receipt.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/links/link_rules.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/open_commands.h"
 #include "nodes/transport/server_name.h"
 
@@ -125,6 +126,11 @@ AppendPrimary::AppendPrimary(const Parts& parts, Place place)
 AppendPrimary::~AppendPrimary() = default;
 
 Task<> AppendPrimary::run(std::shared_ptr<AppendPrimary> self) {
+  // The log may have lost the block, and nobody would ever read its further records.
+  const KnownWorld::Watch watch(self->parts_.metadata.world(), [&self](WorldChange change) {
+    if (change == WorldChange::kHistory && !MUTANT("M8305", "a lost block goes on taking records"))
+      self->close("the metadata were recovered or imported");
+  });
   co_await nursery(self->parts_.env, [&](Nursery& children) { return self->live(children); });
   self->close("it ended");
 }

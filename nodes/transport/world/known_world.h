@@ -65,7 +65,7 @@ class KnownWorld {
   [[nodiscard]] bool hear(const Asked& asked, const Answer& answer);
   // A leader has refused the caller's key.
   void hear_refusal(const Asked& asked);
-  // A server that lacks the asked group has named the incarnation of its root group.
+  // A redirect or a heartbeat has named the incarnation of the root group.
   void hear_of(Incarnation incarnation);
 
  private:

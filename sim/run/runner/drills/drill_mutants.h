@@ -55,6 +55,7 @@ inline std::vector<Mutant> small_drill_mutants() {
       {"M8302", {Oracle::kPosixModel}, "drill_edits_outdated"},
       {"M8303", {Oracle::kPosixModel}, "drill_edits_outdated"},
       {"M8304", {Oracle::kPosixModel}, "drill_mount_calls"},
+      {"M8305", {Oracle::kDurability}, "drill_mount_calls"},
   };
 }
 

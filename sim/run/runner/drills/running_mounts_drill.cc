@@ -7,12 +7,14 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/gateway/auth/users.h"
 #include "sim/run/cluster/users.h"
@@ -43,7 +45,7 @@ ClusterShape generate_office_shape(Random& random) {
   shape.policy = random.chance(1, 2) ? "rs-2-1" : "rep-2";
   shape.pack = true;
   shape.inline_bytes = random.chance(1, 2) ? 0 : 4096;
-  shape.deletion_grace = shape.rebuild_after = 3600s;
+  shape.deletion_grace = shape.rebuild_after = shape.append_idle = 3600s;
   if (random.chance(1, 2)) shape.security = Security::kRequired;
   return shape;
 }
@@ -249,6 +251,7 @@ class RunningMountsDrill {
       stage_.tally()["drill_edits_outdated"] += edit.is_outdated ? 1 : 0;
     }
     rights_ = kept_rights;
+    may_lack_diary_ = diary_ != nullptr;
     for (size_t mount = 0; mount < kOfficeMounts; ++mount)
       mounts_[mount].begin([=, this] { return work_in_outage(mount); });
     stage_.world().run_for(std::chrono::milliseconds(random_.between(3000, 15'000)));
@@ -263,7 +266,9 @@ class RunningMountsDrill {
     for (; count > 0 && is_sound(); --count) {
       const Place at{random_.below(kOfficeMounts), random_.below(kChangedOfficeFiles)};
       const uint64_t kind = random_.below(16);
-      if (kind < 3) {
+      if (kind == 0) {
+        append_to_diary();
+      } else if (kind < 3) {
         look({at.first, random_.below(kOfficeFiles.size())});
       } else if (kind < 5 && is_secure()) {
         change_rights();
@@ -399,6 +404,26 @@ class RunningMountsDrill {
             fmt::format("it is replaced by {}, but the cluster has {}", told(stored), told(truth)));
   }
 
+  // An appender may fail once after a loss, which may have taken its file.
+  Task<> append_and_read() {
+    nodes::Client& client = mounts_.back().client();
+    const bool may_fail = std::exchange(may_lack_diary_, false);
+    const std::string record = new_tag();
+    if (!diary_) diary_ = (co_await client.open_append("/diary", {})).value_or(nullptr);
+    if (!diary_ || !co_await diary_->append(Buffer::copy(record))) {
+      diary_ = nullptr;
+      if (!may_fail) stage_.violations().add(Oracle::kErrors, "an append to /diary fails");
+      co_return;
+    }
+    nodes::MemorySink sink;
+    if (!co_await client.get("/diary", sink, {}) || !sink.bytes.ends_with(record))
+      stage_.violations().add(Oracle::kDurability, "/diary lacks the acknowledged record {}",
+                              record);
+  }
+  void append_to_diary() {
+    on(kOfficeMounts - 1, [this] { return append_and_read(); });
+  }
+
   Task<> work_in_outage(size_t mount) {
     const bool crashes = !is_refused({mount, 0}) && random_.chance(1, 4);
     for (auto& [place, edit] : edits_) {
@@ -417,6 +442,8 @@ class RunningMountsDrill {
   std::map<Place, Edit> edits_;
   std::set<std::pair<Place, std::string>> forbidden_tags_;  // those of outdated edits
   std::map<std::pair<InodeId, uint64_t>, std::string> versions_;
+  std::unique_ptr<nodes::Appender> diary_;
+  bool may_lack_diary_ = false;
   Text outcome_;
   uint64_t tags_ = 0;
 };
