@@ -5,6 +5,7 @@
 
 import json
 import os
+import re
 import shlex
 import unittest
 
@@ -179,6 +180,81 @@ class Restores(mounted.MachineCase):
         self.put("/user", b"a file")
         for options in ("--dry-run",), ():
             self.assert_fails(self.cluster.run(*restore, *options), 4, "move the file away")
+
+    def versions(self, bucket):
+        listing = s3(self.cluster.s3(), "GET", bucket + "?versions").body.decode()
+        return set(re.findall(r"<Version>.*?<VersionId>(.*?)<", listing))
+
+    def test_versions_outlast_restores_and_return_by_an_undo(self):
+        self.dogfs("snapshot", "create", "/", self.store)
+        self.addCleanup(self.dogfs, "snapshot", "delete", "/", self.store)
+        later, signer = self.top + "-later", self.cluster.s3()
+        s3(signer, "PUT", later)
+        s3(signer, "PUT", later + "?versioning", VERSIONING)
+        s3(signer, "PUT", later + "/ledger", b"first")
+        self.dogfs("backup", later, self.store)
+        for data in b"second", b"third":
+            s3(signer, "PUT", later + "/ledger", data)
+        self.assertEqual(len(all_versions := self.versions(later)), 3)
+        printed = self.dogfs("backup", "restore", self.store, "--mirror", "--force")
+        self.assertEqual(len(self.versions(later)), 1)
+        self.undo(printed)
+        self.assertEqual(self.versions(later), all_versions)
+        printed = self.dogfs("snapshot", "restore", "/", self.store)
+        self.assertEqual((self.dogfs("ls", later), self.versions(later)), (b"", all_versions))
+        self.undo(printed)
+        self.assertEqual(self.dogfs("cat", later + "/ledger"), b"third")
+
+    def test_a_restore_beyond_a_quota_changes_nothing(self):
+        self.put("/a", bytes(600))
+        self.put("/b", bytes(100))
+        for restore in self.save():
+            self.put("/a", bytes(100))
+            self.put("/b", bytes(600))
+            self.dogfs("quota", self.top, "--bytes", 702)
+            for options in ("--dry-run",), ():
+                self.assert_fails(self.cluster.run(*restore, *options), 6, "703 bytes", "quota")
+            self.assertEqual(self.dogfs("cat", self.top + "/b"), bytes(600))
+            self.dogfs("quota", self.top, "--bytes", 703)  # "a" fits only after "b" has shrunk
+            self.dogfs(*restore)
+            self.assertEqual(self.dogfs("cat", self.top + "/a"), bytes(600))
+
+    def test_a_repeated_mirror_keeps_the_last_whole_state(self):
+        self.follow()
+        packs = self.cluster.place / self.store / "packs"
+        older = set(packs.iterdir())
+        self.put("/large", os.urandom(100_000))
+        self.put("/user/notes/diary", b"new")
+        self.dogfs("backup", self.top, self.store)
+        pack = max(set(packs.iterdir()) - older, key=lambda path: path.stat().st_size)
+        whole = pack.read_bytes()
+        pack.write_bytes(whole[:50_000] + bytes(100) + whole[50_100:])
+        for _ in range(2):
+            self.assert_fails(self.cluster.run(*self.mirror), 7, "incomplete")
+        pack.write_bytes(whole)
+        saved = self.rows(*self.mirror)[-1]["saved"]["name"]
+        self.assertEqual(self.dogfs("cat", "--snapshot", saved, self.standby + "/user/notes/diary"),
+                         b"old")
+        self.assertNotIn("saved", self.rows(*self.mirror)[-1])
+
+    def test_rules_for_webhooks_reach_a_standby_inactive(self):
+        signer = self.cluster.s3()
+        self.dogfs("admin", "webhook", "add", self.store, "http://127.0.0.1:9/hook")
+        s3(signer, "PUT", self.top + "?notification",
+           f"<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::{self.store}"
+           ":webhook</Queue><Event>s3:ObjectCreated:*</Event></QueueConfiguration>"
+           "</NotificationConfiguration>".encode())
+
+        def has_rule():
+            return b"<Queue>" in s3(signer, "GET", self.standby + "?notification").body
+
+        self.follow()
+        rows = self.rows(*self.mirror)
+        self.assertIn("webhook activate", json.dumps(rows))
+        self.assertEqual((has_rule(), "saved" in rows[-1]), (False, False))
+        self.dogfs("admin", "webhook", "activate", self.standby[1:])
+        mounted.eventually(has_rule, "the activated rule")
+        self.assertNotIn("webhook", json.dumps(self.rows(*self.mirror)))
 
     def test_a_standby_says_that_it_is_behind(self):
         self.follow("--every", "1d")

@@ -227,7 +227,7 @@ class ClusterRestore {
       options_.report.saved(saved = taken);
     }
     if (!is_mirror_ || !top_.image.is_directory) co_return Result<void>();
-    wanted_.unfinished_mirror = unfinished.value_or("").empty() ? saved.name : *unfinished;
+    wanted_.unfinished_mirror = saved.name.empty() ? unfinished.value_or("") : saved.name;
     if (!found || !found->image.is_directory) co_return Result<void>();
     set_label(found->image.attributes.labels, metadata::LabelKind::kXattr, kUnfinishedMirrorLabel,
               *wanted_.unfinished_mirror);
