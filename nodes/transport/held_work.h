@@ -11,5 +11,6 @@ namespace dogfs::nodes {
 inline constexpr std::string_view kProposalHeldUp = "a leader's loop is held up before it proposes";
 inline constexpr std::string_view kRewriteHeldUp =
     "a rewrite or repair is held up before it commits";
+inline constexpr std::string_view kSnapshotReaderHeldUp = "a reader of a snapshot is held up";
 
 }  // namespace dogfs::nodes

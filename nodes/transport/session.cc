@@ -5,8 +5,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/env/env.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/held_work.h"
 #include "nodes/transport/long_polls.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/routed_request.h"
@@ -277,6 +279,7 @@ Task<Result<void>> Session::fence(SentRequest last) {
 }
 
 Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query) {
+  while (snapshot_ != 0 && env_.buggify(kSnapshotReaderHeldUp)) co_await env_.sleep(kHoldUpStep);
   metadata::Question question{std::move(query), asker_, {}, snapshot_};
   // With a shorter limit, a leader that holds the poll would seem to have fallen silent.
   const Duration least =

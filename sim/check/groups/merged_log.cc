@@ -152,6 +152,7 @@ void MergedLog::take_command(GroupId group, CommittedCommand committed) {
     return;
   }
   check_recoding_margin(committed, shadow(group).state().tables(), violations_);
+  weakenings_.follow(committed, shadow(group).state().tables());
   spread_.follow(committed, shadow(group).state().tables());
   decided_ += committed.command.transaction.empty() ? 0 : 1;
   committed.command.transaction = {};  // large, and no oracle reads it

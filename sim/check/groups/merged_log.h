@@ -20,6 +20,7 @@
 #include "sim/check/raft/shadow_replica.h"
 #include "sim/check/snapshots/snapshot_watch.h"
 #include "sim/check/storage/spread_watch.h"
+#include "sim/check/storage/weakening_watch.h"
 
 namespace dogfs::sim {
 
@@ -94,6 +95,7 @@ class MergedLog {
   OutcomeWatch outcomes_;
   SpreadWatch spread_;
   SnapshotWatch snapshots_{violations_};
+  WeakeningWatch weakenings_{violations_};
   LogIndex applied_;      // the merged index of the last applied entry
   bool stopped_ = false;  // a violation has stopped the replay
   mutable metadata::StateMachine joined_;

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "core/namespace/partition/join.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/snapshots/fetched_rows.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -41,7 +42,7 @@ class SnapshotRowCheck {
       const metadata::DentryRow entry = *metadata::decode_dentry(value, id);
       const std::string below = path + '/' + key.substr(keys.begin.size());
       if (entry.kind == metadata::EntryKind::kFile)
-        file(entry.file(), below);
+        file(entry.file(), below, layout_in(then_, id).policy);
       else if (entry.id != then_.local().usage().packs())
         directory(entry.id, below);
     }
@@ -97,7 +98,21 @@ class SnapshotRowCheck {
         losses, (has_agreed ? block.assured_policy() : block.unmarked_policy()).parity_shards());
   }
 
-  void check_block(BlockId id, uint32_t losses, const std::string& path) {
+  // Whatever its files had agreed to, a block stays as strong as it was, as far as the file's
+  // directory demanded that.
+  uint32_t demanded_losses(const metadata::FileRow& then, const metadata::Extent& extent,
+                           const placement::Policy& of_directory) const {
+    using enum metadata::SnapshotOrigin;
+    auto at = std::ranges::upper_bound(then.extents, extent.file_offset, {},
+                                       &metadata::Extent::file_offset);
+    if (at == then.extents.begin() || record_.origin == kExport || record_.origin == kBackup ||
+        !has_cluster_version(then_, metadata::kNeededDataVersion))
+      return 0;
+    return std::min(then_.block((--at)->block)->unmarked_policy().parity_shards(),
+                    of_directory.parity_shards());
+  }
+
+  void check_block(BlockId id, uint32_t losses, uint32_t demanded, const std::string& path) {
     blocks.insert(id);
     const metadata::Tables& group = owner(slot_of(id));
     auto block = group.block(id);
@@ -112,18 +127,27 @@ class SnapshotRowCheck {
       violations_.add(Oracle::kDurability,
                       "snapshot {} promised that {:?} survives {} losses, and its block gets {}",
                       record_.number, path, losses, block->destined_policy().text());
+    else if (std::max(block->unmarked_policy().parity_shards(),
+                      block->destined_policy().parity_shards()) < demanded)
+      violations_.add(
+          Oracle::kDurability,
+          "snapshot {} has {:?} in a directory that demands {} losses, and it has become {}",
+          record_.number, path, demanded, block->unmarked_policy().text());
   }
 
-  void file(metadata::FileHandle handle, const std::string& path) {
+  void file(metadata::FileHandle handle, const std::string& path,
+            const placement::Policy& of_directory) {
     const metadata::FileRow then = then_.file(handle).value_or(metadata::FileRow());
     const auto now = metadata::decode<metadata::FileRow>(
         row_at(owner(slot_of(handle.file)).local(), record_.number, metadata::key::file(handle))
             .value);
     if (!now || !is_same_file(handle, then, *now)) return report_mismatch(path, "has another row");
-    if (then.posix.link) file(then.posix.link->file, path);
-    for (const metadata::FileHandle span : then.spans()) file(span, path);
+    if (then.posix.link) file(then.posix.link->file, path, of_directory);
+    for (const metadata::FileHandle span : then.spans()) file(span, path, of_directory);
     for (const metadata::Extent& extent : now->extents)
-      if (extent.length > 0) check_block(extent.block, promised_losses(then, *now, extent), path);
+      if (extent.length > 0)
+        check_block(extent.block, promised_losses(then, *now, extent),
+                    demanded_losses(then, extent, of_directory), path);
   }
 
   const SnapshotWatch::Groups& groups_;

@@ -117,6 +117,7 @@ placement::Policy policy_of_names(const Tables& tables, InodeId directory, const
 
 FileDemands ask_files(const Tables& tables, BlockId id, const BlockRow& block, InodeId from) {
   DemandOfFiles demand(tables, block);
+  if (block.shared && block.snapshots.agreed && MUTANT("M4101")) return {demand.policy(), {}};
   if (!block.shared && block.held_since == 0 && block.snapshots.agreed) demand.ask_holder(id);
   // Each file of another metadata group costs a round of the transaction.
   const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;

@@ -35,6 +35,8 @@ class RewriterSteps final : public StepFamily {
     program.add_step(3, [this] { return hold_up(); });
     if (!program.is_alone) return;
     program.add_step(2, [this] { return convert_any_directory(); });
+    program.add_step(3, [this] { return change_under_conversion(); });
+    program.add_step(1, [this] { return cancel_postponed(); });
     program.add_step(1, [this] { return std::exchange(has_audited_, true) ? hold_up() : audit(); });
   }
 
@@ -73,13 +75,48 @@ class RewriterSteps final : public StepFamily {
     tree_.follow_conversions();
   }
 
-  // Gives the directory any storage policy, and waits until its files have their directories'
-  // policies.
-  Task<> convert_wholly(std::string directory) {
+  Task<> give_any_policy(std::string directory) {
     const metadata::SetLayout layout{directory, {.policy = program_.any_policy()}};
     program_.env.log().info("{} is converted to {}", directory, layout.layout.policy->text());
     tree_.entries[directory].settings.policy = layout.layout.policy;
     co_await program_.insist([&] { return program_.execute(layout); });
+  }
+
+  // The changes prefer files whose marks wait: for the conversion to resume, or for snapshots.
+  Task<> change_under_conversion() {
+    const std::string directory = directory_above(program_.any_file());
+    if (!tree_.has_directory(directory)) co_return;
+    co_await give_any_policy(directory);
+    tree_.follow_conversions();
+    co_await convert(directory, random_.chance(1, 2));
+    co_await program_.env.sleep(1500ms);
+    const std::vector<std::string> paths = tree_.below(directory);
+    program_.recent = {program_.any_of(paths), program_.any_of(paths), program_.any_of(paths)};
+    co_await program_.make_changes();
+  }
+
+  // Cancels until the path is not listed any more: a running conversion may postpone further marks.
+  Task<Result<std::string>> find_postponed(std::string path) {
+    co_await cancel(path);
+    CO_TRY(listed, co_await procedures::list_conversions(client_));
+    if (std::ranges::count(listed.postponed, path, &metadata::PostponedConversion::path) == 0)
+      co_return std::string();
+    co_return "the postponed conversion of " + path + " cannot be cancelled";
+  }
+
+  Task<> cancel_postponed() {
+    const auto listed = co_await program_.run.errors.watch("the list of conversions",
+                                                           procedures::list_conversions(client_));
+    if (!listed || listed->postponed.empty()) co_return;
+    const std::string path = program_.any_of(listed->postponed).path;
+    ++program_.tally["postponed_conversions_cancelled"];
+    co_await program_.demand(Oracle::kRedundancy, 30s, [&] { return find_postponed(path); });
+  }
+
+  // Gives the directory any storage policy, and waits until its files have their directories'
+  // policies.
+  Task<> convert_wholly(std::string directory) {
+    co_await give_any_policy(directory);
     co_await program_.insist([&] { return procedures::convert_tree(client_, directory); });
     tree_.entries[directory].conversion = Conversion::kEnding;
     tree_.follow_conversions();

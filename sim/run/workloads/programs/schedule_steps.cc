@@ -1,24 +1,41 @@
-// The steps of a generated program that set snapshot schedules, and judge which snapshots stay.
+// The steps of a generated program that set snapshot schedules, restore, hold and keep their
+// snapshots, and judge which snapshots stay.
 
 #include <algorithm>
 #include <array>
 #include <map>
 #include <numeric>
+#include <set>
+#include <utility>
 
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "sim/check/programs/keep_promise.h"
 #include "sim/run/workloads/programs/program.h"
+#include "sim/run/workloads/programs/slow_restore.h"
 
 namespace dogfs::sim {
 namespace {
+
+constexpr int64_t kSurelyHeldSeconds = 240;
+constexpr int64_t kKeptEarlierSeconds = 300;  // the slack of a retention's end
 
 class ScheduleSteps final : public StepFamily {
  public:
   explicit ScheduleSteps(Program& program) : program_(program) {
     if (wanted_ > 0) program.add_step(5, [this] { return take_step(); });
+    if (wanted_ == 0 || !program.is_alone || program.cluster_version < metadata::kNeededDataVersion)
+      return;
+    program.add_step(2, [this] { return use_any_snapshot(&ScheduleSteps::restore); });
+    program.add_step(1, [this] {
+      return use_any_snapshot(random_.chance(1, 2) ? &ScheduleSteps::abandon_hold
+                                                   : &ScheduleSteps::keep);
+    });
   }
 
   Task<> finish() override {
+    if (!held_until_.empty())
+      co_await program_.demand(Oracle::kExpiry, 60s, [this] { return find_lasting_hold(); });
     co_await program_.demand(Oracle::kExpiry, 40s, [this] { return find_flaw(true); });
     for (const auto& [path, schedule] : schedules_) {
       program_.tally["scheduled_snapshots"] += schedule.taken;
@@ -43,6 +60,60 @@ class ScheduleSteps final : public StepFamily {
     const int64_t skipped = static_cast<int64_t>(random_.between(1, 8)) * pace_seconds_;
     if (program_.is_alone) co_await program_.skip_time(1s * skipped);
     co_await check();
+  }
+
+  Task<> use_any_snapshot(Task<> (ScheduleSteps::*use)(metadata::TreeSnapshot)) {
+    auto all = co_await program_.run.errors.watch("the list of snapshots",
+                                                  nodes::list_tree_snapshots(program_.client));
+    if (!all) co_return;
+    std::erase_if(*all, [](const auto& snapshot) {
+      return snapshot.origin != metadata::SnapshotOrigin::kSchedule;
+    });
+    if (all->empty()) co_return co_await take_step();
+    co_await (this->*use)(program_.any_of(*all));
+  }
+
+  Task<> restore(metadata::TreeSnapshot snapshot) {
+    return restore_slowly(program_, std::move(snapshot), [this] { return take_step(); });
+  }
+
+  // A reader takes a hold, and dies.
+  Task<> abandon_hold(metadata::TreeSnapshot snapshot) {
+    const metadata::HoldTreeSnapshot hold{snapshot.number, random_.next(), "dead reader",
+                                          random_.chance(1, 3)};
+    const int64_t began = program_.now();
+    const Prediction prediction{"hold on " + snapshot.name, Code::kNotFound};
+    if (co_await program_.attempt(prediction, program_.execute(hold)) != CallEnd::kDone) co_return;
+    held_until_[snapshot.number] = began + kSurelyHeldSeconds;
+    if (!hold.yields)
+      co_await fail_to_delete(snapshot, {Code::kPrecondition, Code::kDenied}, false);
+  }
+
+  Task<> keep(metadata::TreeSnapshot snapshot) {
+    if (program_.clocks_are_wrong) co_return;
+    const int64_t until = program_.now() + (int64_t{1200} << random_.below(13));
+    const metadata::KeepTreeSnapshot request{snapshot.number, {Duration(1s * until).count()}};
+    Prediction prediction{"extension of " + snapshot.name, Code::kNotFound};
+    prediction.fails_if(snapshot.keep_until > request.until, Code::kPrecondition);
+    if (co_await program_.attempt(prediction, program_.execute(request)) != CallEnd::kDone)
+      co_return;
+    kept_until_[snapshot.number] = until - kKeptEarlierSeconds;
+    co_await fail_to_delete(snapshot, Code::kDenied, true);
+  }
+
+  Task<> fail_to_delete(metadata::TreeSnapshot snapshot, ExpectedCodes codes, bool force) {
+    Prediction prediction{"deletion of the needed snapshot " + snapshot.name};
+    prediction.fails_if(true, codes);
+    co_await program_.attempt(
+        prediction, program_.execute(metadata::DeleteTreeSnapshot{snapshot.number, force}));
+  }
+
+  Task<Result<std::string>> find_lasting_hold() {
+    CO_TRY(all, co_await nodes::list_tree_snapshots(program_.client));
+    if (std::ranges::all_of(all, [](const auto& snapshot) { return snapshot.holds.empty(); }))
+      co_return std::string();
+    co_await program_.skip_time(1min);
+    co_return "the hold of a dead reader does not lapse";
   }
 
   // Sets, replaces or removes a schedule. Its directory need not exist, and may come and go.
@@ -104,16 +175,33 @@ class ScheduleSteps final : public StepFamily {
     return present;
   }
 
+  // Reports a held or kept snapshot that has gone. Returns those that may stay beyond the rules.
+  std::set<uint64_t> follow_needs(const std::vector<metadata::TreeSnapshot>& all) {
+    for (const auto* promises : {&held_until_, &kept_until_})
+      for (const auto& [number, until] : *promises)
+        if (program_.now() < until &&
+            std::ranges::count(all, number, &metadata::TreeSnapshot::number) == 0)
+          program_.report(Oracle::kExpiry,
+                          fmt::format("a schedule has deleted the needed snapshot {}", number));
+    std::set<uint64_t> needed;
+    for (const metadata::TreeSnapshot& snapshot : all)
+      if (!snapshot.holds.empty() || snapshot.keep_until) needed.insert(snapshot.number);
+    return needed;
+  }
+
   Task<Result<std::string>> find_flaw(bool is_healed) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(program_.client));
+    const std::set<uint64_t> needed = follow_needs(all);
     std::string flaw;
     for (auto& [path, schedule] : schedules_) {
       const auto present = follow(path, schedule, all);
       const auto& counts = schedule.keep.counts;
       const uint64_t doubtful =
           program_.clocks_were_wrong ? 2 * std::reduce(counts.begin() + 1, counts.end()) : 0;
-      if ((is_healed || program_.is_alone) &&
-          present.size() > schedule.keep.kept(present, INT64_MAX).size() + doubtful)
+      std::set<uint64_t> staying = schedule.keep.kept(present, INT64_MAX);
+      for (const uint64_t number : needed)
+        if (present.contains(number)) staying.insert(number);
+      if ((is_healed || program_.is_alone) && present.size() > staying.size() + doubtful)
         flaw = "the schedule of " + path + " keeps too much";
       // The faults of a run may leave most clocks wrong. Then only a further snapshot tells.
       if (is_healed && !schedule.taken_when_healed) schedule.taken_when_healed = schedule.taken;
@@ -135,6 +223,9 @@ class ScheduleSteps final : public StepFamily {
   const int64_t pace_seconds_ = program_.any_of(std::array{500, 9000, 60'000, 600'000});
   int wrong_clock_periods_ = 0;
   std::map<std::string, PromisedSchedule> schedules_;
+  // The true seconds up to which a hold or a retention surely keeps a snapshot.
+  std::map<metadata::SnapshotNumber, int64_t> held_until_;
+  std::map<metadata::SnapshotNumber, int64_t> kept_until_;
 };
 
 }  // namespace
