@@ -5,6 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/rules/blocks/repair.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -42,7 +43,10 @@ Task<> Orphans::order(NodeId node) {
   }
   if (due.shards.empty()) co_return;
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
-  const auto ordered = co_await group_.propose(std::move(due));
+  const auto ordered = co_await group_.propose(due);
+  // The block may become readable again, and no report would name the copy soon.
+  for (const metadata::StrayShard& shard : due.shards)
+    if (in_term() && metadata::is_needed_copy(group_.state().tables(), shard)) suspect(node, shard);
   const auto* orphans = ordered ? std::get_if<metadata::StraysOrdered>(&*ordered) : nullptr;
   if (orphans == nullptr) co_return;  // the next shard report names the suspects again
   for (const auto& shard : orphans->shards)

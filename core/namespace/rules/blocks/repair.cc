@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "core/base/mutation.h"
 #include "core/namespace/rules/stale_work.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
@@ -96,6 +98,21 @@ std::optional<PlacementVersion> orphan_until(const Tables& tables, NodeId node,
 
 }  // namespace
 
+bool is_needed_copy(const Tables& tables, const StrayShard& shard) {
+  const auto row = tables.block(shard.block);
+  if (!row || row->state != BlockState::kSealed || row->has_log() ||
+      row->generation != shard.generation || !has_cluster_version(tables, kNeededDataVersion))
+    return false;
+  const auto answers = [&](const ShardRow& named) {
+    const auto* node = tables.map().find(named.node);
+    return named.durable && node != nullptr &&
+           (node->state == placement::NodeState::kLive ||
+            node->state == placement::NodeState::kDraining);
+  };
+  return shard.index < row->shards.size() && !answers(row->shards[shard.index]) &&
+         std::cmp_less(std::ranges::count_if(row->shards, answers), row->policy.data_shards());
+}
+
 Response apply(Tables& tables, const EntryContext&, const CommitRepair& operation) {
   TRY(row, repairable_block_row(tables, operation));
   if (operation.shards.empty()) return fail(Code::kInvalid, "the repair names no shard");
@@ -117,7 +134,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderStrays& operation
   StraysOrdered out;
   for (StrayShard shard : operation.shards) {
     const auto until = orphan_until(tables, operation.node, shard);
-    if (is_stale(StaleWork::kOrphanOrder, !until)) continue;
+    if (is_stale(StaleWork::kOrphanOrder, !until || is_needed_copy(tables, shard))) continue;
     shard.until = *until;
     out.shards.push_back(shard);
   }

@@ -13,6 +13,10 @@
 
 namespace dogfs::metadata {
 
+// Whether a copy that no row names may be the last of its shard: the named copy is lost or its
+// server is silent, and the block cannot be read without that shard. A rescue would need the copy.
+bool is_needed_copy(const Tables& tables, const StrayShard& shard);
+
 Response apply(Tables& tables, const EntryContext& entry, const CommitRepair& operation);
 Response apply(Tables& tables, const EntryContext& entry, const OrderStrays& operation);
 
