@@ -40,7 +40,7 @@ Task<Result<void>> make_parents(nodes::Client& client, TrashRestore what,
 
 // An entry that cannot be restored stays in the trash, with its directory.
 Task<Result<void>> move_or_merge(nodes::Client& client, TrashRestore what,
-                                 RestoreOptions& options) {
+                                 TrashRestoreOptions& options) {
   auto moved = co_await options.move(what);
   if (moved || !moved.error().is(Code::kExists) || !options.merge) co_return moved;
   if (!co_await are_directories(client, what)) co_return moved;
@@ -107,7 +107,7 @@ Task<bool> are_directories(nodes::Client& client, TrashRestore what) {
   co_return true;
 }
 
-Task<Result<void>> restore(nodes::Client& client, TrashRestore what, RestoreOptions options) {
+Task<Result<void>> restore(nodes::Client& client, TrashRestore what, TrashRestoreOptions options) {
   if (!options.move)
     options.move = [&](TrashRestore step) { return move_back(client, std::move(step)); };
   std::vector<std::string> made;

@@ -33,7 +33,7 @@ Task<Result<std::optional<metadata::Attributes>>> find_in_trash(nodes::Client& c
 Task<Result<void>> move_back(nodes::Client& client, TrashRestore what);
 Task<bool> are_directories(nodes::Client& client, TrashRestore what);
 
-struct RestoreOptions {
+struct TrashRestoreOptions {
   // Missing parents get the owner and mode that they had.
   bool to_old_place = true;
   // If a directory exists again, its entries are restored one by one.
@@ -45,6 +45,6 @@ struct RestoreOptions {
 };
 
 // Moves an entry out of the trash, after creating the missing parents of its destination.
-Task<Result<void>> restore(nodes::Client& client, TrashRestore what, RestoreOptions options);
+Task<Result<void>> restore(nodes::Client& client, TrashRestore what, TrashRestoreOptions options);
 
 }  // namespace dogfs::procedures

@@ -198,7 +198,7 @@ class TrashContents {
   }
 
  private:
-  procedures::RestoreOptions options(bool to_old_place) const {
+  procedures::TrashRestoreOptions options(bool to_old_place) const {
     return {.to_old_place = to_old_place,
             .merge = merge_,
             .move = [this](TrashRestore what) { return put_back(context_, std::move(what)); },

@@ -206,7 +206,7 @@ Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to
                                  bool in_old_place) {
   CO_TRY(object, object_at(call, to));
   if (is_directory(entry)) CO_TRY_VOID(call.require_root(to));
-  procedures::RestoreOptions options{.to_old_place = to == original_path(entry)};
+  procedures::TrashRestoreOptions options{.to_old_place = to == original_path(entry)};
   const procedures::TrashRestore way{place_in_trash(entry), to};
   if (!object || is_directory(entry))
     co_return co_await procedures::restore(call.client, way, options);
