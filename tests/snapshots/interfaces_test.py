@@ -87,6 +87,25 @@ class Snapshots(MachineCase):
         self.addCleanup(mount.close)
         return mount.directory
 
+    def test_a_mount_holds_its_snapshot(self):
+        self.put("file")
+        self.snapshot("create", "read")
+        self.fresh_mount(self.path, "--snapshot", "read")
+        listed = [row for row in self.snapshot("list") if row["name"] == "read"]
+        self.assertIn("mount on", listed[0]["readers"][0])
+        with self.assertRaisesRegex(OSError, "is being read by"):
+            self.files.delete_snapshot(self.path, "read")
+        self.snapshot("delete", "read", "--force")
+        self.snapshot("create", "unread")
+        self.files.at_snapshot("unread").get(self.path + "/file")
+        self.files.delete_snapshot(self.path, "unread")
+
+    def test_an_existing_snapshot_is_kept(self):
+        self.snapshot("create", "kept")
+        self.assertIn("keep_until", self.snapshot("keep", "kept", "--keep-until", "90d")[0])
+        with self.assertRaisesRegex(OSError, "--keep-until"):
+            self.files.delete_snapshot(self.path, "kept")
+
     def test_every_kind_of_file_comes_back(self):
         """juicefs-csi-driver 1555: a clone loses owners and modes."""
         top, path = self.via.mounted(self.path + "/tree"), self.path + "/tree"
@@ -112,7 +131,7 @@ class Snapshots(MachineCase):
             self.assertEqual((cloned[-1]["files"], "saved" in cloned[-1]), (files, False))
         self.snapshot("restore", done["saved"]["name"])
         self.assertEqual(described(self.fresh_mount(path)), spoiled)
-        self.snapshot("delete", "good", done["saved"]["name"])
+        self.snapshot("delete", "good", done["saved"]["name"], "--force")
         self.assertEqual(described(self.fresh_mount("/clone/of/tree")), good)
 
     def test_list_says_what_a_deletion_frees(self):
@@ -193,7 +212,7 @@ class Snapshots(MachineCase):
                 change()
             self.assertEqual(caught.exception.errno, errno.EROFS)
         self.snapshot("restore", "s", below="/a/file")
-        self.files.delete_snapshot(self.path, "s")
+        self.snapshot("delete", "s", "--force")  # the mount holds it
         self.assertRaises(FileNotFoundError, then.get, file)
         self.assertEqual(self.files.get(file), old)
 

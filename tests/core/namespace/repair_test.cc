@@ -67,6 +67,16 @@ class RepairFixture : public ClusterFixture {
   BlockId block;
 };
 
+TEST_CASE_FIXTURE(RepairFixture, "the old copy of a moved shard stays while the block needs it") {
+  const NodeId old = node(0);
+  REQUIRE(lead(repair({{.index = 0, .node = others().front(), .checksum = 1000}})));
+  lose(0);
+  lose(1);
+  CHECK_EQ(orphan_shards(old, 0), "2");
+  lose(2);
+  CHECK_EQ(orphan_shards(old, 0), "none");
+}
+
 TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width") {
   RepairFixture fs;
   const NodeId gone = fs.node(2);

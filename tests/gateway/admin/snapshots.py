@@ -28,6 +28,12 @@ class Snapshots(BucketCase):
         self.assertEqual([one["name"] for one in listed][-2:], ["monday", saved])
         self.ask("DELETE", f"/snapshots?path={self.bucket}/a&name={saved}")
 
+    def test_a_retention_needs_a_future_date(self) -> None:
+        self.take()
+        for date in "soon", "2001-01-31T00:00:00Z", "9999-01-31T00:00:00Z":
+            wanted = {"path": self.bucket, "name": "monday", "keep_until": date}
+            self.ask("POST", "/snapshots/keep", wanted, 400)
+
     def test_s3_reads_and_copies_but_changes_nothing(self) -> None:
         self.keep_versions()
         key, old = self.bucket + "/key", bytes(range(256)) * 100

@@ -82,7 +82,9 @@ SnapshotUse SnapshotFixture::use_of_block(const Tables& own, BlockId block) {
     all.is_demanded |= part.is_demanded;
   }
   const BlockRow row = *own.block(block);
-  return sum_snapshot_use(block, row, all, exports_keeping(own, root, row));
+  SnapshotUse use = sum_snapshot_use(block, row, all, exports_keeping(own, root, row));
+  if (question.weakened_to) use.asked_until = own.local().snapshots().newest();
+  return use;
 }
 
 void SnapshotFixture::count_blocks() {

@@ -120,6 +120,13 @@ class RewrittenSnapshots : public PosixFixture, public SnapshotFixture {
     REQUIRE(lead(kRootGroup, ConvertFiles{{{status(directory).file.file, file, {}, true}}}));
   }
 
+  // The leader's work on a deferred mark, up to its recoding.
+  void check_mark(BlockId block) {
+    settle();
+    REQUIRE(lead(owner_of(slot_of(block)), CheckDemands{block}));
+    settle();
+  }
+
   const Tables& tables_of(BlockId block) const {
     return groups.at(owner_of(slot_of(block))).tables();
   }
@@ -281,8 +288,80 @@ TEST_CASE_FIXTURE(RewrittenSnapshots, "a block is weakened when its earlier snap
   CHECK_EQ(row(block).destined_policy().text(), "rs-4-2");
   CHECK_EQ(total(&Counters::converting_blocks), 1);
   drop(earlier);
-  settle();
+  check_mark(block);
   CHECK_EQ(row(block).destined_policy().text(), "rep-1");
+}
+
+TEST_CASE_FIXTURE(RewrittenSnapshots, "a postponed weakening asks again who needs the block") {
+  split(kRootGroup);
+  put("/a/f", cells(100), 800);
+  const BlockId block = block_of("/a/f");
+  const SnapshotNumber earlier = take("/a");
+  convert("/a", "f", "rep-1");
+  settle();
+  REQUIRE(row(block).is_postponed());
+  must(Rename{"/a/f", "/b/f"});
+  SUBCASE("the file is in a stronger directory") {
+    drop(earlier);
+    check_mark(block);
+    CHECK_FALSE(row(block).converts_to.has_value());
+  }
+  SUBCASE("only a later snapshot has it there") {
+    const SnapshotNumber later = take("/b");
+    must(Rename{"/b/f", "/a/f"});
+    drop(earlier);
+    check_mark(block);
+    restart();
+    CHECK(row(block).is_deferred());
+    drop(later);
+    check_mark(block);
+    CHECK_EQ(row(block).destined_policy().text(), "rep-1");
+  }
+  SUBCASE("it is cancelled") {
+    const uint32_t slot = slot_of(block).value;
+    const auto listed = std::get<ConversionListing>(read(ConversionsQuery{slot}).value());
+    REQUIRE_EQ(listed.postponed.size(), 1);
+    CHECK_EQ(listed.postponed[0].bytes, 800);
+    must(CancelPostponed{slot, listed.postponed[0].conversion});
+    CHECK_FALSE(row(block).converts_to.has_value());
+  }
+}
+
+TEST_CASE_FIXTURE(RewrittenSnapshots, "the commit of a weakening asks again who needs the block") {
+  put("/a/f", cells(100), 800);
+  const BlockId block = block_of("/a/f");
+  convert("/a", "f", "rep-1");
+  const BeginConversion begin{.block = block, .generation = row(block).generation, .attempt = 1};
+  const PlacedBlock next = std::get<ConversionBegun>(lead_at(block, begin)).next;
+  const CommitConversion end{block, next.generation, ClusterFixture::committed(next, 1).shards};
+  std::string policy = "rs-4-2";
+  SUBCASE("the file has moved") { must(Rename{"/a/f", "/b/f"}); }
+  SUBCASE("a snapshot has it in a stronger directory") {
+    must(Rename{"/a/f", "/b/f"});
+    take("/b");
+    must(Rename{"/b/f", "/a/f"});
+  }
+  SUBCASE("a snapshot has it in the converted directory") {
+    take("/a");
+    policy = "rep-1";
+  }
+  CHECK(std::holds_alternative<StepTaken>(lead_at(block, end)));
+  check();
+  count_blocks();
+  restart();
+  CHECK_EQ(lead(kRootGroup, end).has_value(), policy == "rep-1");
+  CHECK_EQ(row(block).policy.text(), policy);
+}
+
+TEST_CASE_FIXTURE(RewrittenSnapshots, "a move does not weaken a file that has moved on") {
+  put("/a/f", cells(100), 800);
+  must(Truncate{"/a/f", 80});
+  const BlockId block = block_of("/a/f");
+  convert("/a", "f", "rep-1");
+  const std::vector<MoveBytes> moves = copy_used_cells(block);
+  must(Rename{"/a/f", "/b/f"});
+  REQUIRE(commit(moves.at(0)));
+  CHECK_EQ(row(block_of("/b/f")).destined_policy().text(), "rs-4-2");
 }
 
 TEST_CASE_FIXTURE(RewrittenSnapshots,
