@@ -269,7 +269,7 @@ Task<Result<rpc::Reply>> ClusterDiscovery::found(rpc::Call call) {
   reply.add_plan(fmt::format("cluster {:016x} is created by {}; the other metadata servers join it",
                              entry.cluster.value, options_.advertise.to_string()));
   enter(std::move(entry));
-  co_return leader_reply({}, reply.SerializeAsString());
+  co_return leader_reply(LogIndex(), reply.SerializeAsString());
 }
 
 }  // namespace

@@ -201,7 +201,7 @@ class BrowseCommand {
                        {"type", image.is_directory ? "directory" : "file"},
                        {"bytes", image.length},
                        {"modified", modified},
-                       {"current", !is_history(record)}};
+                       {"current", !backup::is_history(record)}};
     std::string name = image.is_directory && path != "/" ? path + '/' : path;
     if (image.type != metadata::FileType::kRegular) row["file_type"] = file_type_key(image.type);
     if (image.type == metadata::FileType::kSymlink) name += " -> " + image.target;
