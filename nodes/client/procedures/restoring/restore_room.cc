@@ -85,19 +85,25 @@ bool RestoreRoom::is_needed(const metadata::EntryImage& file) const {
   return content != contents_.end() && content->second.stored > 0;
 }
 
-// Servers that are down count, since the restore fails by itself while too many are.
+// Servers that are down count, since the restore fails by itself while too many are. The servers'
+// reports lag behind, so the bytes that the metadata has placed bound the room, too.
 uint64_t RestoreRoom::free_bytes() const {
+  constexpr uint64_t kUnknownRoom = UINT64_MAX / 2;
   std::vector<uint64_t> free;
+  uint64_t usable = 0;
   for (const auto& [id, node] : wanted_.cluster.map.nodes()) {
     if (node.kind != placement::NodeKind::kChunk || node.state > placement::NodeState::kDead)
       continue;
-    if (node.capacity_bytes == 0) return UINT64_MAX / 2;
+    if (node.capacity_bytes == 0) return kUnknownRoom;
     free.push_back(free_bytes_for(node, placement::SpaceUse::kNewData));
+    usable += std::min(node.capacity_bytes, node.used_bytes + free.back());
   }
-  if (free.size() < narrowest_->min_shards()) return UINT64_MAX / 2;
-  return placement::shard_capacity(free, narrowest_->width(), narrowest_->min_shards()) *
-             narrowest_->width() +
-         wanted_.cluster.counters.garbage_bytes;
+  const uint32_t width = narrowest_->width();
+  if (free.size() < narrowest_->min_shards()) return kUnknownRoom;
+  const metadata::Counters& counters = wanted_.cluster.counters;
+  return std::min(usable - std::min(usable, counters.placed_bytes),
+                  placement::shard_capacity(free, width, narrowest_->min_shards()) * width +
+                      counters.garbage_bytes);
 }
 
 Task<Result<bool>> RestoreRoom::check_quotas() {
