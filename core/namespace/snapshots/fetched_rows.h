@@ -36,7 +36,10 @@ struct SnapshotRows {
     SnapshotNumber snapshot = 0;
     std::string key;
     OldRow row;
-    auto fields(this auto& self) { return std::tie(self.snapshot, self.key, self.row); }
+    // A row that is sent has its own bytes, and only the end of a record can have OldRow::borrows.
+    auto fields(this auto& self) {
+      return std::tie(self.snapshot, self.key, self.row.value, self.row.directory, self.row.name);
+    }
   };
   // A key range for which the answering group has sent all of its directory entries.
   struct Scan {
