@@ -25,6 +25,15 @@ class ChangesElsewhere(MountCase):
         (self.b / "log").write_text("new")
         self.assertEqual([(self.a / name).read_text() for name in ("log", "log.1")], ["new", "old"])
 
+    def test_an_open_log_keeps_its_records_without_its_name(self):
+        log, records = self.path + "/log", b"record\n" * 2000
+        for removal in (("put", "-", log), ("rm", log)):
+            self.cluster.dogfs("append", "-", log, given=records)
+            with open(self.b / "log", "rb") as file:
+                self.cluster.dogfs(*removal, given=b"")
+                os.listxattr(file.fileno())  # fetches the file's new status
+                self.assertEqual(file.read(), records)
+
     def test_a_linked_snapshot_is_not_overwritten(self):
         shell("echo old >f; ln f snapshot", self.a)
         (self.b / "f").stat()
