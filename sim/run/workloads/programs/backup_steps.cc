@@ -24,6 +24,7 @@ class BackupSteps final : public StepFamily {
     program.backups = &site_;
     program.add_step(9, [this] { return back_up(); });
     program.add_step(9, [this] { return saved_.empty() ? back_up() : restore(); });
+    if (program.is_alone) program.add_step(2, [this] { return back_up_unreadable_files(); });
     for (const auto step :
          {&BackupSteps::prune, &BackupSteps::prune, &BackupSteps::repair, &BackupSteps::search})
       program.add_step(2, [this, step] { return saved_.empty() ? back_up() : (this->*step)(); });
@@ -101,19 +102,46 @@ class BackupSteps final : public StepFamily {
   void begin_outage() {
     --outages_left_;
     program_.cut_power(program_.cluster.chunk(), 100us * static_cast<int64_t>(random_.below(50)),
-                       random_.chance(1, 2) ? 13s : 37s);
+                       random_.chance(2, 3) ? 13s : 37s);
+  }
+
+  // During an outage, no chunk server could outvote a wrong clock.
+  bool needs_no_chunk_servers_clock() const {
+    return program_.cluster.metadata().size() > 1 ||
+           program_.cluster.metadata()[0]->wall_offset() == 0s;
+  }
+
+  Task<> attempt_backup_of_top(uint32_t keep) {
+    Prediction prediction{fmt::format("backup without chunk servers that keeps {}", keep)};
+    prediction.has_inner_steps = true;
+    co_await program_.attempt(prediction,
+                              ignore_answer(site_.back_up(program_.top, keep, {.read_all = true})));
+  }
+
+  // All files in blocks are unreadable, so that incomplete backups get among the others.
+  Task<> back_up_unreadable_files() {
+    const auto has_blocks = [](const auto& named) { return !named.second.stored.blocks.empty(); };
+    if (blackouts_left_ == 0 || std::ranges::none_of(program_.tree.entries, has_blocks) ||
+        !needs_no_chunk_servers_clock())
+      co_return;
+    --blackouts_left_;
+    const ProgramTree tree = program_.saved_tree();
+    const uint64_t previous = site_.newest();
+    co_await program_.without_servers(
+        SIZE_MAX, attempt_backup_of_top(static_cast<uint32_t>(random_.below(3))));
+    co_await program_.env.sleep(4s);
+    if (site_.newest() > previous) remember_newest(program_.top, tree);
+    co_await check_store();
   }
 
   Task<> back_up() {
     const auto needs_many_reads = [](const auto& named) {
       return named.second.stored.blocks.size() > 3 && named.second.hole_bytes > 0U;
     };
-    // During an outage, no chunk server could outvote a wrong clock.
     const bool in_outage =
         outages_left_ > 0 &&
         random_.chance(1, std::ranges::any_of(program_.tree.entries, needs_many_reads) ? 2 : 12) &&
-        (program_.cluster.metadata().size() > 1 ||
-         program_.cluster.metadata()[0]->wall_offset() == 0s);
+        needs_no_chunk_servers_clock();
     if (in_outage) co_await program_.await_calm();
     const std::string path =
         in_outage || random_.chance(1, 2) ? program_.top : program_.any_directory();
@@ -412,6 +440,7 @@ class BackupSteps final : public StepFamily {
   BackupSite site_;
   metadata::Schedule record_{metadata::ScheduleKind::kBackup, "program"};
   int outages_left_ = program_.is_alone ? 2 : 0;
+  int blackouts_left_ = 2;
   bool may_prune_amid_restore_ = false;
   bool has_pruned_unchecked_ = false;        // saved_ may have backups that are gone
   std::map<uint64_t, RestoreSource> saved_;  // by the backup's number
