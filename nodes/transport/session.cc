@@ -188,6 +188,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     co_return fail(Code::kDenied, "a snapshot is read-only; restore its files to change them");
   RoutedRequest way(calls_, limit_);
   for (int expiries = 0;;) {
+    if (way.is_from_other_history()) expiries = 0;  // the tries were counted for other groups
     CO_TRY(registered, co_await this->registered(way));
     auto route = way.route(operation);
     if (route && !route->seen) {
