@@ -404,15 +404,22 @@ class RunningMountsDrill {
             fmt::format("it is replaced by {}, but the cluster has {}", told(stored), told(truth)));
   }
 
+  Task<Result<uint64_t>> append_record(std::string record) {
+    if (!diary_) {
+      CO_TRY(opened, co_await mounts_.back().client().open_append("/diary", {}));
+      diary_ = std::move(opened);
+    }
+    co_return co_await diary_->append(Buffer::copy(record));
+  }
   // An appender may fail once after a loss, which may have taken its file.
   Task<> append_and_read() {
     nodes::Client& client = mounts_.back().client();
     const bool may_fail = std::exchange(may_lack_diary_, false);
     const std::string record = new_tag();
-    if (!diary_) diary_ = (co_await client.open_append("/diary", {})).value_or(nullptr);
-    if (!diary_ || !co_await diary_->append(Buffer::copy(record))) {
+    if (const auto appended = co_await append_record(record); !appended) {
       diary_ = nullptr;
-      if (!may_fail) stage_.violations().add(Oracle::kErrors, "an append to /diary fails");
+      if (!may_fail)
+        stage_.violations().add(Oracle::kErrors, "an append to /diary fails: {}", appended.error());
       co_return;
     }
     nodes::MemorySink sink;
