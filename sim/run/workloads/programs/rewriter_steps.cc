@@ -294,6 +294,18 @@ class RewriterSteps final : public StepFamily {
     co_return Result<void>();
   }
 
+  // Tells the trace what may keep bytes outside the program's tree.
+  ProgramCall log_keepers(metadata::Counters counters, std::vector<metadata::TreeSnapshot> all) {
+    CO_TRY(root, co_await client_.list("/", "", 100));
+    std::string names;
+    for (const metadata::ListEntry& entry : root.listing.entries) names += " /" + entry.name;
+    for (const metadata::TreeSnapshot& snapshot : all)
+      names += fmt::format(" {}@{}", snapshot.path, snapshot.name);
+    program_.env.log().info("{} files, {} uploads, {} held bytes; in the root and in snapshots:{}",
+                            counters.files, counters.uploads, counters.held_bytes, names);
+    co_return Result<void>();
+  }
+
   Task<Result<std::string>> find_waste(bool is_converted) {
     co_await program_.skip_time(21min);
     CO_TRY(status, co_await client_.cluster_status());
@@ -314,6 +326,7 @@ class RewriterSteps final : public StepFamily {
     CO_TRY(listed, co_await nodes::exclusive_snapshot_bytes(client_));
 
     const std::string waste = needed.find_waste(status.counters.block_bytes, listed);
+    if (!waste.empty()) CO_TRY_VOID(co_await log_keepers(status.counters, all));
     if (!is_converted) before_conversion_ = needed;
     co_return waste.empty() && is_converted ? needed.find_unconverted(before_conversion_) : waste;
   }
