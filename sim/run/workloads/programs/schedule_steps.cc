@@ -26,7 +26,7 @@ class ScheduleSteps final : public StepFamily {
     if (wanted_ > 0) program.add_step(5, [this] { return take_step(); });
     if (wanted_ == 0 || !program.is_alone || program.cluster_version < metadata::kNeededDataVersion)
       return;
-    program.add_step(2, [this] { return use_any_snapshot(&ScheduleSteps::restore); });
+    program.add_step(4, [this] { return use_any_snapshot(&ScheduleSteps::restore); });
     program.add_step(1, [this] {
       return use_any_snapshot(random_.chance(1, 2) ? &ScheduleSteps::abandon_hold
                                                    : &ScheduleSteps::keep);
@@ -74,7 +74,11 @@ class ScheduleSteps final : public StepFamily {
   }
 
   Task<> restore(metadata::TreeSnapshot snapshot) {
-    return restore_slowly(program_, std::move(snapshot), [this] { return take_step(); });
+    return restore_slowly(program_, std::move(snapshot), [this] { return take_steps(); });
+  }
+
+  Task<> take_steps() {
+    for (uint64_t left = random_.between(1, 3); left > 0; --left) co_await take_step();
   }
 
   // A reader takes a hold, and dies.
