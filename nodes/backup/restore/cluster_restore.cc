@@ -227,7 +227,7 @@ Task<Result<RestoreSummary>> restore(Repository& repository, nodes::Client& clie
   RestoreSummary done;
   CO_TRY_VOID(co_await while_holding_backup(
       repository, selection.manifest.number, options.report.note,
-      [&] { return procedures::restore(client, source, wanted, options, done); }));
+      [&] { return procedures::restore_from(client, source, wanted, options, done); }));
   done.unreadable_keys = source.unreadable_keys();
   co_return done;
 }

@@ -8,7 +8,7 @@
 
 namespace dogfs::backup {
 
-// Errors of procedures::restore(). A mirror removes nothing after a failure. It refuses a backup
+// Errors of restore_from(). A mirror removes nothing after a failure. It refuses a backup
 // that is incomplete, or that was not chosen by number and is dated in the future: kPrecondition.
 Task<Result<RestoreSummary>> restore(Repository& repository, nodes::Client& client,
                                      RestoreSelection selection, RestoreOptions options,

@@ -15,6 +15,7 @@
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/procedures/paths.h"
+#include "nodes/client/procedures/restoring/enclosing_directory.h"
 #include "nodes/client/procedures/restoring/entry_writer.h"
 #include "nodes/client/procedures/restoring/public_buckets.h"
 #include "nodes/client/procedures/restoring/restore_room.h"
@@ -31,29 +32,9 @@ using metadata::RestoreMode;
 // snapshot has all its bytes there, so its restore removes in kFree.
 enum class RestorePass : uint8_t { kCompare, kFree, kWrite, kFinish };
 
-// The facts about a directory of the target that its entries depend on.
-struct EnclosingDirectory {
-  std::string path;
-  metadata::Layout layout;  // with the inherited settings
-  RestoreMode mode = RestoreMode::kAsPut;
-  bool keeps_versions = false;
-  bool keeps_all = false;    // versioning is enabled, so only a mirror frees a replaced file
-  std::string dormant_path;  // the highest parent that holds only noncurrent versions, or empty
-  bool is_leaving = false;   // the source has no such directory
-  bool keeps_own_object = false;
-};
-
-bool is_versioned(const metadata::EntryImage& image) {
-  return image.is_directory && has_label(image.attributes.labels, metadata::kVersioningLabel);
-}
-
 std::optional<std::string> unfinished_mirror_of(const metadata::ImageFound& top) {
   return find_label(top.image.attributes.labels, metadata::LabelKind::kXattr,
                     kUnfinishedMirrorLabel);
-}
-
-bool is_bucket_path(std::string_view path) {
-  return path.size() > 1 && path.rfind('/') == 0 && metadata::may_be_bucket(path.substr(1));
 }
 
 class ClusterRestore {
@@ -113,8 +94,7 @@ class ClusterRestore {
   // Makes a later pass list the directories above the entry. A mirror lists all directories,
   // because its writes leave versions to remove.
   void mark(RestorePass pass, std::string path) {
-    if (pass_ != RestorePass::kCompare || is_mirror_) return;
-    while (path.size() > to_.size() &&
+    while (!is_mirror_ && path.size() > to_.size() &&
            due_.emplace(pass, Digest().add(path = parent_path(path)).value()).second) {
     }
   }
@@ -164,7 +144,9 @@ class ClusterRestore {
     CO_TRY(way, co_await source_.open(wanted_));
     top_ = std::move(way.back());
     std::vector<metadata::EntryImage> above;
-    for (size_t i = 0; i + 1 < way.size(); ++i) above.push_back(std::move(way[i].image));
+    way.pop_back();
+    above.reserve(way.size());
+    for (SavedEntry& parent : way) above.push_back(std::move(parent.image));
     CO_TRY(parents,
            co_await plan_parents(client_, wanted_.rules, options_.report, above, top_.image));
     parents_ = std::move(parents);
@@ -270,26 +252,6 @@ class ClusterRestore {
     co_return crew_.state();
   }
 
-  static EnclosingDirectory inside(EnclosingDirectory around, const NamePair& directory,
-                                   const metadata::EntryImage& image) {
-    around.path = directory.path;
-    if (image.layout.policy) around.layout.policy = image.layout.policy;
-    if (image.layout.content_mode) around.layout.content_mode = image.layout.content_mode;
-    if (image.layout.encryption_key) around.layout.encryption_key = image.layout.encryption_key;
-    around.is_leaving = !directory.saves_directory();
-    around.keeps_own_object = around.is_leaving && directory.saved;
-    if (is_bucket_path(around.path)) {
-      around.keeps_versions =
-          is_versioned(image) || (directory.present && is_versioned(directory.present->image));
-      around.keeps_all = find_label(image.attributes.labels, metadata::LabelKind::kXattr,
-                                    metadata::kVersioningLabel) == "Enabled";
-    }
-    if (around.dormant_path.empty() &&
-        (directory.saved ? directory.saved->dormant : directory.present->dormant))
-      around.dormant_path = around.path;
-    return around;
-  }
-
   bool is_left_alone(const EnclosingDirectory& around, const std::string& path) const {
     return path == "/.users/root" || source_.leaves_alone(path, around.is_leaving) ||
            (around.keeps_own_object && path == path_below(around.path, metadata::kOwnObject));
@@ -311,7 +273,12 @@ class ClusterRestore {
     const bool is_in_the_way = pair.present && pair.present_image() == nullptr;
     if (options_.removes && (is_in_the_way || !pair.saved) && pass_ <= RestorePass::kFree) {
       if (!pair.saved) {
-        co_await start(children, pair.path, give_way(around, pair));
+        // A bucket may start jobs of its own, so it must not occupy a job's memory.
+        Task<> job = give_way(around, pair);
+        if (is_bucket_path(pair.path) && pair.has_directory())
+          co_await std::move(job);
+        else
+          co_await start(children, pair.path, std::move(job));
         co_return Result<void>();
       }
       co_await give_way(around, {pair.path, {}, std::exchange(pair.present, {})});
@@ -604,7 +571,8 @@ class ClusterRestore {
       count_directory(directory, image);
     else if (pass_ == RestorePass::kCompare)
       room_.charge({directory.path, {}, directory.present}, true);
-    if (pass_ == RestorePass::kWrite) image = wanted_.unfinished_directory(directory, needs_space_);
+    if (pass_ == RestorePass::kWrite)
+      image = wanted_.unfinished_directory(directory, needs_space_ && is_due(within.path));
     const bool differs = within.is_leaving || !has_settings(present, image);
     has_changes_ = has_changes_ || differs;
     needs_space_ = needs_space_ || present == nullptr;
@@ -616,6 +584,7 @@ class ClusterRestore {
         options_.report.compare(within.path, {&image, &lifted, &lifted});
     }
     if (!differs || pass_ == RestorePass::kCompare) co_return Result<void>();
+    mark(RestorePass::kFinish, within.path);
     co_return co_await writer_.take_step(
         {.path = within.path, .mode = within.mode, .image = std::move(image)});
   }
@@ -722,8 +691,8 @@ class ClusterRestore {
 
 }  // namespace
 
-Task<Result<void>> restore(nodes::Client& client, RestoreSource& source, WantedImages wanted,
-                           RestoreOptions options, RestoreSummary& done) {
+Task<Result<void>> restore_from(nodes::Client& client, RestoreSource& source, WantedImages wanted,
+                                RestoreOptions options, RestoreSummary& done) {
   ClusterRestore run(client, source, std::move(wanted), options);
   CO_TRY(summary, co_await run.run());
   done = summary;

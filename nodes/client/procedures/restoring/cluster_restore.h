@@ -11,7 +11,7 @@ namespace dogfs::procedures {
 // An error means that no file was changed. kNoSpace: the restore cannot fit. kPrecondition: a
 // mirror would lose a file that no restore has written. Later failures go to the observer, and are
 // counted.
-Task<Result<void>> restore(nodes::Client& client, RestoreSource& source, WantedImages wanted,
-                           RestoreOptions options, RestoreSummary& done);
+Task<Result<void>> restore_from(nodes::Client& client, RestoreSource& source, WantedImages wanted,
+                                RestoreOptions options, RestoreSummary& done);
 
 }  // namespace dogfs::procedures

@@ -1,5 +1,5 @@
 #pragma once
-// RestoreSource: the snapshot or the backup that a restore reads. Owned by the caller of restore();
+// RestoreSource: the snapshot or the backup that a restore reads. Owned by its restore;
 // any number of calls at a time.
 
 #include <memory>

@@ -203,7 +203,7 @@ Task<Result<RestoreSummary>> restore_tree_snapshot(nodes::Client& client,
   RestoreSummary done;
   CO_TRY_VOID(co_await nodes::while_holding_snapshot(
       client.put_parts().env, client, snapshot.number, "restore of " + path, [&] {
-        return restore(client, source, {.rules = rules, .is_snapshot = true}, options, done);
+        return restore_from(client, source, {.rules = rules, .is_snapshot = true}, options, done);
       }));
   co_return done;
 }

@@ -6,7 +6,8 @@
 
 namespace dogfs::procedures {
 
-// `path` is the snapshot's directory, or a path in it. Errors of restore(); kNotFound; kInvalid.
+// `path` is the snapshot's directory, or a path in it. Errors of restore_from(); kNotFound;
+// kInvalid.
 Task<Result<RestoreSummary>> restore_tree_snapshot(nodes::Client& client,
                                                    metadata::TreeSnapshot snapshot,
                                                    std::string path, RestoreOptions options);
