@@ -559,6 +559,25 @@ TEST_CASE("what took appends when it was exported is to be sealed, and is sealed
   CHECK(check_invariants(fresh.machine).has_value());
 }
 
+TEST_CASE("a cluster that is created again gives other ids to sessions") {
+  const auto first_client = [](int64_t milliseconds, uint32_t version) {
+    const ClusterSettings like = ClusterFixture().machine.settings();
+    StateMachine machine;
+    Command command;
+    command.wall = WallTime{milliseconds * 1'000'000};
+    command.operation = CreateCluster{.cluster = like.cluster,
+                                      .policy = like.policy,
+                                      .block_bytes = like.block_bytes,
+                                      .cell_bytes = like.cell_bytes,
+                                      .inline_bytes = like.inline_bytes,
+                                      .version = version};
+    REQUIRE(machine.apply(LogIndex(1), command).has_value());
+    return machine.tables().settings().next_client;
+  };
+  CHECK_GE(first_client(2, kNeededDataVersion), first_client(1, kNeededDataVersion) + 1000);
+  CHECK_EQ(first_client(2, kNeededDataVersion - 1), 1);
+}
+
 TEST_CASE("a version that an import has lost does not return") {
   const auto change = [](ClusterFixture& fs, uint16_t mode) {
     REQUIRE_EQ(outcome(fs.ask(SetAttributes{.path = "/notes", .mode = mode})), "ok");

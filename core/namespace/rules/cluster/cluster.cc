@@ -255,6 +255,12 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& o
     if (cluster == operation.cluster) return Done{};
     return fail(Code::kExists, "this is cluster {} already", cluster);
   }
+  // The cluster may replace a lost cluster, whose clients still use their sessions. With the same
+  // id, two clients would get each other's stored answers.
+  constexpr uint64_t kFirstClientsMax = uint64_t{1} << 28;
+  const uint64_t microseconds = static_cast<uint64_t>(entry.wall.nanoseconds) / 1000;
+  const uint64_t skipped_clients =
+      operation.version >= kNeededDataVersion ? microseconds % kFirstClientsMax : 0;
   tables.put(SettingsRow{.settings = {.cluster = operation.cluster,
                                       .incarnation = Incarnation(1),
                                       .cluster_version = operation.version,
@@ -262,7 +268,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& o
                                       .block_bytes = operation.block_bytes,
                                       .cell_bytes = operation.cell_bytes,
                                       .inline_bytes = operation.inline_bytes},
-                         .next_client = 1,
+                         .next_client = 1 + skipped_clients,
                          .next_node = kFirstAssignedNode});
   make_root(tables, entry);
   return Done{};
