@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/rules/events/event_queues.h"
 
