@@ -22,21 +22,25 @@ struct EventTail {
   GroupsFixture& fs;
   std::string webhook;
   std::map<GroupId, EventPage> pages;
+  const Asker* reader = nullptr;
 
+  static std::string line_of(const ChangeEvent& event) {
+    const std::string_view name = event_name(event.kind);
+    return fmt::format("{} {}{}", name.substr(name.rfind(':') + 1), event.key,
+                       event.size > 0 ? fmt::format(" {}", event.size) : "");
+  }
   // The new events by their sequencers, such as "Put a 3, Delete a".
   std::string next() {
     std::multimap<std::string, std::string> lines;
     for (const auto& [group, machine] : fs.groups) {
       EventPage& page = pages[group];
-      page = std::get<EventPage>(fs.read(EventsQuery{group.value, "top", "", webhook, page.feed,
-                                                     page.through, kEventsPerPage})
-                                     .value());
-      for (const ChangeEvent& event : page.events) {
-        const std::string_view name = event_name(event.kind);
-        lines.emplace(event.sequencer(),
-                      fmt::format("{} {}{}", name.substr(name.rfind(':') + 1), event.key,
-                                  event.size > 0 ? fmt::format(" {}", event.size) : ""));
-      }
+      do {
+        const EventsQuery query{group.value,  "top",         "", webhook, page.feed,
+                                page.through, kEventsPerPage};
+        page = std::get<EventPage>(fs.read(query, reader).value());
+        for (const ChangeEvent& event : page.events)
+          lines.emplace(event.sequencer(), line_of(event));
+      } while (page.through < page.last);
     }
     std::string text;
     for (const auto& [sequencer, line] : lines) text += (text.empty() ? "" : ", ") + line;
@@ -107,10 +111,8 @@ TEST_CASE("a watcher sees no name that a listing refuses, today or when the even
   PosixFixture fs;
   watch_top_in_any_layout(fs);
   const auto seen_by = [&](const char* user) {
-    fs.asker = Asker{.user = user};
-    std::string seen = EventTail{.fs = fs}.next();
-    fs.asker.reset();
-    return seen;
+    const Asker reader{.user = user};
+    return EventTail{.fs = fs, .reader = &reader}.next();
   };
   fs.must(MakeDirectory{.path = "/top/board"});
   fs.must(put_of_three_bytes("/top/board/early"));
@@ -133,11 +135,12 @@ TEST_CASE("a watcher need only enter the directories above the watched one") {
   fs.must(MakeDirectory{.path = "/top/home/ada", .parents = true});
   fs.must(SetAttributes{.path = "/top/home", .owner = "boss", .mode = 0711});
   fs.must(put_of_three_bytes("/top/home/ada/notes"));
-  fs.asker = Asker{.user = "ada"};
-  CHECK(fs.read(EventsQuery{.bucket = "top", .prefix = "home/"}).error().is(Code::kDenied));
+  const Asker ada{.user = "ada"};
+  CHECK(fs.read(EventsQuery{.bucket = "top", .prefix = "home/"}, &ada).error().is(Code::kDenied));
   std::string keys;
   for (const auto& [group, machine] : fs.groups) {
-    const auto page = fs.read(EventsQuery{group.value, "top", "home/ada/", "", 0, 0, 100}).value();
+    const auto page =
+        fs.read(EventsQuery{group.value, "top", "home/ada/", "", 0, 0, 100}, &ada).value();
     for (const ChangeEvent& event : std::get<EventPage>(page).events) keys += event.key;
   }
   CHECK(keys.contains("home/ada/notes"));
@@ -149,8 +152,9 @@ TEST_CASE("an old event whose directory is gone shows no name") {
            MakeDirectory{.path = "/top/board", .parents = true}, WatchBucket{"/top"},
            put_of_three_bytes("/top/board/secret"), Remove{"/top/board", true}})
     REQUIRE(fs.ask(operation));
-  fs.asker = Asker{.user = "clerk"};
-  CHECK_EQ(EventTail{.fs = fs}.next(), "Tree , Tree board/");
+  const Asker clerk{.user = "clerk"};
+  EventTail tail{.fs = fs, .reader = &clerk};
+  CHECK_EQ(tail.next(), "Tree , Tree board/");
 }
 
 TEST_CASE("a put into another bucket writes no row of events") {

@@ -106,16 +106,16 @@ Response GroupsFixture::ask(const Operation& operation) {
   }
 }
 
-QueryResponse GroupsFixture::read(const Query& query) {
+QueryResponse GroupsFixture::read(const Query& query, const Asker* reader) {
   last_asked = first_asked;
-  if (groups.size() == 1) return groups.at(kRootGroup).answer(query);
+  if (groups.size() == 1) return groups.at(kRootGroup).answer(query, reader);
   QueryResponse response;
   for (uint32_t referrals = 0;; ++referrals) {
     const StateMachine& machine = groups.at(last_asked);
     std::optional<QueryFanOut> spread;
     const auto conflict = read_in_single_group(machine.tables(), [&] {
       spread = fan_out_of(machine.tables(), query);
-      if (!spread) response = machine.answer(query);
+      if (!spread) response = machine.answer(query, reader);
     });
     if (spread) return gather(query, *spread);
     if (!conflict) return response;
@@ -123,7 +123,7 @@ QueryResponse GroupsFixture::read(const Query& query) {
     if (!conflict->elsewhere || referrals == Route::kReferralsMax) break;
     last_asked = owner_of(Slot(static_cast<uint16_t>(conflict->elsewhere->slot)));
   }
-  read_with_locks([&](const StateMachine& view) { response = view.answer(query); });
+  read_with_locks([&](const StateMachine& view) { response = view.answer(query, reader); });
   return response;
 }
 

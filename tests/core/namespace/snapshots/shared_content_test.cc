@@ -20,6 +20,7 @@ constexpr size_t kSharedFileBytes = 2000;
 
 struct SharingFixture : SnapshotFixture {
   explicit SharingFixture(uint32_t version = kLatestClusterVersion) : GroupsFixture(version) {
+    REQUIRE(ask(SetInlineBytes{kSharedFileBytes}));
     REQUIRE(ask(MakeDirectory{.path = "/top"}));
     put('a');
   }
