@@ -37,7 +37,7 @@ struct EventTail {
       do {
         const EventsQuery query{group.value,  "top",         "", webhook, page.feed,
                                 page.through, kEventsPerPage};
-        page = std::get<EventPage>(fs.read(query, reader).value());
+        page = std::get<EventPage>(fs.read_as(query, reader).value());
         for (const ChangeEvent& event : page.events)
           lines.emplace(event.sequencer(), line_of(event));
       } while (page.through < page.last);
@@ -136,11 +136,12 @@ TEST_CASE("a watcher need only enter the directories above the watched one") {
   fs.must(SetAttributes{.path = "/top/home", .owner = "boss", .mode = 0711});
   fs.must(put_of_three_bytes("/top/home/ada/notes"));
   const Asker ada{.user = "ada"};
-  CHECK(fs.read(EventsQuery{.bucket = "top", .prefix = "home/"}, &ada).error().is(Code::kDenied));
+  CHECK(
+      fs.read_as(EventsQuery{.bucket = "top", .prefix = "home/"}, &ada).error().is(Code::kDenied));
   std::string keys;
   for (const auto& [group, machine] : fs.groups) {
     const auto page =
-        fs.read(EventsQuery{group.value, "top", "home/ada/", "", 0, 0, 100}, &ada).value();
+        fs.read_as(EventsQuery{group.value, "top", "home/ada/", "", 0, 0, 100}, &ada).value();
     for (const ChangeEvent& event : std::get<EventPage>(page).events) keys += event.key;
   }
   CHECK(keys.contains("home/ada/notes"));

@@ -106,7 +106,7 @@ Response GroupsFixture::ask(const Operation& operation) {
   }
 }
 
-QueryResponse GroupsFixture::read(const Query& query, const Asker* reader) {
+QueryResponse GroupsFixture::read_as(const Query& query, const Asker* reader) {
   last_asked = first_asked;
   if (groups.size() == 1) return groups.at(kRootGroup).answer(query, reader);
   QueryResponse response;

@@ -28,8 +28,9 @@ class GroupsFixture {
 
   // Send the client's next command, or a query. Both go to the group `first_asked` first.
   Response ask(const Operation& operation);
+  QueryResponse read(const Query& query) { return read_as(query, nullptr); }
   // `reader` is not checked in listings and sums that span groups.
-  QueryResponse read(const Query& query, const Asker* reader = nullptr);
+  QueryResponse read_as(const Query& query, const Asker* reader);
   // Applies an operation that the group's leader proposes itself.
   Response lead(GroupId group, const Operation& operation);
   // Builds the client's next request to this group, without sending it.
