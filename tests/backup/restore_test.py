@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import subprocess
 import unittest
 
 from every_kind import SETTINGS, VERSIONING, mounted, s3
@@ -205,6 +206,37 @@ class Restores(mounted.MachineCase):
         self.undo(printed)
         self.assertEqual(self.dogfs("cat", later + "/ledger"), b"third")
 
+    def test_a_suspended_bucket_keeps_its_null_version(self):
+        signer, key = self.cluster.s3(), self.top + "/ledger"
+        s3(signer, "PUT", key, b"null")
+        s3(signer, "PUT", self.top + "?versioning", VERSIONING)
+        self.dogfs("snapshot", "create", self.top, "s")
+        s3(signer, "PUT", key, b"second")
+        self.dogfs("snapshot", "create", self.top, "t")
+        s3(signer, "PUT", key, b"third")
+        s3(signer, "PUT", self.top + "?versioning", VERSIONING.replace(b"Enabled", b"Suspended"))
+        self.dogfs("snapshot", "restore", self.top, "t")
+        self.assertEqual(s3(signer, "GET", key).body, b"second")
+        self.assertEqual(s3(signer, "GET", key + "?versionId=null").body, b"null")
+        self.dogfs("rm", key)
+        self.dogfs("snapshot", "restore", self.top, "t")
+        self.assertEqual(s3(signer, "GET", key + "?versionId=null").body, b"null")
+
+    def test_a_restore_holds_its_snapshot_and_an_interruption_prints_the_undo(self):
+        (local := self.cluster.place / f"{self.store}-files").mkdir()
+        for number in range(600):  # the names fill the pipe of the restore's output
+            (local / f"{number:0200}").touch()
+        self.dogfs("put", "-r", local, self.top + "/many")
+        self.dogfs("snapshot", "create", self.top, "s")
+        self.dogfs("rm", "-r", self.top + "/many")
+        with subprocess.Popen([mounted.PROGRAM, "snapshot", "restore", self.top, "s", "-v"],
+                              env=self.cluster.environment, stdout=subprocess.PIPE) as restore:
+            restore.stdout.readline()
+            self.assert_fails(self.cluster.run("snapshot", "delete", self.top, "s"), 4, "restore of")
+            restore.terminate()
+            self.undo(restore.stdout.read())
+        self.assertNotIn(b"many", self.dogfs("ls", self.top))
+
     def test_a_restore_beyond_a_quota_changes_nothing(self):
         self.put("/a", bytes(600))
         self.put("/b", bytes(100))
@@ -236,6 +268,8 @@ class Restores(mounted.MachineCase):
         self.assertEqual(self.dogfs("cat", "--snapshot", saved, self.standby + "/user/notes/diary"),
                          b"old")
         self.assertNotIn("saved", self.rows(*self.mirror)[-1])
+        self.dogfs("snapshot", "restore", self.standby, saved)
+        self.dogfs(*self.mirror)  # the undo has not made the files the standby's own
 
     def test_rules_for_webhooks_reach_a_standby_inactive(self):
         signer = self.cluster.s3()
@@ -255,6 +289,8 @@ class Restores(mounted.MachineCase):
         self.dogfs("admin", "webhook", "activate", self.standby[1:])
         mounted.eventually(has_rule, "the activated rule")
         self.assertNotIn("webhook", json.dumps(self.rows(*self.mirror)))
+        self.dogfs("admin", "webhook", "deactivate", self.standby[1:])
+        mounted.eventually(lambda: not has_rule(), "the deactivated rule")
 
     def test_a_standby_says_that_it_is_behind(self):
         self.follow("--every", "1d")

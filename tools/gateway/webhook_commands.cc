@@ -34,6 +34,7 @@ struct WebhookCommandRequest {
   std::string root_key;
   bool replace = false;
   bool all = false;
+  bool activates = false;
 };
 
 Task<Result<void>> run_webhook_list(Context context, WebhookCommandRequest /*request*/) {
@@ -61,27 +62,29 @@ Task<Result<void>> run_webhook_list(Context context, WebhookCommandRequest /*req
     context.output.line("no webhook; add one with: dogfs admin webhook add NAME URL");
   else
     table.print(context.output);
-  CO_TRY(inactive, co_await webhooks.inactive_buckets());
+  CO_TRY(inactive, co_await webhooks.buckets_with_rules(false));
   for (const std::string& bucket : inactive)
-    context.output.note(fmt::format(
-        "the restored rules of the bucket {} send no event until: dogfs admin webhook activate",
-        printable(bucket)));
+    context.output.note(
+        fmt::format("the rules of the bucket {} send no event until: dogfs admin webhook activate",
+                    printable(bucket)));
   co_return Result<void>();
 }
 
-Task<Result<void>> run_webhook_activate(Context context, WebhookCommandRequest request) {
+Task<Result<void>> run_webhook_switch(Context context, WebhookCommandRequest request) {
   nodes::SecretStore secrets(context.env, context.client, {});
   nodes::Webhooks webhooks(context.client, secrets);
-  CO_TRY(buckets, co_await webhooks.inactive_buckets());
+  CO_TRY(buckets, co_await webhooks.buckets_with_rules(!request.activates));
   if (request.bucket) buckets = {*request.bucket};
-  if (buckets.empty()) context.output.line("no bucket has inactive rules");
+  const std::string done = request.activates ? "activated" : "deactivated";
+  if (buckets.empty()) context.output.line("no bucket has rules to be " + done);
   for (const std::string& bucket : buckets) {
-    if (const auto done = co_await webhooks.activate(bucket); !done) {
-      context.output.error(done.error());
+    if (const auto switched = co_await webhooks.switch_rules(bucket, request.activates);
+        !switched) {
+      context.output.error(switched.error());
       continue;
     }
-    context.output.object({{"activated", bucket}});
-    context.output.line("activated the rules of " + printable(bucket));
+    context.output.object({{done, bucket}});
+    context.output.line(done + " the rules of " + printable(bucket));
   }
   co_return Result<void>();
 }
@@ -149,10 +152,15 @@ void add_webhook_commands(CLI::App& admin, Output& output) {
   auto remove = add_client_command(
       app, output, "remove", "Remove an unused webhook and its waiting events", run_webhook_remove);
   remove.command.argument("NAME", remove.request->name);
-  auto activate = add_client_command(app, output, "activate",
-                                     "Let the rules that a restore has brought send events",
-                                     run_webhook_activate);
-  activate.command.option("BUCKET", activate.request->bucket, "Name of a bucket (default: all)");
+  for (const bool activates : {true, false}) {
+    auto one = add_client_command(
+        app, output, activates ? "activate" : "deactivate",
+        activates ? "Let the rules that a restore has brought send events"
+                  : "Keep the buckets' rules from sending events, as on a standby",
+        run_webhook_switch);
+    one.request->activates = activates;
+    one.command.option("BUCKET", one.request->bucket, "Name of a bucket (default: all)");
+  }
   auto skip = add_client_command(app, output, "skip", "Discard a webhook's oldest waiting event",
                                  run_webhook_skip);
   skip.command.argument("NAME", skip.request->name)

@@ -111,7 +111,7 @@ Task<Result<void>> Webhooks::remove(std::string name) {
   co_return co_await records_.remove(std::string(metadata::kWebhookKind), std::move(name));
 }
 
-Task<Result<std::vector<std::string>>> Webhooks::inactive_buckets() {
+Task<Result<std::vector<std::string>>> Webhooks::buckets_with_rules(bool are_active) {
   const auto [active, inactive] = metadata::kInactiveRuleLabels.back();
   metadata::ListQuery query{.path = "/", .after = {}, .limit = 100};
   query.labels = {std::string(active), std::string(inactive)};
@@ -120,25 +120,29 @@ Task<Result<std::vector<std::string>>> Webhooks::inactive_buckets() {
     CO_TRY(buckets, co_await pages.next());
     for (const metadata::ListEntry& bucket : buckets)
       if (const metadata::Labels& labels = bucket.attributes.inode.labels;
-          has_label(labels, inactive) && !has_label(labels, active))
+          has_label(labels, active) ? are_active : !are_active && has_label(labels, inactive))
         names.push_back(bucket.name);
   }
   co_return names;
 }
 
-Task<Result<void>> Webhooks::activate(std::string bucket) {
+Task<Result<void>> Webhooks::switch_rules(std::string bucket, bool activates) {
   constexpr auto kKind = metadata::LabelKind::kXattr;
   CO_TRY(found, co_await client_.attributes('/' + bucket));
   metadata::Labels& labels = found.inode.labels;
   metadata::ChangeBucket change{{bucket}, {}};
   for (const auto& [active, inactive] : metadata::kInactiveRuleLabels) {
-    const auto rules = find_label(labels, kKind, inactive);
-    if (!rules || has_label(labels, active))
-      co_return fail(Code::kNotFound, "the bucket {} has no inactive rules",
-                     metadata::shown(bucket));
-    set_label(labels, kKind, active, *rules);
-    change.labels.push_back({kKind, std::string(active), rules});
-    change.labels.push_back({kKind, std::string(inactive), std::nullopt});
+    const std::string from(activates ? inactive : active);
+    const std::string to(activates ? active : inactive);
+    const auto rules = find_label(labels, kKind, from);
+    if (!rules || (activates && has_label(labels, active)))
+      co_return fail(Code::kNotFound,
+                     "the bucket {} has no {} rules; see: dogfs admin webhook list",
+                     metadata::shown(bucket), activates ? "inactive" : "active");
+    erase_label(labels, kKind, from);
+    set_label(labels, kKind, to, *rules);
+    change.labels.push_back({kKind, to, rules});
+    change.labels.push_back({kKind, from, std::nullopt});
   }
   for (const metadata::EventRoute& route : metadata::WatchSettings::of(labels).routes)
     if (const auto webhook = co_await find(route.webhook); !webhook)

@@ -35,10 +35,10 @@ class Webhooks {
   Task<Result<std::vector<Webhook>>> list();
   // Also discards the waiting events. kNotFound; kPrecondition: a bucket's rule names the webhook.
   Task<Result<void>> remove(std::string name);
-  // The buckets whose rules a restore has brought, and that send no event yet.
-  Task<Result<std::vector<std::string>>> inactive_buckets();
-  // kNotFound: a rule names a missing webhook, or the bucket has no inactive rules.
-  Task<Result<void>> activate(std::string bucket);
+  // The buckets with active rules, or those whose rules send no event, as after a restore.
+  Task<Result<std::vector<std::string>>> buckets_with_rules(bool are_active);
+  // kNotFound: the bucket has no rules to switch, or a rule to activate names a missing webhook.
+  Task<Result<void>> switch_rules(std::string bucket, bool activates);
 
  private:
   Webhook opened(const UsersRecord& record) const;

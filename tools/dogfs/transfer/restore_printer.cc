@@ -11,8 +11,13 @@
 
 namespace dogfs::tool {
 
-RestorePrinter::RestorePrinter(Output& output, std::string cluster, bool dry_run)
-    : output_(output), cluster_(std::move(cluster)), dry_run_(dry_run) {}
+RestorePrinter::RestorePrinter(Output& output, std::string cluster, bool dry_run,
+                               std::string target, bool settings)
+    : output_(output),
+      cluster_(std::move(cluster)),
+      dry_run_(dry_run),
+      target_(std::move(target)),
+      settings_(settings) {}
 
 procedures::RestoreReport RestorePrinter::report() {
   return {.change = [this](const procedures::SettingChange& change) { print(change); },
@@ -21,7 +26,7 @@ procedures::RestoreReport RestorePrinter::report() {
                 output_.object({{"note", text}});
                 output_.note(text);
               },
-          .saved = [this](const metadata::TreeSnapshot& snapshot) { saved = snapshot; }};
+          .saved = [this](const metadata::TreeSnapshot& snapshot) { saved_ = snapshot; }};
 }
 
 void RestorePrinter::print(const procedures::SettingChange& change) {
@@ -46,15 +51,16 @@ void RestorePrinter::print(const procedures::SettingChange& change) {
 
 void RestorePrinter::summarise(nlohmann::json& summary) const {
   summary["changed_settings"] = changes_;
-  if (saved) summary["saved"] = {{"path", saved->path}, {"name", saved->name}};
+  if (saved_) summary["saved"] = {{"path", saved_->path}, {"name", saved_->name}};
 }
 
-void RestorePrinter::print_undo(const std::string& target, bool settings) const {
-  if (!saved) return;
+void RestorePrinter::print_undo() {
+  if (!saved_) return;
   output_.line(printable(fmt::format(
-      "to undo this: dogfs snapshot restore {} {}{}{}{}", as_shell_word(target), saved->name,
-      settings || changes_root_ ? " --settings" : "", changes_users_ ? " --users" : "",
+      "to undo this: dogfs snapshot restore {} {}{}{}{}", as_shell_word(target_), saved_->name,
+      settings_ || changes_root_ ? " --settings" : "", changes_users_ ? " --users" : "",
       cluster_.empty() ? "" : " --cluster " + as_shell_word(cluster_))));
+  saved_.reset();
 }
 
 }  // namespace dogfs::tool

@@ -14,17 +14,20 @@ namespace dogfs::tool {
 
 class RestorePrinter {
  public:
-  // `cluster` is the command's --cluster, or empty.
-  RestorePrinter(Output& output, std::string cluster, bool dry_run);
+  // `cluster` is the command's --cluster, or empty. `settings`: the restore may replace settings,
+  // so the undo has to restore them, too.
+  RestorePrinter(Output& output, std::string cluster, bool dry_run, std::string target = {},
+                 bool settings = false);
+  // Prints the undo of a restore that has failed or was interrupted.
+  ~RestorePrinter() { print_undo(); }
+  RestorePrinter(const RestorePrinter&) = delete;
+  RestorePrinter& operator=(const RestorePrinter&) = delete;
 
   // Returns the callbacks through which a restore prints. This printer must outlive them.
   procedures::RestoreReport report();
   // Adds the number of changes and the snapshot to the restore's summary.
   void summarise(nlohmann::json& summary) const;
-  // `settings`: the restore may have replaced settings, so the undo has to restore them, too.
-  void print_undo(const std::string& target, bool settings) const;
-
-  std::optional<metadata::TreeSnapshot> saved;  // the snapshot of the target before the restore
+  void print_undo();
 
  private:
   void print(const procedures::SettingChange& change);
@@ -32,6 +35,9 @@ class RestorePrinter {
   Output& output_;
   const std::string cluster_;
   const bool dry_run_;
+  const std::string target_;
+  const bool settings_;
+  std::optional<metadata::TreeSnapshot> saved_;  // of the target, until the undo is printed
   size_t changes_ = 0;
   bool changes_root_ = false;
   bool changes_users_ = false;

@@ -139,7 +139,8 @@ Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
   CO_TRY(selection, co_await select_for_restore(session, request));
   CO_TRY(to, target_of_restore(request, selection.path));
   auto is_current = check_standby_is_current(request, selection, context.env.wall_now());
-  RestorePrinter printer(context.output, request.cluster, request.dry_run);
+  RestorePrinter printer(context.output, request.cluster, request.dry_run, to,
+                         request.mirror || request.settings);
   const backup::RestoreOptions options{.to = to,
                                        .mirror = request.mirror,
                                        .force = request.force,
@@ -161,7 +162,6 @@ Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
   const auto reported =
       done ? report_restore(context.env, context.output, printer, selection, *done, request.dry_run)
            : fail(done.error());
-  printer.print_undo(to, request.mirror || request.settings);
   CO_TRY_VOID(reported);
   if (lacks_keys && !request.root_key.empty()) co_return fail(Code::kDenied, "{}", advice);
   co_return is_current;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -42,7 +44,7 @@ Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryConte
   if (out.current_ && !out.mirrors() && !restored.from_snapshot && !out.attributes_.mode)
     copy_permissions(nullptr, out.current_->row, true, out.attributes_);
   if (out.key_) {
-    TRY_VOID(out.find_among_versions(tables));
+    TRY_VOID(out.find_among_versions(tables, entry));
   } else {
     out.replaced_ = out.current_;
     erase_label(out.attributes_.labels, LabelKind::kXattr, kVersionLabel);
@@ -70,7 +72,7 @@ Result<> RestoredPlace::find_name(const Tables& tables, const EntryContext& entr
   return {};
 }
 
-Result<> RestoredPlace::find_among_versions(const Tables& tables) {
+Result<> RestoredPlace::find_among_versions(const Tables& tables, const EntryContext& entry) {
   TRY_VOID(check_ids_left(tables, *key_));
   if (find_old_versions(tables, key_->bucket()))
     return fail(Code::kUnavailable,
@@ -83,13 +85,24 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
   if (restored_->sequence != 0 && id_ == kNullVersion && key_->parent() &&
       key_location_of(tables, *key_).directory_counts && !tables.traits(key_->parent()).implied)
     return fail(Code::kExists, "{} already has the version null", shown(restored_->path));
-  if (mirrors()) {
+  const bool loses_none = has_cluster_version(tables, kNeededDataVersion);
+  // In a suspended bucket, a deletion has put its marker in the place of the null version.
+  const bool was_deleted = loses_none && restored_->sequence != 0 && id_ == kNullVersion && twin &&
+                           twin->is_marker() && !has_label(attributes_.labels, kMarkerLabel);
+  if (mirrors() || was_deleted) {
     replaced_ = std::move(twin);
   } else if (restored_->sequence != 0 && twin) {
     return fail(Code::kExists, "{} already has the version {}", shown(restored_->path), shown(id_));
   } else if (restored_->sequence == 0 &&
              (twin || (id_ == kNullVersion && restored_->mode == RestoreMode::kAsPut))) {
     id_.clear();
+    // A suspended bucket would choose the id null, and so drop the version that has it.
+    if (loses_none && key_->versioning == Versioning::kSuspended && key_->parent() &&
+        VersionHistory(tables, *key_).find(kNullVersion)) {
+      Labels fresh{{LabelKind::kXattr, std::string(kVersionLabel), ""}};
+      renew_version_id(tables, entry, *key_, fresh);
+      id_ = fresh.front().value;
+    }
   }
   return {};
 }
@@ -98,7 +111,8 @@ void RestoredPlace::describe(FileHandle file, FileRow& row) const {
   row.attributes = attributes_;
   if (!keeps_date_) row.modified = restored_->image.modified;
   row.posix.changed = changed_;
-  if (!restored_->from_snapshot) set_fingerprint(file, row, restored_->fingerprint);
+  if (!restored_->from_snapshot || !restored_->fingerprint.empty())
+    set_fingerprint(file, row, restored_->fingerprint);
 }
 
 bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
@@ -126,6 +140,31 @@ bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
   replaced_.reset();
   prepare(tables, entry);
   link(tables, entry, file.dentry.file(), std::move(file.row));
+  return true;
+}
+
+bool RestoredPlace::relabel(Tables& tables, const EntryContext& entry,
+                            const RestoreEntry& restored) {
+  const auto key = versioned_place(tables, restored.path);
+  auto attributes = restored_attributes(tables, entry, restored.image);
+  if (!key || !key->parent() || !attributes) return false;
+  const Version saved{.row = {.attributes = *attributes}};
+  auto twin = VersionHistory(tables, *key).find(saved.id());
+  if (!twin || twin->is_directory() || twin->is_marker() || twin->row.posix.is_linked() ||
+      twin->is_current() != (restored.sequence == 0) || twin->row.unsealed() ||
+      twin->etag() != saved.etag() || twin->row.modified != restored.image.modified)
+    return false;
+  Labels& labels = attributes->labels;
+  const Labels& old = twin->row.attributes.labels;
+  for (const Label& label : old)
+    if ((is_lock_label(label) || label.name == kRestoredLabel) && !has_label(labels, label.name))
+      set_label(labels, label.kind, label.name, label.value);
+  preserve_object_lock(old, restored.mode, labels);
+  twin->row.attributes = *std::move(attributes);
+  ++twin->row.changes;
+  if (tables.settings().serves_mounts) twin->row.posix.changed = entry.wall;
+  tables.resize(twin->directory, twin->dentry.file(), twin->row);
+  if (twin->is_current()) KeyEvents(tables, entry, restored.path).created();
   return true;
 }
 
@@ -163,7 +202,9 @@ void RestoredPlace::link_data(Tables& tables, const EntryContext& entry, FileHan
 
 void RestoredPlace::link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
   describe(file, row);
-  if (key_ && restored_->mode == RestoreMode::kAsPut &&
+  if (key_ &&
+      (restored_->mode == RestoreMode::kAsPut ||
+       (restored_->from_snapshot && restored_->sequence == 0)) &&
       !has_label(row.attributes.labels, kMarkerLabel))
     add_default_retention(tables, entry, tables.bucket(key_->bucket()), row);
   tables.put(file, row);

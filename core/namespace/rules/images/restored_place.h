@@ -20,6 +20,10 @@ class RestoredPlace {
   static Result<RestoredPlace> find(const Tables& tables, const EntryContext& entry,
                                     const RestoreEntry& restored);
 
+  // If the key still has this version, with its bytes and in its role, gives it the restored
+  // attributes, and returns true. No lock gets weaker.
+  static bool relabel(Tables& tables, const EntryContext& entry, const RestoreEntry& restored);
+
   const RestoreEntry& request() const { return *restored_; }
   const LayoutInForce& layout() const { return layout_; }
   // The directory for the file's row, and the name in it. It may be an ancestor until prepare().
@@ -43,7 +47,7 @@ class RestoredPlace {
  private:
   explicit RestoredPlace(const RestoreEntry& restored) : restored_(&restored) {}
   Result<> find_name(const Tables& tables, const EntryContext& entry);
-  Result<> find_among_versions(const Tables& tables);
+  Result<> find_among_versions(const Tables& tables, const EntryContext& entry);
   bool mirrors() const { return restored_->mode == RestoreMode::kMirror; }
   void describe(FileHandle file, FileRow& row) const;
   void link_version(Tables& tables, FileHandle file);

@@ -314,6 +314,9 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
     return fail(Code::kDenied, "user {} may not share the blocks of a snapshot; copy its bytes",
                 shown(entry.asker->user));
   TRY(part, read_file_part(operation.part));
+  if (!operation.restored.empty() && !operation.upload &&
+      RestoredPlace::relabel(tables, entry, operation.restored.front()))
+    return Done{};
   const std::optional<Keep> no_keep;
   const std::optional<ObjectWrite> no_object;
   const auto condition =

@@ -32,6 +32,14 @@ using metadata::RestoreMode;
 // snapshot has all its bytes there, so its restore removes in kFree.
 enum class RestorePass : uint8_t { kCompare, kFree, kWrite, kFinish };
 
+bool is_marker(const metadata::EntryImage& image) {
+  return has_label(image.attributes.labels, metadata::kMarkerLabel);
+}
+
+uint64_t key_of_version(const std::string& path, const metadata::EntryImage& image) {
+  return Digest().add(path).add(version_id_of(image)).value();
+}
+
 std::optional<std::string> unfinished_mirror_of(const metadata::ImageFound& top) {
   return find_label(top.image.attributes.labels, metadata::LabelKind::kXattr,
                     kUnfinishedMirrorLabel);
@@ -204,9 +212,10 @@ class ClusterRestore {
     metadata::TreeSnapshot saved;
     if (found && options_.saves_target && !MUTANT("M6714", "a restore takes no snapshot first")) {
       const std::string directory = found->image.is_directory ? to_ : parent_path(to_);
-      CO_TRY(taken,
-             co_await save_target(client_, directory, is_mirror_ && !discards_work_, unfinished));
-      options_.report.saved(saved = taken);
+      CO_TRY(taken, co_await save_target(client_, directory, is_mirror_ && !discards_work_,
+                                         is_mirror_ ? unfinished : std::nullopt, options_.report));
+      saved = taken;
+      options_.report.saved(saved);
     }
     if (!is_mirror_ || !top_.image.is_directory) co_return Result<void>();
     wanted_.unfinished_mirror = saved.name.empty() ? unfinished.value_or("") : saved.name;
@@ -281,7 +290,7 @@ class ClusterRestore {
           co_await start(children, pair.path, std::move(job));
         co_return Result<void>();
       }
-      co_await give_way(around, {pair.path, {}, std::exchange(pair.present, {})});
+      co_await give_way(around, {pair.path, {}, std::exchange(pair.present, {})}, true);
     } else if (!is_mirror_ && is_in_the_way) {
       mark(RestorePass::kWrite, pair.path);
       const char* kind = pair.has_file() ? "file" : "directory";
@@ -318,11 +327,16 @@ class ClusterRestore {
 
   // Removes a file or a tree that the snapshot lacks, as a user does: to the trash, or by delete
   // markers. A bucket would take its versions along, so it is only emptied.
-  Task<> give_way(EnclosingDirectory around, NamePair pair) {
+  Task<> give_way(EnclosingDirectory around, NamePair pair, bool is_replaced = false) {
     if (is_bucket_path(pair.path) && is_versioned(pair.present->image)) {
       LiveEntries entries(client_, crew_.retry(), pair.path);
       const auto first = co_await entries.peek();
       if (!first) co_return handle(pair.path, fail(first.error()));
+      if (*first != nullptr && is_replaced)
+        co_return crew_.stop(
+            {Code::kExists, fmt::format("{:?} is a bucket with versions, and the snapshot has a "
+                                        "file of this name; move the bucket away",
+                                        pair.path)});
       if (*first != nullptr) {
         note_once(fmt::format("the bucket {:?} stays with its versions, under delete markers",
                               pair.path));
@@ -334,7 +348,8 @@ class ClusterRestore {
     if (pass_ == RestorePass::kCompare) {
       has_changes_ = true;
       mark_change(RestorePass::kFree, pair.path);
-      if (room_.has_quotas() && !around.keeps_all && !exceeds_path_limits(pair.path))
+      if (around.keeps_versions) displaced_.insert(key_of_version(pair.path, pair.present->image));
+      if (room_.has_quotas() && !around.keeps_versions && !exceeds_path_limits(pair.path))
         done = co_await crew_.with_retries([&] { return room_.credit(pair); });
     } else {
       done = co_await deep_.reach({pair.path}, [&](const DeepPaths::Paths& paths) {
@@ -378,6 +393,12 @@ class ClusterRestore {
       report(pair, pair.saved_image());
     if (pass_ == RestorePass::kWrite)
       co_return co_await write(plan_write(around, std::move(pair), has_bytes));
+    if (pair.saved && pair.saved->sequence != 0 &&
+        displaced_.contains(key_of_version(pair.path, pair.saved->image))) {
+      mark_change(RestorePass::kWrite, pair.path);
+      ++plan_.unchanged;
+      co_return;
+    }
     const bool is_link = pair.saved && pair.saved->link_group != 0 && !around.keeps_versions;
     if (pair.saved && pair.saved->link_group != 0) mark_change(RestorePass::kWrite, pair.path);
     const auto kept = is_same ? pair.present->file : metadata::FileHandle();
@@ -401,7 +422,10 @@ class ClusterRestore {
 
   bool is_as_saved(const NamePair& file, bool has_bytes) const {
     if (!is_mirror_ && file.present && file.saved->sequence != 0)
-      return version_id_of(file.saved->image) == version_id_of(file.present->image);
+      return version_id_of(file.saved->image) == version_id_of(file.present->image) &&
+             is_marker(file.saved->image) >= is_marker(file.present->image) &&
+             !(has_bytes && wanted_.sends_from_snapshot() &&
+               !wanted_.match(file.saved->image, file.present->image));
     return has_bytes && wanted_.match(file.saved->image, file.present->image);
   }
 
@@ -420,7 +444,13 @@ class ClusterRestore {
         room_.add_stored(image, co_await source_.bytes_to_store(pair, has_bytes, around.layout),
                          image.layout.policy.value_or(*around.layout.policy));
     }
-    const bool drops = pair.has_file() && (is_mirror_ || !around.keeps_all);
+    // A version that is still there only gets its attributes back.
+    const bool drops =
+        pair.has_file() &&
+        (is_mirror_ || !around.keeps_versions ||
+         (has_bytes && version_id_of(pair.saved->image) == version_id_of(pair.present->image)));
+    if (pair.has_file() && !drops && pair.present->sequence == 0)
+      displaced_.insert(key_of_version(pair.path, pair.present->image));
     room_.charge({pair.path, pair.saves_file() ? pair.saved : std::nullopt, pair.present}, drops);
     if (!pair.has_file()) co_return;
     if (!pair.saved) ++plan_.removed;
@@ -429,8 +459,7 @@ class ClusterRestore {
     if (drops) room_.add_dropped(pair, is_offered);
     // A mirror needs --force to discard a file that no restore wrote. Delete markers are exempt,
     // because the standby's own lifecycle rules add them.
-    if (is_mirror_ && !has_bytes && present.fingerprint.empty() &&
-        !has_label(present.image.attributes.labels, metadata::kMarkerLabel) &&
+    if (is_mirror_ && !has_bytes && present.fingerprint.empty() && !is_marker(present.image) &&
         !(present.sequence != 0 && is_locked(present)))
       demand_force(pair.path, "was not written by a restore");
   }
@@ -454,7 +483,8 @@ class ClusterRestore {
     FileToWrite file{.step = {.path = pair.path,
                               .sequence = pair.saved->sequence,
                               .mode = around.mode,
-                              .image = pair.saved->image},
+                              .image = pair.saved->image,
+                              .fingerprint = pair.saved->fingerprint},
                      .keeps_versions = around.keeps_versions,
                      .is_same = is_as_saved(pair, has_bytes)};
     // If a directory has the file's name, store the file inside it until the mirror removes it.
@@ -521,8 +551,7 @@ class ClusterRestore {
   Task<> visit_directory(EnclosingDirectory around, NamePair directory) {
     const auto image =
         directory.saves_directory() ? wanted_.directory(directory) : directory.present->image;
-    if (!is_mirror_ && wanted_.rules.locks && is_bucket_path(directory.path) &&
-        is_versioned(directory.saved->image))
+    if (!is_mirror_ && is_bucket_path(directory.path) && is_versioned(directory.saved->image))
       around.mode = RestoreMode::kAdd;
     const EnclosingDirectory within = inside(std::move(around), directory, image);
     const bool is_restored =
@@ -672,6 +701,7 @@ class ClusterRestore {
   std::set<std::pair<RestorePass, uint64_t>> due_;  // with digests of the directories' paths
   // The file that stays at the first name of each group of hard links; empty if that is written.
   std::map<uint64_t, metadata::FileHandle> kept_links_;
+  std::set<uint64_t> displaced_;  // current versions that will become noncurrent
   // A directory that a mirror removes last may have to take the file or the versions of its name.
   std::vector<metadata::RestoreEntry> overriding_;
   RestorePass pass_ = RestorePass::kCompare;

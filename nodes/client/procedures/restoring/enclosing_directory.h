@@ -16,7 +16,6 @@ struct EnclosingDirectory {
   metadata::Layout layout;  // with the inherited settings
   metadata::RestoreMode mode = metadata::RestoreMode::kAsPut;
   bool keeps_versions = false;
-  bool keeps_all = false;    // versioning is enabled, so only a mirror frees a replaced file
   std::string dormant_path;  // the highest parent that holds only noncurrent versions, or empty
   bool is_leaving = false;   // the source has no such directory
   bool keeps_own_object = false;
@@ -42,8 +41,6 @@ inline EnclosingDirectory inside(EnclosingDirectory around, const NamePair& dire
   if (is_bucket_path(around.path)) {
     around.keeps_versions =
         is_versioned(image) || (directory.present && is_versioned(directory.present->image));
-    around.keeps_all = find_label(image.attributes.labels, metadata::LabelKind::kXattr,
-                                  metadata::kVersioningLabel) == "Enabled";
   }
   if (around.dormant_path.empty() &&
       (directory.saved ? directory.saved->dormant : directory.present->dormant))

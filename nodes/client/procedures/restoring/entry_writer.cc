@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "core/base/mutation.h"
-#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/put/pending_put.h"
 #include "nodes/transport/session.h"
@@ -11,8 +10,7 @@
 namespace dogfs::procedures {
 
 Task<Result<void>> EntryWriter::prepare_cluster(metadata::RestoreEntry& step) {
-  step.from_snapshot = wanted_.is_snapshot &&
-                       wanted_.cluster.settings.cluster_version >= metadata::kNeededDataVersion;
+  step.from_snapshot = wanted_.sends_from_snapshot();
   if (wanted_.is_snapshot) co_return Result<void>();  // its cluster has had all that it needs
   if (!serves_mounts_ && (step.image.needs_mounts() || step.step == metadata::RestoreStep::kLink)) {
     CO_TRY_VOID(co_await client_.put_parts().session.execute(metadata::EnableMounts{}));

@@ -70,6 +70,7 @@ SettingTexts users_record_text(const RestoreReport& report, const std::string& p
   if (kind.ends_with("/groups")) return {{"user group", text}};
   if (kind.ends_with("/policies")) return {{"access policy", text}};
   std::string words = fmt::format("record {:08x}", Digest().add(text).value() >> 32);
+  if (kind.ends_with("/webhooks")) return {{"webhook", std::move(words)}};
   if (report.key_holder) words += " of " + report.key_holder(text);
   return {{"access key", std::move(words)}};
 }

@@ -25,8 +25,7 @@ uint64_t content_key(const metadata::EntryImage& file) {
 
 Task<Result<void>> RestoreRoom::open() {
   CO_TRY(parts, co_await nodes::snapshot_parts(client_, wanted_.rules.to));
-  for (const auto& [snapshot, top] : parts)
-    if (top == wanted_.rules.to) newest_ = snapshot;
+  for (const auto& [snapshot, top] : parts) snapshots_[top] = snapshot;
   co_return Result<void>();
 }
 
@@ -37,6 +36,10 @@ void RestoreRoom::add_quota(const std::string& directory, const metadata::Quota&
 void RestoreRoom::add(std::string path, Amounts change, bool is_removal) {
   while (has_quotas() && path != "/") {
     const auto limit = quotas_.find(path = parent_path(path));
+    // The trash counts against a quota of the root.
+    if (is_removal && path == "/" && wanted_.is_snapshot &&
+        wanted_.cluster.settings.trash_seconds > 0)
+      break;
     for (size_t i = 0; limit != quotas_.end() && i < change.size(); ++i) {
       (is_removal ? limit->second.removed : limit->second.written)[i] += change[i];
       limit->second.grows[i] = limit->second.grows[i] || change[i] > 0;
@@ -67,6 +70,7 @@ void RestoreRoom::add_stored(const metadata::EntryImage& file, uint64_t bytes,
                              placement::Policy policy) {
   if (bytes <= wanted_.cluster.settings.inline_bytes) return;
   contents_[content_key(file)].stored += placement::bytes_on_disks(bytes, policy);
+  largest_ = std::max(largest_, placement::bytes_on_disks(bytes, policy));
   if (!narrowest_ || policy.width() < narrowest_->width()) narrowest_ = policy;
 }
 
@@ -75,14 +79,21 @@ void RestoreRoom::add_dropped(const NamePair& file, bool is_offered) {
   if (image.data_bytes() <= wanted_.cluster.settings.inline_bytes) return;
   Content& content = contents_[content_key(image)];
   content.is_offered = content.is_offered || is_offered;
-  if (newest_.number == 0 || image.changed.value_or(image.modified) > newest_.created)
-    (file.saved ? content.replaced : content.removed) += placement::bytes_on_disks(
-        image.data_bytes(), file.present->policy.value_or(wanted_.cluster.settings.policy));
+  for (std::string path = file.path;; path = parent_path(path)) {
+    const auto found = snapshots_.find(path);
+    if (found != snapshots_.end() && image.modified <= found->second.created) {
+      holder_ = fmt::format("{} of {:?}", found->second.name, found->second.path);
+      return;
+    }
+    if (path == "/") break;
+  }
+  (file.saved ? content.replaced : content.removed) += placement::bytes_on_disks(
+      image.data_bytes(), file.present->policy.value_or(wanted_.cluster.settings.policy));
 }
 
 bool RestoreRoom::is_needed(const metadata::EntryImage& file) const {
   const auto content = contents_.find(content_key(file));
-  return content != contents_.end() && content->second.stored > 0;
+  return !exceeds_quota_ && content != contents_.end() && content->second.stored > 0;
 }
 
 // Servers that are down count, since the restore fails by itself while too many are. The servers'
@@ -106,8 +117,7 @@ uint64_t RestoreRoom::free_bytes() const {
                       counters.garbage_bytes);
 }
 
-Task<Result<bool>> RestoreRoom::check_quotas() {
-  bool removes_first = false;
+Task<Result<void>> RestoreRoom::check_quotas() {
   for (const auto& [path, limit] : quotas_) {
     CO_TRY(found, co_await client_.use(path));
     const std::array used{found.use.use.bytes, found.use.use.entries};
@@ -115,7 +125,7 @@ Task<Result<bool>> RestoreRoom::check_quotas() {
     for (size_t i = 0; i < used.size(); ++i) {
       const int64_t peak = static_cast<int64_t>(used[i]) + limit.written[i];
       if (!most[i] || !limit.grows[i] || std::cmp_less_equal(peak, *most[i])) continue;
-      removes_first = true;
+      exceeds_quota_ = wanted_.is_mirror;
       if (const int64_t last = peak + limit.removed[i]; std::cmp_greater(last, *most[i]))
         co_return fail(Code::kNoSpace, ErrorReason::kQuota,
                        "the restore would take {:?} to {} {}, beyond its quota of {}, so nothing "
@@ -123,16 +133,16 @@ Task<Result<bool>> RestoreRoom::check_quotas() {
                        path, last, i == 0 ? "bytes" : "entries", *most[i]);
     }
   }
-  co_return removes_first;
+  co_return Result<void>();
 }
 
 Task<Result<bool>> RestoreRoom::check(bool saves_target,
                                       std::vector<metadata::TreeSnapshot> expiring) {
   if (MUTANT("M8001", "a restore does not look at the room")) co_return false;
-  CO_TRY(removes_first, co_await check_quotas());
+  CO_TRY_VOID(co_await check_quotas());
   Content sum;
   for (const auto& [key, one] : contents_)
-    if (one.stored == 0 || !one.is_offered)
+    if (one.stored == 0 || !one.is_offered || exceeds_quota_)
       sum = {sum.stored + one.stored, sum.replaced + one.replaced, sum.removed + one.removed};
   uint64_t room = narrowest_ ? free_bytes() : 0;
   if (sum.stored > room && !expiring.empty()) {
@@ -141,15 +151,17 @@ Task<Result<bool>> RestoreRoom::check(bool saves_target,
     for (const metadata::TreeSnapshot& old : expiring)
       room += placement::bytes_on_disks(exclusive[old.number], *narrowest_);
   }
-  if (sum.stored <= room + (saves_target ? 0 : sum.replaced)) co_return removes_first;
-  const bool fits_without_snapshot = sum.stored <= room + sum.replaced + sum.removed;
-  if (fits_without_snapshot && !saves_target) co_return true;
+  // A replaced file is freed only when its successor is stored.
+  const auto fits = [&](uint64_t before) {
+    return sum.stored <= before + sum.replaced && std::min(largest_, sum.stored) <= before;
+  };
+  if (saves_target ? sum.stored <= room : fits(room)) co_return exceeds_quota_;
+  if (!saves_target && fits(room + sum.removed)) co_return true;
   std::string advice = "add disks, remove files, or restore less";
-  if (fits_without_snapshot)
+  if (fits(room + sum.removed))
     advice = "give --no-snapshot, which frees the present files but cannot be undone; or " + advice;
-  else if (newest_.number != 0)
-    advice += fmt::format(". The snapshot {} of {:?} keeps the space of the present files",
-                          newest_.name, newest_.path);
+  else if (!holder_.empty())
+    advice += fmt::format(". The snapshot {} keeps the space of present files", holder_);
   co_return fail(Code::kNoSpace,
                  "the restore needs {} on the disks, and they have room for {}, so nothing was "
                  "changed; {}",

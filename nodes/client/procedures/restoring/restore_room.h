@@ -49,7 +49,7 @@ class RestoreRoom {
     std::array<bool, 2> grows = {};  // some write needs more
   };
   void add(std::string path, Amounts change, bool is_removal);
-  Task<Result<bool>> check_quotas();
+  Task<Result<void>> check_quotas();
   uint64_t free_bytes() const;
 
   nodes::Client& client_;
@@ -57,7 +57,11 @@ class RestoreRoom {
   std::map<uint64_t, Content> contents_;  // by a digest of ETag and length
   std::map<std::string, Limit> quotas_;
   std::optional<placement::Policy> narrowest_;
-  metadata::TreeSnapshot newest_;  // of the target; it has all files that are older
+  // The newest snapshot of each directory at, above or below the target. It has the older files.
+  std::map<std::string, metadata::TreeSnapshot> snapshots_;
+  std::string holder_;          // names a snapshot that keeps a dropped file
+  uint64_t largest_ = 0;        // the stored bytes of the largest file
+  bool exceeds_quota_ = false;  // unless a mirror removes first, and so stores renamed files again
 };
 
 }  // namespace dogfs::procedures

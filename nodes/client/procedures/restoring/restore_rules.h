@@ -14,9 +14,9 @@ namespace dogfs::procedures {
 struct RestoreRules {
   std::string from;  // the saved path of the restored file or tree
   std::string to;
-  bool removes = false;       // names that were not saved are removed
-  bool settings = false;      // existing and renamed directories get their saved settings
-  bool locks = false;         // object lock follows a bucket to another name
+  bool removes = false;   // names that were not saved are removed
+  bool settings = false;  // existing and renamed directories get their saved settings
+  bool locks = false;     // locks are restored, and object lock follows a bucket to another name
   bool allow_public = false;  // private files may go into a public bucket
 
   bool in_place() const { return from == to; }

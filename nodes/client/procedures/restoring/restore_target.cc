@@ -72,18 +72,24 @@ Task<Result<std::vector<metadata::TreeSnapshot>>> mirror_snapshots(nodes::Client
 
 Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
                                                  bool is_routine,
-                                                 std::optional<std::string> unfinished) {
+                                                 std::optional<std::string> unfinished,
+                                                 RestoreReport report) {
   const metadata::CreateTreeSnapshot wanted{.path = directory,
                                             .name = is_routine ? "before-mirror" : "before-restore",
                                             .origin = metadata::SnapshotOrigin::kRestore};
   if (unfinished && MUTANT("M8000", "a repeated mirror deletes the last whole state"))
     unfinished.reset();
+  std::optional<metadata::TreeSnapshot> whole;
+  if (unfinished && !unfinished->empty()) {
+    CO_TRY(named, co_await nodes::list_tree_snapshots(client, *unfinished));
+    for (const metadata::TreeSnapshot& old : named)
+      if (old.path == directory && (is_routine || old.name.starts_with(wanted.name))) whole = old;
+  }
+  if (whole && is_routine) co_return *whole;
   // Delete the old snapshots first, so that the limit on snapshots cannot stop a standby's mirror.
-  if (is_routine && !MUTANT("M6715", "the snapshots of a standby pile up")) {
+  if (is_routine && !unfinished && !MUTANT("M6715", "the snapshots of a standby pile up")) {
     CO_TRY(all, co_await mirror_snapshots(client, directory));
     for (const metadata::TreeSnapshot& old : all) {
-      if (old.name == unfinished) co_return old;
-      if (unfinished) continue;
       // A snapshot that is held or protected stays until a later mirror.
       const auto deleted = co_await nodes::delete_tree_snapshot(client, old.number);
       if (!deleted && is_transient(deleted.error())) co_return fail(deleted.error());
@@ -91,7 +97,12 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
   }
   auto saved = co_await create_dated_snapshot(client.put_parts().env, client, wanted);
   if (!saved) saved.error().message += "; --no-snapshot restores without that snapshot";
-  co_return saved;
+  if (!saved || !whole) co_return saved;
+  report.note(
+      fmt::format("an earlier forced mirror did not finish, and the undo returns to the "
+                  "state before it; the snapshot {} has the present state",
+                  saved->name));
+  co_return *whole;
 }
 
 Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,

@@ -35,7 +35,8 @@ Task<Result<std::vector<metadata::TreeSnapshot>>> mirror_snapshots(nodes::Client
 // `unfinished` mirror those have the last whole state: they stay, and its own is returned again.
 Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
                                                  bool is_routine,
-                                                 std::optional<std::string> unfinished);
+                                                 std::optional<std::string> unfinished,
+                                                 RestoreReport report);
 
 // Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name and path.
 Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,

@@ -24,6 +24,7 @@ struct SavedEntry {
   metadata::FileHandle file = {};
   bool has_holes = false;
   std::optional<placement::Policy> policy = {};
+  std::string fingerprint = {};
 
   void describe(auto& fields) {
     fields(1, "name", name, limits::kNameBytesMax);

@@ -79,7 +79,13 @@ void WantedImages::deactivate_rules(const NamePair& pair, metadata::Labels& labe
     if (present) set_label(labels, kOwnLabelKind, active, *present);
     if (saved && !present) set_label(labels, kOwnLabelKind, inactive, *saved);
     if (present) erase_label(labels, kOwnLabelKind, inactive);
-    if (active == metadata::kNotificationLabel && saved && saved != present)
+    if (active != metadata::kNotificationLabel) continue;
+    if (present && is_mirror && !is_same_cluster)
+      note(fmt::format(
+          "the rules for webhooks of the bucket {:?} are active here, so a mirror sends "
+          "events; on a standby, run: dogfs admin webhook deactivate",
+          pair.path));
+    if (saved && saved != present)
       note(fmt::format("the saved rules for webhooks of the bucket {:?} {}", pair.path,
                        present ? "are left out, because it has other rules"
                                : "send no event until: dogfs admin webhook activate"));
@@ -161,7 +167,7 @@ bool WantedImages::match(EntryImage one, EntryImage other) const {
   if (is_snapshot) one.changed = other.changed = WallTime();
   if (is_snapshot && !one.is_directory) one.attributes.accessed = other.attributes.accessed;
   // An earlier restore has added the version under a new id, perhaps with the default retention.
-  if (!is_mirror && version_id_of(one) != version_id_of(other))
+  if (!is_mirror && (!rules.locks || version_id_of(one) != version_id_of(other)))
     for (EntryImage* image : {&one, &other})
       std::erase_if(image->attributes.labels, [](const metadata::Label& label) {
         return is_lock_label(label) || label.name == metadata::kVersionLabel;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/procedures/restoring/name_pairs.h"
 #include "nodes/client/procedures/restoring/restore_rules.h"
 
@@ -23,6 +24,10 @@ struct WantedImages {
   // Set until a mirror has succeeded: the name of its snapshot, which is a label of the top.
   std::optional<std::string> unfinished_mirror = {};
 
+  // Whether the cluster knows RestoreEntry::from_snapshot, and the steps have it.
+  bool sends_from_snapshot() const {
+    return is_snapshot && cluster.settings.cluster_version >= metadata::kNeededDataVersion;
+  }
   metadata::EntryImage directory(const NamePair& pair) const;
   // The image of a directory while the restore fills it. The saved quota comes last, because the
   // source may have exceeded it, and because removals follow the writes.

@@ -29,7 +29,8 @@ SavedEntry as_saved(metadata::ImageFound found) {
           {},
           found.file,
           found.has_holes,
-          found.policy};
+          found.policy,
+          std::move(found.fingerprint)};
 }
 
 class SnapshotListing final : public SavedListing {
@@ -193,12 +194,8 @@ Task<Result<RestoreSummary>> restore_tree_snapshot(nodes::Client& client,
                                                    metadata::TreeSnapshot snapshot,
                                                    std::string path, RestoreOptions options) {
   const std::string to = options.to.empty() ? path : options.to;
-  const RestoreRules rules{path,
-                           to,
-                           options.removes,
-                           options.settings,
-                           options.settings || to == path,
-                           options.allow_public};
+  const RestoreRules rules{
+      path, to, options.removes, options.settings, options.settings, options.allow_public};
   SnapshotSource source(client, snapshot, rules, options.users.value_or(false));
   RestoreSummary done;
   CO_TRY_VOID(co_await nodes::while_holding_snapshot(

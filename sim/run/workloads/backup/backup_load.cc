@@ -112,6 +112,7 @@ std::vector<Mutant> backup_mutants() {
           {"M6715", oracle, "backups_restored"},
           {"M6716", oracle, "backups_restored"},
           {"M6717", oracle, "backups_restored"},
+          {"M8000", oracle, "backups_restored"},
           {"M6720", oracle, "backups"},
           {"M6721", oracle, "backups_restored"},
           {"M6722", oracle, "backups"},

@@ -165,6 +165,11 @@ class StandbyRounds final : public BackupRounds {
 
   // Restores a backup onto the standby. Compares it, unless a late change may have raced it.
   Task<Result<void>> restore_as_mirror(uint64_t number) {
+    if (const auto whole = std::exchange(standby_state_, {}))
+      for (uint64_t left = random_.below(4); left > 0; --left) {
+        CO_TRY(has_failed, co_await mirror_amid_fault(number, *whole));
+        if (!has_failed) break;
+      }
     CO_TRY_VOID(co_await site_.restore(number, {.to = standby_, .mirror = true}));
     if (described_.contains(number))
       CO_TRY_VOID(co_await compare(number, described_[number], standby_));
@@ -173,7 +178,33 @@ class StandbyRounds final : public BackupRounds {
       violations_.add(Oracle::kBackup,
                       "a second mirror of backup {} of {} would write {} files and remove {}",
                       number, top_, left.files, left.removed);
+    if (described_.contains(number)) standby_state_ = described_[number];
     co_return Result<void>();
+  }
+
+  // The store refuses a read. After a failed mirror, the standby's files or one of its snapshots
+  // must still have the last whole state.
+  Task<Result<bool>> mirror_amid_fault(uint64_t number, TreeDescription whole) {
+    const ProxyFault fault{ProxyFault::Kind::kDenied, "RANGE packs/data", random_.below(2),
+                           UINT64_MAX};
+    backup::RestoreOptions options{.to = standby_, .mirror = true};
+    options.observer.expects = [&](uint64_t) { site_.proxy.inject(fault); };
+    const auto done = co_await site_.restore(number, options);
+    if (done) co_return false;
+    if (!done.error().is(Code::kDenied)) co_return fail(done.error());
+    ++site_.tally["mirrors_failed"];
+    CO_TRY(found, co_await describe_tree(client_, standby_));
+    CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
+    for (const metadata::TreeSnapshot& snapshot : snapshots) {
+      if (found == whole || snapshot.path != standby_) continue;
+      const auto then = client_.at_snapshot(snapshot.number);
+      CO_TRY(saved, co_await describe_tree(*then, standby_));
+      found = std::move(saved);
+    }
+    if (found != whole)
+      violations_.add(Oracle::kBackup, "after a failed mirror, {} has no whole state left",
+                      standby_);
+    co_return true;
   }
 
   // A snapshot brings back all that a backup does, versions included.
@@ -259,6 +290,7 @@ class StandbyRounds final : public BackupRounds {
   const std::string standby_ = top_ + "-standby";
   const bool versioned_;
   std::map<uint64_t, TreeDescription> described_;  // the expected tree, by backup number
+  std::optional<TreeDescription> standby_state_;   // if the last mirror has surely succeeded
   bool is_racing_ = false;
 };
 

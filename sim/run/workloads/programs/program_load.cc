@@ -42,9 +42,9 @@ void draw_program(Random random, Scenario& scenario) {
 std::vector<Mutant> program_mutants() {
   using enum Oracle;
   std::vector<Mutant> mutants;
-  for (const char* id : {"M4600", "M4601", "M4602", "M4603", "M4604", "M4605", "M4606", "M7600",
-                         "M7601", "M7602", "M7603", "M7604", "M7605", "M7606", "M7607", "M7900",
-                         "M8000", "M8001", "M8100", "M8101", "M8102", "M8103"})
+  for (const char* id : {"M4600", "M4601", "M4602", "M4603", "M4604", "M4605", "M4606",
+                         "M7600", "M7601", "M7602", "M7603", "M7604", "M7605", "M7606",
+                         "M7607", "M7900", "M8001", "M8100", "M8101", "M8102", "M8103"})
     mutants.push_back({id, {kDurability, kTreeSnapshot, kFileRules, kExpiry, kSpace, kErrors}, ""});
   return mutants;
 }

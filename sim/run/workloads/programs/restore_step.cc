@@ -260,6 +260,17 @@ ProgramCall make_restore_target(Program& program, std::string path) {
   co_return Result<void>();
 }
 
+// Gives the directory at or above the path a quota with little room.
+Task<> tighten_quota(Program& program, std::string path) {
+  if (!program.tree.has_directory(path)) path = directory_above(path);
+  if (path == program.top || !program.tree.has_directory(path)) co_return;
+  ProgramTree after = program.tree;
+  const metadata::Quota quota{.entries = after.use(path).entries + program.random.below(2)};
+  after.entries[path].settings.quota = quota;
+  co_await program.change({"quota of " + path}, std::move(after), path,
+                          program.execute(metadata::SetQuota{path, quota}));
+}
+
 }  // namespace
 
 ProgramCall restore_snapshot(nodes::Client& client, metadata::TreeSnapshot snapshot,
@@ -290,6 +301,7 @@ Task<> restore_anywhere(Program& program, RestoreSource source) {
   request.settings = random.chance(1, 4) || (source.is_backup && request.removes);
   request.dry_run = random.chance(1, 4);
   request.force = random.chance(3, 4);
+  if (program.is_alone && random.chance(1, 6)) co_await tighten_quota(program, request.to);
   RestoreCheck check(program, source, request);
   if (check.entries_after() <= std::max(kProgramEntriesMax, program.tree.entries.size()) &&
       (!check.may_exceed_quota() || check.knows_quotas()))

@@ -29,7 +29,7 @@ struct SnapshotRestoreRequest {
   bool verbose = false;
 };
 
-void print_snapshot_restored(Output& output, const RestorePrinter& printer,
+void print_snapshot_restored(Output& output, RestorePrinter& printer,
                              const procedures::RestoreOptions& asked,
                              const procedures::RestoreSummary& done) {
   nlohmann::json row{{"to", asked.to},
@@ -46,7 +46,7 @@ void print_snapshot_restored(Output& output, const RestorePrinter& printer,
       "{} {} ({}) and {}; {} removed, {} unchanged", asked.dry_run ? "would restore" : "restored",
       counted(done.files, "file"), size_in_words(done.bytes),
       counted(done.directories, "directory", "directories"), done.removed, done.unchanged));
-  printer.print_undo(asked.to, asked.settings);
+  printer.print_undo();
   if (done.separated_links > 0)
     output.note(fmt::format("the target allows no hard links, so copies stand for {}",
                             counted(done.separated_links, "link")));
@@ -59,7 +59,7 @@ Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreReq
   CO_TRY(path, remote_path(request.path));
   CO_TRY(to, request.to ? remote_destination(*request.to, path) : path);
   CO_TRY(snapshot, co_await nodes::find_tree_snapshot(context.client, path, request.name));
-  RestorePrinter printer(output, request.cluster, request.dry_run);
+  RestorePrinter printer(output, request.cluster, request.dry_run, to, request.settings);
   procedures::RestoreOptions asked{
       .to = to,
       .removes = request.to ? request.remove : !request.keep_new,
