@@ -93,9 +93,7 @@ class Snapshots(MachineCase):
         self.fresh_mount(self.path, "--snapshot", "read")
         listed = [row for row in self.snapshot("list") if row["name"] == "read"]
         self.assertIn("mount on", listed[0]["readers"][0])
-        with self.assertRaisesRegex(OSError, "is being read by"):
-            self.files.delete_snapshot(self.path, "read")
-        self.snapshot("delete", "read", "--force")
+        self.files.delete_snapshot(self.path, "read")
         self.snapshot("create", "unread")
         self.files.at_snapshot("unread").get(self.path + "/file")
         self.files.delete_snapshot(self.path, "unread")
@@ -131,7 +129,7 @@ class Snapshots(MachineCase):
             self.assertEqual((cloned[-1]["files"], "saved" in cloned[-1]), (files, False))
         self.snapshot("restore", done["saved"]["name"])
         self.assertEqual(described(self.fresh_mount(path)), spoiled)
-        self.snapshot("delete", "good", done["saved"]["name"], "--force")
+        self.snapshot("delete", "good", done["saved"]["name"])
         self.assertEqual(described(self.fresh_mount("/clone/of/tree")), good)
 
     def test_list_says_what_a_deletion_frees(self):
@@ -212,7 +210,7 @@ class Snapshots(MachineCase):
                 change()
             self.assertEqual(caught.exception.errno, errno.EROFS)
         self.snapshot("restore", "s", below="/a/file")
-        self.snapshot("delete", "s", "--force")  # the mount holds it
+        self.files.delete_snapshot(self.path, "s")
         self.assertRaises(FileNotFoundError, then.get, file)
         self.assertEqual(self.files.get(file), old)
 

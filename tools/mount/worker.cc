@@ -112,7 +112,9 @@ class MountWorker {
     children.spawn(files_.run());
     std::optional<nodes::SnapshotHold> hold;
     if (client_.snapshot() != 0) {
-      hold.emplace(client_, client_.snapshot(), reader_name());
+      // A mount stays for as long as it likes, so it must not keep a person from deleting.
+      hold.emplace(client_, client_.snapshot(), reader_name(),
+                   nodes::SnapshotHold::Strength::kYielding);
       // A successor must serve at once, also while the cluster is down.
       if (shell_.generation == 0) (void)co_await hold->renew();
       children.spawn(keep_held(*hold));
