@@ -6,6 +6,7 @@
 
 #include "core/namespace/api/objects/labels.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/restoring/live_entries.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
 #include "sim/check/content.h"
@@ -105,8 +106,8 @@ Task<Result<TreeDescription>> describe_tree(nodes::Client& client, std::string t
   std::vector<std::pair<std::string, InodeId>> directories = {{"", root.id}};
   for (size_t i = 0; i < directories.size(); ++i) {
     const auto [directory, id] = directories[i];
-    CO_TRY(use, co_await client.use(top + directory));
-    out[directory + '/'] = fmt::format("quota {}", use.use.quota.entries.value_or(0));
+    CO_TRY(own, co_await procedures::live_entry(client, top + directory));
+    out[directory + '/'] = fmt::format("quota {}", own.image.quota.entries.value_or(0));
     CO_TRY(page, co_await client.list({top + directory, "", limits::kListPageMax, {"of"}, id}));
     for (const metadata::ListEntry& entry : page.listing.entries) {
       const metadata::InodeStatus& status = *entry.attributes.status;
