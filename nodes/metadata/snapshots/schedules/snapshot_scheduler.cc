@@ -18,6 +18,7 @@ namespace {
 
 constexpr uint64_t kScheduleRetrySeconds = 30;
 constexpr int64_t kScheduleSkewSeconds = 60;
+constexpr uint64_t kTurnsInDoubtMax = 5;
 
 // Ignores a last run far in the future: it came from a wrong clock, and must not stop the schedule.
 bool is_snapshot_due(const metadata::Schedule& schedule, WallTime last, WallTime now) {
@@ -51,6 +52,13 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
   if (clock != nullptr && !clock->is_checked() &&
       !MUTANT("M7900", "a restarted leader schedules by its own clock"))
     co_return;
+  // Other machines often confirm or outvote a doubtful date within seconds. A snapshot would keep
+  // it.
+  const auto trusted = group_.trusted_time();
+  const bool is_in_doubt =
+      trusted && group_.time().seconds() > trusted->seconds() + kScheduleSkewSeconds;
+  turns_in_doubt_ = is_in_doubt ? turns_in_doubt_ + 1 : 0;
+  if (is_in_doubt && turns_in_doubt_ <= kTurnsInDoubtMax && !MUTANT("M7900")) co_return;
   read_schedules();
   std::erase_if(retry_at_, [this](const auto& retry) { return retry.second <= env_.now(); });
   for (const metadata::Schedule& schedule : schedules_) {

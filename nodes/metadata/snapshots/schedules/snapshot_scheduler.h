@@ -15,6 +15,7 @@ class SnapshotSchedulerTerm {
  protected:
   std::vector<metadata::Schedule> schedules_;
   bool outdated_ = true;          // the schedules' rows have changed since they were read
+  uint64_t turns_in_doubt_ = 0;   // in a row, in which the time was not confirmed
   bool may_have_surplus_ = true;  // some snapshots may be due for deletion
   std::map<std::string, Instant> retry_at_;  // retry times of paths whose last snapshot failed
 };
