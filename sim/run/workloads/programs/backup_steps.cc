@@ -46,11 +46,8 @@ class BackupSteps final : public StepFamily {
   }
 
   ProxyFault generate_proxy_fault(const char* at) {
-    using Kind = ProxyFault::Kind;
-    const auto kind = static_cast<Kind>(random_.below(std::to_underlying(Kind::kDenied)));
-    // An object counts as missing only after a read of its end and three downloads.
-    return {kind, at, random_.below(2),
-            random_.between(2, 3) + (kind == Kind::kNotFoundPage ? 1 : 0)};
+    const auto kind = random_.below(std::to_underlying(ProxyFault::Kind::kDenied));
+    return {static_cast<ProxyFault::Kind>(kind), at, random_.below(2), random_.between(2, 3)};
   }
 
   CommandFaults generate_faults(Prediction& prediction) {
