@@ -232,7 +232,8 @@ class Restores(mounted.MachineCase):
         with subprocess.Popen([mounted.PROGRAM, "snapshot", "restore", self.top, "s", "-v"],
                               env=self.cluster.environment, stdout=subprocess.PIPE) as restore:
             restore.stdout.readline()
-            self.assert_fails(self.cluster.run("snapshot", "delete", self.top, "s"), 4, "restore of")
+            refused = self.cluster.run("snapshot", "delete", self.top, "s")
+            self.assert_fails(refused, 4, "restore of")
             restore.terminate()
             self.undo(restore.stdout.read())
         self.assertNotIn(b"many", self.dogfs("ls", self.top))

@@ -245,7 +245,8 @@ struct OverwrittenSources {
     const std::string grown = co_await archive("HTTP/1.0", Change::kAppend);
     CHECK((grown.contains("old bytesPK") && grown.contains(end_record)));
     const std::string removed = co_await archive("HTTP/1.1", Change::kRemoval);
-    CHECK((!removed.contains("second") && removed.contains(end_record)));
+    // A removed log keeps its records while it lingers for mounts.
+    CHECK((removed.contains("old bytes") && removed.contains(end_record)));
   }
 
   using Check = Task<> (OverwrittenSources::*)();
