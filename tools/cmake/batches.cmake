@@ -26,7 +26,7 @@ dogfs_batch(node_metadata   LIGHT   WITH metadata_leader metadata_security metad
                                          metadata_membership metadata_snapshots)
 
 # The command line.
-dogfs_batch(health          NONE    WITH procedures recovery_procedures)
+dogfs_batch(health          ROUGH   WITH procedures recovery_procedures)
 dogfs_batch(cli             LIGHT   WITH transfer)
 dogfs_batch(server          NONE    WITH master_key local_cluster session cluster_commands keys
                                          security files admin recovery)

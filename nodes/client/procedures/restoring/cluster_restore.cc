@@ -79,7 +79,7 @@ class ClusterRestore {
     CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await lift_overrides());
     may_remove_ = crew_.failures() == 0;
-    if (options_.removes || (is_mirror_ && removes_first_))
+    if (has_changes_ && (options_.removes || removes_first_))
       CO_TRY_VOID(co_await walk(RestorePass::kFree));
     CO_TRY_VOID(co_await walk(RestorePass::kWrite));
     if (has_postponed_) {
@@ -312,10 +312,15 @@ class ClusterRestore {
       else
         co_await crew_.start_directory(children, std::move(job));
     } else if (pass_ == RestorePass::kCompare || pass_ == RestorePass::kWrite || !pair.saved) {
-      const uint64_t bytes = pair.saves_file() && source_.may_store(*pair.saved, around.layout)
-                                 ? pair.saved->image.data_bytes()
-                                 : 0;
-      co_await start(children, path, visit_file(std::move(around), std::move(pair)), bytes);
+      const bool may_store = pair.saves_file() && source_.may_store(*pair.saved, around.layout);
+      const uint64_t bytes = may_store ? pair.saved->image.data_bytes() : 0;
+      // The comparison of a file that shares its bytes sends no request.
+      const bool is_quick = pass_ == RestorePass::kCompare && pair.saves_file() && !may_store;
+      Task<> job = visit_file(std::move(around), std::move(pair));
+      if (is_quick)
+        co_await std::move(job);
+      else
+        co_await start(children, path, std::move(job), bytes);
     }
     co_return Result<void>();
   }
