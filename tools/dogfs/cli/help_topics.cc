@@ -239,6 +239,8 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin webhook list", "dogfs admin webhook list", "tasks/events.md"},
     {"dogfs admin webhook add", "dogfs admin webhook add thumbs http://localhost:8080/hook",
      "tasks/events.md"},
+    {"dogfs admin webhook activate", "dogfs admin webhook activate", "tasks/standby.md"},
+    {"dogfs admin webhook deactivate", "dogfs admin webhook deactivate photos", "tasks/standby.md"},
     {"dogfs admin webhook skip", "dogfs admin webhook skip thumbs", "tasks/events.md"},
     {"dogfs admin webhook remove", "dogfs admin webhook remove thumbs", "tasks/events.md"},
     {"dogfs admin user-policy list", "dogfs admin user-policy list"},
