@@ -34,9 +34,8 @@ bool WorldChanges::continues_last_worker() {
 
 void WorldChanges::forget(nodes::WorldChange change) {
   const bool is_of_history = change == nodes::WorldChange::kHistory;
-  if (is_of_history ? MUTANT("M8300", "a mount keeps its beliefs after a recovery")
-                    : MUTANT("M8301", "a mount keeps the rights of its start"))
-    return;
+  if (is_of_history && MUTANT("M8300", "a mount keeps its beliefs after a recovery")) return;
+  if (!is_of_history && MUTANT("M8301", "a mount keeps the rights of its start")) return;
   parts_.env.log().warning("{}; the mount forgets what it has cached",
                            is_of_history ? "the metadata were recovered, imported or rolled back"
                                          : "the rights of the mount's key have changed");

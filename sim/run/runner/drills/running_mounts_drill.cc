@@ -85,7 +85,7 @@ class RunningMountsDrill {
     posix::Descriptor file;
     std::string base;
     std::string text = base;
-    std::vector<std::string> tags = {};
+    std::vector<std::string> tags;
     bool is_outdated = false;  // the cluster has lost `base`
     bool must_succeed = true;
   };
@@ -297,7 +297,7 @@ class RunningMountsDrill {
     CO_TRY(file, co_await open(at, {.reads = true, .writes = keeps_open}));
     const Text text = co_await read_all(at, file);
     if (keeps_open && text)
-      edits_.emplace(at, Edit{file, *text});
+      edits_.emplace(at, Edit{.file = file, .base = *text});
     else
       std::ignore = co_await mounts_[at.first].kernel().close(file);
     co_return text;

@@ -305,15 +305,15 @@ class BackupSteps final : public StepFamily {
   struct DrawnPrune {
     KeepPromise keep;
     backup::PruneOptions options = {};
-    std::string text = {};
-    std::vector<backup::Manifest> before = {};
+    std::string text;
+    std::vector<backup::Manifest> before;
     bool had_holds = false;
     uint64_t reading = 0;  // the backup that a restore is reading all the while
-    std::optional<backup::PruneSummary> done = {};
+    std::optional<backup::PruneSummary> done;
   };
 
   Task<DrawnPrune> draw_prune() {
-    DrawnPrune drawn{KeepPromise::generate(random_, true)};
+    DrawnPrune drawn{.keep = KeepPromise::generate(random_, true)};
     drawn.before = co_await stored_backups();
     backup::PruneOptions& options = drawn.options;
     options.keep = *metadata::parse_keep_rules(drawn.keep.text());
