@@ -64,18 +64,22 @@ Task<> Kernel::run_mounted(Nursery& releases, std::function<Task<>()> work) {
   std::ignore = co_await files_.detach();
 }
 
-Task<> Kernel::run_worker(Nursery& children) {
-  if (own_client_) children.spawn(own_client_->run());
+// The worker's own client ends with it at once. Like a killed process, it gives up no upload.
+Task<> Kernel::run_worker() {
   CancelScope worker(env_);
   worker_ = &worker;
-  co_await worker.run(files_.run());
+  co_await worker.run(nursery(env_, [this](Nursery& children) {
+    if (own_client_) children.spawn(own_client_->run());
+    children.spawn(files_.run());
+    return children.join();
+  }));
   while (!std::ranges::all_of(requests_, [](const auto& request) { return request.expired(); }))
     co_await env_.sleep(1us);
 }
 
 Task<> Kernel::run_workers() {
   for (;;) {
-    co_await nursery(env_, [this](Nursery& children) { return run_worker(children); });
+    co_await run_worker();
     options_.takes_over = true;
     std::destroy_at(&files_);
     own_client_ = client_of_worker(env_, traits_);
