@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/env/alarm.h"
+#include "nodes/client/read/read_path.h"
 
 namespace dogfs::sim::posix {
 namespace {
@@ -64,22 +65,18 @@ Task<> Kernel::run_mounted(Nursery& releases, std::function<Task<>()> work) {
   std::ignore = co_await files_.detach();
 }
 
-// The worker's own client ends with it at once. Like a killed process, it gives up no upload.
-Task<> Kernel::run_worker() {
+Task<> Kernel::run_worker(Nursery& children) {
+  if (own_client_) children.spawn(own_client_->run());
   CancelScope worker(env_);
   worker_ = &worker;
-  co_await worker.run(nursery(env_, [this](Nursery& children) {
-    if (own_client_) children.spawn(own_client_->run());
-    children.spawn(files_.run());
-    return children.join();
-  }));
+  co_await worker.run(files_.run());
   while (!std::ranges::all_of(requests_, [](const auto& request) { return request.expired(); }))
     co_await env_.sleep(1us);
 }
 
 Task<> Kernel::run_workers() {
   for (;;) {
-    co_await run_worker();
+    co_await nursery(env_, [this](Nursery& children) { return run_worker(children); });
     options_.takes_over = true;
     std::destroy_at(&files_);
     own_client_ = client_of_worker(env_, traits_);
@@ -111,6 +108,8 @@ Task<> Kernel::flush_in_background(Descriptor file) {
 // The pages that were being read or written fail with the worker.
 void Kernel::crash() {
   worker_state_ = WorkerState::kDying;
+  // A killed process gives up no upload. That request would confirm the answers to earlier ones.
+  if (own_client_) own_client_->read_path().background = nullptr;
   worker_->cancel();
   for (const auto& request : requests_)
     if (const auto scope = request.lock()) scope->cancel();

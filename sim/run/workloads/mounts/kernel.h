@@ -190,7 +190,7 @@ class Kernel : private mount::KernelCaches {
   static Task<Locked> lock_inode(Node node);
   mount::Caller caller(uint32_t process) const;
   Task<> run_workers();
-  Task<> run_worker();
+  Task<> run_worker(Nursery& children);
   // False: a crash has ended the request.
   Task<bool> run_until_crash(Task<> request);
   void crash();
