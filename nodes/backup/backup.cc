@@ -24,7 +24,7 @@ class BackupRun {
       : repository_(repository),
         client_(client),
         options_(options),
-        crew_(repository.env(), options.observer),
+        pool_(repository.env(), options.observer),
         lock_(repository),
         packs_(repository) {}
 
@@ -57,7 +57,7 @@ class BackupRun {
     packs_.upload_in(children);
     CO_TRY_VOID(co_await repository_.create());
     CO_TRY(previous, co_await read_store());
-    CO_TRY_VOID(co_await crew_.with_retries([this] { return take_snapshot(); }));
+    CO_TRY_VOID(co_await pool_.with_retries([this] { return take_snapshot(); }));
     auto saved = co_await nodes::while_holding_snapshot(
         client_.put_parts().env, client_, snapshot_.number, reader_name(),
         [&] { return save_snapshot(std::move(previous)); });
@@ -165,7 +165,7 @@ class BackupRun {
   Repository& repository_;
   nodes::Client& client_;
   const BackupOptions& options_;
-  JobPool crew_;
+  JobPool pool_;
   StoreLock lock_;
   PackWriter packs_;
   metadata::TreeSnapshotCreated snapshot_;

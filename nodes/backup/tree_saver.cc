@@ -90,20 +90,20 @@ Task<Result<bool>> TreeSaver::is_in_own_store(Directory& directory, std::string 
   const std::string store = store_directory_of(path);
   if (store.empty() || store == directory.other_store) co_return false;
   if (manifest_.store_path.empty())
-    CO_TRY_VOID(co_await crew_.with_retries([&] { return look_for_own_store(store); }));
+    CO_TRY_VOID(co_await pool_.with_retries([&] { return look_for_own_store(store); }));
   if (store != manifest_.store_path) directory.other_store = store;
   co_return store == manifest_.store_path;
 }
 
 Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
-  CO_TRY_VOID(co_await crew_.with_retries([this] { return save_root_and_parents(); }));
+  CO_TRY_VOID(co_await pool_.with_retries([this] { return save_root_and_parents(); }));
   co_await save_directory(manifest_.path, {}, std::move(previous), manifest_.root);
-  manifest_.unreadable = crew_.failures();
-  co_return crew_.state();
+  manifest_.unreadable = pool_.failures();
+  co_return pool_.state();
 }
 
 void TreeSaver::leave_out(const std::string& path, const Error& error, Record& record) {
-  crew_.note_failure(path, error);
+  pool_.note_failure(path, error);
   record.name.clear();
 }
 
@@ -111,12 +111,12 @@ Task<> TreeSaver::save_directory(std::string path, InodeId id, std::vector<BlobI
                                  Record& record) {
   Directory directory{
       path,
-      {files_.client, crew_.retry(), path, procedures::LiveEntries::From::kStart, id},
+      {files_.client, pool_.retry(), path, procedures::LiveEntries::From::kStart, id},
       {repository_, std::move(previous)},
       {},
       {}};
   if (const auto saved = co_await save_entries(directory, record); !saved)
-    crew_.stop(saved.error());
+    pool_.stop(saved.error());
 }
 
 Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record) {
@@ -124,7 +124,7 @@ Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record)
   const auto start = [&](Nursery& children) { return start_batch(children, directory); };
   for (bool more = true; more;) {
     directory.batch.clear();
-    CO_TRY_VOID(co_await crew_.run_with_jobs(start));
+    CO_TRY_VOID(co_await pool_.run_with_jobs(start));
     more = directory.batch.size() == kRecordsPerBatch;
     for (const Record& entry : directory.batch) {
       if (entry.name.empty()) continue;
@@ -158,7 +158,7 @@ bool TreeSaver::can_reuse(const Record& previous, const metadata::ImageFound& fi
 }
 
 Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& directory) {
-  while (directory.batch.size() < kRecordsPerBatch && crew_.state()) {
+  while (directory.batch.size() < kRecordsPerBatch && pool_.state()) {
     CO_TRY(next, co_await directory.live.peek());
     if (next == nullptr) break;
     metadata::ImageFound entry = directory.live.take();
@@ -175,14 +175,14 @@ Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& director
     if (const auto savable = check_savable(path, entry); !savable) {
       leave_out(path, savable.error(), record);
     } else if (entry.image.is_directory) {
-      co_await crew_.start_directory(
+      co_await pool_.start_directory(
           children, save_directory(path, entry.file.file, std::move(previous.blobs), record));
     } else if (can_reuse(previous, entry)) {
       record.blobs = std::move(previous.blobs);
       record.image.holes = std::move(previous.image.holes);
       files_.observer.advances(entry.image.length);
     } else if (const uint64_t bytes = entry.image.data_bytes(); bytes > 0) {
-      co_await crew_.start_file(children, bytes, save_file(path, std::move(entry), record));
+      co_await pool_.start_file(children, bytes, save_file(path, std::move(entry), record));
     }
   }
   co_return Result<void>();
@@ -191,9 +191,9 @@ Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& director
 Task<> TreeSaver::save_file(std::string path, metadata::ImageFound file, Record& record) {
   auto saved = co_await files_.save(file, record);
   if (!saved && files_.packs.state() && is_transient(saved.error()))
-    saved = co_await crew_.with_retries([&] { return files_.save(file, record); });
-  if (!files_.packs.state()) crew_.stop(files_.packs.state().error());
-  if (!saved && saved.error().is(ErrorReason::kNoSnapshot)) crew_.stop(saved.error());
+    saved = co_await pool_.with_retries([&] { return files_.save(file, record); });
+  if (!files_.packs.state()) pool_.stop(files_.packs.state().error());
+  if (!saved && saved.error().is(ErrorReason::kNoSnapshot)) pool_.stop(saved.error());
   if (!saved) leave_out(path, saved.error(), record);
 }
 

@@ -20,13 +20,13 @@ class TreeSaver {
         files_(files),
         manifest_(manifest),
         lock_name_(std::move(lock_name)),
-        crew_(repository.env(), files.observer) {}
+        pool_(repository.env(), files.observer) {}
 
   // Fills in the manifest's root, parents and counts. An unreadable file is reported to the
   // observer, and is no error. `previous`: the root's blobs in an earlier backup of this cluster
   // and path.
   Task<Result<void>> save(std::vector<BlobId> previous);
-  Code first_failure() const { return crew_.first_failure(); }
+  Code first_failure() const { return pool_.first_failure(); }
 
  private:
   struct Directory;
@@ -44,7 +44,7 @@ class TreeSaver {
   const FileSaver files_;
   Manifest& manifest_;
   const std::string lock_name_;
-  JobPool crew_;
+  JobPool pool_;
 };
 
 }  // namespace dogfs::backup

@@ -33,31 +33,32 @@ class RehearsalRun {
   RehearsalRun(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options)
       : rehearsal_(rehearsal),
         scale_(rehearsal),
-        stage_(seed, shape(), true, options, tuning()),
-        injector_(stage_.world(), stage_.cluster(), stage_.watch(), faults_),
+        fixture_(seed, shape(), true, options, tuning()),
+        injector_(fixture_.world(), fixture_.cluster(), fixture_.watch(), faults_),
         with_faults_(seed != 1) {
     for (Host* host : hosts())
       disks_.push_back(std::make_unique<ImageDisk>(host->name(), host->disk_image()));
   }
 
   RunResult run() {
-    stage_.cluster().start();
+    fixture_.cluster().start();
     outcome_.end = RehearsalEnd::kUnfinished;
-    if (stage_.perform("fills the copy", [this](OperatorClients desk) { return fill(desk); })) {
+    if (fixture_.perform("fills the copy",
+                         [this](OperatorClients clients) { return fill(clients); })) {
       scale_servers();
-      stage_.world().run_for(2s);  // until heartbeats have reported the free space
-      if (stage_.perform("takes the step",
-                         [this](OperatorClients desk) { return take_step(desk); }))
+      fixture_.world().run_for(2s);  // until heartbeats have reported the free space
+      if (fixture_.perform("takes the step",
+                           [this](OperatorClients clients) { return take_step(clients); }))
         check_outcome();
     }
-    RunResult result = stage_.result();
+    RunResult result = fixture_.result();
     outcome_.put_into(result.tally);
     return result;
   }
 
  private:
-  const std::vector<Host*>& hosts() { return stage_.cluster().chunk(); }
-  Instant now() { return stage_.world().now(); }
+  const std::vector<Host*>& hosts() { return fixture_.cluster().chunk(); }
+  Instant now() { return fixture_.world().now(); }
   uint32_t count(Fate fate) const {
     return static_cast<uint32_t>(
         std::ranges::count(rehearsal_.servers, fate, &Rehearsal::Server::fate));
@@ -100,30 +101,30 @@ class RehearsalRun {
            rehearsal_.servers.begin();
   }
 
-  Task<> fill(OperatorClients desk) {
+  Task<> fill(OperatorClients clients) {
     const size_t present = rehearsal_.servers.size() - count(Fate::kAdded);
     const auto has_told = [](const auto& entry) { return entry.second.capacity_bytes > 0; };
-    while (std::cmp_less(std::ranges::count_if(stage_.state().cluster_map().nodes(), has_told),
+    while (std::cmp_less(std::ranges::count_if(fixture_.state().cluster_map().nodes(), has_told),
                          present))
-      co_await desk.env.sleep(kLookEvery);
-    co_await nursery(desk.env, [&](Nursery& writers) {
-      for (uint32_t i = 0; i < kWriters; ++i) writers.spawn(write_files(desk, i));
+      co_await clients.env.sleep(kLookEvery);
+    co_await nursery(clients.env, [&](Nursery& writers) {
+      for (uint32_t i = 0; i < kWriters; ++i) writers.spawn(write_files(clients, i));
       return writers.join();
     });
-    while (!co_await desk.client.set_strategy(rehearsal_.strategy))
-      co_await desk.env.sleep(kLookEvery);
+    while (!co_await clients.client.set_strategy(rehearsal_.strategy))
+      co_await clients.env.sleep(kLookEvery);
   }
 
-  Task<> write_files(OperatorClients desk, uint32_t writer) {
+  Task<> write_files(OperatorClients clients, uint32_t writer) {
     for (uint64_t block = writer; block < scale_.blocks; block += kWriters) {
       const std::string path = fmt::format("/file-{}", block);
       const Buffer bytes = make_bytes(rehearsal_.policy.data_shards() * Scale::kShardBytes, block);
       for (bool stored = false; !stored;) {
         nodes::MemorySource source(bytes);
-        stored = (co_await desk.client.put(path, source, {.size = bytes.size()})).has_value();
-        if (!stored) co_await desk.env.sleep(kLookEvery);
+        stored = (co_await clients.client.put(path, source, {.size = bytes.size()})).has_value();
+        if (!stored) co_await clients.env.sleep(kLookEvery);
       }
-      stage_.files()[path] = bytes.text();
+      fixture_.files()[path] = bytes.text();
     }
   }
 
@@ -133,11 +134,11 @@ class RehearsalRun {
     std::vector<const DurableDisk*> disks;
     std::map<NodeId, size_t> numbers;
     for (const auto& disk : disks_) {
-      if (const auto* node = stage_.state().cluster_map().find(disk->name()))
+      if (const auto* node = fixture_.state().cluster_map().find(disk->name()))
         numbers[node->id] = disks.size();
       disks.push_back(disk.get());
     }
-    for (const auto& [block, holding] : scan_stored_shards(stage_.state(), disks)) {
+    for (const auto& [block, holding] : scan_stored_shards(fixture_.state(), disks)) {
       std::vector<size_t> servers;
       for (const NodeId holder : holding.holders)
         if (numbers.contains(holder)) servers.push_back(numbers.at(holder));
@@ -180,7 +181,7 @@ class RehearsalRun {
         {FaultKind::kKill, "metadata:leader"}, {FaultKind::kPowerLoss, "chunk:any"},
         {FaultKind::kKill, "chunk:any"},       {FaultKind::kPartition, "chunk:any"},
         {FaultKind::kPause, "chunk:any"},      {FaultKind::kPartition, "metadata:leader"}};
-    Random random = stage_.world().random("faults");
+    Random random = fixture_.world().random("faults");
     Duration at = now().time_since_epoch() + (count(Fate::kLost) > 0 ? Scale::kDeadAfter : 0s);
     for (uint64_t i = random.between(1, 3); i > 0; --i, ++outcome_.faults) {
       const auto& [kind, victim] = kPassing[random.below(std::size(kPassing))];
@@ -195,18 +196,18 @@ class RehearsalRun {
   }
 
   // Returns false if the cluster refuses the drain.
-  Task<bool> begin_step(OperatorClients desk) {
+  Task<bool> begin_step(OperatorClients clients) {
     std::vector<std::string> drained;
     for (size_t i = 0; i < hosts().size(); ++i) {
       Host* host = hosts()[i];
       const Fate fate = rehearsal_.servers[i].fate;
       if (fate == Fate::kDrained) drained.push_back(host->name());
-      if (fate == Fate::kAdded) stage_.cluster().boot_soon(host->name());
-      if (fate == Fate::kLost) stage_.world().after(0s, [host] { host->power_off(); });
+      if (fate == Fate::kAdded) fixture_.cluster().boot_soon(host->name());
+      if (fate == Fate::kLost) fixture_.world().after(0s, [host] { host->power_off(); });
     }
     if (drained.empty()) co_return true;
     const auto begun =
-        co_await desk.admin.change_servers(drained, nodes::GroupAdmin::ServersAction::kEmpty);
+        co_await clients.admin.change_servers(drained, nodes::GroupAdmin::ServersAction::kEmpty);
     if (!begun)
       outcome_.end = begun.error().is(Code::kNoSpace) ? RehearsalEnd::kOutOfSpace
                                                       : RehearsalEnd::kTooFewServers;
@@ -214,21 +215,21 @@ class RehearsalRun {
   }
 
   bool has_slow_server() {
-    return std::ranges::any_of(stage_.state().cluster_map().nodes(), [](const auto& entry) {
+    return std::ranges::any_of(fixture_.state().cluster_map().nodes(), [](const auto& entry) {
       return entry.second.slow != placement::Slowness::kNone;
     });
   }
 
-  Task<> take_step(OperatorClients desk) {
+  Task<> take_step(OperatorClients clients) {
     began_ = moved_ = now();
-    commands_seen_ = stage_.commands().size();
-    if (!co_await begin_step(desk)) co_return;
+    commands_seen_ = fixture_.commands().size();
+    if (!co_await begin_step(clients)) co_return;
     if (with_faults_) plan_faults();
     if (count(Fate::kLost) > 0)
       fault_free_from_ =
           std::max(fault_free_from_, began_ + Scale::kDeadAfter + scale_.rebuild_after);
     sampling_loop();
-    for (; now() - moved_ < kGivenUpAfter; co_await desk.env.sleep(2 * kLookEvery)) {
+    for (; now() - moved_ < kGivenUpAfter; co_await clients.env.sleep(2 * kLookEvery)) {
       if (now() < std::max(moved_, fault_free_from_) + kAtRestAfter) continue;
       // Rebalancing pauses while its load makes a new server count as slow, so that is not the end
       // yet.
@@ -236,7 +237,7 @@ class RehearsalRun {
         fault_free_from_ = now();
         continue;
       }
-      const auto view = co_await desk.admin.view();
+      const auto view = co_await clients.admin.view();
       if (!view || !view->repair.surveyed || view->repair.under_way > 0) continue;
       const proto::RepairReport& report = view->repair;
       const uint64_t beyond_help = report.without_place + report.lost + report.unreadable;
@@ -268,17 +269,17 @@ class RehearsalRun {
         to_ms(scale_.real_time(since + kLookEvery) - scale_.real_time(since)));
     outcome_.ms_degraded += degraded ? real_ms : 0;
     outcome_.ms_without_margin += without_margin ? real_ms : 0;
-    stage_.world().after(kLookEvery, [this] { sampling_loop(); });
+    fixture_.world().after(kLookEvery, [this] { sampling_loop(); });
   }
 
   void count_moves() {
-    const auto& commands = stage_.commands();
+    const auto& commands = fixture_.commands();
     for (; commands_seen_ < commands.size(); ++commands_seen_) {
       const CommittedCommand& committed = commands[commands_seen_];
       const auto* repair = std::get_if<metadata::CommitRepair>(&committed.command.operation);
       if (repair == nullptr || !committed.response) continue;
       shards_moved_ += repair->shards.size();
-      moved_ = stage_.watch().order().at(committed.position.value - 1).when;
+      moved_ = fixture_.watch().order().at(committed.position.value - 1).when;
     }
   }
 
@@ -291,13 +292,13 @@ class RehearsalRun {
     outcome_.data_scale_percent = static_cast<uint64_t>(100 * scale_.data);
     outcome_.time_scale_percent = static_cast<uint64_t>(100 * scale_.time);
     for (Host* host : hosts()) host->disk_model().set_timing({});
-    if (outcome_.blocks_lost == 0) stage_.read_everything();
+    if (outcome_.blocks_lost == 0) fixture_.read_everything();
   }
 
   const Rehearsal& rehearsal_;
   Scale scale_;
   Scenario faults_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   Injector injector_;
   const bool with_faults_;
   std::vector<std::unique_ptr<ImageDisk>> disks_;

@@ -150,10 +150,10 @@ class BackupSource final : public procedures::RestoreSource {
     co_return fail(shared.error());
   }
 
-  Task<Result<void>> read(FileToWrite& file, Consumer consume, JobPool& crew) override {
+  Task<Result<void>> read(FileToWrite& file, Consumer consume, JobPool& pool) override {
     SavedBytes data(repository_, *file.pair.saved);
     const auto consumed = co_await consume(data);
-    if (!data.state() && !is_damage(data.state().error())) crew.stop(data.state().error());
+    if (!data.state() && !is_damage(data.state().error())) pool.stop(data.state().error());
     co_return data.state() ? consumed : data.state();
   }
 

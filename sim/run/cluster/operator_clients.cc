@@ -15,18 +15,18 @@ Task<> run_as_operator(Env& env, nodes::ClientOptions options, OperatorWork work
   });
 }
 
-void open_desk(Machines& machines, const std::string& name, OperatorWork work) {
+void boot_operator(Machines& machines, const std::string& name, OperatorWork work) {
   machines.add_checker(name, [&machines, work](Env& env) {
     return run_as_operator(env, machines.client_options(), work);
   });
   machines.boot(name);
 }
 
-Task<Result<void>> split_metadata(OperatorClients desk, uint64_t count) {
+Task<Result<void>> split_metadata(OperatorClients clients, uint64_t count) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;
   change.into = static_cast<uint32_t>(count);
-  co_return co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {});
+  co_return co_await nodes::split_groups(clients.env, clients.admin, change, [](const auto&) {});
 }
 
 }  // namespace dogfs::sim

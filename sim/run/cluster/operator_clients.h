@@ -19,14 +19,14 @@ struct OperatorClients {
   nodes::Client& client;
   nodes::GroupAdmin& admin;
 };
-using OperatorWork = std::function<Task<>(OperatorClients desk)>;
+using OperatorWork = std::function<Task<>(OperatorClients clients)>;
 // The root task of an operator's process: creates the clients and runs `work` with them.
 Task<> run_as_operator(Env& env, nodes::ClientOptions options, OperatorWork work);
 
 // Boots an operator's process on a new machine that is exempt from faults.
-void open_desk(Machines& machines, const std::string& name, OperatorWork work);
+void boot_operator(Machines& machines, const std::string& name, OperatorWork work);
 
 // Splits the metadata into `count` groups, like `dogfs admin groups split`.
-Task<Result<void>> split_metadata(OperatorClients desk, uint64_t count);
+Task<Result<void>> split_metadata(OperatorClients clients, uint64_t count);
 
 }  // namespace dogfs::sim

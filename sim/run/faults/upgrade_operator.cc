@@ -32,14 +32,14 @@ void UpgradeOperator::ask_for_upgrade() {
   Host& host = cluster_.world().add_host(fmt::format("upgrade-operator-{}", number), {});
   host.set_main([this](Env& env) {
     return run_as_operator(env, cluster_.client_options(),
-                           [this](OperatorClients desk) { return ask(desk); });
+                           [this](OperatorClients clients) { return ask(clients); });
   });
   host.boot();
 }
 
-Task<> UpgradeOperator::ask(OperatorClients desk) {
+Task<> UpgradeOperator::ask(OperatorClients clients) {
   const std::set<std::string> before = older_members();
-  const auto plan = co_await desk.admin.upgrade(false);
+  const auto plan = co_await clients.admin.upgrade(false);
   cluster_.world().trace().act("operator", "asked for an upgrade: {}",
                                plan ? "done" : plan.error().message);
   if (!plan && plan.error().is(Code::kPrecondition)) {

@@ -36,7 +36,7 @@ class UpgradeOperator {
   void count(Tally& tally) const;
 
  private:
-  Task<> ask(OperatorClients desk);
+  Task<> ask(OperatorClients clients);
   std::set<std::string> older_members() const;
 
   Cluster& cluster_;

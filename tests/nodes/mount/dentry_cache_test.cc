@@ -34,10 +34,10 @@ Task<> overfill_name_cache(Env& env) {
 
 TEST_CASE("a cache of names keeps the newest answers that fit, and none that are contradicted") {
   const sim::RunOptions options;
-  sim::DrillFixture stage(1, {}, true, options);
-  stage.cluster().start();
-  REQUIRE(stage.perform("names",
-                        [](sim::OperatorClients desk) { return overfill_name_cache(desk.env); }));
+  sim::DrillFixture fixture(1, {}, true, options);
+  fixture.cluster().start();
+  REQUIRE(fixture.perform(
+      "names", [](sim::OperatorClients clients) { return overfill_name_cache(clients.env); }));
 }
 
 }  // namespace

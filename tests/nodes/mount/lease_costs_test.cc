@@ -176,16 +176,16 @@ Task<> time_writer_beside(Env& env, nodes::Client& client, HolderState state) {
 
 void on_simulated_cluster(const std::function<Task<>(sim::OperatorClients)>& work) {
   const sim::RunOptions options;
-  sim::DrillFixture stage(1, {}, true, options);
-  stage.cluster().start();
-  REQUIRE(stage.perform("mount", work));
+  sim::DrillFixture fixture(1, {}, true, options);
+  fixture.cluster().start();
+  REQUIRE(fixture.perform("mount", work));
 }
 
 TEST_CASE("each request of a mount keeps to its ceiling of queries") {
   for (const bool leases : {true, false}) {
     CAPTURE(leases);
-    on_simulated_cluster([&](sim::OperatorClients desk) {
-      return count_all_requests(desk.env, desk.client, leases);
+    on_simulated_cluster([&](sim::OperatorClients clients) {
+      return count_all_requests(clients.env, clients.client, leases);
     });
   }
 }
@@ -193,8 +193,8 @@ TEST_CASE("each request of a mount keeps to its ceiling of queries") {
 TEST_CASE("only a dead mount delays a writer, and by less than three seconds") {
   for (const HolderState state : {HolderState::kBusy, HolderState::kIdle, HolderState::kDead}) {
     CAPTURE(static_cast<int>(state));
-    on_simulated_cluster([&](sim::OperatorClients desk) {
-      return time_writer_beside(desk.env, desk.client, state);
+    on_simulated_cluster([&](sim::OperatorClients clients) {
+      return time_writer_beside(clients.env, clients.client, state);
     });
   }
 }

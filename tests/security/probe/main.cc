@@ -33,13 +33,13 @@ Task<> print_outcome(Misuse misuse, Task<Result<void>> request) {
   fmt::print("{}: {}\n", misuse.kind, outcome ? "served" : fmt::format("{}", outcome.error()));
 }
 
-Task<> play_all(Nursery& children, MisuseFixture& stage) {
-  for (MisusingUser* actor : {&stage.eve, &stage.bob, &stage.root}) {
+Task<> play_all(Nursery& children, MisuseFixture& fixture) {
+  for (MisusingUser* actor : {&fixture.eve, &fixture.bob, &fixture.root}) {
     children.spawn(actor->client.run());
     children.spawn(actor->rpc.run());
   }
   for (const MisuseCase trick : all_misuse_cases())
-    if (const auto played = co_await trick(stage); !played)
+    if (const auto played = co_await trick(fixture); !played)
       fmt::print("not played: {}\n", played.error());
 }
 
@@ -51,8 +51,8 @@ Task<Result<void>> probe(Env& env, nodes::ClientOptions options, std::string pre
   MisusingUser eve(as_eve.env(), options);
   MisusingUser bob(as_bob.env(), options);
   MisusingUser root(env, options);
-  MisuseFixture stage{eve, bob, root, std::move(prefix), print_outcome};
-  co_await nursery(env, [&](Nursery& children) { return play_all(children, stage); });
+  MisuseFixture fixture{eve, bob, root, std::move(prefix), print_outcome};
+  co_await nursery(env, [&](Nursery& children) { return play_all(children, fixture); });
   co_return Result<void>();
 }
 

@@ -61,23 +61,23 @@ Finished set_tight_quota(CostContext bench) {
   co_return Result<void>();
 }
 
-Finished split_and_send(OperatorClients desk, Burst burst, const CostMeter& meter) {
+Finished split_and_send(OperatorClients clients, Burst burst, const CostMeter& meter) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;
   change.into = kGroups;
-  CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+  CO_TRY_VOID(co_await nodes::split_groups(clients.env, clients.admin, change, [](const auto&) {}));
   CO_TRY_VOID(
-      co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
-  co_await desk.env.sleep(15s);  // until the leaders are spread
-  CO_TRY_VOID(co_await change_object(desk.client, metadata::CreateBucket{"flat", {}}));
-  const CostContext bench{desk.env, desk.client, 1};
+      co_await nodes::wait_for_groups(clients.env, clients.admin, 300s, nodes::groups_are_settled));
+  co_await clients.env.sleep(15s);  // until the leaders are spread
+  CO_TRY_VOID(co_await change_object(clients.client, metadata::CreateBucket{"flat", {}}));
+  const CostContext bench{clients.env, clients.client, 1};
   if (burst.prepare != nullptr) CO_TRY_VOID(co_await burst.prepare(bench));
 
-  const Instant begun = desk.env.now();
+  const Instant begun = clients.env.now();
   const uint64_t entries_before = meter.counts().entries;
   auto sent =
       co_await repeat(bench, burst.request, {.times = burst.requests, .at_once = burst.requests});
-  CHECK_LE((desk.env.now() - begun) / 1ms, kServedWithin / 1ms);
+  CHECK_LE((clients.env.now() - begun) / 1ms, kServedWithin / 1ms);
   CHECK_LE(meter.counts().entries - entries_before, kEntriesMax);
   co_return sent;
 }
@@ -85,13 +85,14 @@ Finished split_and_send(OperatorClients desk, Burst burst, const CostMeter& mete
 void expect_served(const Burst& burst) {
   const RunOptions options;
   CostMeter meter;
-  DrillFixture stage(1, {.chunk = 3, .policy = "rep-3"}, true, options);
-  meter.attach(stage.cluster(), stage.watch());
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  stage.require_success(Oracle::kLiveness, "sends a burst",
-                        [&](OperatorClients desk) { return split_and_send(desk, burst, meter); });
-  for (const Violation& violation : stage.violations().kept()) FAIL_CHECK(describe(violation));
+  DrillFixture fixture(1, {.chunk = 3, .policy = "rep-3"}, true, options);
+  meter.attach(fixture.cluster(), fixture.watch());
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  fixture.require_success(Oracle::kLiveness, "sends a burst", [&](OperatorClients clients) {
+    return split_and_send(clients, burst, meter);
+  });
+  for (const Violation& violation : fixture.violations().kept()) FAIL_CHECK(describe(violation));
 }
 
 TEST_CASE("a burst of deletions makes the trash") {

@@ -15,10 +15,10 @@ Task<> expect_new_token(nodes::SecurityAdmin& admin) {
   CHECK(co_await admin.create_token(trust::Role::kChunk, 60s));
 }
 
-Task<> change_trust_state(OperatorClients desk, const Cluster& cluster) {
-  nodes::SecurityAdmin admin(desk.env, {.servers = cluster.metadata_addresses()},
+Task<> change_trust_state(OperatorClients clients, const Cluster& cluster) {
+  nodes::SecurityAdmin admin(clients.env, {.servers = cluster.metadata_addresses()},
                              cluster.client_options().cluster, 5s);
-  co_await nursery(desk.env, [&](Nursery& children) {
+  co_await nursery(clients.env, [&](Nursery& children) {
     children.spawn(admin.run());
     return expect_new_token(admin);
   });
@@ -26,17 +26,18 @@ Task<> change_trust_state(OperatorClients desk, const Cluster& cluster) {
 
 TEST_CASE("a leader with a chunk server's copy of the trust state keeps the authority's key") {
   const RunOptions options;
-  DrillFixture stage(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired}, true,
-                     options);
-  Cluster& cluster = stage.cluster();
+  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired}, true,
+                       options);
+  Cluster& cluster = fixture.cluster();
   cluster.start();
-  stage.world().run_for(5s);
+  fixture.world().run_for(5s);
   trust::Trust& held = *cluster.leader()->process()->env().trust();
   held.adopt(held.state().for_chunk_servers());
 
-  REQUIRE(stage.perform("makes a token",
-                        [&](OperatorClients desk) { return change_trust_state(desk, cluster); }));
-  stage.world().run_for(1s);
+  REQUIRE(fixture.perform("makes a token", [&](OperatorClients clients) {
+    return change_trust_state(clients, cluster);
+  }));
+  fixture.world().run_for(1s);
   for (Host* host : cluster.metadata())
     CHECK_FALSE(host->process()->env().trust()->state().authorities.back().wrapped_seed.empty());
 }

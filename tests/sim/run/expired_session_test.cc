@@ -27,28 +27,29 @@ class SlowEndingSource final : public nodes::ByteSource {
   nodes::MemorySource bytes_{std::string(3 << 20, 'x')};
 };
 
-Task<> put_with_slow_end(OperatorClients desk, std::optional<Error>& error) {
-  SlowEndingSource source(desk.env);
-  if (const auto put = co_await desk.client.put("/file", source, {}); !put) error = put.error();
+Task<> put_with_slow_end(OperatorClients clients, std::optional<Error>& error) {
+  SlowEndingSource source(clients.env);
+  if (const auto put = co_await clients.client.put("/file", source, {}); !put) error = put.error();
 }
 
 TEST_CASE("a put that outlives its session fails with a code that invites another try") {
   const RunOptions options;
-  DrillFixture stage(
+  DrillFixture fixture(
       1, {.chunk = 1, .policy = "rep-1", .session_silence = 3s, .security = Security::kRequired},
       true, options);
-  Cluster& cluster = stage.cluster();
+  Cluster& cluster = fixture.cluster();
   cluster.start();
-  stage.world().run_for(5s);
+  fixture.world().run_for(5s);
 
   std::optional<Error> error;
   Host& writer = cluster.add_user();
   writer.set_main([&](Env& env) {
-    return run_as_operator(env, cluster.client_options(),
-                           [&](OperatorClients desk) { return put_with_slow_end(desk, error); });
+    return run_as_operator(env, cluster.client_options(), [&](OperatorClients clients) {
+      return put_with_slow_end(clients, error);
+    });
   });
   writer.boot();
-  stage.world().run_for(60s);
+  fixture.world().run_for(60s);
   REQUIRE(error);
   CAPTURE(error->message);
   CHECK(error->is(Code::kUnavailable));

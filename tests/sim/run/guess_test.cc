@@ -29,67 +29,68 @@ void on_even_links(std::optional<uint64_t> lease_drift_percent,
   ClusterShape shape;
   shape.lease_drift_percent = lease_drift_percent;
   const RunOptions options;
-  DrillFixture stage(1, shape, true, options);
+  DrillFixture fixture(1, shape, true, options);
   NetworkOptions network;
   network.latency_min = network.latency_max = 1ms;
-  stage.world().fabric().set_options(network);
-  for (Host* host : stage.cluster().chunk()) host->disk_model().set_cache_misses(0);
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  REQUIRE(
-      stage.perform("reads", [&](OperatorClients desk) { return work(desk, stage.cluster()); }));
+  fixture.world().fabric().set_options(network);
+  for (Host* host : fixture.cluster().chunk()) host->disk_model().set_cache_misses(0);
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  REQUIRE(fixture.perform(
+      "reads", [&](OperatorClients clients) { return work(clients, fixture.cluster()); }));
 }
 
-Task<std::string> put_guessed(OperatorClients desk, std::string path, uint64_t seed) {
+Task<std::string> put_guessed(OperatorClients clients, std::string path, uint64_t seed) {
   std::string bytes(make_bytes(kGuessedFileBytes, seed).text());
   nodes::MemorySource source(bytes);
-  CHECK(co_await desk.client.put(std::move(path), source, {}));
+  CHECK(co_await clients.client.put(std::move(path), source, {}));
   co_return bytes;
 }
 
-Task<std::string> range_or_code(OperatorClients desk, std::string path, uint64_t offset) {
+Task<std::string> range_or_code(OperatorClients clients, std::string path, uint64_t offset) {
   nodes::MemorySink sink;
-  const auto got = co_await desk.client.get(std::move(path), sink,
-                                            {.offset = offset, .length = kGuessedRangeBytes});
+  const auto got = co_await clients.client.get(std::move(path), sink,
+                                               {.offset = offset, .length = kGuessedRangeBytes});
   co_return got ? sink.bytes : sink.bytes + std::string(code_name(got.error().code));
 }
 
 // Measures the latency of the first read of a name, and of the next read.
-Task<> time_two_ranges(OperatorClients desk, std::vector<int64_t>& milliseconds) {
-  const std::string bytes = co_await put_guessed(desk, "/f", 1);
-  co_await range_or_code(desk, "/f", 0);  // opens the shard's file
-  CHECK(co_await desk.client.rename("/f", "/g"));
+Task<> time_two_ranges(OperatorClients clients, std::vector<int64_t>& milliseconds) {
+  const std::string bytes = co_await put_guessed(clients, "/f", 1);
+  co_await range_or_code(clients, "/f", 0);  // opens the shard's file
+  CHECK(co_await clients.client.rename("/f", "/g"));
   for (const uint64_t offset : {2000, 4000}) {
-    const Instant begun = desk.env.now();
-    CHECK((co_await range_or_code(desk, "/g", offset) == bytes.substr(offset, kGuessedRangeBytes)));
+    const Instant begun = clients.env.now();
+    CHECK((co_await range_or_code(clients, "/g", offset) ==
+           bytes.substr(offset, kGuessedRangeBytes)));
     milliseconds.push_back(
-        std::chrono::round<std::chrono::milliseconds>(desk.env.now() - begun).count());
+        std::chrono::round<std::chrono::milliseconds>(clients.env.now() - begun).count());
   }
 }
 
 TEST_CASE("a guess saves a range one round trip of three, and with a lease one of two") {
   std::vector<int64_t> milliseconds;
-  const auto work = [&](OperatorClients desk, Cluster&) {
-    return time_two_ranges(desk, milliseconds);
+  const auto work = [&](OperatorClients clients, Cluster&) {
+    return time_two_ranges(clients, milliseconds);
   };
   on_even_links(std::nullopt, work);
   on_even_links(10, work);
   CHECK_EQ(fmt::format("{}", fmt::join(milliseconds, " ")), "6 4 4 2");
 }
 
-Task<> read_behind_changes(OperatorClients desk, Cluster& /*cluster*/) {
-  const auto& guesses = desk.client.read_path().cache.prefetch_counts();
-  co_await put_guessed(desk, "/f", 1);
-  co_await range_or_code(desk, "/f", 0);
-  const std::string second = co_await put_guessed(desk, "/f", 2);
-  CHECK((co_await range_or_code(desk, "/f", 2000) == second.substr(2000, kGuessedRangeBytes)));
+Task<> read_behind_changes(OperatorClients clients, Cluster& /*cluster*/) {
+  const auto& guesses = clients.client.read_path().cache.prefetch_counts();
+  co_await put_guessed(clients, "/f", 1);
+  co_await range_or_code(clients, "/f", 0);
+  const std::string second = co_await put_guessed(clients, "/f", 2);
+  CHECK((co_await range_or_code(clients, "/f", 2000) == second.substr(2000, kGuessedRangeBytes)));
   CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
 
   // A name that has just changed is not read speculatively until it is seen to be stable.
-  co_await range_or_code(desk, "/f", 4000);
+  co_await range_or_code(clients, "/f", 4000);
   CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
-  CHECK(co_await desk.client.rename("/f", "/gone"));
-  CHECK_EQ(co_await range_or_code(desk, "/f", 6000), code_name(Code::kNotFound));
+  CHECK(co_await clients.client.rename("/f", "/gone"));
+  CHECK_EQ(co_await range_or_code(clients, "/f", 6000), code_name(Code::kNotFound));
   CHECK_EQ(guesses.fetched_bytes, 2 * kGuessedRangeBytes);
   CHECK_EQ(guesses.used_bytes, 0);
 }
@@ -98,14 +99,14 @@ TEST_CASE("the bytes of a wrong guess are fetched, and never delivered") {
   on_even_links(std::nullopt, read_behind_changes);
 }
 
-Task<> read_in_outage(OperatorClients desk, Cluster& cluster) {
-  co_await put_guessed(desk, "/f", 1);
-  co_await range_or_code(desk, "/f", 0);
+Task<> read_in_outage(OperatorClients clients, Cluster& cluster) {
+  co_await put_guessed(clients, "/f", 1);
+  co_await range_or_code(clients, "/f", 0);
   for (Host* host : cluster.chunk()) host->disk_model().stall_until(kNever);
-  const Instant begun = desk.env.now();
-  CHECK_EQ(co_await range_or_code(desk, "/f", 2000), code_name(Code::kUnavailable));
-  CHECK_EQ(desk.client.read_path().cache.prefetch_counts().fetched_bytes, kGuessedRangeBytes);
-  CHECK_LE(to_ms(desk.env.now() - begun), to_ms(nodes::ClientOptions().read_limit + 1500ms));
+  const Instant begun = clients.env.now();
+  CHECK_EQ(co_await range_or_code(clients, "/f", 2000), code_name(Code::kUnavailable));
+  CHECK_EQ(clients.client.read_path().cache.prefetch_counts().fetched_bytes, kGuessedRangeBytes);
+  CHECK_LE(to_ms(clients.env.now() - begun), to_ms(nodes::ClientOptions().read_limit + 1500ms));
 }
 
 TEST_CASE("a guess that fails does not double the time in which a get fails") {

@@ -24,8 +24,9 @@ class ScriptedMount {
  public:
   using Words = std::vector<std::string>;
 
-  ScriptedMount(OperatorClients desk, KernelTraits traits)
-      : kernel(desk.env, desk.client, {.path = "/calls", .trash = false}, traits), env_(desk.env) {}
+  ScriptedMount(OperatorClients clients, KernelTraits traits)
+      : kernel(clients.env, clients.client, {.path = "/calls", .trash = false}, traits),
+        env_(clients.env) {}
 
   static Words split(const std::string& text, char between) {
     Words words;
@@ -168,10 +169,10 @@ Task<> serve_second_scripted(ScriptedMount& a, ScriptedMount& b) {
   CHECK(co_await b.kernel.serve([&] { return play_kernel_calls(a, b); }));
 }
 
-Task<> serve_scripted(OperatorClients desk, KernelTraits traits) {
-  CHECK(co_await change_object(desk.client, metadata::CreateBucket{"calls", {}}));
-  ScriptedMount a(desk, traits);
-  ScriptedMount b(desk, traits);
+Task<> serve_scripted(OperatorClients clients, KernelTraits traits) {
+  CHECK(co_await change_object(clients.client, metadata::CreateBucket{"calls", {}}));
+  ScriptedMount a(clients, traits);
+  ScriptedMount b(clients, traits);
   CHECK(co_await a.kernel.serve([&] { return serve_second_scripted(a, b); }));
 }
 
@@ -182,11 +183,11 @@ TEST_CASE("the model of the kernel gives the results that Linux gives") {
   SUBCASE("mounted from a container") { traits.hides_threads = true; }
   SUBCASE("without the right to trace callers") { traits.hides_calls = true; }
   const RunOptions options;
-  DrillFixture stage(1, {}, true, options);
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  REQUIRE(
-      stage.perform("mounts", [&](OperatorClients desk) { return serve_scripted(desk, traits); }));
+  DrillFixture fixture(1, {}, true, options);
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  REQUIRE(fixture.perform(
+      "mounts", [&](OperatorClients clients) { return serve_scripted(clients, traits); }));
 }
 
 }  // namespace

@@ -34,36 +34,36 @@ Task<> link_twice(Kernel& kernel, std::string& outcome) {
   outcome = links ? fmt::format("{} links", *links) : fmt::format("errno {}", links.error());
 }
 
-Task<> on_link_mount(OperatorClients desk, std::function<Task<>(Kernel&)> work) {
-  Kernel kernel(desk.env, desk.client,
+Task<> on_link_mount(OperatorClients clients, std::function<Task<>(Kernel&)> work) {
+  Kernel kernel(clients.env, clients.client,
                 {.path = std::string(AppendLoad::kDirectory), .trash = false});
   CHECK(co_await kernel.serve([&] { return work(kernel); }));
 }
 
-Task<> prepare_linkable_file(OperatorClients desk) {
-  CHECK(co_await desk.client.make_directory(std::string(AppendLoad::kDirectory), false, {}));
-  co_await on_link_mount(desk, make_linkable_file);
+Task<> prepare_linkable_file(OperatorClients clients) {
+  CHECK(co_await clients.client.make_directory(std::string(AppendLoad::kDirectory), false, {}));
+  co_await on_link_mount(clients, make_linkable_file);
 }
 
 TEST_CASE("a user's mount reaches a file by an older name when its newest name is removed") {
   const RunOptions options;
-  DrillFixture stage(
+  DrillFixture fixture(
       1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired, .users = true}, true,
       options);
-  Cluster& cluster = stage.cluster();
+  Cluster& cluster = fixture.cluster();
   cluster.start();
-  stage.world().run_for(5s);
-  REQUIRE(stage.perform("makes the file", prepare_linkable_file));
+  fixture.world().run_for(5s);
+  REQUIRE(fixture.perform("makes the file", prepare_linkable_file));
 
   std::string outcome;
   Host& user = cluster.add_user();
   user.set_main([&](Env& env) {
-    return run_as_operator(env, cluster.client_options(), [&](OperatorClients desk) {
-      return on_link_mount(desk, [&](Kernel& kernel) { return link_twice(kernel, outcome); });
+    return run_as_operator(env, cluster.client_options(), [&](OperatorClients clients) {
+      return on_link_mount(clients, [&](Kernel& kernel) { return link_twice(kernel, outcome); });
     });
   });
   user.boot();
-  stage.world().run_for(10s);
+  fixture.world().run_for(10s);
   CHECK_EQ(outcome, "2 links");
 }
 

@@ -37,13 +37,13 @@ Task<> serve_overwritten(Env& env, Cluster& cluster) {
   std::ignore = co_await gateway.run();
 }
 
-void start_for_overwrites(DrillFixture& stage) {
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  Host& gateway = stage.world().add_host("gateway", {});
-  gateway.set_main([&](Env& env) { return serve_overwritten(env, stage.cluster()); });
+void start_for_overwrites(DrillFixture& fixture) {
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  Host& gateway = fixture.world().add_host("gateway", {});
+  gateway.set_main([&](Env& env) { return serve_overwritten(env, fixture.cluster()); });
   gateway.boot();
-  stage.world().run_for(1s);
+  fixture.world().run_for(1s);
 }
 
 struct OverwrittenDownloads {
@@ -57,39 +57,39 @@ struct OverwrittenDownloads {
     if (answer) bodies[std::string(answer->headers.get("etag"))].insert(answer->body);
   }
 
-  static Task<> remove(OperatorClients desk, std::string path) {
-    CHECK(co_await desk.client.remove(path, false));
+  static Task<> remove(OperatorClients clients, std::string path) {
+    CHECK(co_await clients.client.remove(path, false));
   }
 
-  Task<> race(OperatorClients desk, Kernel& kernel, Nursery& downloads, std::string name) {
+  Task<> race(OperatorClients clients, Kernel& kernel, Nursery& downloads, std::string name) {
     const std::string path = directory + "/" + name;
-    const auto appender = (co_await desk.client.open_append(path, {.create = true})).value();
+    const auto appender = (co_await clients.client.open_append(path, {.create = true})).value();
     CHECK(co_await appender->append(Buffer::take(std::string("old"))));
     const auto file = co_await kernel.open(kernel.root(), name, {1, {.writes = true}});
     if (removes) CHECK(co_await kernel.write(file.value(), 0, Buffer::take(std::string("old"))));
     if (removes) CHECK(co_await kernel.sync(file.value()));
-    co_await download(desk.env, path, 0s);
+    co_await download(clients.env, path, 0s);
     for (int i = 0; i < kDownloadsPerOverwrite; ++i)
-      downloads.spawn(download(desk.env, path, i * 500us));
-    co_await desk.env.sleep(8ms);
-    if (removes) downloads.spawn(remove(desk, path));
+      downloads.spawn(download(clients.env, path, i * 500us));
+    co_await clients.env.sleep(8ms);
+    if (removes) downloads.spawn(remove(clients, path));
     CHECK(co_await kernel.write(file.value(), 0, Buffer::take(std::string("new"))));
     CHECK(co_await kernel.close(file.value()));
     co_await downloads.join();
   }
 
-  Task<> race_often(OperatorClients desk, Kernel& kernel) {
+  Task<> race_often(OperatorClients clients, Kernel& kernel) {
     for (int i = 0; i < kOverwrittenFiles; ++i)
-      co_await nursery(desk.env, [&](Nursery& downloads) {
-        return race(desk, kernel, downloads, std::to_string(i));
+      co_await nursery(clients.env, [&](Nursery& downloads) {
+        return race(clients, kernel, downloads, std::to_string(i));
       });
   }
 
-  Task<> mount_and_race(OperatorClients desk) {
-    CHECK(co_await desk.client.make_directory(directory, true, {}));
-    if (removes) CHECK(co_await desk.client.set_trash(60));
-    Kernel kernel(desk.env, desk.client, {.path = directory});
-    CHECK(co_await kernel.serve([&] { return race_often(desk, kernel); }));
+  Task<> mount_and_race(OperatorClients clients) {
+    CHECK(co_await clients.client.make_directory(directory, true, {}));
+    if (removes) CHECK(co_await clients.client.set_trash(60));
+    Kernel kernel(clients.env, clients.client, {.path = directory});
+    CHECK(co_await kernel.serve([&] { return race_often(clients, kernel); }));
   }
 
   Cluster& cluster;
@@ -102,11 +102,11 @@ TEST_CASE("a download has the bytes of its ETag while a mount writes") {
   for (const std::string directory : {"/bucket", "/.plain", "/.removed"}) {
     CAPTURE(directory);
     const RunOptions options;
-    DrillFixture stage(1, {}, true, options);
-    OverwrittenDownloads trial{stage.cluster(), directory, directory == "/.removed", {}};
-    start_for_overwrites(stage);
-    REQUIRE(stage.perform("downloads",
-                          [&](OperatorClients desk) { return trial.mount_and_race(desk); }));
+    DrillFixture fixture(1, {}, true, options);
+    OverwrittenDownloads trial{fixture.cluster(), directory, directory == "/.removed", {}};
+    start_for_overwrites(fixture);
+    REQUIRE(fixture.perform(
+        "downloads", [&](OperatorClients clients) { return trial.mount_and_race(clients); }));
     for (const auto& [etag, bodies] : trial.bodies) CHECK_EQ(bodies.size(), 1);
   }
 }
@@ -117,11 +117,11 @@ struct OverwrittenSources {
 
   Task<> put(std::string name, std::string bytes) const {
     nodes::MemorySource source(std::move(bytes));
-    CHECK(co_await desk.client.put("/bucket/" + name, source, {.overwrite = true}));
+    CHECK(co_await clients.client.put("/bucket/" + name, source, {.overwrite = true}));
   }
 
   Task<> append(std::string name, std::string bytes) const {
-    const auto appender = co_await desk.client.open_append("/bucket/" + name, {.create = true});
+    const auto appender = co_await clients.client.open_append("/bucket/" + name, {.create = true});
     CHECK(co_await appender.value()->append(Buffer::take(std::move(bytes))));
   }
 
@@ -132,13 +132,13 @@ struct OverwrittenSources {
   }
 
   Task<metadata::ObjectVersion> look_up(std::string name) const {
-    const auto found = co_await desk.client.ask_objects<metadata::ObjectFound>(
+    const auto found = co_await clients.client.ask_objects<metadata::ObjectFound>(
         metadata::ObjectQuery{{{"bucket"}, name}});
     co_return found.value().object.value();
   }
 
   Task<std::string> read(metadata::ObjectVersion object) const {
-    nodes::ObjectFileSource source(desk.client, object.file, 0, object.length);
+    nodes::ObjectFileSource source(clients.client, object.file, 0, object.length);
     source.expect("bucket", object);
     const auto bytes = co_await source.read(object.length);
     CHECK((bytes || bytes.error().is(Code::kUnavailable)));
@@ -146,8 +146,9 @@ struct OverwrittenSources {
   }
 
   Task<> expect_refusal(metadata::ObjectVersion object, Duration delay) const {
-    co_await desk.env.sleep(delay);
-    while (co_await desk.client.locate(object.file, 0)) CHECK_EQ(co_await read(object), "refused");
+    co_await clients.env.sleep(delay);
+    while (co_await clients.client.locate(object.file, 0))
+      CHECK_EQ(co_await read(object), "refused");
   }
 
   // Races copies of an overwritten inline file against its deletion. An open reads all its bytes.
@@ -155,9 +156,9 @@ struct OverwrittenSources {
     co_await put("inline", "old");
     const metadata::ObjectVersion object = co_await look_up("inline");
     co_await overwrite("inline", "new");
-    CHECK(co_await desk.client.remove("/bucket/inline", false, true));
-    co_await desk.env.sleep(29900ms);  // a removed file lingers for 30 seconds
-    CHECK(co_await desk.client.locate(object.file, 0));
+    CHECK(co_await clients.client.remove("/bucket/inline", false, true));
+    co_await clients.env.sleep(29900ms);  // a removed file lingers for 30 seconds
+    CHECK(co_await clients.client.locate(object.file, 0));
     for (int i = 0; i < 4; ++i) copies.spawn(expect_refusal(object, i * 700us));
     co_await copies.join();
   }
@@ -171,19 +172,19 @@ struct OverwrittenSources {
     if (overwrites) co_await overwrite(name, "new");
     if (then == Then::kGrows) co_await append(name, "more");
     if (then == Then::kMovesWithOldTime)
-      CHECK(co_await desk.client.set_attributes({.path = path, .modified = object.modified}));
+      CHECK(co_await clients.client.set_attributes({.path = path, .modified = object.modified}));
     if (then == Then::kMoves || then == Then::kMovesWithOldTime)
-      CHECK(co_await desk.client.rename(path, path + ".moved"));
+      CHECK(co_await clients.client.rename(path, path + ".moved"));
     co_return co_await read(object);
   }
 
   Task<> copy_through_s3(Duration delay) {
-    co_await desk.env.sleep(delay);
+    co_await clients.env.sleep(delay);
     const std::string path = fmt::format("/bucket/{}", ++files);
     nodes::S3Request request{.method = "PUT", .path = path};
     request.headers.add("x-amz-copy-source", "/bucket/source");
     request.headers.add("x-amz-checksum-algorithm", "SHA256");
-    GatewayConnection connection(desk.env, gateway);
+    GatewayConnection connection(clients.env, gateway);
     CHECK_EQ((co_await connection.ask(request, visitor_key(), 0s)).value().status, 200);
     const auto copied = co_await connection.ask({.path = path}, visitor_key(), 0s);
     CHECK((copied && (copied->body == "old" || copied->body == "longer")));
@@ -192,7 +193,7 @@ struct OverwrittenSources {
   Task<> overwrite_during(Nursery& copies) {
     co_await put("source", "old");
     for (int i = 0; i < kDownloadsPerOverwrite; ++i) copies.spawn(copy_through_s3(i * 500us));
-    co_await desk.env.sleep(3ms);
+    co_await clients.env.sleep(3ms);
     co_await overwrite("source", "longer");
     co_await copies.join();
   }
@@ -204,8 +205,8 @@ struct OverwrittenSources {
         const std::string bytes = co_await copy(appending, true, then);
         CHECK_MESSAGE(bytes == "refused", appending, " ", std::to_underlying(then));
       }
-    co_await nursery(desk.env, [this](Nursery& copies) { return remove_during(copies); });
-    co_await nursery(desk.env, [this](Nursery& copies) { return overwrite_during(copies); });
+    co_await nursery(clients.env, [this](Nursery& copies) { return remove_during(copies); });
+    co_await nursery(clients.env, [this](Nursery& copies) { return overwrite_during(copies); });
     CHECK_EQ(co_await copy(false, false, kMoves), "old");
     CHECK_EQ(co_await copy(true, false, kMoves), "old");
     CHECK_EQ(co_await copy(true, false, kGrows), "old");
@@ -219,15 +220,15 @@ struct OverwrittenSources {
                              .query = {{"path", "/bucket"}, {"name", "first"}, {"name", name}}};
     request.headers.add("connection", "close");
     std::string head = nodes::signed_head({.address = gateway, .key = visitor_key()}, request,
-                                          "UNSIGNED-PAYLOAD", desk.env.wall_now().seconds());
+                                          "UNSIGNED-PAYLOAD", clients.env.wall_now().seconds());
     head.replace(head.find("HTTP/1.1"), version.size(), version);
-    Stream stream = (co_await desk.env.network().connect(gateway)).value();
+    Stream stream = (co_await clients.env.network().connect(gateway)).value();
     co_await asio::async_write(stream, asio::buffer(head), asio::use_awaitable);
-    co_await desk.env.sleep(100ms);
+    co_await clients.env.sleep(100ms);
     if (change == Change::kOverwrite) co_await overwrite(name, "new and longer");
     if (change == Change::kAppend) co_await append(name, "more");
     if (change == Change::kRemoval)
-      CHECK(co_await desk.client.remove("/bucket/" + name, false, true));
+      CHECK(co_await clients.client.remove("/bucket/" + name, false, true));
     std::string answer;
     co_await asio::async_read(stream, asio::dynamic_buffer(answer),
                               asio::as_tuple(asio::use_awaitable));
@@ -251,23 +252,23 @@ struct OverwrittenSources {
 
   using Check = Task<> (OverwrittenSources::*)();
 
-  static Task<> mount_and_check(OperatorClients desk, Address gateway, Check check) {
-    CHECK(co_await desk.client.make_directory("/bucket", true, {}));
-    Kernel kernel(desk.env, desk.client, {.path = "/bucket"});
-    OverwrittenSources trial{desk, kernel, std::move(gateway)};
+  static Task<> mount_and_check(OperatorClients clients, Address gateway, Check check) {
+    CHECK(co_await clients.client.make_directory("/bucket", true, {}));
+    Kernel kernel(clients.env, clients.client, {.path = "/bucket"});
+    OverwrittenSources trial{clients, kernel, std::move(gateway)};
     CHECK(co_await kernel.serve([&] { return (trial.*check)(); }));
   }
 
   static void run(Check check) {
     const RunOptions options;
-    DrillFixture stage(1, {}, true, options);
-    start_for_overwrites(stage);
-    REQUIRE(stage.perform("reads", [&](OperatorClients desk) {
-      return mount_and_check(desk, stage.cluster().gateway_address("gateway"), check);
+    DrillFixture fixture(1, {}, true, options);
+    start_for_overwrites(fixture);
+    REQUIRE(fixture.perform("reads", [&](OperatorClients clients) {
+      return mount_and_check(clients, fixture.cluster().gateway_address("gateway"), check);
     }));
   }
 
-  OperatorClients desk;
+  OperatorClients clients;
   Kernel& kernel;
   Address gateway;
   int files = 0;

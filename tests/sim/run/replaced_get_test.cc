@@ -12,39 +12,40 @@
 namespace dogfs::sim {
 namespace {
 
-Task<> put_replaced_file(OperatorClients desk, std::string bytes) {
+Task<> put_replaced_file(OperatorClients clients, std::string bytes) {
   nodes::MemorySource source(std::move(bytes));
-  CHECK(co_await desk.client.put("/file", source, {}));
+  CHECK(co_await clients.client.put("/file", source, {}));
 }
 
-Task<> get_replaced_file(OperatorClients desk, std::string& outcome) {
+Task<> get_replaced_file(OperatorClients clients, std::string& outcome) {
   nodes::MemorySink sink;
-  const auto got = co_await desk.client.get("/file", sink, {});
+  const auto got = co_await clients.client.get("/file", sink, {});
   outcome = got ? sink.bytes : got.error().message;
 }
 
 TEST_CASE("a get that has delivered no byte reads the file that has replaced its own") {
   const RunOptions options;
-  DrillFixture stage(1, {.chunk = 1, .policy = "rep-1", .inline_bytes = 100}, true, options);
-  Cluster& cluster = stage.cluster();
-  REQUIRE(stage.start(5s));
-  REQUIRE(stage.perform("puts", [](OperatorClients desk) {
-    return put_replaced_file(desk, std::string(10'000, 'x'));
+  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .inline_bytes = 100}, true, options);
+  Cluster& cluster = fixture.cluster();
+  REQUIRE(fixture.start(5s));
+  REQUIRE(fixture.perform("puts", [](OperatorClients clients) {
+    return put_replaced_file(clients, std::string(10'000, 'x'));
   }));
 
   std::string outcome;
   Host& reader = cluster.add_user();
   reader.set_main([&](Env& env) {
-    return run_as_operator(env, cluster.client_options(),
-                           [&](OperatorClients desk) { return get_replaced_file(desk, outcome); });
+    return run_as_operator(env, cluster.client_options(), [&](OperatorClients clients) {
+      return get_replaced_file(clients, outcome);
+    });
   });
   cluster.chunk().front()->process()->pause();
   reader.boot();
-  stage.world().run_for(1s);
-  REQUIRE(stage.perform("replaces",
-                        [](OperatorClients desk) { return put_replaced_file(desk, "inline"); }));
+  fixture.world().run_for(1s);
+  REQUIRE(fixture.perform(
+      "replaces", [](OperatorClients clients) { return put_replaced_file(clients, "inline"); }));
   REQUIRE(outcome.empty());
-  stage.world().run_for(60s);
+  fixture.world().run_for(60s);
   CHECK_EQ(outcome, "inline");
 }
 

@@ -30,10 +30,10 @@ SystemCall<> write_around_a_hole(Kernel& kernel) {
 
 Task<> expect_written(Kernel& kernel) { CHECK(co_await write_around_a_hole(kernel)); }
 
-Task<> store_file_in_pieces(OperatorClients desk) {
+Task<> store_file_in_pieces(OperatorClients clients) {
   const std::string directory(AppendLoad::kDirectory);
-  CHECK(co_await desk.client.make_directory(directory, false, {}));
-  Kernel kernel(desk.env, desk.client, {.path = directory, .trash = false});
+  CHECK(co_await clients.client.make_directory(directory, false, {}));
+  Kernel kernel(clients.env, clients.client, {.path = directory, .trash = false});
   CHECK(co_await kernel.serve([&] { return expect_written(kernel); }));
 }
 
@@ -41,51 +41,52 @@ Task<> expect_revoked(nodes::SecurityAdmin& admin) {
   CHECK(co_await admin.revoke("chunk-1", {.force = true}));
 }
 
-Task<> revoke_first_server(OperatorClients desk, const Cluster& cluster) {
-  nodes::SecurityAdmin admin(desk.env, {.servers = cluster.metadata_addresses()},
+Task<> revoke_first_server(OperatorClients clients, const Cluster& cluster) {
+  nodes::SecurityAdmin admin(clients.env, {.servers = cluster.metadata_addresses()},
                              cluster.client_options().cluster, 5s);
-  co_await nursery(desk.env, [&](Nursery& children) {
+  co_await nursery(clients.env, [&](Nursery& children) {
     children.spawn(admin.run());
     return expect_revoked(admin);
   });
 }
 
-Task<> get_file_in_pieces(OperatorClients desk, std::string& outcome) {
+Task<> get_file_in_pieces(OperatorClients clients, std::string& outcome) {
   nodes::MemorySink sink;
   const auto got =
-      co_await desk.client.get(std::string(AppendLoad::kDirectory) + "/file", sink, {});
+      co_await clients.client.get(std::string(AppendLoad::kDirectory) + "/file", sink, {});
   outcome = got ? sink.bytes : got.error().message;
 }
 
 TEST_CASE("a revoked chunk server does not deny a user a file that was written in place") {
   const RunOptions options;
-  DrillFixture stage(1,
-                     {.chunk = 3,
-                      .policy = "rep-3",
-                      .inline_bytes = 0,
-                      .security = Security::kRequired,
-                      .users = true},
-                     true, options);
-  Cluster& cluster = stage.cluster();
+  DrillFixture fixture(1,
+                       {.chunk = 3,
+                        .policy = "rep-3",
+                        .inline_bytes = 0,
+                        .security = Security::kRequired,
+                        .users = true},
+                       true, options);
+  Cluster& cluster = fixture.cluster();
   cluster.start();
-  stage.world().run_for(5s);
-  REQUIRE(stage.perform("writes", store_file_in_pieces));
+  fixture.world().run_for(5s);
+  REQUIRE(fixture.perform("writes", store_file_in_pieces));
   for (const Host* server : cluster.metadata())
-    stage.world().fabric().block(*server, *cluster.chunk().front());
-  REQUIRE(stage.perform("revokes",
-                        [&](OperatorClients desk) { return revoke_first_server(desk, cluster); }));
+    fixture.world().fabric().block(*server, *cluster.chunk().front());
+  REQUIRE(fixture.perform(
+      "revokes", [&](OperatorClients clients) { return revoke_first_server(clients, cluster); }));
 
   std::string outcome;
   Host& user = cluster.add_user();
   user.set_main([&](Env& env) {
-    return run_as_operator(env, cluster.client_options(),
-                           [&](OperatorClients desk) { return get_file_in_pieces(desk, outcome); });
+    return run_as_operator(env, cluster.client_options(), [&](OperatorClients clients) {
+      return get_file_in_pieces(clients, outcome);
+    });
   });
   for (const size_t late : {1, 2}) cluster.chunk()[late]->process()->pause();
   user.boot();
-  stage.world().run_for(2s);
+  fixture.world().run_for(2s);
   for (const size_t late : {1, 2}) cluster.chunk()[late]->process()->resume();
-  stage.world().run_for(5s);
+  fixture.world().run_for(5s);
   const std::string part(kInPlaceBytes, 'x');
   CHECK_MESSAGE((outcome == part + std::string(kInPlaceBytes, 0) + part), outcome.substr(0, 200));
 }

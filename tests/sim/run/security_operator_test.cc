@@ -12,23 +12,23 @@ namespace {
 
 TEST_CASE("only a server whose join token expired unused gets another token") {
   const RunOptions options;
-  DrillFixture stage(
+  DrillFixture fixture(
       1, {.metadata = 1, .chunk = 2, .policy = "rep-1", .security = Security::kRequired}, true,
       options);
-  Cluster& cluster = stage.cluster();
+  Cluster& cluster = fixture.cluster();
   Host& late = *cluster.chunk().front();
   const auto token_of = [&](const Host& host) {
     return cluster.keyring().servers().at(host.name()).token.value().secret;
   };
-  stage.world().fabric().block(late, *cluster.metadata().front());
+  fixture.world().fabric().block(late, *cluster.metadata().front());
   cluster.start();
-  stage.world().run_for(3s);
+  fixture.world().run_for(3s);
   const crypto::Key unused = token_of(late), used = token_of(*cluster.chunk().back());
   REQUIRE((certified_trust(late) == nullptr));
 
   cluster.skip_time(243h);
-  stage.world().fabric().unblock(late, *cluster.metadata().front());
-  stage.world().run_for(10s);
+  fixture.world().fabric().unblock(late, *cluster.metadata().front());
+  fixture.world().run_for(10s);
   CHECK((certified_trust(late) != nullptr));
   CHECK((token_of(late) != unused));
   CHECK((token_of(*cluster.chunk().back()) == used));

@@ -116,9 +116,9 @@ Task<> keep_call_result(SystemCall<std::string> calls, std::string& result) {
   result = (co_await std::move(calls)).value_or("an error");
 }
 
-Task<> mount_beside_client(OperatorClients desk, CallsBesideClient calls, std::string& result) {
-  Kernel one(desk.env, desk.client, {});
-  CHECK(co_await one.serve([&] { return keep_call_result(calls(one, desk.client), result); }));
+Task<> mount_beside_client(OperatorClients clients, CallsBesideClient calls, std::string& result) {
+  Kernel one(clients.env, clients.client, {});
+  CHECK(co_await one.serve([&] { return keep_call_result(calls(one, clients.client), result); }));
 }
 
 struct TwoMountTestCase {
@@ -132,29 +132,30 @@ Task<> mount_other(Kernel& one, Kernel& other, TwoMountTestCase& trial) {
       [&] { return keep_call_result(trial.calls(one, other), trial.result); }));
 }
 
-Task<> mount_twice(OperatorClients desk, TwoMountTestCase& trial) {
-  CHECK(co_await change_object(desk.client, versioned_bucket("versions")));
-  Kernel one(desk.env, desk.client, {.path = trial.path, .trash = false});
-  Kernel other(desk.env, desk.client, {.path = trial.path, .trash = false});
+Task<> mount_twice(OperatorClients clients, TwoMountTestCase& trial) {
+  CHECK(co_await change_object(clients.client, versioned_bucket("versions")));
+  Kernel one(clients.env, clients.client, {.path = trial.path, .trash = false});
+  Kernel other(clients.env, clients.client, {.path = trial.path, .trash = false});
   CHECK(co_await one.serve([&] { return mount_other(one, other, trial); }));
 }
 
 void stage_mounts(const auto& work) {
   const RunOptions options;
-  DrillFixture stage(1, {}, true, options);
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  REQUIRE(stage.perform("mounts", work));
+  DrillFixture fixture(1, {}, true, options);
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  REQUIRE(fixture.perform("mounts", work));
 }
 
 std::string run_on_two_mounts(TwoMountTestCase trial) {
-  stage_mounts([&](OperatorClients desk) { return mount_twice(desk, trial); });
+  stage_mounts([&](OperatorClients clients) { return mount_twice(clients, trial); });
   return trial.result;
 }
 
 std::string run_beside_client(CallsBesideClient calls) {
   std::string result;
-  stage_mounts([&](OperatorClients desk) { return mount_beside_client(desk, calls, result); });
+  stage_mounts(
+      [&](OperatorClients clients) { return mount_beside_client(clients, calls, result); });
   return result;
 }
 
@@ -184,17 +185,18 @@ SystemCall<std::string> change_with_late_replies(mount::FileSystem& files) {
 
 TEST_CASE("the time that a reply was under way counts against the kernel's caches") {
   const RunOptions options;
-  DrillFixture stage(1, {}, true, options);
-  stage.cluster().start();
-  stage.world().run_for(5s);
-  for (const Host* server : stage.cluster().metadata())
-    stage.world().fabric().clog(*server, stage.world().host("operator"), kMountReplyDelay);
+  DrillFixture fixture(1, {}, true, options);
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
+  for (const Host* server : fixture.cluster().metadata())
+    fixture.world().fabric().clog(*server, fixture.world().host("operator"), kMountReplyDelay);
   const CallsBesideClient calls = [](Kernel& one, nodes::Client&) {
     return change_with_late_replies(one.file_system());
   };
   std::string result;
-  CHECK(stage.perform(
-      "mounts", [&](OperatorClients desk) { return mount_beside_client(desk, calls, result); }));
+  CHECK(fixture.perform("mounts", [&](OperatorClients clients) {
+    return mount_beside_client(clients, calls, result);
+  }));
   CHECK_EQ(result, "changed");
 }
 

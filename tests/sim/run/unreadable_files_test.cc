@@ -15,19 +15,19 @@ namespace {
 constexpr int kRenamedFiles = 8;
 
 // Stores and renames files, so that most names are in another metadata group than their blocks.
-Task<Result<void>> store_and_rename(OperatorClients desk) {
+Task<Result<void>> store_and_rename(OperatorClients clients) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;
   change.into = 4;
-  CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
-  CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+  CO_TRY_VOID(co_await nodes::split_groups(clients.env, clients.admin, change, [](const auto&) {}));
+  CO_TRY_VOID(co_await clients.client.make_directory("/top", false, std::nullopt));
   for (int i = 0; i < kRenamedFiles; ++i) {
     const std::string path = fmt::format("/top/first-{}", i);
     nodes::MemorySource source(std::string(5'000, 'x'));
     nodes::PutOptions options;
     options.pack = false;
-    CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
-    CO_TRY_VOID(co_await desk.client.rename(path, fmt::format("/top/renamed-{}", i)));
+    CO_TRY_VOID(co_await clients.client.put(path, source, std::move(options)));
+    CO_TRY_VOID(co_await clients.client.rename(path, fmt::format("/top/renamed-{}", i)));
   }
   co_return Result<void>();
 }
@@ -36,8 +36,8 @@ Task<> keep_outcome(Task<Result<void>> work, Result<void>& outcome) {
   outcome = co_await std::move(work);
 }
 
-Task<> ask_for_status(DrillFixture& stage, OperatorClients desk) {
-  co_await stage.status().reports_full_redundancy(desk);
+Task<> ask_for_status(DrillFixture& fixture, OperatorClients clients) {
+  co_await fixture.status().reports_full_redundancy(clients);
 }
 
 }  // namespace
@@ -49,18 +49,19 @@ TEST_CASE("the status names an unreadable file whose blocks are in another group
   shape.policy = "rep-1";
   shape.inline_bytes = 0;
   const RunOptions options;
-  DrillFixture stage(1, shape, false, options);
-  stage.cluster().start();
-  stage.world().run_for(5s);
+  DrillFixture fixture(1, shape, false, options);
+  fixture.cluster().start();
+  fixture.world().run_for(5s);
   Result<void> stored;
-  REQUIRE(stage.perform("stores files", [&](OperatorClients desk) {
-    return keep_outcome(store_and_rename(desk), stored);
+  REQUIRE(fixture.perform("stores files", [&](OperatorClients clients) {
+    return keep_outcome(store_and_rename(clients), stored);
   }));
   REQUIRE(stored.has_value());
-  stage.cluster().chunk().front()->power_off();
-  stage.world().run_for(25s);
-  REQUIRE(stage.perform("asks", [&](OperatorClients desk) { return ask_for_status(stage, desk); }));
-  const std::string& said = stage.status().last_said();
+  fixture.cluster().chunk().front()->power_off();
+  fixture.world().run_for(25s);
+  REQUIRE(fixture.perform(
+      "asks", [&](OperatorClients clients) { return ask_for_status(fixture, clients); }));
+  const std::string& said = fixture.status().last_said();
   INFO(said);
   for (int i = 0; i < kRenamedFiles; ++i) CHECK(said.contains(fmt::format("/top/renamed-{}", i)));
 }

@@ -66,7 +66,7 @@ class LocalRestore {
   LocalRestore(backup::Repository& repository, const LocalRestoreOptions& options)
       : repository_(repository),
         options_(options),
-        crew_(repository.env(), options.observer),
+        pool_(repository.env(), options.observer),
         attributes_([this](const std::string& text) { note_once(text); }) {}
 
   const backup::RestoreSummary& counts() const { return counts_; }
@@ -97,10 +97,10 @@ class LocalRestore {
     } else {
       co_await restore(top.number(), options_.directory, record);
     }
-    CO_TRY_VOID(crew_.state());
+    CO_TRY_VOID(pool_.state());
     CO_TRY_VOID(checked_call(::syncfs(top.number()), options_.directory));
-    counts_.failed = crew_.failures();
-    counts_.first_failure = crew_.first_failure();
+    counts_.failed = pool_.failures();
+    counts_.first_failure = pool_.first_failure();
     co_return Result<void>();
   }
 
@@ -137,16 +137,16 @@ class LocalRestore {
 
   Task<Result<void>> fill(int directory, std::string path, Record record) {
     backup::SavedEntries entries(repository_, record.blobs);
-    co_return co_await crew_.run_with_jobs(
+    co_return co_await pool_.run_with_jobs(
         [&](Nursery& children) { return start_entries(children, directory, path, entries); });
   }
 
   Task<Result<void>> start_entries(Nursery& children, int directory, std::string path,
                                    backup::SavedEntries& entries) {
-    while (crew_.state()) {
+    while (pool_.state()) {
       const auto next = co_await entries.peek();
       if (!next && !backup::is_damage(next.error())) co_return fail(next.error());
-      if (!next) crew_.note_failure(path, next.error().in("a part of its listing"));
+      if (!next) pool_.note_failure(path, next.error().in("a part of its listing"));
       if (!next) continue;
       if (*next == nullptr) break;
       const Record record = entries.take();
@@ -155,9 +155,9 @@ class LocalRestore {
       if (backup::is_history(record) && !options_.versions)
         note_once("noncurrent versions are left out; --versions restores them");
       else if (record.image.is_directory)
-        co_await crew_.start_directory(children, restore(directory, path, record));
+        co_await pool_.start_directory(children, restore(directory, path, record));
       else if (!has_label(record.image.attributes.labels, metadata::kMarkerLabel))
-        co_await crew_.start_file(children, record.image.data_bytes(),
+        co_await pool_.start_file(children, record.image.data_bytes(),
                                   restore(directory, path, record));
     }
     co_return Result<void>();
@@ -178,8 +178,8 @@ class LocalRestore {
       options_.report.compare(path, {&*before, &*after, &*after});
     if (done) co_return;
     if (backup::is_transient(done.error()) || done.error().is(Code::kNoSpace))
-      crew_.stop(done.error().in(fmt::format("{:?}", path)));
-    crew_.note_failure(path, done.error());
+      pool_.stop(done.error().in(fmt::format("{:?}", path)));
+    pool_.note_failure(path, done.error());
   }
 
   Task<Result<void>> restore_entry(int directory, std::string path, Record record) {
@@ -283,7 +283,7 @@ class LocalRestore {
 
   backup::Repository& repository_;
   const LocalRestoreOptions& options_;
-  backup::JobPool crew_;
+  backup::JobPool pool_;
   LocalAttributes attributes_;
   std::map<uint64_t, LocalFirstName> first_names_;
   std::set<std::string> notes_;

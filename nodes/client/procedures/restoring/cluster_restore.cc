@@ -55,12 +55,12 @@ class ClusterRestore {
   }
 
   Task<Result<RestoreSummary>> run() {
-    CO_TRY_VOID(co_await crew_.with_retries([this] { return inspect_target(); }));
+    CO_TRY_VOID(co_await pool_.with_retries([this] { return inspect_target(); }));
     if (options_.dry_run) CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await walk(RestorePass::kCompare));
-    CO_TRY_VOID(co_await crew_.with_retries([this] { return check_room(); }));
+    CO_TRY_VOID(co_await pool_.with_retries([this] { return check_room(); }));
     if (options_.dry_run) co_return result(plan_);
-    CO_TRY_VOID(co_await crew_.with_retries([this] { return take_undo_snapshot(); }));
+    CO_TRY_VOID(co_await pool_.with_retries([this] { return take_undo_snapshot(); }));
     options_.observer.expects(plan_.bytes);
     const auto changed = co_await change_target();
     RestoreSummary done = result(writer_.counts);
@@ -78,7 +78,7 @@ class ClusterRestore {
   Task<Result<void>> change_target() {
     CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await lift_overrides());
-    may_remove_ = crew_.failures() == 0;
+    may_remove_ = pool_.failures() == 0;
     if (has_changes_ && (options_.removes || removes_first_))
       CO_TRY_VOID(co_await walk(RestorePass::kFree));
     CO_TRY_VOID(co_await walk(RestorePass::kWrite));
@@ -88,14 +88,14 @@ class ClusterRestore {
       CO_TRY_VOID(co_await walk(RestorePass::kWrite));
       is_repeating_ = false;
     }
-    may_remove_ = crew_.failures() == 0;
+    may_remove_ = pool_.failures() == 0;
     co_return co_await walk(RestorePass::kFinish);
   }
 
   RestoreSummary result(RestoreSummary counts) const {
     counts.locked = locked_;
-    counts.failed = crew_.failures();
-    counts.first_failure = crew_.first_failure();
+    counts.failed = pool_.failures();
+    counts.first_failure = pool_.first_failure();
     return counts;
   }
 
@@ -132,9 +132,9 @@ class ClusterRestore {
     else if (is_transient(error) || error.is(Code::kNoSpace) || error.is(Code::kUnsupported) ||
              error.is(ErrorReason::kNoSnapshot) ||
              (pass_ == RestorePass::kCompare && !is_damage(error)))
-      crew_.stop(error.in(fmt::format("{:?}", path)));
+      pool_.stop(error.in(fmt::format("{:?}", path)));
     else if (!MUTANT("M4603", "a restore skips a failed name silently"))
-      crew_.note_failure(path, error);
+      pool_.note_failure(path, error);
   }
 
   // Whether a part of a backup is unreadable, so that the restore can go on with the rest.
@@ -234,7 +234,7 @@ class ClusterRestore {
 
   Task<Result<void>> look_up(NamePair& pair) {
     return deep_.reach({pair.path}, [this, &pair](const DeepPaths::Paths& paths) {
-      return crew_.with_retries([&] { return read_present(pair, paths[0]); });
+      return pool_.with_retries([&] { return read_present(pair, paths[0]); });
     });
   }
 
@@ -253,12 +253,12 @@ class ClusterRestore {
       co_return fail(Code::kExists,
                      "{:?} is a directory; end --to with a slash, or give it the path of the file",
                      to_);
-    CO_TRY_VOID(co_await crew_.run_with_jobs(
+    CO_TRY_VOID(co_await pool_.run_with_jobs(
         [&](Nursery& children) { return dispatch(children, around, top); }));
     if (pass == RestorePass::kCompare && is_mirror_ && has_changes_ && top.present &&
         wanted_.is_same_cluster && wanted_.rules.in_place())
       demand_force(to_, "is the source of this backup");
-    co_return crew_.state();
+    co_return pool_.state();
   }
 
   bool is_left_alone(const EnclosingDirectory& around, const std::string& path) const {
@@ -295,7 +295,7 @@ class ClusterRestore {
       mark(RestorePass::kWrite, pair.path);
       const char* kind = pair.has_file() ? "file" : "directory";
       if (reports(pair))
-        crew_.note_failure(
+        pool_.note_failure(
             pair.path,
             {Code::kExists, fmt::format("it is a {0}, and a {1} was saved; move the {0} away", kind,
                                         pair.has_file() ? "directory" : "file")});
@@ -310,7 +310,7 @@ class ClusterRestore {
       if (DeepPaths::is_below_anchor(path))
         co_await std::move(job);
       else
-        co_await crew_.start_directory(children, std::move(job));
+        co_await pool_.start_directory(children, std::move(job));
     } else if (pass_ == RestorePass::kCompare || pass_ == RestorePass::kWrite || !pair.saved) {
       const bool may_store = pair.saves_file() && source_.may_store(*pair.saved, around.layout);
       const uint64_t bytes = may_store ? pair.saved->image.data_bytes() : 0;
@@ -327,18 +327,18 @@ class ClusterRestore {
 
   Task<> start(Nursery& children, std::string path, Task<> job, uint64_t bytes = 0) {
     return DeepPaths::is_below_anchor(path) ? std::move(job)
-                                            : crew_.start_file(children, bytes, std::move(job));
+                                            : pool_.start_file(children, bytes, std::move(job));
   }
 
   // Removes a file or a tree that the snapshot lacks, as a user does: to the trash, or by delete
   // markers. A bucket would take its versions along, so it is only emptied.
   Task<> give_way(EnclosingDirectory around, NamePair pair, bool is_replaced = false) {
     if (is_bucket_path(pair.path) && is_versioned(pair.present->image)) {
-      LiveEntries entries(client_, crew_.retry(), pair.path);
+      LiveEntries entries(client_, pool_.retry(), pair.path);
       const auto first = co_await entries.peek();
       if (!first) co_return handle(pair.path, fail(first.error()));
       if (*first != nullptr && is_replaced)
-        co_return crew_.stop(
+        co_return pool_.stop(
             {Code::kExists, fmt::format("{:?} is a bucket with versions, and the snapshot has a "
                                         "file of this name; move the bucket away",
                                         pair.path)});
@@ -355,10 +355,10 @@ class ClusterRestore {
       mark_change(RestorePass::kFree, pair.path);
       if (around.keeps_versions) displaced_.insert(key_of_version(pair.path, pair.present->image));
       if (room_.has_quotas() && !around.keeps_versions && !exceeds_path_limits(pair.path))
-        done = co_await crew_.with_retries([&] { return room_.credit(pair); });
+        done = co_await pool_.with_retries([&] { return room_.credit(pair); });
     } else {
       done = co_await deep_.reach({pair.path}, [&](const DeepPaths::Paths& paths) {
-        return crew_.with_retries([&] { return remove_as_user(paths[0], pair.has_directory()); });
+        return pool_.with_retries([&] { return remove_as_user(paths[0], pair.has_directory()); });
       });
     }
     handle(pair.path, done);
@@ -421,7 +421,7 @@ class ClusterRestore {
     // One unreadable file of a snapshot must not keep the other files from being restored.
     if (!written && wanted_.is_snapshot && written.error().is(Code::kUnavailable) &&
         co_await live_entry(client_, "/"))
-      co_return crew_.note_failure(path, written.error());
+      co_return pool_.note_failure(path, written.error());
     handle(path, written);
   }
 
@@ -473,7 +473,7 @@ class ClusterRestore {
   void demand_force(const std::string& path, std::string_view cause) {
     discards_work_ = true;
     if (options_.force) return;
-    crew_.stop({Code::kPrecondition,
+    pool_.stop({Code::kPrecondition,
                 fmt::format("{:?} {}, so this place may be in use, and nothing was changed; check "
                             "--cluster, or give --force to discard its changes",
                             path, cause)});
@@ -530,7 +530,7 @@ class ClusterRestore {
         has_legal_hold(pair.present->image.attributes.labels) ? "legal hold" : "retention");
     options_.report.note(text);
     if (MUTANT("M6717", "a locked leftover fails every mirror"))
-      crew_.note_failure(pair.path, {Code::kDenied, text});
+      pool_.note_failure(pair.path, {Code::kDenied, text});
   }
 
   Task<> remove(NamePair pair) {
@@ -626,7 +626,7 @@ class ClusterRestore {
   // Gives a restored directory its final attributes. Since it was listed, removals and moves may
   // have changed its times, and an administrator its settings.
   Task<Result<void>> close(EnclosingDirectory within, NamePair& directory, bool has_moved) {
-    if (within.path == to_ && crew_.failures() == 0) wanted_.unfinished_mirror.reset();
+    if (within.path == to_ && pool_.failures() == 0) wanted_.unfinished_mirror.reset();
     const auto is_done = [&] {
       return directory.present &&
              wanted_.match(wanted_.directory(directory), directory.present->image);
@@ -643,7 +643,7 @@ class ClusterRestore {
   Task<Result<void>> visit_entries(EnclosingDirectory within, NamePair& directory) {
     const auto saved = source_.list(directory);
     const auto visit_part = [&](bool history) {
-      return crew_.run_with_jobs([&, history](Nursery& children) {
+      return pool_.run_with_jobs([&, history](Nursery& children) {
         return dispatch_all(children, within, directory, *saved, history);
       });
     };
@@ -663,7 +663,7 @@ class ClusterRestore {
   }
 
   Task<bool> has_visible_entries(std::string directory) {
-    LiveEntries entries(client_, crew_.retry(), std::move(directory));
+    LiveEntries entries(client_, pool_.retry(), std::move(directory));
     const metadata::ImageFound* first = (co_await entries.peek()).value_or(nullptr);
     co_return first != nullptr && !is_history(*first) && first->name != metadata::kOwnObject;
   }
@@ -672,14 +672,14 @@ class ClusterRestore {
                                   SavedListing& saved, bool history) {
     const bool new_names = is_mirror_ ? pass_ != RestorePass::kWrite
                                       : options_.removes && !history && pass_ <= RestorePass::kFree;
-    NamePairs names(saved, client_, directory, {history, new_names, crew_.retry()});
-    while (crew_.state()) {
+    NamePairs names(saved, client_, directory, {history, new_names, pool_.retry()});
+    while (pool_.state()) {
       auto pair = co_await names.next();
       if (!pair && !is_damage(pair.error())) co_return fail(pair.error());
       if (!pair) {
         // Report a damaged part of the saved listing in one pass only, and go on with the rest.
-        if (pass_ == RestorePass::kCompare || crew_.failures() == 0)
-          crew_.note_failure(within.path, pair.error().in("a part of its listing"));
+        if (pass_ == RestorePass::kCompare || pool_.failures() == 0)
+          pool_.note_failure(within.path, pair.error().in("a part of its listing"));
         may_remove_ = false;
       } else if (!*pair) {
         break;
@@ -698,10 +698,10 @@ class ClusterRestore {
   const std::string to_ = wanted_.rules.to;
   const bool is_mirror_ = wanted_.is_mirror;
   SavedEntry top_;
-  JobPool crew_{env_, options_.observer};
+  JobPool pool_{env_, options_.observer};
   DeepPaths deep_{env_, client_, to_, options_.dry_run};
   RestoreRoom room_{client_, wanted_};
-  EntryWriter writer_{client_, source_, wanted_, options_, crew_, deep_};
+  EntryWriter writer_{client_, source_, wanted_, options_, pool_, deep_};
   std::vector<TargetParent> parents_;
   std::set<std::pair<RestorePass, uint64_t>> due_;  // with digests of the directories' paths
   // The file that stays at the first name of each group of hard links; empty if that is written.

@@ -38,7 +38,7 @@ Task<Result<void>> EntryWriter::take_step(metadata::RestoreEntry step) {
   co_return co_await deep_.reach({step.path, step.linked_path}, [&](const auto& paths) {
     step.path = paths[0];
     step.linked_path = paths[1];
-    return crew_.with_retries([&] { return send(step); });
+    return pool_.with_retries([&] { return send(step); });
   });
 }
 
@@ -68,12 +68,12 @@ Task<Result<void>> EntryWriter::attempt(FileToWrite file, bool is_repeated) {
   if (is_shared)
     options_.observer.advances(bytes);
   else
-    done = co_await source_.read(file, store, crew_);
+    done = co_await source_.read(file, store, pool_);
   // An upload cannot start at a directory or a locked file. The dummy name is never created.
   if (!done && file.step.sequence != 0 &&
       (done.error().is(ErrorReason::kIsDirectory) || done.error().is(Code::kDenied))) {
     file.put_path = path_below(parent_path(file.put_path), "%s3-restore");
-    done = co_await source_.read(file, store, crew_);
+    done = co_await source_.read(file, store, pool_);
   }
   if (done && (!is_shared || wanted_.is_snapshot)) counts.bytes += bytes;
   co_return done;
@@ -89,10 +89,10 @@ Task<Result<void>> EntryWriter::write_alone(FileToWrite file) {
 }
 
 Task<Result<void>> EntryWriter::write_at_valid_path(FileToWrite& file) {
-  CO_TRY_VOID(co_await crew_.with_retries([&] { return source_.prepare(file); }));
+  CO_TRY_VOID(co_await pool_.with_retries([&] { return source_.prepare(file); }));
   bool is_repeated = false;
   auto written =
-      co_await crew_.with_retries([&] { return attempt(file, std::exchange(is_repeated, true)); });
+      co_await pool_.with_retries([&] { return attempt(file, std::exchange(is_repeated, true)); });
   // For a noncurrent version, kExists is no failure: the key has that version at another position.
   if (!written && (file.step.sequence == 0 || !written.error().is(Code::kExists)))
     co_return written;

@@ -15,12 +15,12 @@ namespace dogfs::procedures {
 class EntryWriter {
  public:
   EntryWriter(nodes::Client& client, RestoreSource& source, const WantedImages& wanted,
-              const RestoreOptions& options, JobPool& crew, DeepPaths& deep)
+              const RestoreOptions& options, JobPool& pool, DeepPaths& deep)
       : client_(client),
         source_(source),
         wanted_(wanted),
         options_(options),
-        crew_(crew),
+        pool_(pool),
         deep_(deep) {}
 
   Task<Result<void>> write_file(FileToWrite file);
@@ -51,7 +51,7 @@ class EntryWriter {
   RestoreSource& source_;
   const WantedImages& wanted_;
   const RestoreOptions& options_;
-  JobPool& crew_;
+  JobPool& pool_;
   DeepPaths& deep_;
   std::map<uint64_t, FirstName> first_names_;  // keyed by SavedEntry::link_group
   std::set<std::string> keys_;

@@ -49,9 +49,9 @@ class RestoreSource {
   virtual Task<Result<void>> prepare(FileToWrite&) { co_return Result<void>(); }
   // Writes the file with bytes that the cluster has. False: the bytes have to be stored.
   virtual Task<Result<bool>> share(FileToWrite& file, bool is_repeated) = 0;
-  // Completes the holes in the step's image, and gives `consume` the data around them. Stops `crew`
+  // Completes the holes in the step's image, and gives `consume` the data around them. Stops `pool`
   // if the source has failed for all files.
-  virtual Task<Result<void>> read(FileToWrite& file, Consumer consume, JobPool& crew) = 0;
+  virtual Task<Result<void>> read(FileToWrite& file, Consumer consume, JobPool& pool) = 0;
 };
 
 }  // namespace dogfs::procedures

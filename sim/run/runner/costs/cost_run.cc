@@ -53,16 +53,17 @@ Costs work_between(const WorkCounts& from, const WorkCounts& to) {
 class CostRun {
  public:
   explicit CostRun(const CostShape& shape)
-      : shape_(shape), stage_(kCostSeed, cost_cluster(shape), true, options_, cost_tuning(meter_)) {
-    meter_.attach(stage_.cluster(), stage_.watch());
+      : shape_(shape),
+        fixture_(kCostSeed, cost_cluster(shape), true, options_, cost_tuning(meter_)) {
+    meter_.attach(fixture_.cluster(), fixture_.watch());
   }
 
   Result<CountedCosts> run() {
-    stage_.cluster().start();
-    stage_.world().run_for(kUntilClusterForms);
-    if (stage_.perform("counts costs", [this](OperatorClients desk) { return work(desk); }))
+    fixture_.cluster().start();
+    fixture_.world().run_for(kUntilClusterForms);
+    if (fixture_.perform("counts costs", [this](OperatorClients clients) { return work(clients); }))
       return std::move(counted_);
-    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+    return fail(Code::kCorrupt, "{}", fixture_.violations().kept().front().text);
   }
 
  private:
@@ -71,11 +72,11 @@ class CostRun {
     WorkCounts counts;
   };
 
-  Task<> work(OperatorClients desk) {
-    const CostContext bench{desk.env, desk.client, shape_.scale};
-    if (const auto ready = co_await set_up(desk, bench); !ready) {
-      stage_.violations().add(Oracle::kLiveness, "the cluster was not filled and split: {}",
-                              ready.error());
+  Task<> work(OperatorClients clients) {
+    const CostContext bench{clients.env, clients.client, shape_.scale};
+    if (const auto ready = co_await set_up(clients, bench); !ready) {
+      fixture_.violations().add(Oracle::kLiveness, "the cluster was not filled and split: {}",
+                                ready.error());
       co_return;
     }
     co_await measure_all(bench, everyday_operations);
@@ -108,13 +109,13 @@ class CostRun {
     }
   }
 
-  Task<Result<void>> set_up(OperatorClients desk, CostContext bench) {
+  Task<Result<void>> set_up(OperatorClients clients, CostContext bench) {
     CO_TRY_VOID(co_await fill_before_split(bench));
     if (shape_.groups > 1) {
-      CO_TRY_VOID(co_await split_metadata(desk, shape_.groups));
-      CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilGroupsSettle,
+      CO_TRY_VOID(co_await split_metadata(clients, shape_.groups));
+      CO_TRY_VOID(co_await nodes::wait_for_groups(clients.env, clients.admin, kUntilGroupsSettle,
                                                   nodes::groups_are_settled));
-      co_await desk.env.sleep(kSettleAfterSplit);
+      co_await clients.env.sleep(kSettleAfterSplit);
     }
     co_return co_await fill_after_split(bench);
   }
@@ -183,8 +184,8 @@ class CostRun {
 
   const CostShape shape_;
   CostMeter meter_;
-  const RunOptions options_{};  // must outlive `stage_`
-  DrillFixture stage_;
+  const RunOptions options_{};  // must outlive `fixture_`
+  DrillFixture fixture_;
   Costs idle_{};  // the costs of one idle second
   CountedCosts counted_;
 };

@@ -54,27 +54,27 @@ Cluster::Tuning without_block_scans() {
 class RequestRun {
  public:
   explicit RequestRun(bool as_user)
-      : stage_(kRequestSeed, request_cluster(as_user), true, options_, without_block_scans()) {
-    for (const Host* host : stage_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
-    for (Host* host : stage_.cluster().chunk()) {
+      : fixture_(kRequestSeed, request_cluster(as_user), true, options_, without_block_scans()) {
+    for (const Host* host : fixture_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
+    for (Host* host : fixture_.cluster().chunk()) {
       parts_[host->id()] = kChunkPart;
       host->disk_model().set_cache_misses(0);
     }
-    parts_[stage_.world().host("operator").id()] = kClientPart;
+    parts_[fixture_.world().host("operator").id()] = kClientPart;
     if (as_user)
-      stage_.cluster().keyring().assign(stage_.world().host("operator"),
-                                        Keyring::credentials_of(Keyring::kWorker));
-    stage_.world().on_event([this](uint32_t host) { note_event(host); });
+      fixture_.cluster().keyring().assign(fixture_.world().host("operator"),
+                                          Keyring::credentials_of(Keyring::kWorker));
+    fixture_.world().on_event([this](uint32_t host) { note_event(host); });
   }
 
   Result<std::vector<RequestRow>> run() {
-    stage_.cluster().start();
-    stage_.world().run_for(kUntilServersRegister);
-    if (stage_.perform("counts the work of requests",
-                       [this](OperatorClients desk) { return work(desk); }) &&
-        (stage_.cluster().shape().users || count_gateway()))
+    fixture_.cluster().start();
+    fixture_.world().run_for(kUntilServersRegister);
+    if (fixture_.perform("counts the work of requests",
+                         [this](OperatorClients clients) { return work(clients); }) &&
+        (fixture_.cluster().shape().users || count_gateway()))
       return std::move(rows_);
-    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+    return fail(Code::kCorrupt, "{}", fixture_.violations().kept().front().text);
   }
 
  private:
@@ -90,18 +90,18 @@ class RequestRun {
     for (size_t i = 0; i < done.size(); ++i) work_[part->second][i] += done[i];
   }
 
-  Task<> work(OperatorClients desk) {
-    if (const auto counted = co_await count_all(desk); !counted)
-      stage_.violations().add(Oracle::kLiveness, "a request failed: {}", counted.error());
+  Task<> work(OperatorClients clients) {
+    if (const auto counted = co_await count_all(clients); !counted)
+      fixture_.violations().add(Oracle::kLiveness, "a request failed: {}", counted.error());
   }
 
-  Task<Result<void>> count_all(OperatorClients desk) {
-    SingleRequests requests(desk.client);
-    const bool as_user = stage_.cluster().shape().users;
+  Task<Result<void>> count_all(OperatorClients clients) {
+    SingleRequests requests(clients.client);
+    const bool as_user = fixture_.cluster().shape().users;
     CO_TRY_VOID(co_await (as_user ? requests.prepare_for_user() : requests.prepare()));
     for (const SingleRequests::Kind& kind :
          as_user ? SingleRequests::user_kinds() : SingleRequests::kinds())
-      CO_TRY_VOID(co_await count(desk.env, kind, [&] { return requests.repeat(kind); }));
+      CO_TRY_VOID(co_await count(clients.env, kind, [&] { return requests.repeat(kind); }));
     co_return Result<void>();
   }
 
@@ -125,35 +125,35 @@ class RequestRun {
 
   // The gateway is counted as the client. It starts last, so that it affects no other measurement.
   bool count_gateway() {
-    Host& host = stage_.cluster().add_gateway();
-    parts_.erase(stage_.world().host("operator").id());
+    Host& host = fixture_.cluster().add_gateway();
+    parts_.erase(fixture_.world().host("operator").id());
     parts_[host.id()] = kClientPart;
-    const Address address = stage_.cluster().gateway_address(host.name());
+    const Address address = fixture_.cluster().gateway_address(host.name());
     host.set_main([this, address](Env& env) { return serve_gateway(env, address); });
     host.boot();
-    stage_.world().run_for(kIdleFor);
-    return stage_.require_success(
+    fixture_.world().run_for(kIdleFor);
+    return fixture_.require_success(
         Oracle::kLiveness, "counts the work of an S3 get",
-        [&](OperatorClients desk) { return count_s3_get(desk, address); });
+        [&](OperatorClients clients) { return count_s3_get(clients, address); });
   }
 
   Task<> serve_gateway(Env& env, Address address) {
     nodes::GatewayOptions options;
     options.listen = std::move(address);
-    options.client = stage_.cluster().client_options();
+    options.client = fixture_.cluster().client_options();
     options.s3.keys = {access_key_of(model::Requester::kRoot)};
     nodes::Gateway gateway(env, std::move(options));
     (void)co_await gateway.run();
   }
 
-  Task<Result<void>> count_s3_get(OperatorClients desk, Address gateway) {
+  Task<Result<void>> count_s3_get(OperatorClients clients, Address gateway) {
     const auto kinds = SingleRequests::kinds();
     auto kind = *std::ranges::find(kinds, "large-get", &SingleRequests::Kind::name);
     kind.name = "s3-large-get";
-    CO_TRY_VOID(co_await desk.client.make_directory("/bucket", true, {}));
-    CO_TRY_VOID(co_await desk.client.rename(std::string(kind.path), "/bucket/large"));
-    GatewayConnection connection(desk.env, std::move(gateway));
-    co_return co_await count(desk.env, kind, [&] { return s3_get(connection, kind.bytes); });
+    CO_TRY_VOID(co_await clients.client.make_directory("/bucket", true, {}));
+    CO_TRY_VOID(co_await clients.client.rename(std::string(kind.path), "/bucket/large"));
+    GatewayConnection connection(clients.env, std::move(gateway));
+    co_return co_await count(clients.env, kind, [&] { return s3_get(connection, kind.bytes); });
   }
 
   static Task<Result<void>> s3_get(GatewayConnection& connection, uint64_t bytes) {
@@ -184,12 +184,12 @@ class RequestRun {
     }
   }
 
-  const RunOptions options_{};             // must outlive `stage_`
+  const RunOptions options_{};             // must outlive `fixture_`
   std::map<uint32_t, WorkingPart> parts_;  // the role of each host, by host id
   ThreadWork seen_ = thread_work;
   WorkByPart work_{};
   std::vector<RequestRow> rows_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
 };
 
 }  // namespace

@@ -48,14 +48,14 @@ class BacklogDrill {
  public:
   BacklogDrill(uint64_t seed, const BacklogShape& shape, const RunOptions& options)
       : shape_(shape),
-        stage_(seed, with_long_waits(shape.cluster), true, options,
-               backlog_tuning(shape.rows_per_turn)) {}
+        fixture_(seed, with_long_waits(shape.cluster), true, options,
+                 backlog_tuning(shape.rows_per_turn)) {}
 
   RunResult run() {
-    if (stage_.start(5s) &&
-        step("stores files", [this](OperatorClients desk) { return fill(desk); }))
+    if (fixture_.start(5s) &&
+        step("stores files", [this](OperatorClients clients) { return fill(clients); }))
       run_phases();
-    return stage_.result();
+    return fixture_.result();
   }
   const std::vector<BackgroundCosts::Phase>& phases() const { return phases_; }
 
@@ -64,20 +64,20 @@ class BacklogDrill {
   using Goal = std::function<bool(const metadata::Counters&)>;
 
   void run_phases() {
-    Cluster& cluster = stage_.cluster();
+    Cluster& cluster = fixture_.cluster();
     Host& absent = *cluster.chunk().back();
     const auto for_a = [](Duration time) {
-      return [time](OperatorClients desk) { return watch(desk, time); };
+      return [time](OperatorClients clients) { return watch(clients, time); };
     };
     const auto until = [](const Goal& goal) {
-      return [goal](OperatorClients desk) { return await(desk, goal); };
+      return [goal](OperatorClients clients) { return await(clients, goal); };
     };
-    ++stage_.tally()["drill_backlogs"];
+    ++fixture_.tally()["drill_backlogs"];
     phase("blocks-are-stored", 0, for_a(kBacklogWatched));
     absent.power_off();
     phase("server-dies", 5, for_a(20s));
     phase("server-stays-dead", 0, for_a(kBacklogWatched));
-    phase("tree-is-removed", 8, [this](OperatorClients desk) { return remove(desk); });
+    phase("tree-is-removed", 8, [this](OperatorClients clients) { return remove(clients); });
     phase("garbage-waits", 0, for_a(kBacklogWatched));
     cluster.restart(*cluster.leader());
     phase("leader-changes", 0, for_a(kBacklogWatched));
@@ -92,69 +92,69 @@ class BacklogDrill {
   }
 
   void phase(std::string_view name, uint64_t rows_per_block, const Work& work) {
-    if (!stage_.violations().empty()) return;
-    RowBudgetWatch& turns = stage_.cluster().turns();
-    const Instant begun = stage_.world().now();
+    if (!fixture_.violations().empty()) return;
+    RowBudgetWatch& turns = fixture_.cluster().turns();
+    const Instant begun = fixture_.world().now();
     const uint64_t rows_before = turns.rows();
     turns.take_longest();
     if (!step(fmt::format("watches the phase {}", name), work)) return;
     // Allows extra rows for each election, even one just before the phase, whose work may continue.
-    for (const auto& [id, group] : stage_.watch().groups())
+    for (const auto& [id, group] : fixture_.watch().groups())
       for (const Instant won : group.expiry.elections())
         if (won > begun - 2s) rows_per_block += kRowsPerBlockAndElection;
-    const auto seconds = static_cast<uint64_t>((stage_.world().now() - begun) / 1s);
+    const auto seconds = static_cast<uint64_t>((fixture_.world().now() - begun) / 1s);
     const uint64_t rows = turns.rows() - rows_before;
     const uint64_t most =
         kIdleRowsPerSecond * seconds * shape_.groups + rows_per_block * shape_.blocks;
     phases_.push_back({name, rows, most, turns.take_longest(), turns.limit()});
     if (rows > most)
-      stage_.violations().add(Oracle::kBackground,
-                              "with {} blocks the phase {} took {} rows; at most {} are allowed",
-                              shape_.blocks, name, rows, most);
+      fixture_.violations().add(Oracle::kBackground,
+                                "with {} blocks the phase {} took {} rows; at most {} are allowed",
+                                shape_.blocks, name, rows, most);
   }
 
   bool step(const std::string& what, const Work& work) {
-    return stage_.require_success(Oracle::kLiveness, what, work);
+    return fixture_.require_success(Oracle::kLiveness, what, work);
   }
 
-  Task<Result<void>> fill(OperatorClients desk) const {
+  Task<Result<void>> fill(OperatorClients clients) const {
     if (shape_.groups > 1) {
-      CO_TRY_VOID(co_await split_metadata(desk, shape_.groups));
-      co_await desk.env.sleep(kBacklogWatched);
+      CO_TRY_VOID(co_await split_metadata(clients, shape_.groups));
+      co_await clients.env.sleep(kBacklogWatched);
     }
-    CO_TRY_VOID(co_await desk.client.make_directory("/old", false, std::nullopt));
+    CO_TRY_VOID(co_await clients.client.make_directory("/old", false, std::nullopt));
     for (uint64_t i = 0; i < shape_.blocks / kBlocksOfHollowFile; ++i)
-      CO_TRY_VOID(co_await nodes::put_hollow_file(desk.client, fmt::format("/old/{}", i),
+      CO_TRY_VOID(co_await nodes::put_hollow_file(clients.client, fmt::format("/old/{}", i),
                                                   kBlocksOfHollowFile));
     for (uint64_t i = 0; i < shape_.blocks / kBlocksPerOpenUpload; ++i)
-      CO_TRY_VOID(
-          co_await desk.client.put_parts().session.execute(metadata::StartUpload{.path = "/open"}));
-    co_await desk.env.sleep(kBacklogWatched);
+      CO_TRY_VOID(co_await clients.client.put_parts().session.execute(
+          metadata::StartUpload{.path = "/open"}));
+    co_await clients.env.sleep(kBacklogWatched);
     co_return Result<void>();
   }
 
-  Task<Result<void>> remove(OperatorClients desk) {
-    CO_TRY_VOID(co_await desk.client.remove("/old", true, true));
-    CO_TRY_VOID(co_await await(desk, [this](const metadata::Counters& now) {
+  Task<Result<void>> remove(OperatorClients clients) {
+    CO_TRY_VOID(co_await clients.client.remove("/old", true, true));
+    CO_TRY_VOID(co_await await(clients, [this](const metadata::Counters& now) {
       garbage_bytes_ = now.garbage_bytes;
       return now.blocks == 0;
     }));
-    co_await desk.env.sleep(2s);
+    co_await clients.env.sleep(2s);
     co_return Result<void>();
   }
 
-  static Task<Result<void>> watch(OperatorClients desk, Duration time) {
-    for (const Instant end = desk.env.now() + time; desk.env.now() < end;) {
-      co_await desk.client.metadata_status();
-      co_await desk.env.sleep(1s);
+  static Task<Result<void>> watch(OperatorClients clients, Duration time) {
+    for (const Instant end = clients.env.now() + time; clients.env.now() < end;) {
+      co_await clients.client.metadata_status();
+      co_await clients.env.sleep(1s);
     }
     co_return Result<void>();
   }
 
-  static Task<Result<void>> await(OperatorClients desk, Goal goal) {
-    for (const Instant end = desk.env.now() + kBacklogClearedWithin; desk.env.now() < end;) {
-      const auto status = co_await desk.client.cluster_status();
-      co_await desk.env.sleep(1s);
+  static Task<Result<void>> await(OperatorClients clients, Goal goal) {
+    for (const Instant end = clients.env.now() + kBacklogClearedWithin; clients.env.now() < end;) {
+      const auto status = co_await clients.client.cluster_status();
+      co_await clients.env.sleep(1s);
       if (status && goal(status->counters)) co_return Result<void>();
     }
     co_return fail(Code::kDeadline, "the backlog is not cleared after {} s",
@@ -162,7 +162,7 @@ class BacklogDrill {
   }
 
   const BacklogShape shape_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   uint64_t garbage_bytes_ = 0;  // the total before any garbage was deleted
   std::vector<BackgroundCosts::Phase> phases_;
 };

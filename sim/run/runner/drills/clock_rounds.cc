@@ -35,28 +35,28 @@ class ClockRounds {
   ClockRounds(uint64_t seed, uint32_t machines, const RunOptions& options)
       : random_(Random(seed).fork("clock rounds", machines)),
         machines_(machines),
-        stage_(seed, generate_clock_rounds_shape(random_, machines), true, options,
-               {.chunk = std::bind_front(&ClockRounds::place, this)}) {
-    for (const auto& [from, to] : published_) stage_.world().fabric().forward(from, to);
+        fixture_(seed, generate_clock_rounds_shape(random_, machines), true, options,
+                 {.chunk = std::bind_front(&ClockRounds::place, this)}) {
+    for (const auto& [from, to] : published_) fixture_.world().fabric().forward(from, to);
   }
 
   RunResult run() {
-    stage_.start(3s);
-    for (int round = 0; round < kClockRounds && stage_.violations().empty(); ++round) {
+    fixture_.start(3s);
+    for (int round = 0; round < kClockRounds && fixture_.violations().empty(); ++round) {
       wrong_machine_ = random_.chance(1, 3) ? 0 : random_.below(machines_);
       error_ = (random_.chance(2, 3) ? 90 : -90) *
                (int64_t{1} << random_.below(random_.chance(1, 2) ? 6 : 22));
       restarts_ =
           random_.chance(1, 2) && (machines_ > 1 || std::abs(error_) > 2 * kBelievedStepSeconds);
-      stage_.require_success(
+      fixture_.require_success(
           Oracle::kTrustedTime,
           fmt::format("sets clock {} of {} off by {} s", wrong_machine_ + 1, machines_, error_),
           std::bind_front(&ClockRounds::play_round, this));
     }
-    if (machines_ > 2 && stage_.violations().empty())
-      stage_.require_success(Oracle::kTrustedTime, "sets the leader's clock ahead in a partition",
-                             std::bind_front(&ClockRounds::play_partition, this));
-    return stage_.result();
+    if (machines_ > 2 && fixture_.violations().empty())
+      fixture_.require_success(Oracle::kTrustedTime, "sets the leader's clock ahead in a partition",
+                               std::bind_front(&ClockRounds::play_partition, this));
+    return fixture_.result();
   }
 
  private:
@@ -76,7 +76,7 @@ class ClockRounds {
   }
 
   void set_clock(int64_t error) {
-    const Cluster& cluster = stage_.cluster();
+    const Cluster& cluster = fixture_.cluster();
     if (wrong_machine_ < cluster.metadata().size())
       cluster.metadata()[wrong_machine_]->set_wall_offset(1s * error);
     for (size_t i = 0; i < cluster.chunk().size(); ++i)
@@ -99,11 +99,11 @@ class ClockRounds {
             restarts_ ? kSavedCountSlackSeconds : 2 * kEqualClockSeconds};
   }
 
-  Task<Result<void>> check_time(OperatorClients desk, PromisedTime promised) {
-    CO_TRY_VOID(co_await stage_.put(desk, "/dated", 0));
-    CO_TRY(file, co_await desk.client.attributes("/dated"));
-    CO_TRY(time, co_await desk.client.cluster_time());
-    const int64_t now = desk.env.wall_now().seconds();
+  Task<Result<void>> check_time(OperatorClients clients, PromisedTime promised) {
+    CO_TRY_VOID(co_await fixture_.put(clients, "/dated", 0));
+    CO_TRY(file, co_await clients.client.attributes("/dated"));
+    CO_TRY(time, co_await clients.client.cluster_time());
+    const int64_t now = clients.env.wall_now().seconds();
     const int64_t ages = time.trusted.seconds() - now, dates = file.modified.seconds() - now;
     if (std::max(std::abs(ages - promised.of_ages), std::abs(dates - promised.of_dates)) <=
         promised.slack)
@@ -112,56 +112,57 @@ class ClockRounds {
                    ages, dates, promised.of_ages, promised.of_dates);
   }
 
-  Task<Result<void>> check_findings(OperatorClients desk, PromisedTime promised) {
-    co_await stage_.status().reports_full_redundancy(desk);
-    const std::string said = stage_.status().last_said();
+  Task<Result<void>> check_findings(OperatorClients clients, PromisedTime promised) {
+    co_await fixture_.status().reports_full_redundancy(clients);
+    const std::string said = fixture_.status().last_said();
     if (said.contains("CLOCK_SKEW") == (machines_ > 1) &&
         said.contains("CLOCK_IN_DOUBT") == (promised.of_dates != promised.of_ages))
       co_return Result<void>();
     co_return fail(Code::kInvalid, "the status says {:?}", said);
   }
 
-  Task<Result<void>> play_round(OperatorClients desk) {
+  Task<Result<void>> play_round(OperatorClients clients) {
     // The leader notices a step of its own clock at once, and of another clock at its next poll.
     const Duration noticed_within =
         machines_ == 2 && wrong_machine_ > 0 ? kClocksComparedWithin : Duration();
-    const Instant began = desk.env.now();
+    const Instant began = clients.env.now();
     set_clock(error_);
     if (restarts_)
-      stage_.world().after({}, [this] { stage_.cluster().restart(*stage_.cluster().leader()); });
-    co_await desk.env.sleep(restarts_ ? Duration() : noticed_within);
-    CO_TRY_VOID(co_await check_time(desk, promised_after({})));
-    co_await desk.env.sleep(machines_ == 1 ? 40s : 12s);
-    CO_TRY_VOID(co_await check_time(desk, promised_after(desk.env.now() - began)));
-    CO_TRY_VOID(co_await check_findings(desk, promised_after({})));
+      fixture_.world().after({},
+                             [this] { fixture_.cluster().restart(*fixture_.cluster().leader()); });
+    co_await clients.env.sleep(restarts_ ? Duration() : noticed_within);
+    CO_TRY_VOID(co_await check_time(clients, promised_after({})));
+    co_await clients.env.sleep(machines_ == 1 ? 40s : 12s);
+    CO_TRY_VOID(co_await check_time(clients, promised_after(clients.env.now() - began)));
+    CO_TRY_VOID(co_await check_findings(clients, promised_after({})));
     // An administrator's word counts only where no other machine contradicts it.
     const bool accepts = random_.chance(1, 3);
     if (accepts) {
-      CO_TRY_VOID(co_await desk.client.accept_time());
+      CO_TRY_VOID(co_await clients.client.accept_time());
       CO_TRY_VOID(co_await check_time(
-          desk, machines_ == 1 ? PromisedTime{error_, error_} : promised_after({})));
+          clients, machines_ == 1 ? PromisedTime{error_, error_} : promised_after({})));
     }
     set_clock(0);
-    if (accepts) CO_TRY_VOID(co_await desk.client.accept_time());
-    co_await desk.env.sleep(7s);  // a leader in doubt polls every five seconds
-    co_return co_await check_time(desk, {});
+    if (accepts) CO_TRY_VOID(co_await clients.client.accept_time());
+    co_await clients.env.sleep(7s);  // a leader in doubt polls every five seconds
+    co_return co_await check_time(clients, {});
   }
 
   // The leader reaches at most one other machine, which cannot outvote its clock. The other
   // machines must do so as soon as the partition ends.
-  Task<Result<void>> play_partition(OperatorClients desk) {
-    Cluster& cluster = stage_.cluster();
+  Task<Result<void>> play_partition(OperatorClients clients) {
+    Cluster& cluster = fixture_.cluster();
     Host* const leader = cluster.leader();
     if (leader == nullptr) co_return fail(Code::kUnavailable, "no metadata server leads");
     std::vector<Host*> away = cluster.chunk();
     if (cluster.metadata().size() > 1)
       away.push_back(cluster.metadata()[cluster.metadata().front() == leader ? 1 : 0]);
-    for (const Host* host : away) stage_.world().fabric().block(*host, *leader);
+    for (const Host* host : away) fixture_.world().fabric().block(*host, *leader);
     leader->set_wall_offset(std::chrono::days(random_.between(1, 400)));
-    co_await desk.env.sleep(2500ms);
-    for (const Host* host : away) stage_.world().fabric().unblock(*host, *leader);
-    co_await desk.env.sleep(kOutvotedWithin);
-    co_return co_await check_time(desk, {});
+    co_await clients.env.sleep(2500ms);
+    for (const Host* host : away) fixture_.world().fabric().unblock(*host, *leader);
+    co_await clients.env.sleep(kOutvotedWithin);
+    co_return co_await check_time(clients, {});
   }
 
   Random random_;
@@ -169,7 +170,7 @@ class ClockRounds {
   const uint64_t crowded_machine_ = random_.below(machines_);
   std::map<uint64_t, std::string> host_names_;  // by machine
   std::map<Address, Address> published_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   uint64_t wrong_machine_ = 0;
   int64_t error_ = 0;  // in seconds
   bool restarts_ = false;

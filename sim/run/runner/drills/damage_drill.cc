@@ -42,39 +42,39 @@ class DamageDrill {
  public:
   DamageDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("damage drill")),
-        stage_(seed, generate_damage_shape(random_, secure), false, options,
-               {.metadata = scrub_often}),
-        servers_(stage_.cluster().metadata()) {}
+        fixture_(seed, generate_damage_shape(random_, secure), false, options,
+                 {.metadata = scrub_often}),
+        servers_(fixture_.cluster().metadata()) {}
 
   RunResult run() {
-    if (!stage_.start(3s) ||
+    if (!fixture_.start(3s) ||
         !step(Oracle::kLiveness, "may split the metadata", &DamageDrill::split) ||
         !rot_while_running())
-      return stage_.result();
-    ++stage_.tally()["drill_logs_healed"];
-    if (servers_.size() > 1 && rot_while_down()) ++stage_.tally()["drill_logs_merged"];
-    return stage_.result();
+      return fixture_.result();
+    ++fixture_.tally()["drill_logs_healed"];
+    if (servers_.size() > 1 && rot_while_down()) ++fixture_.tally()["drill_logs_merged"];
+    return fixture_.result();
   }
 
  private:
   bool step(Oracle oracle, std::string_view what,
             Task<Result<void>> (DamageDrill::*work)(OperatorClients)) {
-    return stage_.require_success(oracle, what, std::bind_front(work, this));
+    return fixture_.require_success(oracle, what, std::bind_front(work, this));
   }
 
-  Task<Result<void>> split(OperatorClients desk) {
+  Task<Result<void>> split(OperatorClients clients) {
     if (random_.chance(1, 2)) co_return Result<void>();
-    CO_TRY_VOID(co_await split_metadata(desk, 2));
+    CO_TRY_VOID(co_await split_metadata(clients, 2));
     co_return Result<void>();
   }
 
   // The bytes of each file are in a log entry, and the pauses put the entries into separate frames.
-  Task<Result<void>> put_inline_files(OperatorClients desk) {
+  Task<Result<void>> put_inline_files(OperatorClients clients) {
     for (uint64_t left = random_.between(6, 12); left > 0; --left) {
       const std::string path = fmt::format("/logged-{}", logged_.size());
-      CO_TRY_VOID(co_await stage_.put(desk, path, kLoggedFileBytes));
-      logged_.push_back(stage_.files().at(path));
-      co_await desk.env.sleep(300ms);
+      CO_TRY_VOID(co_await fixture_.put(clients, path, kLoggedFileBytes));
+      logged_.push_back(fixture_.files().at(path));
+      co_await clients.env.sleep(300ms);
     }
     co_return Result<void>();
   }
@@ -98,14 +98,14 @@ class DamageDrill {
     }
   }
 
-  Task<Result<void>> await_reports(OperatorClients desk) {
+  Task<Result<void>> await_reports(OperatorClients clients) {
     const auto is_repaired = [](const nodes::GroupMember& member) {
       return member.damage && !member.damage->unrepaired && !member.damage->reason.empty();
     };
-    for (const Instant end = desk.env.now() + kDamageReportedWithin; desk.env.now() < end;) {
-      const auto view = co_await desk.admin.view();
+    for (const Instant end = clients.env.now() + kDamageReportedWithin; clients.env.now() < end;) {
+      const auto view = co_await clients.admin.view();
       if (view && std::ranges::all_of(view->members, is_repaired)) co_return Result<void>();
-      co_await desk.env.sleep(500ms);
+      co_await clients.env.sleep(500ms);
     }
     co_return fail(Code::kCorrupt, "not every server reports that its damage is repaired");
   }
@@ -113,15 +113,15 @@ class DamageDrill {
   void switch_off() { std::ranges::for_each(servers_, &Host::power_off); }
   void switch_on() {
     for (Host* server : servers_) server->boot();
-    stage_.world().run_for(2s);
+    fixture_.world().run_for(2s);
   }
 
   // No server may lose its log, although every copy was damaged.
   bool rot_while_running() {
-    if (!store() || !stage_.store(1, false)) return false;
+    if (!store() || !fixture_.store(1, false)) return false;
     for (Host* server : servers_) spoil_files(server->disk_image());
     // New snapshots could replace the damaged files before a scrub sees them.
-    if (stage_.cluster().shape().snapshot_after_bytes == 0 && !store()) return false;
+    if (fixture_.cluster().shape().snapshot_after_bytes == 0 && !store()) return false;
     if (!step(Oracle::kDurability, "waits for the repair", &DamageDrill::await_reports))
       return false;
     switch_off();
@@ -129,9 +129,10 @@ class DamageDrill {
     for (Host* server : servers_)
       for (const std::string& path : server->disk_image().files())
         if (path.starts_with("damaged-"))
-          stage_.violations().add(Oracle::kDurability, "{} reported a repair, and has set aside {}",
-                                  server->name(), path);
-    return stage_.read_everything() &&
+          fixture_.violations().add(Oracle::kDurability,
+                                    "{} reported a repair, and has set aside {}", server->name(),
+                                    path);
+    return fixture_.read_everything() &&
            step(Oracle::kStatus, "looks for the reasons", &DamageDrill::await_reports);
   }
 
@@ -152,14 +153,14 @@ class DamageDrill {
       switch_on();
       switch_off();
     }
-    if (!recover_by_force(stage_, servers_, random_.between(kMergeEventsMin, kMergeEventsMax)))
+    if (!recover_by_force(fixture_, servers_, random_.between(kMergeEventsMin, kMergeEventsMax)))
       return false;
     switch_on();
-    return stage_.await_whole() && stage_.read_everything() && stage_.store(1, false);
+    return fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, false);
   }
 
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   std::vector<Host*> servers_;
   std::vector<std::string> logged_;  // the contents of the inline files, oldest first
 };

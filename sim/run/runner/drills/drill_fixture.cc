@@ -138,7 +138,7 @@ bool DrillFixture::perform(std::string_view what, OperatorWork work) {
 bool DrillFixture::require_success(Oracle oracle, std::string_view what,
                                    std::function<Task<Result<void>>(OperatorClients)> work) {
   Result<void> done;
-  perform(what, [&](OperatorClients desk) { return keep_step_outcome(work(desk), done); });
+  perform(what, [&](OperatorClients clients) { return keep_step_outcome(work(clients), done); });
   if (!done) violations_.add(oracle, "the operator {}: {}", what, done.error());
   return violations_.empty();
 }
@@ -151,63 +151,64 @@ bool DrillFixture::start(Duration settling) {
 
 bool DrillFixture::await_whole() {
   return perform("waits until the cluster is healthy",
-                 [this](OperatorClients desk) { return poll_until_fully_redundant(desk); });
+                 [this](OperatorClients clients) { return poll_until_fully_redundant(clients); });
 }
 
-Task<> DrillFixture::poll_until_fully_redundant(OperatorClients desk) {
-  const Instant begun = desk.env.now();
-  while (desk.env.now() - begun < kWholeWithin) {
-    if (co_await status_.reports_full_redundancy(desk)) co_return;
-    co_await desk.env.sleep(kPollEvery + (desk.env.now() - begun) / 8);
+Task<> DrillFixture::poll_until_fully_redundant(OperatorClients clients) {
+  const Instant begun = clients.env.now();
+  while (clients.env.now() - begun < kWholeWithin) {
+    if (co_await status_.reports_full_redundancy(clients)) co_return;
+    co_await clients.env.sleep(kPollEvery + (clients.env.now() - begun) / 8);
   }
   violations_.add(Oracle::kRedundancy, "the cluster does not become healthy: {}",
                   status_.last_said());
 }
 
 bool DrillFixture::store(uint32_t large_files, bool logs) {
-  return perform("stores files",
-                 [=, this](OperatorClients desk) { return store_files(desk, large_files, logs); });
+  return perform("stores files", [=, this](OperatorClients clients) {
+    return store_files(clients, large_files, logs);
+  });
 }
 
-Task<> DrillFixture::store_files(OperatorClients desk, uint32_t large_files, bool logs) {
+Task<> DrillFixture::store_files(OperatorClients clients, uint32_t large_files, bool logs) {
   const uint32_t data_shards = state().settings().policy.data_shards();
   for (uint32_t i = 0; i < large_files; ++i) {
-    co_await desk.env.sleep(kBetweenPuts);
-    co_await put_file(desk, data_shards * desk.env.random().between(60'000, 90'000));
+    co_await clients.env.sleep(kBetweenPuts);
+    co_await put_file(clients, data_shards * clients.env.random().between(60'000, 90'000));
   }
   if (!logs) co_return;
-  co_await put_file(desk, desk.env.random().between(1, 8'000));
-  co_await append_record(desk);
+  co_await put_file(clients, clients.env.random().between(1, 8'000));
+  co_await append_record(clients);
 }
 
-Task<Result<void>> DrillFixture::put(OperatorClients desk, std::string path, uint64_t size,
+Task<Result<void>> DrillFixture::put(OperatorClients clients, std::string path, uint64_t size,
                                      nodes::PutOptions options) {
-  std::string bytes(make_bytes(size, desk.env.random().next()).text());
+  std::string bytes(make_bytes(size, clients.env.random().next()).text());
   nodes::MemorySource source(bytes);
-  CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
+  CO_TRY_VOID(co_await clients.client.put(path, source, std::move(options)));
   files_[path] = std::move(bytes);
   co_return Result<void>();
 }
 
-Task<Result<void>> DrillFixture::remove(OperatorClients desk, std::string path) {
+Task<Result<void>> DrillFixture::remove(OperatorClients clients, std::string path) {
   files_.erase(path);
-  CO_TRY_VOID(co_await desk.client.remove(std::move(path), false, true));
+  CO_TRY_VOID(co_await clients.client.remove(std::move(path), false, true));
   co_return Result<void>();
 }
 
-Task<> DrillFixture::put_file(OperatorClients desk, size_t size) {
+Task<> DrillFixture::put_file(OperatorClients clients, size_t size) {
   constexpr size_t kPackedBytesMax = 8'000;
   const std::string path = fmt::format("/file-{}", ++puts_);
   const auto stored =
-      co_await put(desk, path, size, {.pack = size <= kPackedBytesMax, .size = size});
+      co_await put(clients, path, size, {.pack = size <= kPackedBytesMax, .size = size});
   if (!stored)
     violations_.add(Oracle::kStatus, "enough servers have room, and the put of {} failed: {}", path,
                     stored.error());
 }
 
-Task<> DrillFixture::append_record(OperatorClients desk) {
+Task<> DrillFixture::append_record(OperatorClients clients) {
   const std::string record = fmt::format("record {}\n", puts_);
-  auto file = co_await desk.client.open_append(kRecordsFile, {});
+  auto file = co_await clients.client.open_append(kRecordsFile, {});
   Result<uint64_t> offset = 0;
   if (file)
     offset = co_await (*file)->append(Buffer::copy(record));
@@ -221,14 +222,15 @@ Task<> DrillFixture::append_record(OperatorClients desk) {
 }
 
 bool DrillFixture::read_everything() {
-  return perform("reads every file", [this](OperatorClients desk) { return read_files(desk); });
+  return perform("reads every file",
+                 [this](OperatorClients clients) { return read_files(clients); });
 }
 
-Task<> DrillFixture::read_files(OperatorClients desk) {
+Task<> DrillFixture::read_files(OperatorClients clients) {
   for (const auto& [path, bytes] : files_) {
     for (int reads = 1;; ++reads) {
       nodes::MemorySink sink;
-      const auto read = co_await desk.client.get(path, sink, {});
+      const auto read = co_await clients.client.get(path, sink, {});
       if (read && sink.bytes != bytes)
         violations_.add(Oracle::kWrongBytes, "{} has other bytes than were stored", path);
       if (read) break;
@@ -238,7 +240,7 @@ Task<> DrillFixture::read_files(OperatorClients desk) {
                         read.error());
         co_return;
       }
-      co_await desk.env.sleep(kReadAgainEvery);
+      co_await clients.env.sleep(kReadAgainEvery);
     }
   }
 }

@@ -57,19 +57,19 @@ class DrillFixture {
   // go to append logs. The status is healthy, so every write must succeed.
   bool store(uint32_t large_files, bool logs);
   // Stores `size` random bytes, or removes a file for good, and keeps files() up to date.
-  Task<Result<void>> put(OperatorClients desk, std::string path, uint64_t size,
+  Task<Result<void>> put(OperatorClients clients, std::string path, uint64_t size,
                          nodes::PutOptions options = {});
-  Task<Result<void>> remove(OperatorClients desk, std::string path);
+  Task<Result<void>> remove(OperatorClients clients, std::string path);
   bool read_everything();
 
   RunResult result();
 
  private:
-  Task<> poll_until_fully_redundant(OperatorClients desk);
-  Task<> store_files(OperatorClients desk, uint32_t large_files, bool logs);
-  Task<> put_file(OperatorClients desk, size_t size);
-  Task<> append_record(OperatorClients desk);
-  Task<> read_files(OperatorClients desk);
+  Task<> poll_until_fully_redundant(OperatorClients clients);
+  Task<> store_files(OperatorClients clients, uint32_t large_files, bool logs);
+  Task<> put_file(OperatorClients clients, size_t size);
+  Task<> append_record(OperatorClients clients);
+  Task<> read_files(OperatorClients clients);
 
   Violations violations_;
   Violations unheard_;

@@ -18,20 +18,20 @@ DrilledMount::DrilledMount(Cluster& cluster, mount::MountOptions options,
     : host_(cluster.add_mount()) {
   if (user) cluster.keyring().assign(host_, Keyring::credentials_of(*user));
   host_.set_main([this, of_client = cluster.client_options(), options](Env& env) {
-    return run_as_operator(env, of_client, [this, of_client, options](OperatorClients desk) {
-      return run(desk, of_client, options);
+    return run_as_operator(env, of_client, [this, of_client, options](OperatorClients clients) {
+      return run(clients, of_client, options);
     });
   });
   host_.boot();
 }
 
-Task<> DrilledMount::run(OperatorClients desk, nodes::ClientOptions of_client,
+Task<> DrilledMount::run(OperatorClients clients, nodes::ClientOptions of_client,
                          mount::MountOptions options) {
   mount::tune_client(options, of_client);
-  posix::Kernel kernel(desk.env, desk.client, options, {.own_client = of_client});
+  posix::Kernel kernel(clients.env, clients.client, options, {.own_client = of_client});
   kernel_ = &kernel;
-  client_ = &desk.client;
-  std::ignore = co_await kernel.serve([&] { return perform_jobs(desk.env); });
+  client_ = &clients.client;
+  std::ignore = co_await kernel.serve([&] { return perform_jobs(clients.env); });
 }
 
 Task<> DrilledMount::perform_jobs(Env& env) {

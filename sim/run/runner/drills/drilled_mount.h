@@ -31,7 +31,7 @@ class DrilledMount {
   bool finish();
 
  private:
-  Task<> run(OperatorClients desk, nodes::ClientOptions of_client, mount::MountOptions options);
+  Task<> run(OperatorClients clients, nodes::ClientOptions of_client, mount::MountOptions options);
   Task<> perform_jobs(Env& env);
 
   Host& host_;

@@ -13,7 +13,7 @@ namespace dogfs::sim {
 
 class HistoryLoss {
  public:
-  HistoryLoss(DrillFixture& stage, Random random) : stage_(stage), random_(random) {}
+  HistoryLoss(DrillFixture& fixture, Random random) : fixture_(fixture), random_(random) {}
 
   // The cluster will return to its present state: from an export, or else from the log of a
   // survivor that lags behind from now on.
@@ -23,11 +23,11 @@ class HistoryLoss {
   bool resume();
 
  private:
-  Host& server() const { return *stage_.cluster().metadata().front(); }
-  Task<Result<void>> take_export(OperatorClients desk);
-  Task<Result<void>> import_export(OperatorClients desk);
+  Host& server() const { return *fixture_.cluster().metadata().front(); }
+  Task<Result<void>> take_export(OperatorClients clients);
+  Task<Result<void>> import_export(OperatorClients clients);
 
-  DrillFixture& stage_;
+  DrillFixture& fixture_;
   Random random_;
   std::optional<DiskCopy> survivor_;
   KeptExport export_;

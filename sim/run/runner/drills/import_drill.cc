@@ -34,99 +34,99 @@ class ImportDrill {
   RunResult run() {
     RunResult lost = run_lost_cluster();
     if (!lost.ok()) return lost;
-    DrillFixture stage(random_.next(), shape_, true, options_);
-    for (size_t i = 0; i < disks_.size(); ++i) disks_[i].restore_to(*stage.cluster().chunk()[i]);
-    stage.files() = files_;
-    stage.cluster().start();
-    stage.world().run_for(5s);
-    if (step(stage, "imports the export", &ImportDrill::import_all) &&
-        step(stage, "checks the metadata", &ImportDrill::check_metadata) &&
-        stage.read_everything() && stage.await_whole())
-      ++stage.tally()["drill_imports"];
-    RunResult result = stage.result();
+    DrillFixture fixture(random_.next(), shape_, true, options_);
+    for (size_t i = 0; i < disks_.size(); ++i) disks_[i].restore_to(*fixture.cluster().chunk()[i]);
+    fixture.files() = files_;
+    fixture.cluster().start();
+    fixture.world().run_for(5s);
+    if (step(fixture, "imports the export", &ImportDrill::import_all) &&
+        step(fixture, "checks the metadata", &ImportDrill::check_metadata) &&
+        fixture.read_everything() && fixture.await_whole())
+      ++fixture.tally()["drill_imports"];
+    RunResult result = fixture.result();
     add_drill(result, std::move(lost));
     return result;
   }
 
  private:
-  bool step(DrillFixture& stage, const char* what,
+  bool step(DrillFixture& fixture, const char* what,
             Task<Result<void>> (ImportDrill::*work)(OperatorClients)) {
-    return stage.require_success(Oracle::kDurability, what, std::bind_front(work, this));
+    return fixture.require_success(Oracle::kDurability, what, std::bind_front(work, this));
   }
 
   RunResult run_lost_cluster() {
-    DrillFixture stage(random_.next(), shape_, true,
-                       {.trace = options_.trace, .trace_level = options_.trace_level});
-    servers_ = stage.cluster().chunk();
-    if (stage.start(5s) && stage.store(3, true) &&
-        step(stage, "exports during a drain", &ImportDrill::drain_and_export))
-      stage.world().run_for(100ms * static_cast<int>(random_.below(300)));
-    for (Host* host : stage.cluster().chunk()) {
+    DrillFixture fixture(random_.next(), shape_, true,
+                         {.trace = options_.trace, .trace_level = options_.trace_level});
+    servers_ = fixture.cluster().chunk();
+    if (fixture.start(5s) && fixture.store(3, true) &&
+        step(fixture, "exports during a drain", &ImportDrill::drain_and_export))
+      fixture.world().run_for(100ms * static_cast<int>(random_.below(300)));
+    for (Host* host : fixture.cluster().chunk()) {
       host->power_off();
       disks_.emplace_back(host->disk_image());
     }
-    files_ = stage.files();
-    return stage.result();
+    files_ = fixture.files();
+    return fixture.result();
   }
 
   // Half of the operators change their mind, and drain a server that is about to commit a moved
   // shard.
-  Task<Result<void>> drain(OperatorClients desk) {
+  Task<Result<void>> drain(OperatorClients clients) {
     using enum nodes::GroupAdmin::ServersAction;
     std::vector<std::string> drained(1, servers_[random_.below(servers_.size())]->name());
-    CO_TRY_VOID(co_await desk.admin.change_servers(drained, kEmpty));
+    CO_TRY_VOID(co_await clients.admin.change_servers(drained, kEmpty));
     if (random_.chance(1, 2)) co_return Result<void>();
     for (Host* host : servers_) host->hold_up(nodes::kRewriteHeldUp, kNever);
-    co_await desk.env.sleep(2s);
-    CO_TRY_VOID(co_await desk.admin.change_servers(drained, kServe));
+    co_await clients.env.sleep(2s);
+    CO_TRY_VOID(co_await clients.admin.change_servers(drained, kServe));
     for (const Host* host : servers_)
       if (host->hold_ups_met(nodes::kRewriteHeldUp) > 0) drained[0] = host->name();
-    CO_TRY_VOID(co_await desk.admin.change_servers(drained, kEmpty));
+    CO_TRY_VOID(co_await clients.admin.change_servers(drained, kEmpty));
     for (Host* host : servers_) host->hold_up(nodes::kRewriteHeldUp, Instant());
     co_return Result<void>();
   }
 
-  Task<Result<void>> drain_and_export(OperatorClients desk) {
-    CO_TRY_VOID(co_await change_object(desk.client, versioned_bucket(marker_.name.bucket.name)));
-    CO_TRY_VOID(co_await change_object(desk.client, marker_));
-    CO_TRY_VOID(co_await desk.client.set_attributes({.path = "/migrated", .group = "staff"}));
-    CO_TRY_VOID(co_await desk.client.set_stand_ins(stand_ins_));
+  Task<Result<void>> drain_and_export(OperatorClients clients) {
+    CO_TRY_VOID(co_await change_object(clients.client, versioned_bucket(marker_.name.bucket.name)));
+    CO_TRY_VOID(co_await change_object(clients.client, marker_));
+    CO_TRY_VOID(co_await clients.client.set_attributes({.path = "/migrated", .group = "staff"}));
+    CO_TRY_VOID(co_await clients.client.set_stand_ins(stand_ins_));
     if (random_.chance(1, 2))
-      CO_TRY_VOID(co_await desk.client.put_parts().session.execute(metadata::EnableMounts{}));
-    CO_TRY_VOID(co_await drain(desk));
-    CO_TRY_VOID(co_await desk.client.export_namespace(exported_));
+      CO_TRY_VOID(co_await clients.client.put_parts().session.execute(metadata::EnableMounts{}));
+    CO_TRY_VOID(co_await drain(clients));
+    CO_TRY_VOID(co_await clients.client.export_namespace(exported_));
     co_return Result<void>();
   }
 
-  Task<Result<void>> import_all(OperatorClients desk) {
+  Task<Result<void>> import_all(OperatorClients clients) {
     const WholeExport& whole = exported_.whole;
     if (random_.chance(1, 2)) {
-      CO_TRY_VOID(co_await import_into_groups(desk));
+      CO_TRY_VOID(co_await import_into_groups(clients));
     } else {
-      CO_TRY_VOID(co_await desk.client.begin_import(whole.settings));
-      CO_TRY_VOID(co_await desk.client.import_rows(whole.rows));
-      CO_TRY_VOID(co_await desk.client.finish_import(whole.rows.size()));
+      CO_TRY_VOID(co_await clients.client.begin_import(whole.settings));
+      CO_TRY_VOID(co_await clients.client.import_rows(whole.rows));
+      CO_TRY_VOID(co_await clients.client.finish_import(whole.rows.size()));
     }
-    co_await desk.env.sleep(20s);  // the chunk servers return, and report their shards
+    co_await clients.env.sleep(20s);  // the chunk servers return, and report their shards
     co_return Result<void>();
   }
 
-  Task<Result<void>> import_into_groups(OperatorClients desk) {
-    CO_TRY_VOID(co_await split_metadata(desk, random_.between(2, 3)));
-    CO_TRY(status, co_await desk.client.cluster_status());
+  Task<Result<void>> import_into_groups(OperatorClients clients) {
+    CO_TRY_VOID(co_await split_metadata(clients, random_.between(2, 3)));
+    CO_TRY(status, co_await clients.client.cluster_status());
     CO_TRY(plan, metadata::ImportPlan::begin(status.settings, exported_.whole.settings));
     for (const metadata::ImportedRow& row : exported_.whole.rows) CO_TRY_VOID(plan.add(row));
     CO_TRY(steps, std::move(plan).finish(status.groups, nodes::GroupOptions().stripe_names));
-    co_return co_await desk.client.import_into_groups(std::move(steps));
+    co_return co_await clients.client.import_into_groups(std::move(steps));
   }
 
-  Task<Result<void>> check_metadata(OperatorClients desk) {
+  Task<Result<void>> check_metadata(OperatorClients clients) {
     const metadata::ObjectQuery query{marker_.name};
-    CO_TRY(found, co_await desk.client.ask_objects<metadata::ObjectFound>(query));
+    CO_TRY(found, co_await clients.client.ask_objects<metadata::ObjectFound>(query));
     if (!found.object || !found.object->delete_marker || found.object->modified != marker_.modified)
       co_return fail(Code::kCorrupt, "the delete marker is missing, or has lost its time");
-    CO_TRY(bucket, co_await desk.client.stat("/migrated"));
-    CO_TRY(status, co_await desk.client.cluster_status());
+    CO_TRY(bucket, co_await clients.client.stat("/migrated"));
+    CO_TRY(status, co_await clients.client.cluster_status());
     if (bucket.attributes.inode.group != "staff" || status.settings.refuses_stand_ins == stand_ins_)
       co_return fail(Code::kCorrupt, "a directory's group or the setting of stand-ins is lost");
     co_return Result<void>();

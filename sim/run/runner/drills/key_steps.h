@@ -13,13 +13,13 @@ namespace dogfs::sim {
 std::optional<crypto::Key> key_in_use(Host& server);
 
 // Waits for `key` to become invalid, as it must once its disk has left the cluster.
-bool await_end_of_key(DrillFixture& stage, const std::optional<crypto::Key>& key);
+bool await_end_of_key(DrillFixture& fixture, const std::optional<crypto::Key>& key);
 
 // Restarts a chunk server with one disk lacking the server's key, as a newly added disk would.
-bool start_with_keyless_disk(DrillFixture& stage, Host& server);
+bool start_with_keyless_disk(DrillFixture& fixture, Host& server);
 
 // Revokes the key of one of these servers without force, often just after another has died. If the
 // leader agrees, every file must be readable. Then both servers return.
-bool revoke_by_plan(DrillFixture& stage, const std::vector<Host*>& servers, Random& random);
+bool revoke_by_plan(DrillFixture& fixture, const std::vector<Host*>& servers, Random& random);
 
 }  // namespace dogfs::sim

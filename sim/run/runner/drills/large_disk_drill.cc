@@ -36,34 +36,35 @@ class LargeDiskDrill {
  public:
   LargeDiskDrill(uint64_t seed, const RunOptions& options)
       : random_(Random(seed).fork("large disk drill")),
-        stage_(seed, large_disk_shape(), true, options, {.chunk = use_small_batches}),
-        host_(*stage_.cluster().chunk().front()) {}
+        fixture_(seed, large_disk_shape(), true, options, {.chunk = use_small_batches}),
+        host_(*fixture_.cluster().chunk().front()) {}
 
   RunResult run() {
-    if (stage_.start(2s) && churn() && migrate() && churn() && starts_cheaply() &&
+    if (fixture_.start(2s) && churn() && migrate() && churn() && starts_cheaply() &&
         survives_damaged_index() && churn() && starts_cheaply())
-      stage_.read_everything();
-    return stage_.result();
+      fixture_.read_everything();
+    return fixture_.result();
   }
 
  private:
   bool churn() {
-    return stage_.require_success(Oracle::kLiveness, "stores and removes files",
-                                  [this](OperatorClients desk) { return store_and_remove(desk); });
+    return fixture_.require_success(
+        Oracle::kLiveness, "stores and removes files",
+        [this](OperatorClients clients) { return store_and_remove(clients); });
   }
 
-  Task<Result<void>> store_and_remove(OperatorClients desk) {
-    const auto older = stage_.files();
+  Task<Result<void>> store_and_remove(OperatorClients clients) {
+    const auto older = fixture_.files();
     for (const auto& [path, bytes] : older)
-      if (!random_.chance(1, 3)) CO_TRY_VOID(co_await stage_.remove(desk, path));
+      if (!random_.chance(1, 3)) CO_TRY_VOID(co_await fixture_.remove(clients, path));
     for (size_t i = 0; i < kFilesOfDiskRound; ++i)
-      CO_TRY_VOID(
-          co_await stage_.put(desk, fmt::format("/file-{}", ++puts_), random_.between(1, 300)));
+      CO_TRY_VOID(co_await fixture_.put(clients, fmt::format("/file-{}", ++puts_),
+                                        random_.between(1, 300)));
     co_return Result<void>();
   }
 
-  static Task<Result<void>> upgrade(OperatorClients desk) {
-    CO_TRY_VOID(co_await desk.admin.upgrade(false));
+  static Task<Result<void>> upgrade(OperatorClients clients) {
+    CO_TRY_VOID(co_await clients.admin.upgrade(false));
     co_return Result<void>();
   }
 
@@ -79,35 +80,37 @@ class LargeDiskDrill {
 
   bool migrate() {
     if (flat_files() != kFilesOfDiskRound)
-      stage_.violations().add(Oracle::kLargeDisks, "an older build would find {} of {} shards",
-                              flat_files(), kFilesOfDiskRound);
+      fixture_.violations().add(Oracle::kLargeDisks, "an older build would find {} of {} shards",
+                                flat_files(), kFilesOfDiskRound);
     host_.disk_model().set_slow_factor(50);
-    if (!stage_.require_success(Oracle::kLiveness, "upgrades the cluster", upgrade)) return false;
+    if (!fixture_.require_success(Oracle::kLiveness, "upgrades the cluster", upgrade)) return false;
     for (int cuts = 0; cuts < 3 && flat_files() > kDrilledBatchShards; ++cuts) {
       const size_t left = random_.below(flat_files());
-      const Instant deadline = stage_.world().now() + 5s;
-      while (flat_files() > left && stage_.world().now() < deadline) stage_.world().run_for(2ms);
+      const Instant deadline = fixture_.world().now() + 5s;
+      while (flat_files() > left && fixture_.world().now() < deadline)
+        fixture_.world().run_for(2ms);
       restart();
-      ++stage_.tally()["drill_migrations_cut"];
+      ++fixture_.tally()["drill_migrations_cut"];
     }
     host_.disk_model().set_slow_factor(1);
-    return stage_.await_whole();
+    return fixture_.await_whole();
   }
 
   // A start may read each unbatched shard once, and each batch (at least half full) once.
   bool starts_cheaply() {
-    stage_.world().run_for(5s);
+    fixture_.world().run_for(5s);
     if (flat_files() >= kDrilledBatchShards)
-      stage_.violations().add(Oracle::kLargeDisks, "{} shards stay in one directory", flat_files());
+      fixture_.violations().add(Oracle::kLargeDisks, "{} shards stay in one directory",
+                                flat_files());
     const uint64_t before = host_.disk_model().reads();
     restart();
-    if (!stage_.await_whole()) return false;
+    if (!fixture_.await_whole()) return false;
     const uint64_t reads = host_.disk_model().reads() - before;
-    const size_t shards = stage_.files().size();
+    const size_t shards = fixture_.files().size();
     if (reads > kReadsOfEmptyStart + kDrilledBatchShards + shards / (kDrilledBatchShards / 2))
-      stage_.violations().add(Oracle::kLargeDisks, "a start made {} reads for {} shards", reads,
-                              shards);
-    return stage_.violations().empty();
+      fixture_.violations().add(Oracle::kLargeDisks, "a start made {} reads for {} shards", reads,
+                                shards);
+    return fixture_.violations().empty();
   }
 
   bool survives_damaged_index() {
@@ -116,11 +119,11 @@ class LargeDiskDrill {
       if (path.ends_with(chunk::kBatchIndexFile) && random_.chance(1, 2))
         image.rot(path, random_.below(image.durable_bytes(path)->size()), 1);
     restart();
-    return stage_.await_whole();
+    return fixture_.await_whole();
   }
 
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   Host& host_;
   uint32_t puts_ = 0;
 };

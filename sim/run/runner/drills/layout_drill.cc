@@ -41,27 +41,27 @@ class LayoutDrill {
   LayoutDrill(uint64_t seed, const RunOptions& options)
       : random_(seed ^ 0x51735),
         shape_(generate_layout_shape(random_.fork("shape"))),
-        stage_(seed, shape_, true, options) {}
+        fixture_(seed, shape_, true, options) {}
 
   RunResult run() {
-    stage_.cluster().start();
+    fixture_.cluster().start();
     if (step("splits the metadata", &LayoutDrill::split) && await_layout("after the split") &&
         step("moves a group to neighbours", &LayoutDrill::colocate_servers) &&
         step("turns auto on", &LayoutDrill::automate) && await_layout("with auto on") &&
         await_stable_layout() && lose_member())
-      ++stage_.tally()["drill_members_replaced"];
-    return stage_.result();
+      ++fixture_.tally()["drill_members_replaced"];
+    return fixture_.result();
   }
 
  private:
   using Action = nodes::GroupsChange::Action;
 
   bool step(std::string_view what, Task<> (LayoutDrill::*work)(OperatorClients)) {
-    return stage_.perform(what, std::bind_front(work, this));
+    return fixture_.perform(what, std::bind_front(work, this));
   }
 
   bool object(std::string_view text) {
-    stage_.violations().add(Oracle::kGroupLayout, "{}", text);
+    fixture_.violations().add(Oracle::kGroupLayout, "{}", text);
     return false;
   }
 
@@ -69,11 +69,11 @@ class LayoutDrill {
   SeenLayout seen() {
     SeenLayout layout;
     for (uint32_t number = 1; number <= shape_.metadata; ++number) {
-      if (!stage_.cluster().metadata()[number - 1]->up()) continue;
+      if (!fixture_.cluster().metadata()[number - 1]->up()) continue;
       const ServerSite site = site_of_server(shape_, number);
       layout.running[NodeId(number)] = {site.machine, site.zone.empty() ? site.machine : site.zone};
     }
-    for (const auto& [id, group] : stage_.watch().groups()) {
+    for (const auto& [id, group] : fixture_.watch().groups()) {
       if (id == kRootGroup) continue;
       std::set<NodeId>& voters = layout.voters[id];
       for (const raft::Member& member : group.configuration.members()) voters.insert(member.node);
@@ -82,58 +82,59 @@ class LayoutDrill {
   }
 
   bool await_layout(std::string_view when) {
-    const Instant end = stage_.world().now() + kLaidOutWithin;
-    for (;; stage_.world().run_for(kLookAtLayoutEvery)) {
+    const Instant end = fixture_.world().now() + kLaidOutWithin;
+    for (;; fixture_.world().run_for(kLookAtLayoutEvery)) {
       const std::string flaw = find_layout_violation(seen());
       if (flaw.empty()) return true;
-      if (stage_.world().now() >= end) return object(fmt::format("{}, {}", when, flaw));
+      if (fixture_.world().now() >= end) return object(fmt::format("{}, {}", when, flaw));
     }
   }
 
   bool await_stable_layout() {
-    const Instant end = stage_.world().now() + kLaidOutWithin;
+    const Instant end = fixture_.world().now() + kLaidOutWithin;
     auto last = seen().voters;
-    for (Instant since = stage_.world().now(); stage_.world().now() - since < kLayoutRestsAfter;) {
-      if (stage_.world().now() >= end) return object("the groups never stop moving");
-      stage_.world().run_for(kLookAtLayoutEvery);
+    for (Instant since = fixture_.world().now();
+         fixture_.world().now() - since < kLayoutRestsAfter;) {
+      if (fixture_.world().now() >= end) return object("the groups never stop moving");
+      fixture_.world().run_for(kLookAtLayoutEvery);
       if (const auto now = seen().voters; now != std::exchange(last, now))
-        since = stage_.world().now();
+        since = fixture_.world().now();
     }
     return true;
   }
 
-  Task<> split(OperatorClients desk) {
-    PartitionOperator person(desk.env, desk.admin.connections(),
-                             stage_.cluster().metadata_addresses(), shape_.groups, [] {});
+  Task<> split(OperatorClients clients) {
+    PartitionOperator person(clients.env, clients.admin.connections(),
+                             fixture_.cluster().metadata_addresses(), shape_.groups, [] {});
     co_await person.prepare();
   }
 
   // Moves a group onto two servers of one machine. The status must warn if the cluster has zones.
-  Task<> colocate_servers(OperatorClients desk) {
-    const GroupId group = stage_.watch().groups().rbegin()->first;
+  Task<> colocate_servers(OperatorClients clients) {
+    const GroupId group = fixture_.watch().groups().rbegin()->first;
     const nodes::GroupsChange move{
         .action = Action::kMove, .group = group, .servers = {"meta-1", "meta-2", "meta-3"}};
     const auto arrived = [&](const nodes::GroupsView& view) {
       return view.groups.back().has_settled_voters(move.servers);
     };
-    if (!co_await nodes::change_groups_patiently(desk.env, desk.admin, move) ||
-        !co_await nodes::wait_for_groups(desk.env, desk.admin, kLaidOutWithin, arrived)) {
+    if (!co_await nodes::change_groups_patiently(clients.env, clients.admin, move) ||
+        !co_await nodes::wait_for_groups(clients.env, clients.admin, kLaidOutWithin, arrived)) {
       object("a group does not move to the servers that the operator names");
       co_return;
     }
-    co_await desk.env.sleep(1500ms);
+    co_await clients.env.sleep(1500ms);
     if (seen().voters.at(group) != std::set{NodeId(1), NodeId(2), NodeId(3)})
       object("with auto off, a group leaves the servers that the operator named");
     if (shape_.groups.zones == 0) co_return;
-    const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
+    const auto health = co_await nodes::examine_health(clients.env, clients.client, clients.admin);
     const auto warns = [](const nodes::Finding& found) { return found.code == "GROUP_NOT_SPREAD"; };
     if (!health || std::ranges::none_of(health->findings, warns))
       object("the status does not warn of a group with its majority in one zone");
   }
 
-  Task<> automate(OperatorClients desk) {
+  Task<> automate(OperatorClients clients) {
     const nodes::GroupsChange on{.action = Action::kAutoOn};
-    if (!co_await nodes::change_groups_patiently(desk.env, desk.admin, on))
+    if (!co_await nodes::change_groups_patiently(clients.env, clients.admin, on))
       object("auto on is refused");
   }
 
@@ -142,8 +143,8 @@ class LayoutDrill {
     const std::set<NodeId>& voters = before.begin()->second;
     const NodeId victim =
         *std::next(voters.begin(), static_cast<int>(random_.below(voters.size())));
-    stage_.cluster().metadata()[victim.value - 1]->power_off();
-    stage_.world().run_for(kDrillReplaceAfter - 500ms);
+    fixture_.cluster().metadata()[victim.value - 1]->power_off();
+    fixture_.world().run_for(kDrillReplaceAfter - 500ms);
     if (seen().voters != before)
       return object(fmt::format("node {} is replaced before its time is over", victim.value));
     return await_layout("after the loss of a server");
@@ -151,7 +152,7 @@ class LayoutDrill {
 
   Random random_;
   const ClusterShape shape_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
 };
 
 }  // namespace

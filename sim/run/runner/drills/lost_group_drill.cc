@@ -62,54 +62,55 @@ class LostGroupDrill {
  public:
   LostGroupDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("lost group drill")),
-        stage_(seed, generate_lost_group_shape(random_, secure), false, options),
-        servers_(stage_.cluster().metadata()) {
+        fixture_(seed, generate_lost_group_shape(random_, secure), false, options),
+        servers_(fixture_.cluster().metadata()) {
     for (size_t i = servers_.size(); i > 1; --i)
       std::swap(servers_[i - 1], servers_[random_.below(i)]);
     if (secure) add_guest_host();
   }
 
   RunResult run() {
-    if (stage_.start(5s) && stage_.perform("loses a group", [this](OperatorClients desk) {
-          return run_operator(desk);
+    if (fixture_.start(5s) && fixture_.perform("loses a group", [this](OperatorClients clients) {
+          return run_operator(clients);
         }))
-      ++stage_.tally()["drill_groups_alone"];
-    return stage_.result();
+      ++fixture_.tally()["drill_groups_alone"];
+    return fixture_.result();
   }
 
  private:
   // A gateway's object store and access checks without HTTP, on top of the operator's client.
   struct GatewayParts {
     explicit GatewayParts(OperatorClients at)
-        : desk(at),
-          objects(desk.env, desk.client),
-          access(desk.env, desk.client, objects,
+        : clients(at),
+          objects(clients.env, clients.client),
+          access(clients.env, clients.client, objects,
                  {{.id = Keyring::root().access_key, .secret = Keyring::root().secret}}, {}) {}
-    const OperatorClients desk;
+    const OperatorClients clients;
     nodes::ObjectStore objects;
     nodes::Access access;
   };
 
-  Task<> run_operator(OperatorClients desk) {
-    GatewayParts front(desk);
+  Task<> run_operator(OperatorClients clients) {
+    GatewayParts front(clients);
     if (const auto done = co_await take_steps(front); !done)
-      stage_.violations().add(Oracle::kLiveness, "metadata group {} was to fail alone: {}", lost_,
-                              done.error());
+      fixture_.violations().add(Oracle::kLiveness, "metadata group {} was to fail alone: {}", lost_,
+                                done.error());
   }
 
   Task<Result<void>> take_steps(GatewayParts& front) {
-    const OperatorClients desk = front.desk;
-    CO_TRY(view, co_await spread_groups(desk));
+    const OperatorClients clients = front.clients;
+    CO_TRY(view, co_await spread_groups(clients));
     CO_TRY_VOID(co_await make_folders(front, std::move(view)));
     CO_TRY_VOID(co_await admit_guest(front));
-    UnaffectedCallers callers(desk, front.objects, healthy_folders_);
+    UnaffectedCallers callers(clients, front.objects, healthy_folders_);
     CO_TRY_VOID(co_await callers.warm_up());
     CO_TRY(healthy_rate, co_await callers.measure(kHealthyFor));
 
-    co_await nursery(desk.env, [&](Nursery& children) { return lose_quorum(children, desk); });
+    co_await nursery(clients.env,
+                     [&](Nursery& children) { return lose_quorum(children, clients); });
     CO_TRY_VOID(co_await callers.warm_up());
     Result<uint64_t> rate = 0;
-    co_await nursery(desk.env, [&](Nursery& children) {
+    co_await nursery(clients.env, [&](Nursery& children) {
       return measure_beside_waiters(children, front, callers, rate);
     });
     if (!rate) co_return fail(rate.error().in("a request that does not need it failed"));
@@ -124,9 +125,9 @@ class LostGroupDrill {
   // --- The cluster ---
 
   // The lost group is on the last three servers, and all others but the root on the first three.
-  Task<Result<nodes::GroupsView>> spread_groups(OperatorClients desk) {
-    CO_TRY_VOID(co_await split_metadata(desk, kDrillGroups));
-    CO_TRY(view, co_await nodes::change_groups_patiently(desk.env, desk.admin, {}));
+  Task<Result<nodes::GroupsView>> spread_groups(OperatorClients clients) {
+    CO_TRY_VOID(co_await split_metadata(clients, kDrillGroups));
+    CO_TRY(view, co_await nodes::change_groups_patiently(clients.env, clients.admin, {}));
     lost_ = view.groups.at(random_.between(1, kDrillGroups - 1)).id;
     for (size_t i = 1; i < view.groups.size(); ++i) {
       nodes::GroupsChange change;
@@ -134,17 +135,17 @@ class LostGroupDrill {
       change.group = view.groups[i].id;
       const size_t first = change.group == lost_ ? 2 : 0;
       for (size_t at = first; at < first + 3; ++at) change.servers.push_back(servers_[at]->name());
-      CO_TRY_VOID(co_await nodes::change_groups_patiently(desk.env, desk.admin, change));
-      CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, [&](const auto& now) {
-        return now.groups[i].has_settled_voters(change.servers);
-      }));
+      CO_TRY_VOID(co_await nodes::change_groups_patiently(clients.env, clients.admin, change));
+      CO_TRY_VOID(co_await nodes::wait_for_groups(
+          clients.env, clients.admin, 60s,
+          [&](const auto& now) { return now.groups[i].has_settled_voters(change.servers); }));
     }
     co_return std::move(view);
   }
 
   // Creates folders until each metadata group owns one. A directory's id tells its group.
   Task<Result<void>> make_folders(GatewayParts& front, nodes::GroupsView view) {
-    nodes::Client& client = front.desk.client;
+    nodes::Client& client = front.clients.client;
     if (const auto made = co_await front.objects.create_bucket(kFolderBucket, {}); !made)
       co_return fail(nodes::from_s3(made.error()));
     std::map<GroupId, std::string> folders;
@@ -159,7 +160,7 @@ class LostGroupDrill {
     }
     for (const auto& [group, name] : folders)
       CO_TRY_VOID(
-          co_await run_errand(front.desk, front.objects, CallerTask::kInlinePut, name, "kept"));
+          co_await run_errand(front.clients, front.objects, CallerTask::kInlinePut, name, "kept"));
     lost_folder_ = folders.extract(lost_).mapped();
     for (const auto& [group, name] : folders) healthy_folders_.push_back(name);
     std::swap(healthy_folders_.front(), healthy_folders_[random_.below(healthy_folders_.size())]);
@@ -168,51 +169,51 @@ class LostGroupDrill {
 
   // Stops two servers of one group, mostly during reads that span all groups. The reads vary, since
   // the bucket's id, or the listed prefix, decides which group coordinates each.
-  Task<> lose_quorum(Nursery& children, OperatorClients desk) {
-    const Instant end = desk.env.now() + std::chrono::milliseconds(random_.between(20, 200));
-    stage_.world().after(end - desk.env.now(), [this, crashes = random_.chance(1, 2)] {
-      ++stage_.tally()["drill_quorums_lost"];
+  Task<> lose_quorum(Nursery& children, OperatorClients clients) {
+    const Instant end = clients.env.now() + std::chrono::milliseconds(random_.between(20, 200));
+    fixture_.world().after(end - clients.env.now(), [this, crashes = random_.chance(1, 2)] {
+      ++fixture_.tally()["drill_quorums_lost"];
       for (Host* server : {servers_[3], servers_[4]})
         crashes ? server->crash() : server->power_off();
     });
     for (uint32_t kind = 0; kind < 4; ++kind)
-      if (random_.chance(2, 3)) children.spawn(keep_reading(desk, kind, end));
-    co_await desk.env.sleep_until(end + kUntilSettled);
+      if (random_.chance(2, 3)) children.spawn(keep_reading(clients, kind, end));
+    co_await clients.env.sleep_until(end + kUntilSettled);
   }
 
-  Task<> keep_reading(OperatorClients desk, uint32_t kind, Instant end) {
+  Task<> keep_reading(OperatorClients clients, uint32_t kind, Instant end) {
     const std::string bucket = fmt::format("/{}", kFolderBucket);
-    nodes::ObjectStore objects(desk.env, desk.client);
-    for (; desk.env.now() < end; co_await desk.env.sleep(1ms)) {
+    nodes::ObjectStore objects(clients.env, clients.client);
+    for (; clients.env.now() < end; co_await clients.env.sleep(1ms)) {
       IgnoredRows rows;
       nodes::ObjectRequest request{kFolderBucket};
       metadata::KeyRange range;
       range.prefix = lost_folder_;
       range.limit = 100;
-      if (kind == 0) (void)co_await desk.client.list(bucket, "", 100);
-      if (kind == 1) (void)co_await desk.client.use(bucket);
-      if (kind == 2) (void)co_await desk.client.export_namespace(rows);
+      if (kind == 0) (void)co_await clients.client.list(bucket, "", 100);
+      if (kind == 1) (void)co_await clients.client.use(bucket);
+      if (kind == 2) (void)co_await clients.client.export_namespace(rows);
       if (kind == 3) (void)co_await objects.list(request, range, false);
     }
   }
 
   Task<Result<void>> bring_back(GatewayParts& front) {
-    const OperatorClients desk = front.desk;
-    stage_.world().after(0s, [this] {
+    const OperatorClients clients = front.clients;
+    fixture_.world().after(0s, [this] {
       for (Host* server : {servers_[3], servers_[4]})
         if (!server->up()) server->boot();
     });
-    co_await desk.env.sleep(1s);
-    CO_TRY_VOID(
-        co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, nodes::groups_are_settled));
-    co_await desk.env.sleep(kCallerLimit);
-    lost_group_refuses_from_ = desk.env.now();
-    co_await desk.env.sleep(2 * kGuestAsksEvery);
+    co_await clients.env.sleep(1s);
+    CO_TRY_VOID(co_await nodes::wait_for_groups(clients.env, clients.admin, 60s,
+                                                nodes::groups_are_settled));
+    co_await clients.env.sleep(kCallerLimit);
+    lost_group_refuses_from_ = clients.env.now();
+    co_await clients.env.sleep(2 * kGuestAsksEvery);
     co_await expect_guest(front, false);
     CO_TRY_VOID(
-        co_await run_errand(desk, front.objects, CallerTask::kPackedPut, lost_folder_, "back"));
+        co_await run_errand(clients, front.objects, CallerTask::kPackedPut, lost_folder_, "back"));
     guest_refused_from_.reset();
-    CO_TRY_VOID(co_await create_user(desk.env, desk.client, kGuest, ""));
+    CO_TRY_VOID(co_await create_user(clients.env, clients.client, kGuest, ""));
     CO_TRY_VOID(co_await set_disabled(front, false));
     co_await expect_guest(front, true);
     co_return Result<void>();
@@ -222,12 +223,12 @@ class LostGroupDrill {
 
   Task<> measure_beside_waiters(Nursery& children, GatewayParts& front, UnaffectedCallers& callers,
                                 Result<uint64_t>& rate) {
-    const OperatorClients desk = front.desk;
+    const OperatorClients clients = front.clients;
     const auto start = [&](std::string what, Task<Result<void>> work) {
-      children.spawn(check_waiter(desk, std::move(what), std::move(work)));
+      children.spawn(check_waiter(clients, std::move(what), std::move(work)));
     };
     const auto start_errand = [&](std::string what, CallerTask errand) {
-      start(std::move(what), run_errand(desk, front.objects, errand, lost_folder_, "never"));
+      start(std::move(what), run_errand(clients, front.objects, errand, lost_folder_, "never"));
     };
     // Sometimes sends enough puts to fill the session's request limit in the lost group.
     const size_t puts = random_.chance(1, 2) ? limits::kClientRequestsMax + 2 : 1;
@@ -236,21 +237,21 @@ class LostGroupDrill {
     start_errand("a packed put", CallerTask::kPackedPut);
     start_errand("a listing of a folder", CallerTask::kListing);
     const std::string bucket = fmt::format("/{}", kFolderBucket);
-    start("a listing of the bucket", outcome_only(desk.client.list(bucket, "", 1000)));
-    start("a sum of the bucket", outcome_only(desk.client.use(bucket)));
+    start("a listing of the bucket", outcome_only(clients.client.list(bucket, "", 1000)));
+    start("a sum of the bucket", outcome_only(clients.client.use(bucket)));
     metadata::Rename rename;
     rename.from = folder_path(healthy_folders_.front()) + "/kept";
     rename.to = folder_path(lost_folder_) + "/moved";
-    start("a rename", outcome_only(desk.client.rename(std::move(rename))));
+    start("a rename", outcome_only(clients.client.rename(std::move(rename))));
     rate = co_await callers.measure(kMeasuredFor);
     co_await children.join();
   }
 
-  Task<> check_waiter(OperatorClients desk, std::string what, Task<Result<void>> work) {
-    const Instant begun = desk.env.now();
+  Task<> check_waiter(OperatorClients clients, std::string what, Task<Result<void>> work) {
+    const Instant begun = clients.env.now();
     const auto done = co_await std::move(work);
-    const Duration waited = desk.env.now() - begun;
-    ++stage_.tally()["drill_waiters_judged"];
+    const Duration waited = clients.env.now() - begun;
+    ++fixture_.tally()["drill_waiters_judged"];
     if (!done && waited <= kCallerLimit + kLateBy) {
       const Error& error = done.error();
       // An S3 error has no reason code, so only its message names the group.
@@ -258,48 +259,49 @@ class LostGroupDrill {
           what == kObjectPutWords || (nodes::lacks_group(error) && error.group == lost_.value);
       if (has_reason && error.message.contains(fmt::format("metadata group {}", lost_))) co_return;
     }
-    stage_.violations().add(Oracle::kLiveness,
-                            "{} needs metadata group {}, and must fail within {} ms and name it; "
-                            "after {} ms: {}",
-                            what, lost_, to_ms(kCallerLimit), to_ms(waited),
-                            done ? "it succeeded" : done.error().message);
+    fixture_.violations().add(Oracle::kLiveness,
+                              "{} needs metadata group {}, and must fail within {} ms and name it; "
+                              "after {} ms: {}",
+                              what, lost_, to_ms(kCallerLimit), to_ms(waited),
+                              done ? "it succeeded" : done.error().message);
   }
 
   // --- The user who is disabled meanwhile ---
 
   void add_guest_host() {
-    guest_host_ = &stage_.cluster().add_client();
-    stage_.cluster().keyring().assign(*guest_host_, Keyring::credentials_of(kGuest));
+    guest_host_ = &fixture_.cluster().add_client();
+    fixture_.cluster().keyring().assign(*guest_host_, Keyring::credentials_of(kGuest));
     guest_host_->set_main([this](Env& env) {
-      return run_as_operator(env, stage_.cluster().client_options(),
-                             [this](OperatorClients desk) { return ask_as_guest(desk); });
+      return run_as_operator(env, fixture_.cluster().client_options(),
+                             [this](OperatorClients clients) { return ask_as_guest(clients); });
     });
   }
 
-  Task<> ask_as_guest(OperatorClients desk) {
-    co_await nursery(desk.env, [&](Nursery& children) {
-      children.spawn(keep_asking_as_guest(desk, lost_folder_));
+  Task<> ask_as_guest(OperatorClients clients) {
+    co_await nursery(clients.env, [&](Nursery& children) {
+      children.spawn(keep_asking_as_guest(clients, lost_folder_));
       for (const std::string& folder : healthy_folders_)
-        children.spawn(keep_asking_as_guest(desk, folder));
+        children.spawn(keep_asking_as_guest(clients, folder));
       return children.join();
     });
   }
 
-  Task<> keep_asking_as_guest(OperatorClients desk, std::string folder) {
-    for (;; co_await desk.env.sleep(kGuestAsksEvery)) {
-      const Instant begun = desk.env.now();
-      if (!co_await desk.client.attributes(folder_path(folder) + "/kept")) continue;
-      ++stage_.tally()["drill_guests_served"];
+  Task<> keep_asking_as_guest(OperatorClients clients, std::string folder) {
+    for (;; co_await clients.env.sleep(kGuestAsksEvery)) {
+      const Instant begun = clients.env.now();
+      if (!co_await clients.client.attributes(folder_path(folder) + "/kept")) continue;
+      ++fixture_.tally()["drill_guests_served"];
       const auto from = folder == lost_folder_ ? lost_group_refuses_from_ : guest_refused_from_;
       if (guest_refused_from_ && from && begun >= *from)
-        stage_.violations().add(Oracle::kRights, "a disabled user has looked into {}",
-                                folder_path(folder));
+        fixture_.violations().add(Oracle::kRights, "a disabled user has looked into {}",
+                                  folder_path(folder));
     }
   }
 
   Task<Result<void>> admit_guest(GatewayParts& front) {
-    CO_TRY_VOID(co_await create_user(front.desk.env, front.desk.client, kGuest, kGuestPolicy));
-    if (guest_host_ != nullptr) stage_.world().after(1s, [this] { guest_host_->boot(); });
+    CO_TRY_VOID(
+        co_await create_user(front.clients.env, front.clients.client, kGuest, kGuestPolicy));
+    if (guest_host_ != nullptr) fixture_.world().after(1s, [this] { guest_host_->boot(); });
     co_await expect_guest(front, true);
     co_return Result<void>();
   }
@@ -315,25 +317,25 @@ class LostGroupDrill {
                       : front.access.users().remove_key(Keyring::credentials_of(kGuest).access_key);
     if (const auto ended = co_await std::move(ending); !ended)
       co_return fail(ended.error().in("a user or key cannot be disabled"));
-    guest_refused_from_ = front.desk.env.now();
+    guest_refused_from_ = front.clients.env.now();
     co_await expect_guest(front, false);
-    co_await front.desk.env.sleep(kGuestAsksEvery);
+    co_await front.clients.env.sleep(kGuestAsksEvery);
     co_return Result<void>();
   }
 
   Task<> expect_guest(GatewayParts& front, bool served) {
-    co_await front.desk.env.sleep(kKeyCacheEnds);
+    co_await front.clients.env.sleep(kKeyCacheEnds);
     const auto found =
         co_await front.access.find_key(Keyring::credentials_of(kGuest).access_key, "");
     if (found && !served)
-      stage_.violations().add(Oracle::kRights, "a gateway takes the key of a disabled user");
+      fixture_.violations().add(Oracle::kRights, "a gateway takes the key of a disabled user");
     if (!found && served)
-      stage_.violations().add(Oracle::kLockout, "a gateway refuses the key of an active user: {}",
-                              found.error().message);
+      fixture_.violations().add(Oracle::kLockout, "a gateway refuses the key of an active user: {}",
+                                found.error().message);
   }
 
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   std::vector<Host*> servers_;  // the metadata servers; the drill stops the last two
   GroupId lost_;
   std::string lost_folder_;

@@ -43,24 +43,24 @@ class MaintenanceDrill {
   MaintenanceDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("maintenance drill")),
         shape_(generate_maintenance_shape(random_, secure)),
-        stage_(seed, shape_.cluster, true, options),
-        servers_(stage_.cluster().chunk()) {}
+        fixture_(seed, shape_.cluster, true, options),
+        servers_(fixture_.cluster().chunk()) {}
 
   RunResult run() {
     if (shape_.small_server) {
       small_ = servers_.at(1);
       small_->disk_image().set_capacity(kSmallDiskBytes);
     }
-    stage_.cluster().start();
-    stage_.world().run_for(5s);  // until all servers have joined
-    bool goes_on = stage_.await_whole() && stage_.store(kFirstFiles, false) &&
-                   start_with_keyless_disk(stage_, *servers_.front());
+    fixture_.cluster().start();
+    fixture_.world().run_for(5s);  // until all servers have joined
+    bool goes_on = fixture_.await_whole() && fixture_.store(kFirstFiles, false) &&
+                   start_with_keyless_disk(fixture_, *servers_.front());
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
-      goes_on = stage_.store(1, true) && stage_.await_whole() && step() && stage_.await_whole() &&
-                stage_.read_everything();
-    if (goes_on && revoke_by_plan(stage_, stage_.cluster().metadata(), random_))
-      revoke_by_plan(stage_, servers_, random_);
-    return stage_.result();
+      goes_on = fixture_.store(1, true) && fixture_.await_whole() && step() &&
+                fixture_.await_whole() && fixture_.read_everything();
+    if (goes_on && revoke_by_plan(fixture_, fixture_.cluster().metadata(), random_))
+      revoke_by_plan(fixture_, servers_, random_);
+    return fixture_.result();
   }
 
  private:
@@ -73,10 +73,10 @@ class MaintenanceDrill {
   }
 
   Host& any_server() { return *servers_.at(random_.below(servers_.size())); }
-  NodeId node_of(const Host& host) { return stage_.state().cluster_map().find(host.name())->id; }
+  NodeId node_of(const Host& host) { return fixture_.state().cluster_map().find(host.name())->id; }
 
   bool replace_disk(Host& host) {
-    const auto directories = stage_.cluster().data_directories();
+    const auto directories = fixture_.cluster().data_directories();
     const auto key = key_in_use(host);
     host.power_off();
     DiskCopy others(host.disk_image());
@@ -87,10 +87,10 @@ class MaintenanceDrill {
       host.lose_disk();
     }
     host.boot();
-    ++stage_.tally()["drill_disks_replaced"];
+    ++fixture_.tally()["drill_disks_replaced"];
     // Polls the status before awaiting the old key's end, to catch a premature report of health.
     return directories.size() == 1 || !key ||
-           (stage_.await_whole() && await_end_of_key(stage_, key));
+           (fixture_.await_whole() && await_end_of_key(fixture_, key));
   }
 
   // Stops servers one after the other, for as long as ok-to-stop allows.
@@ -100,88 +100,88 @@ class MaintenanceDrill {
       Host& host = any_server();
       bool yes = false;
       if (!host.up()) continue;
-      if (!stage_.perform("asks whether " + host.name() + " may stop", [&](OperatorClients desk) {
-            return ask_to_stop(desk, host.name(), yes);
-          }))
+      if (!fixture_.perform(
+              "asks whether " + host.name() + " may stop",
+              [&](OperatorClients clients) { return ask_to_stop(clients, host.name(), yes); }))
         return false;
       if (!yes) continue;
-      stage_.status().stopped_servers().insert(node_of(host));
+      fixture_.status().stopped_servers().insert(node_of(host));
       host.power_off();
       stopped.push_back(&host);
-      stage_.world().run_for(std::chrono::milliseconds(random_.below(3000)));
+      fixture_.world().run_for(std::chrono::milliseconds(random_.below(3000)));
     }
     if (stopped.empty()) return true;
-    stage_.tally()["drill_servers_stopped"] += stopped.size();
-    stage_.world().run_for(kUrgentRepairedWithin);
+    fixture_.tally()["drill_servers_stopped"] += stopped.size();
+    fixture_.world().run_for(kUrgentRepairedWithin);
     check_urgent_repairs();
-    if (!stage_.read_everything()) return false;
-    stage_.status().stopped_servers().clear();
+    if (!fixture_.read_everything()) return false;
+    fixture_.status().stopped_servers().clear();
     for (Host* host : stopped) host->boot();
     return true;
   }
 
-  Task<> ask_to_stop(OperatorClients desk, std::string server, bool& yes) {
+  Task<> ask_to_stop(OperatorClients clients, std::string server, bool& yes) {
     std::vector<std::string> servers{std::move(server)};
-    yes = co_await stage_.status().may_stop(desk, std::move(servers));
+    yes = co_await fixture_.status().may_stop(clients, std::move(servers));
   }
 
   void check_urgent_repairs() {
     std::set<NodeId> spare;
     for (const Host* host : servers_)
       if (host->up() && host != small_) spare.insert(node_of(*host));
-    const StoredShards now = stage_.status().holdings();
-    check_urgent_repaired(held_throughout(now, now, stage_.status().stopped_servers()), spare,
-                          stage_.violations());
+    const StoredShards now = fixture_.status().holdings();
+    check_urgent_repaired(held_throughout(now, now, fixture_.status().stopped_servers()), spare,
+                          fixture_.violations());
   }
 
   // Removes the server as soon as the drain reports it empty.
   bool drain(Host& host) {
     bool empty = false;
-    if (!stage_.perform("drains " + host.name(), [&](OperatorClients desk) {
-          return drain_by_plan(desk, host.name(), empty);
+    if (!fixture_.perform("drains " + host.name(), [&](OperatorClients clients) {
+          return drain_by_plan(clients, host.name(), empty);
         }))
       return false;
     if (!empty) return true;
-    check_called_empty(stage_.status().holdings(), node_of(host), stage_.violations());
+    check_called_empty(fixture_.status().holdings(), node_of(host), fixture_.violations());
     host.lose_disk();
     std::erase(servers_, &host);
-    ++stage_.tally()["drill_servers_removed"];
-    return stage_.perform("removes " + host.name(),
-                          [&](OperatorClients desk) { return remove(desk, host.name()); });
+    ++fixture_.tally()["drill_servers_removed"];
+    return fixture_.perform("removes " + host.name(),
+                            [&](OperatorClients clients) { return remove(clients, host.name()); });
   }
 
-  Task<> drain_by_plan(OperatorClients desk, std::string server, bool& empty) {
+  Task<> drain_by_plan(OperatorClients clients, std::string server, bool& empty) {
     const std::vector<std::string> servers{server};
-    auto view = co_await desk.admin.change_servers(servers, ServersAction::kTell);
+    auto view = co_await clients.admin.change_servers(servers, ServersAction::kTell);
     if (!view || !view->obstacle.empty()) {
-      ++stage_.tally()["drill_drains_refused"];
+      ++fixture_.tally()["drill_drains_refused"];
       co_return;
     }
-    const Instant deadline = desk.env.now() + kDrainedWithin;
-    view = co_await desk.admin.change_servers(servers, ServersAction::kEmpty);
-    while (view && !empty && desk.env.now() < deadline) {
-      co_await desk.env.sleep(1s);
-      view = co_await desk.admin.change_servers(servers, ServersAction::kTell);
+    const Instant deadline = clients.env.now() + kDrainedWithin;
+    view = co_await clients.admin.change_servers(servers, ServersAction::kEmpty);
+    while (view && !empty && clients.env.now() < deadline) {
+      co_await clients.env.sleep(1s);
+      view = co_await clients.admin.change_servers(servers, ServersAction::kTell);
       empty = view && view->shards() == 0;
     }
     if (!empty)
-      stage_.violations().add(Oracle::kStatus,
-                              "the plan called the drain of {} possible, and it does not end: {}",
-                              server, view ? view->obstacle : view.error().message);
+      fixture_.violations().add(Oracle::kStatus,
+                                "the plan called the drain of {} possible, and it does not end: {}",
+                                server, view ? view->obstacle : view.error().message);
   }
 
-  Task<> remove(OperatorClients desk, std::string server) {
-    co_await desk.env.sleep(3s);  // until the leader notices that the server is down
+  Task<> remove(OperatorClients clients, std::string server) {
+    co_await clients.env.sleep(3s);  // until the leader notices that the server is down
     const std::vector<std::string> servers{server};
-    const auto removed = co_await desk.admin.change_servers(servers, ServersAction::kRemove);
+    const auto removed = co_await clients.admin.change_servers(servers, ServersAction::kRemove);
     if (!removed)
-      stage_.violations().add(Oracle::kStatus, "{} was called empty, and cannot be removed: {}",
-                              server, removed.error());
+      fixture_.violations().add(Oracle::kStatus, "{} was called empty, and cannot be removed: {}",
+                                server, removed.error());
   }
 
   Random random_;
   const MaintenanceShape shape_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   std::vector<Host*> servers_;  // the servers that were not removed
   Host* small_ = nullptr;
 };

@@ -36,41 +36,41 @@ class OrphanDrill {
  public:
   OrphanDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("orphan drill")),
-        stage_(seed, generate_orphan_shape(random_, secure), false, options),
-        census_(stage_.cluster(), stage_.watch(), stage_.violations()) {
-    for (Host* host : stage_.cluster().chunk())
+        fixture_(seed, generate_orphan_shape(random_, secure), false, options),
+        census_(fixture_.cluster(), fixture_.watch(), fixture_.violations()) {
+    for (Host* host : fixture_.cluster().chunk())
       disks_.push_back(&images_.emplace_back(host->name(), host->disk_image()));
   }
 
   RunResult run() {
-    if (stage_.start(5s) && step("stores files", &OrphanDrill::store) && make_orphans() &&
+    if (fixture_.start(5s) && step("stores files", &OrphanDrill::store) && make_orphans() &&
         await_deletion())
-      stage_.read_everything();
-    return stage_.result();
+      fixture_.read_everything();
+    return fixture_.result();
   }
 
  private:
   bool step(std::string_view what, Task<Result<void>> (OrphanDrill::*work)(OperatorClients)) {
-    return stage_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
+    return fixture_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
   }
 
-  Task<Result<void>> store(OperatorClients desk) {
+  Task<Result<void>> store(OperatorClients clients) {
     if (random_.chance(2, 3)) {
-      CO_TRY_VOID(co_await split_metadata(desk, random_.between(2, 3)));
+      CO_TRY_VOID(co_await split_metadata(clients, random_.between(2, 3)));
       partitioned_ = true;
     }
-    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    CO_TRY_VOID(co_await clients.client.make_directory("/top", false, std::nullopt));
     for (uint32_t i = 0; i < kOrphanDrillFiles; ++i) {
       const std::string path = fmt::format("/top/file-{}", i);
       const uint64_t size = random_.between(100, 9'000);
-      CO_TRY_VOID(co_await stage_.put(desk, path, size, {.pack = false, .size = size}));
+      CO_TRY_VOID(co_await fixture_.put(clients, path, size, {.pack = false, .size = size}));
     }
     co_return Result<void>();
   }
 
-  Task<Result<void>> remove_half(OperatorClients desk) {
+  Task<Result<void>> remove_half(OperatorClients clients) {
     for (uint32_t i = 0; i < kOrphanDrillFiles; i += 2)
-      CO_TRY_VOID(co_await stage_.remove(desk, fmt::format("/top/file-{}", i)));
+      CO_TRY_VOID(co_await fixture_.remove(clients, fmt::format("/top/file-{}", i)));
     co_return Result<void>();
   }
 
@@ -80,27 +80,27 @@ class OrphanDrill {
   bool make_orphans() {
     const auto fullest = std::ranges::max_element(
         disks_, {}, [](const DurableDisk* disk) { return disk->files().size(); });
-    Host& absent = *stage_.cluster().find((*fullest)->name());
+    Host& absent = *fixture_.cluster().find((*fullest)->name());
     absent.power_off();
     if (!step("removes files", &OrphanDrill::remove_half)) return false;
-    stage_.world().run_for(kUntilGivenUp);
+    fixture_.world().run_for(kUntilGivenUp);
     for (const Orphan& orphan : find_orphans(census_.state(), disks_)) {
-      ++stage_.tally()[orphan.has_row ? "drill_orphans_moved" : "drill_orphans_without_row"];
-      stage_.tally()["drill_orphans_in_groups"] += partitioned_ ? 1 : 0;
+      ++fixture_.tally()[orphan.has_row ? "drill_orphans_moved" : "drill_orphans_without_row"];
+      fixture_.tally()["drill_orphans_in_groups"] += partitioned_ ? 1 : 0;
     }
     absent.boot();
     if (random_.chance(2, 3)) return outdate_orders(absent);
-    stage_.world().run_for(std::chrono::milliseconds(random_.below(kLastFaultWithinMs)));
-    const std::vector<Host*>& metadata = stage_.cluster().metadata();
-    stage_.cluster().restart(random_.chance(1, 3) ? absent
-                                                  : *metadata[random_.below(metadata.size())]);
+    fixture_.world().run_for(std::chrono::milliseconds(random_.below(kLastFaultWithinMs)));
+    const std::vector<Host*>& metadata = fixture_.cluster().metadata();
+    fixture_.cluster().restart(random_.chance(1, 3) ? absent
+                                                    : *metadata[random_.below(metadata.size())]);
     return true;
   }
 
   // The server's orders to delete its orphans are delayed, until repair has put some of these very
   // shards there again.
   bool outdate_orders(Host& late) {
-    World& world = stage_.world();
+    World& world = fixture_.world();
     late.hold_up(kOrderHeldUp, kNever);
     const Instant deadline = world.now() + kOrphansDeletedWithin;
     while (late.hold_ups_met(kOrderHeldUp) == 0 && world.now() < deadline &&
@@ -114,7 +114,7 @@ class OrphanDrill {
       world.run_for(kUntilGivenUp);
       const std::vector<chunk::ShardName> left = moved_from(late);
       for (const chunk::ShardName& name : moved)
-        stage_.tally()["drill_orders_outdated"] += std::ranges::count(left, name) == 0 ? 1 : 0;
+        fixture_.tally()["drill_orders_outdated"] += std::ranges::count(left, name) == 0 ? 1 : 0;
       holder->boot();
     }
     late.hold_up(kOrderHeldUp, world.now());
@@ -135,30 +135,30 @@ class OrphanDrill {
   Host* holder_of(const chunk::ShardName& name) {
     const std::vector<HeldShard> held = census_.held_shards();
     const auto found = std::ranges::find(held, name, &HeldShard::name);
-    return found == held.end() ? nullptr : stage_.cluster().find(found->disk->name());
+    return found == held.end() ? nullptr : fixture_.cluster().find(found->disk->name());
   }
 
   bool has_every_shard() {
     for (const HeldShard& shard : census_.held_shards())
       if (!shard.disk->find(std::string(kShardsFolder) + chunk::file_name(shard.name)))
-        stage_.violations().add(Oracle::kDurability, "{} is in use on {}, and was deleted there",
-                                chunk::describe(shard.name), shard.disk->name());
-    return stage_.violations().empty();
+        fixture_.violations().add(Oracle::kDurability, "{} is in use on {}, and was deleted there",
+                                  chunk::describe(shard.name), shard.disk->name());
+    return fixture_.violations().empty();
   }
 
   bool await_deletion() {
-    const Instant deadline = stage_.world().now() + kOrphansDeletedWithin;
+    const Instant deadline = fixture_.world().now() + kOrphansDeletedWithin;
     std::vector<Orphan> left;
     do {
-      stage_.world().run_for(kLookAtOrphansEvery);
+      fixture_.world().run_for(kLookAtOrphansEvery);
       left = find_orphans(census_.state(), disks_);
-    } while (!left.empty() && stage_.world().now() < deadline);
-    check_orphans_deleted(left, kOrphansDeletedWithin, stage_.violations());
-    return stage_.violations().empty();
+    } while (!left.empty() && fixture_.world().now() < deadline);
+    check_orphans_deleted(left, kOrphansDeletedWithin, fixture_.violations());
+    return fixture_.violations().empty();
   }
 
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   CensusTaker census_;  // provides the merged state of all groups
   std::deque<ImageDisk> images_;
   std::vector<const DurableDisk*> disks_;

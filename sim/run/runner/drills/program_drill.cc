@@ -35,9 +35,9 @@ Scenario generate_program_scenario(Random& random) {
   return scenario;
 }
 
-Task<> perform_drilled_program(OperatorClients desk, RunContext run, Tally& tally,
+Task<> perform_drilled_program(OperatorClients clients, RunContext run, Tally& tally,
                                bool has_one_machine) {
-  Program program(desk, run, tally);
+  Program program(clients, run, tally);
   program.has_one_machine = has_one_machine;
   co_await program.perform(20ms, [&] { return tally["program_steps"] >= kDrilledProgramSteps; });
 }
@@ -58,27 +58,27 @@ RunResult run_program_drill(uint64_t seed, const RunOptions& options) {
       server.advertise = shared;
       published[shared] = server.listen;
     };
-  DrillFixture stage(seed, scenario.cluster, false, options, tuning);
-  for (const auto& [from, to] : published) stage.world().fabric().forward(from, to);
-  CensusTaker census(stage.cluster(), stage.watch(), stage.violations());
-  ErrorJudge errors(scenario, stage.cluster(), stage.violations());
-  OperationLog operations(stage.cluster(), errors);
-  const RunContext run{scenario, stage.cluster(), stage.violations(), operations, errors};
-  stage.cluster().start();
-  if (!stage.await_whole()) return stage.result();
-  open_desk(stage.cluster(), "program", [&](OperatorClients desk) {
-    return perform_drilled_program(desk, run, stage.tally(), !published.empty());
+  DrillFixture fixture(seed, scenario.cluster, false, options, tuning);
+  for (const auto& [from, to] : published) fixture.world().fabric().forward(from, to);
+  CensusTaker census(fixture.cluster(), fixture.watch(), fixture.violations());
+  ErrorJudge errors(scenario, fixture.cluster(), fixture.violations());
+  OperationLog operations(fixture.cluster(), errors);
+  const RunContext run{scenario, fixture.cluster(), fixture.violations(), operations, errors};
+  fixture.cluster().start();
+  if (!fixture.await_whole()) return fixture.result();
+  boot_operator(fixture.cluster(), "program", [&](OperatorClients clients) {
+    return perform_drilled_program(clients, run, fixture.tally(), !published.empty());
   });
-  while (stage.violations().empty() && !stage.tally().contains("programs_alone")) {
-    stage.world().run_for(2s);
-    census.look(stage.world().now());
+  while (fixture.violations().empty() && !fixture.tally().contains("programs_alone")) {
+    fixture.world().run_for(2s);
+    census.look(fixture.world().now());
     census.log().snapshots().check(census.log().tables());
-    if (stage.world().now() > Instant(kProgramEndsWithin))
-      stage.violations().add(Oracle::kLiveness, "the generated program does not end");
+    if (fixture.world().now() > Instant(kProgramEndsWithin))
+      fixture.violations().add(Oracle::kLiveness, "the generated program does not end");
   }
 
-  stage.world().host("program").crash();
-  return stage.result();
+  fixture.world().host("program").crash();
+  return fixture.result();
 }
 
 }  // namespace dogfs::sim

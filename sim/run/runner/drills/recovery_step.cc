@@ -26,7 +26,7 @@ Result<void> work_until_power_fails(Host& host, const nodes::DirectoryWork& work
 
 }  // namespace
 
-bool recover_by_force(DrillFixture& stage, const std::vector<Host*>& survivors, uint64_t events) {
+bool recover_by_force(DrillFixture& fixture, const std::vector<Host*>& survivors, uint64_t events) {
   std::vector<nodes::SurvivingDirectory> directories;
   directories.reserve(survivors.size());
   for (Host* host : survivors)
@@ -34,14 +34,14 @@ bool recover_by_force(DrillFixture& stage, const std::vector<Host*>& survivors, 
                              return work_until_power_fails(*host, work, events);
                            }});
   auto lines = nodes::recover_cluster(directories, false);
-  if (!lines) ++stage.tally()["drill_recoveries_cut"];
+  if (!lines) ++fixture.tally()["drill_recoveries_cut"];
   events = UINT64_MAX;
   if (!lines) lines = nodes::recover_cluster(directories, false);
   if (!lines) {
-    stage.violations().add(Oracle::kLiveness, "the recovery fails: {}", lines.error());
+    fixture.violations().add(Oracle::kLiveness, "the recovery fails: {}", lines.error());
     return false;
   }
-  for (const std::string& line : *lines) stage.world().trace().act("operator", "{}", line);
+  for (const std::string& line : *lines) fixture.world().trace().act("operator", "{}", line);
   return true;
 }
 

@@ -10,6 +10,6 @@
 namespace dogfs::sim {
 
 // The power fails after `events` simulated events, and then the operator runs the command again.
-bool recover_by_force(DrillFixture& stage, const std::vector<Host*>& survivors, uint64_t events);
+bool recover_by_force(DrillFixture& fixture, const std::vector<Host*>& survivors, uint64_t events);
 
 }  // namespace dogfs::sim

@@ -31,61 +31,61 @@ class RollbackDrill {
  public:
   RollbackDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("rollback drill")),
-        stage_(seed, generate_rollback_shape(random_, secure), false, options) {}
+        fixture_(seed, generate_rollback_shape(random_, secure), false, options) {}
 
   RunResult run() {
     const bool accepts = random_.chance(1, 3);
     if (roll_back(!accepts) && serve_from_copies()) accepts ? accept() : return_to_present();
-    return stage_.result();
+    return fixture_.result();
   }
 
  private:
   std::vector<DiskCopy> copy_metadata() {
     std::vector<DiskCopy> copies;
-    for (Host* host : stage_.cluster().metadata()) copies.emplace_back(host->disk_image());
+    for (Host* host : fixture_.cluster().metadata()) copies.emplace_back(host->disk_image());
     return copies;
   }
 
   void start_metadata_from(const std::vector<DiskCopy>& copies) {
-    const auto& hosts = stage_.cluster().metadata();
+    const auto& hosts = fixture_.cluster().metadata();
     for (size_t i = 0; i < hosts.size(); ++i) copies.at(i).restore_to(*hosts[i]);
     for (Host* host : hosts) host->boot();
   }
 
   bool roll_back(bool logs) {
-    if (!stage_.start(5s) || !stage_.store(2, logs)) return false;
-    old_files_ = stage_.files();
+    if (!fixture_.start(5s) || !fixture_.store(2, logs)) return false;
+    old_files_ = fixture_.files();
     const std::vector<DiskCopy> copies = copy_metadata();
-    if (!stage_.store(static_cast<uint32_t>(random_.between(1, 3)), logs)) return false;
+    if (!fixture_.store(static_cast<uint32_t>(random_.between(1, 3)), logs)) return false;
     // Pauses in half of the runs, so that heartbeats tell chunk servers the newest log position.
     if (random_.chance(1, 2))
-      stage_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
+      fixture_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
     note_shard_files();
-    for (Host* host : stage_.cluster().metadata()) host->power_off();
+    for (Host* host : fixture_.cluster().metadata()) host->power_off();
     present_ = copy_metadata();
     const bool power_fails = random_.chance(1, 2);
-    for (Host* host : stage_.cluster().chunk())
+    for (Host* host : fixture_.cluster().chunk())
       if (power_fails) host->power_off();
-    stage_.watch().on_append([this](GroupId, const raft::Entry& entry) {
-      if (entry.kind != raft::EntryKind::kNormal || entry.index > stage_.watch().committed())
+    fixture_.watch().on_append([this](GroupId, const raft::Entry& entry) {
+      if (entry.kind != raft::EntryKind::kNormal || entry.index > fixture_.watch().committed())
         return;
       if (const auto command = proto::decode_command(entry.payload.text()))
         appended_.insert(operation_name(command->operation));
     });
     start_metadata_from(copies);
-    stage_.world().run_for(std::chrono::milliseconds(random_.below(2) * random_.below(5000)));
-    for (Host* host : stage_.cluster().chunk())
+    fixture_.world().run_for(std::chrono::milliseconds(random_.below(2) * random_.below(5000)));
+    for (Host* host : fixture_.cluster().chunk())
       if (power_fails) host->boot();
-    ++stage_.tally()["drill_rollbacks"];
+    ++fixture_.tally()["drill_rollbacks"];
     return true;
   }
 
   void note_shard_files() {
-    for (const auto& [block, holding] : stage_.status().holdings())
+    for (const auto& [block, holding] : fixture_.status().holdings())
       for (uint32_t i = 0; i < holding.holders.size(); ++i)
         if (holding.holders[i] && !holding.log) {
-          Host* host =
-              stage_.cluster().find(stage_.state().cluster_map().find(holding.holders[i])->name);
+          Host* host = fixture_.cluster().find(
+              fixture_.state().cluster_map().find(holding.holders[i])->name);
           const std::string path =
               std::string(kShardsFolder) + chunk::file_name({block, i, holding.generation});
           shard_files_[{host->name(), path}] = host->disk_image().find_durable(path)->durable();
@@ -95,74 +95,74 @@ class RollbackDrill {
   bool shard_files_are_kept() {
     for (const auto& [place, bytes] : shard_files_) {
       const DiskContent* file =
-          stage_.cluster().find(place.first)->disk_image().find_durable(place.second);
+          fixture_.cluster().find(place.first)->disk_image().find_durable(place.second);
       if (file == nullptr || file->durable() != bytes)
-        stage_.violations().add(Oracle::kRollback, "{} of {} was {} under metadata from old copies",
-                                place.second, place.first,
-                                file == nullptr ? "deleted" : "overwritten");
+        fixture_.violations().add(Oracle::kRollback,
+                                  "{} of {} was {} under metadata from old copies", place.second,
+                                  place.first, file == nullptr ? "deleted" : "overwritten");
     }
-    return stage_.violations().empty();
+    return fixture_.violations().empty();
   }
 
   bool serve_from_copies() {
-    if (!stage_.perform("stores files, unaware of the rollback",
-                        [](OperatorClients desk) { return store_unaware(desk); }))
+    if (!fixture_.perform("stores files, unaware of the rollback",
+                          [](OperatorClients clients) { return store_unaware(clients); }))
       return false;
-    stage_.world().run_for(kOldMetadataServeFor);
+    fixture_.world().run_for(kOldMetadataServeFor);
     return shard_files_are_kept() &&
-           stage_.perform("looks at the status",
-                          [this](OperatorClients desk) { return expect_finding(desk); });
+           fixture_.perform("looks at the status",
+                            [this](OperatorClients clients) { return expect_finding(clients); });
   }
 
   // Writes to the rolled-back cluster. The puts may fail; only their effect on the disks matters.
-  static Task<> store_unaware(OperatorClients desk) {
+  static Task<> store_unaware(OperatorClients clients) {
     for (int i = 0; i < 4; ++i) {
       nodes::MemorySource source(std::string(100'000, 'x'));
       nodes::PutOptions options;
       options.pack = false;
-      (void)co_await desk.client.put("/unaware", source, std::move(options));
-      co_await desk.env.sleep(1s);
+      (void)co_await clients.client.put("/unaware", source, std::move(options));
+      co_await clients.env.sleep(1s);
     }
   }
 
-  Task<> expect_finding(OperatorClients desk) {
-    co_await stage_.status().reports_full_redundancy(desk);
-    if (!stage_.status().last_said().contains("METADATA_ROLLED_BACK"))
-      stage_.violations().add(
+  Task<> expect_finding(OperatorClients clients) {
+    co_await fixture_.status().reports_full_redundancy(clients);
+    if (!fixture_.status().last_said().contains("METADATA_ROLLED_BACK"))
+      fixture_.violations().add(
           Oracle::kRollback, "the metadata are old copies, and the status says: {}",
-          stage_.status().last_said().empty() ? "healthy" : stage_.status().last_said());
+          fixture_.status().last_said().empty() ? "healthy" : fixture_.status().last_said());
   }
 
   void return_to_present() {
     start_metadata_from(present_);
-    if (stage_.await_whole() && stage_.read_everything() && stage_.store(1, true))
-      stage_.read_everything();
+    if (fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, true))
+      fixture_.read_everything();
   }
 
   void accept() {
-    stage_.files() = old_files_;
-    if (!stage_.perform("accepts the rollback",
-                        [this](OperatorClients desk) { return accept_at(desk); }))
+    fixture_.files() = old_files_;
+    if (!fixture_.perform("accepts the rollback",
+                          [this](OperatorClients clients) { return accept_at(clients); }))
       return;
     // The acceptance has committed these entries. The watch counts only the first entry at each
     // index.
     for (const std::string_view name : appended_)
-      ++stage_.tally()[fmt::format("committed.{}", name)];
-    if (!stage_.store(3, true) || !stage_.read_everything()) return;
-    stage_.world().run_for(kOldMetadataServeFor);
+      ++fixture_.tally()[fmt::format("committed.{}", name)];
+    if (!fixture_.store(3, true) || !fixture_.read_everything()) return;
+    fixture_.world().run_for(kOldMetadataServeFor);
     shard_files_are_kept();
   }
 
-  Task<> accept_at(OperatorClients desk) {
-    const auto accepted = co_await desk.admin.accept_rollback();
+  Task<> accept_at(OperatorClients clients) {
+    const auto accepted = co_await clients.admin.accept_rollback();
     if (!accepted)
-      stage_.violations().add(Oracle::kRollback, "the rollback cannot be accepted: {}",
-                              accepted.error());
+      fixture_.violations().add(Oracle::kRollback, "the rollback cannot be accepted: {}",
+                                accepted.error());
   }
 
   std::set<std::string_view> appended_;  // operations at indexes that the lost log had used
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   std::map<std::string, std::string> old_files_;
   std::vector<DiskCopy> present_;
   std::map<std::pair<std::string, std::string>, std::string> shard_files_;  // by host and path

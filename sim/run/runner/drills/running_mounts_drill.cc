@@ -54,17 +54,17 @@ class RunningMountsDrill {
  public:
   RunningMountsDrill(uint64_t seed, const RunOptions& options)
       : random_(Random(seed).fork("running mounts drill")),
-        stage_(seed, generate_office_shape(random_), false, options),
-        loss_(stage_, random_.fork("losses")) {}
+        fixture_(seed, generate_office_shape(random_), false, options),
+        loss_(fixture_, random_.fork("losses")) {}
 
   RunResult run() {
-    if (!stage_.start(2s) || !operate("makes the office", &RunningMountsDrill::make_office))
-      return stage_.result();
+    if (!fixture_.start(2s) || !operate("makes the office", &RunningMountsDrill::make_office))
+      return fixture_.result();
     for (size_t i = 0; i < kOfficeMounts; ++i) {
       mount::MountOptions options{.path = kOffice, .memory_bytes = 16 * limits::kMiB};
       options.timeout = 10s;
       options.leases = random_.chance(3, 4);
-      mounts_.emplace_back(stage_.cluster(), options,
+      mounts_.emplace_back(fixture_.cluster(), options,
                            is_users(i) ? std::optional<std::string>(kOfficeUser) : std::nullopt);
       on(i, [] -> Task<> { co_return; });
     }
@@ -74,7 +74,7 @@ class RunningMountsDrill {
       generate_steps(random_.between(8, 16));
     }
     while (is_sound() && !edits_.empty()) end_edit(edits_.begin()->first);
-    return stage_.result();
+    return fixture_.result();
   }
 
  private:
@@ -90,8 +90,8 @@ class RunningMountsDrill {
     bool must_succeed = true;
   };
 
-  bool is_sound() { return stage_.violations().empty(); }
-  bool is_secure() { return stage_.cluster().keyring().secure(); }
+  bool is_sound() { return fixture_.violations().empty(); }
+  bool is_secure() { return fixture_.cluster().keyring().secure(); }
   bool is_users(size_t mount) { return mount == 0 && is_secure(); }
   static std::string path_of(size_t file) {
     return fmt::format("{}/{}", kOffice, kOfficeFiles.at(file));
@@ -111,12 +111,12 @@ class RunningMountsDrill {
 
   bool operate(std::string_view what,
                Task<Result<void>> (RunningMountsDrill::*work)(OperatorClients)) {
-    return stage_.require_success(Oracle::kErrors, what, std::bind_front(work, this));
+    return fixture_.require_success(Oracle::kErrors, what, std::bind_front(work, this));
   }
   void await_job(size_t mount) {
     if (!mounts_[mount].finish())
-      stage_.violations().add(Oracle::kLiveness, "a call on {} does not end",
-                              mounts_[mount].name());
+      fixture_.violations().add(Oracle::kLiveness, "a call on {} does not end",
+                                mounts_[mount].name());
   }
   void on(size_t mount, DrilledMount::Job job) {
     if (!is_sound()) return;
@@ -125,16 +125,16 @@ class RunningMountsDrill {
   }
   Task<> keep_outcome(posix::SystemCall<std::string> made) { outcome_ = co_await std::move(made); }
   Text call(Place at, std::string_view what, std::function<posix::SystemCall<std::string>()> make) {
-    stage_.world().trace().act(mounts_[at.first].name(), "{} {}", what, path_of(at.second));
-    ++stage_.tally()["drill_mount_calls"];
+    fixture_.world().trace().act(mounts_[at.first].name(), "{} {}", what, path_of(at.second));
+    ++fixture_.tally()["drill_mount_calls"];
     outcome_ = std::unexpected(EIO);
     on(at.first, [this, make = std::move(make)] { return keep_outcome(make()); });
     return outcome_;
   }
   void blame(Oracle oracle, Place at, std::string_view what) {
     if (is_sound())
-      stage_.violations().add(oracle, "{} on {}: {}", path_of(at.second), mounts_[at.first].name(),
-                              what);
+      fixture_.violations().add(oracle, "{} on {}: {}", path_of(at.second),
+                                mounts_[at.first].name(), what);
   }
   static std::string told(const Text& text) {
     if (!text) return fmt::format("errno {}", text.error());
@@ -145,26 +145,27 @@ class RunningMountsDrill {
 
   // --- The operator ---
 
-  Task<Result<void>> make_office(OperatorClients desk) {
-    if (random_.chance(1, 3)) CO_TRY_VOID(co_await split_metadata(desk, random_.between(2, 3)));
+  Task<Result<void>> make_office(OperatorClients clients) {
+    if (random_.chance(1, 3)) CO_TRY_VOID(co_await split_metadata(clients, random_.between(2, 3)));
     for (size_t file = 0; file < kOfficeFiles.size(); ++file) {
       const std::string path = path_of(file);
       const std::string directory = path.substr(0, path.rfind('/'));
-      CO_TRY_VOID(co_await desk.client.make_directory(directory, true, std::nullopt));
+      CO_TRY_VOID(co_await clients.client.make_directory(directory, true, std::nullopt));
       const std::string text = new_text();
       nodes::MemorySource source(text);
-      CO_TRY_VOID(co_await desk.client.put(path, source, {}));
+      CO_TRY_VOID(co_await clients.client.put(path, source, {}));
     }
-    CO_TRY_VOID(co_await desk.client.set_attributes(
+    CO_TRY_VOID(co_await clients.client.set_attributes(
         {.path = path_of(kPrivateOfficeFile), .owner = "bob", .mode = 0600}));
     if (!is_secure()) co_return Result<void>();
-    CO_TRY_VOID(co_await create_user(desk.env, desk.client, kOfficeUser, ""));
+    CO_TRY_VOID(co_await create_user(clients.env, clients.client, kOfficeUser, ""));
     rights_ = random_.chance(2, 3) ? OfficeRights::kAdministrator : OfficeRights::kUser;
-    co_return co_await store_rights(desk);
+    co_return co_await store_rights(clients);
   }
 
-  Task<Result<void>> store_rights(OperatorClients desk) {
-    nodes::Users users(desk.env, desk.client, Keyring::root().secret, Keyring::root().access_key);
+  Task<Result<void>> store_rights(OperatorClients clients) {
+    nodes::Users users(clients.env, clients.client, Keyring::root().secret,
+                       Keyring::root().access_key);
     const trust::ClientCredentials key = Keyring::credentials_of(kOfficeUser);
     if (rights_ == OfficeRights::kNoKey) co_return co_await users.remove_key(key.access_key);
     CO_TRY_VOID(co_await users.change_user(kOfficeUser, [this](nodes::User& user) {
@@ -180,22 +181,22 @@ class RunningMountsDrill {
   }
 
   // Also checks that a version never names two texts.
-  Task<Result<void>> read_present(OperatorClients desk, size_t file, Text* text) {
+  Task<Result<void>> read_present(OperatorClients clients, size_t file, Text* text) {
     const std::string path = path_of(file);
-    const auto before = co_await desk.client.stat(path);
+    const auto before = co_await clients.client.stat(path);
     if (!before && before.error().is(Code::kNotFound)) co_return Result<void>();
     CO_TRY_VOID(before);
     nodes::MemorySink sink;
-    CO_TRY_VOID(co_await desk.client.get(path, sink, {}));
-    CO_TRY(after, co_await desk.client.stat(path));
+    CO_TRY_VOID(co_await clients.client.get(path, sink, {}));
+    CO_TRY(after, co_await clients.client.stat(path));
     *text = sink.bytes;
     const metadata::FileVersion version = after.attributes.version();
     if (version != before->attributes.version()) co_return Result<void>();
     const std::string& known =
         versions_.try_emplace({version.file, version.changes}, sink.bytes).first->second;
     if (known != sink.bytes)
-      stage_.violations().add(Oracle::kPosixModel, "{} has {}, under the version that named {}",
-                              path, told(*text), told(known));
+      fixture_.violations().add(Oracle::kPosixModel, "{} has {}, under the version that named {}",
+                                path, told(*text), told(known));
     co_return Result<void>();
   }
 
@@ -203,8 +204,9 @@ class RunningMountsDrill {
   Text present(size_t file) {
     Text text = std::unexpected(ENOENT);
     if (is_sound())
-      stage_.require_success(Oracle::kErrors, "reads a file",
-                             [&](OperatorClients desk) { return read_present(desk, file, &text); });
+      fixture_.require_success(Oracle::kErrors, "reads a file", [&](OperatorClients clients) {
+        return read_present(clients, file, &text);
+      });
     for (const auto& [place, tag] : forbidden_tags_)
       if (text && text->contains(tag))
         blame(Oracle::kPosixModel, place,
@@ -224,8 +226,8 @@ class RunningMountsDrill {
     if (!is_sound() || !operate("changes the user's rights", &RunningMountsDrill::store_rights))
       return;
     for (auto& [place, edit] : edits_) edit.must_succeed &= place.first != 0;
-    stage_.world().run_for(kRightsCountWithin);
-    ++stage_.tally()["drill_mount_rights_changed"];
+    fixture_.world().run_for(kRightsCountWithin);
+    ++fixture_.tally()["drill_mount_rights_changed"];
     for (size_t file = 0; file < kOfficeFiles.size(); ++file)
       if (random_.chance(2, 3)) look({0, file});
   }
@@ -248,16 +250,16 @@ class RunningMountsDrill {
                            (place.first != 0 || rights_ == kept_rights);
       for (const std::string& tag : edit.tags)
         if (edit.is_outdated) forbidden_tags_.emplace(place, tag);
-      stage_.tally()["drill_edits_outdated"] += edit.is_outdated ? 1 : 0;
+      fixture_.tally()["drill_edits_outdated"] += edit.is_outdated ? 1 : 0;
     }
     rights_ = kept_rights;
     may_lack_diary_ = diary_ != nullptr;
     for (size_t mount = 0; mount < kOfficeMounts; ++mount)
       mounts_[mount].begin([=, this] { return work_in_outage(mount); });
-    stage_.world().run_for(std::chrono::milliseconds(random_.between(3000, 15'000)));
+    fixture_.world().run_for(std::chrono::milliseconds(random_.between(3000, 15'000)));
     if (!loss_.resume()) return;
     for (size_t mount = 0; mount < kOfficeMounts; ++mount) await_job(mount);
-    stage_.world().run_for(kRightsCountWithin);
+    fixture_.world().run_for(kRightsCountWithin);
   }
 
   // --- The programs ---
@@ -281,7 +283,7 @@ class RunningMountsDrill {
         if (kind >= 10) begin_edit(at);
       }
       if (random_.chance(1, 4))
-        stage_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
+        fixture_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
     }
   }
 
@@ -306,7 +308,7 @@ class RunningMountsDrill {
   // After a lost write, reads of the file fail on that mount while its writer has it open.
   void judge_read(Place at, const Text& seen) {
     if (is_refused(at) && seen) blame(Oracle::kRights, at, "it is read without the right");
-    stage_.tally()["drill_mount_reads_refused"] += is_refused(at) ? 1 : 0;
+    fixture_.tally()["drill_mount_reads_refused"] += is_refused(at) ? 1 : 0;
     if (is_refused(at) || (!seen && seen.error() == EIO && edits_.contains(at))) return;
     if (const Text truth = present(at.second); seen != truth)
       blame(Oracle::kPosixModel, at,
@@ -327,7 +329,7 @@ class RunningMountsDrill {
   }
 
   void look_through(Place at) {
-    stage_.world().run_for(kAttributesExpireAfter);
+    fixture_.world().run_for(kAttributesExpireAfter);
     const Edit& edit = edits_.at(at);
     const Text seen = call(at, "rereads", [&] { return read_all(at, edit.file); });
     if (seen && is_refused(at) && edit.tags.empty())
@@ -419,13 +421,14 @@ class RunningMountsDrill {
     if (const auto appended = co_await append_record(record); !appended) {
       diary_ = nullptr;
       if (!may_fail)
-        stage_.violations().add(Oracle::kErrors, "an append to /diary fails: {}", appended.error());
+        fixture_.violations().add(Oracle::kErrors, "an append to /diary fails: {}",
+                                  appended.error());
       co_return;
     }
     nodes::MemorySink sink;
     if (!co_await client.get("/diary", sink, {}) || !sink.bytes.ends_with(record))
-      stage_.violations().add(Oracle::kDurability, "/diary lacks the acknowledged record {}",
-                              record);
+      fixture_.violations().add(Oracle::kDurability, "/diary lacks the acknowledged record {}",
+                                record);
   }
   void append_to_diary() {
     on(kOfficeMounts - 1, [this] { return append_and_read(); });
@@ -442,7 +445,7 @@ class RunningMountsDrill {
   }
 
   Random random_;
-  DrillFixture stage_;
+  DrillFixture fixture_;
   HistoryLoss loss_;
   std::deque<DrilledMount> mounts_;
   OfficeRights rights_ = OfficeRights::kAdministrator;

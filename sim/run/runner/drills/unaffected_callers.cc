@@ -24,17 +24,17 @@ std::string folder_path(const std::string& folder) {
   return fmt::format("/{}/{}", kFolderBucket, folder);
 }
 
-Task<Result<void>> run_errand(OperatorClients desk, nodes::ObjectStore& objects, CallerTask errand,
-                              std::string folder, std::string name) {
+Task<Result<void>> run_errand(OperatorClients clients, nodes::ObjectStore& objects,
+                              CallerTask errand, std::string folder, std::string name) {
   if (errand == CallerTask::kListing) {
-    CO_TRY_VOID(co_await desk.client.list(folder_path(folder), "", 4));
+    CO_TRY_VOID(co_await clients.client.list(folder_path(folder), "", 4));
     co_return Result<void>();
   }
   nodes::MemorySource source(
       std::string(errand == CallerTask::kPackedPut ? 2 * kFolderInlineBytes : 8, 'x'));
   if (errand == CallerTask::kObjectPut) {
     nodes::ObjectRequest request{kFolderBucket, fmt::format("{}/{}", folder, name)};
-    nodes::ObjectBody body(desk.env, source, {});
+    nodes::ObjectBody body(clients.env, source, {});
     const auto put = co_await objects.put(request, body, {});
     if (!put) co_return fail(nodes::from_s3(put.error()));
     co_return Result<void>();
@@ -42,8 +42,8 @@ Task<Result<void>> run_errand(OperatorClients desk, nodes::ObjectStore& objects,
   nodes::PutOptions options;
   options.overwrite = true;
   options.pack = true;
-  CO_TRY_VOID(co_await desk.client.put(fmt::format("{}/{}", folder_path(folder), name), source,
-                                       std::move(options)));
+  CO_TRY_VOID(co_await clients.client.put(fmt::format("{}/{}", folder_path(folder), name), source,
+                                          std::move(options)));
   co_return Result<void>();
 }
 
@@ -51,7 +51,7 @@ Task<Result<void>> UnaffectedCallers::warm_up() {
   for (const std::string& folder : folders_) {
     for (int tries = 1;; ++tries) {
       const auto done =
-          co_await run_errand(desk_, objects_, CallerTask::kPackedPut, folder, "first");
+          co_await run_errand(clients_, objects_, CallerTask::kPackedPut, folder, "first");
       if (done) break;
       if (tries == kWarmUpsMax) co_return done;
     }
@@ -61,8 +61,8 @@ Task<Result<void>> UnaffectedCallers::warm_up() {
 
 Task<Result<uint64_t>> UnaffectedCallers::measure(Duration length) {
   done_ = 0;
-  const Instant end = desk_.env.now() + length;
-  co_await nursery(desk_.env, [&](Nursery& children) {
+  const Instant end = clients_.env.now() + length;
+  co_await nursery(clients_.env, [&](Nursery& children) {
     for (uint32_t i = 0; i < kUnaffectedCallers; ++i) children.spawn(call(i, end));
     return children.join();
   });
@@ -73,12 +73,12 @@ Task<Result<uint64_t>> UnaffectedCallers::measure(Duration length) {
 Task<> UnaffectedCallers::call(uint32_t caller, Instant end) {
   const std::string& folder =
       folders_[caller % 3 > 0 ? 0 : 1 + (caller / 3) % (folders_.size() - 1)];
-  Instant due = desk_.env.now() + kErrandEvery * caller / kUnaffectedCallers;
-  for (; due < end && desk_.env.now() < end; due += kErrandEvery) {
-    co_await desk_.env.sleep_until(due);
-    auto done = co_await run_errand(desk_, objects_, kErrands.at(caller % kErrands.size()), folder,
-                                    fmt::format("file-{}", caller));
-    if (done && desk_.env.now() <= end) ++done_;
+  Instant due = clients_.env.now() + kErrandEvery * caller / kUnaffectedCallers;
+  for (; due < end && clients_.env.now() < end; due += kErrandEvery) {
+    co_await clients_.env.sleep_until(due);
+    auto done = co_await run_errand(clients_, objects_, kErrands.at(caller % kErrands.size()),
+                                    folder, fmt::format("file-{}", caller));
+    if (done && clients_.env.now() <= end) ++done_;
     if (!done && failure_) failure_ = fail(done.error().in(folder_path(folder)));
   }
 }

@@ -24,15 +24,15 @@ enum class CallerTask : uint8_t { kInlinePut, kObjectPut, kPackedPut, kListing }
 // Returns "/top/FOLDER".
 std::string folder_path(const std::string& folder);
 // Performs one operation: a put of the file `name` in `folder`, or a listing of `folder`.
-Task<Result<void>> run_errand(OperatorClients desk, nodes::ObjectStore& objects, CallerTask errand,
-                              std::string folder, std::string name);
+Task<Result<void>> run_errand(OperatorClients clients, nodes::ObjectStore& objects,
+                              CallerTask errand, std::string folder, std::string name);
 
 class UnaffectedCallers {
  public:
   // Two thirds of the callers use the first folder.
-  UnaffectedCallers(OperatorClients desk, nodes::ObjectStore& objects,
+  UnaffectedCallers(OperatorClients clients, nodes::ObjectStore& objects,
                     std::vector<std::string> folders)
-      : desk_(desk), objects_(objects), folders_(std::move(folders)) {}
+      : clients_(clients), objects_(objects), folders_(std::move(folders)) {}
 
   // Sends unmeasured requests, so that the client finds the leaders and opens its small-file packs.
   Task<Result<void>> warm_up();
@@ -42,7 +42,7 @@ class UnaffectedCallers {
  private:
   Task<> call(uint32_t caller, Instant end);
 
-  const OperatorClients desk_;
+  const OperatorClients clients_;
   nodes::ObjectStore& objects_;
   const std::vector<std::string> folders_;
   uint64_t done_ = 0;

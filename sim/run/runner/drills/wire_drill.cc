@@ -46,7 +46,7 @@ WireTransfer generate_wire_transfer(Random& random, bool puts, bool many) {
 RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape> network,
                          const RunOptions& options) {
   Random random = Random(seed).fork("wire drill");
-  WireFixture stage(seed, generate_wire_cluster(random, secure), options);
+  WireFixture fixture(seed, generate_wire_cluster(random, secure), options);
   const WirePlace steady{.link = network ? client_link_in(*network) : generate_client_link(random)};
   // Requests that were sized for the fast link exceed their timeouts once the bandwidth drops.
   WirePlace narrowing{.link = steady.link, .later_link = steady.link};
@@ -61,43 +61,43 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
        generate_wire_transfer(random, true, random.chance(1, 2))},
       {{.link = *narrowing.later_link},
        generate_wire_transfer(random, false, random.chance(1, 2))}};
-  if (!stage.start()) return stage.drill().result();
+  if (!fixture.start()) return fixture.drill().result();
   for (const auto& [place, transfer] : steps) {
-    WireRecord record = stage.transfer(place, transfer);
+    WireRecord record = fixture.transfer(place, transfer);
     // Allows twice the bytes: when bandwidth drops, the client suspects slow servers and sends
     // hedged reads, which may duplicate all of so short a transfer.
     if (place.later_link && !transfer.puts) record.bytes_needed *= 2;
-    check_wire(record, stage.drill().violations());
-    ++stage.drill().tally()["wire_transfers"];
+    check_wire(record, fixture.drill().violations());
+    ++fixture.drill().tally()["wire_transfers"];
   }
-  return stage.drill().result();
+  return fixture.drill().result();
 }
 
 RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options) {
   Random random = Random(seed).fork("sites drill");
   const auto sites = static_cast<uint32_t>(random.between(2, 3));
-  WireFixture stage(
+  WireFixture fixture(
       seed,
       {.metadata = 1, .chunk = sites, .policy = fmt::format("rep-{}", sites), .secure = secure},
       options);
-  if (!stage.start()) return stage.drill().result();
+  if (!fixture.start()) return fixture.drill().result();
   // Reads from each site in turn, so that a fixed order of replicas cannot pass by luck.
-  for (Host* near : stage.drill().cluster().chunk()) {
-    WirePlace place{.afar = stage.drill().cluster().chunk(),
+  for (Host* near : fixture.drill().cluster().chunk()) {
+    WirePlace place{.afar = fixture.drill().cluster().chunk(),
                     .distance = generate_duration(random, 5ms, 60ms)};
     std::erase(place.afar, near);
     const uint64_t bytes = limits::kKiB * (random.chance(1, 2) ? random.between(64, 256) : 1100);
     const WireRecord record =
-        stage.transfer(place, {.by = static_cast<TransferInterface>(random.below(3)),
-                               .files = 4,
-                               .file_bytes = bytes,
-                               .warm_ups = 3,
-                               .warm_up_bytes = bytes});
-    check_wire(record, stage.drill().violations());
-    check_near_reads(record, stage.drill().violations());
-    ++stage.drill().tally()["wire_near_reads"];
+        fixture.transfer(place, {.by = static_cast<TransferInterface>(random.below(3)),
+                                 .files = 4,
+                                 .file_bytes = bytes,
+                                 .warm_ups = 3,
+                                 .warm_up_bytes = bytes});
+    check_wire(record, fixture.drill().violations());
+    check_near_reads(record, fixture.drill().violations());
+    ++fixture.drill().tally()["wire_near_reads"];
   }
-  return stage.drill().result();
+  return fixture.drill().result();
 }
 
 }  // namespace dogfs::sim

@@ -74,18 +74,18 @@ WireTransfer transfer_for(const NetworkRun& run, NetworkWork work) {
   return transfer;
 }
 
-WireRecord record_network_work(WireFixture& stage, const NetworkRun& run, NetworkWork work) {
+WireRecord record_network_work(WireFixture& fixture, const NetworkRun& run, NetworkWork work) {
   const WirePlace place{
       .link = {run.bytes_per_second, run.bytes_per_second, run.round_trip / 2, run.queue}};
   if (work == NetworkWork::kFreshStat)
-    return stage.measure(place,
-                         [&](Env& env) { return stat_as_command(env, stage.client_options()); });
-  if (work != NetworkWork::kPlainTcp) return stage.transfer(place, transfer_for(run, work));
+    return fixture.measure(
+        place, [&](Env& env) { return stat_as_command(env, fixture.client_options()); });
+  if (work != NetworkWork::kPlainTcp) return fixture.transfer(place, transfer_for(run, work));
   const Address address{"plain-sender", 1};
-  Host& sender = stage.drill().world().add_host(address.host, {});
+  Host& sender = fixture.drill().world().add_host(address.host, {});
   sender.boot_with([&](Env& env) { return send_plain_bytes(env, address, run.large_bytes); });
-  return stage.measure(place,
-                       [&](Env& env) { return fetch_plain_bytes(env, address, run.large_bytes); });
+  return fixture.measure(
+      place, [&](Env& env) { return fetch_plain_bytes(env, address, run.large_bytes); });
 }
 
 }  // namespace
@@ -93,12 +93,12 @@ WireRecord record_network_work(WireFixture& stage, const NetworkRun& run, Networ
 Result<NetworkMeasurement> simulate_network(const NetworkRun& run, NetworkWork work) {
   TRY_VOID(placement::Policy::parse(run.policy));
   const RunOptions options;
-  WireFixture stage(kNetworkRunSeed, {.chunk = run.chunk_servers, .policy = run.policy}, options);
+  WireFixture fixture(kNetworkRunSeed, {.chunk = run.chunk_servers, .policy = run.policy}, options);
   // The client's link models the whole round trip, so the base latency is negligible.
-  stage.drill().world().fabric().set_options({.latency_min = 20us, .latency_max = 50us});
+  fixture.drill().world().fabric().set_options({.latency_min = 20us, .latency_max = 50us});
   WireRecord record;
-  if (stage.start()) record = record_network_work(stage, run, work);
-  if (const Violations& violations = stage.drill().violations(); !violations.empty())
+  if (fixture.start()) record = record_network_work(fixture, run, work);
+  if (const Violations& violations = fixture.drill().violations(); !violations.empty())
     record.refusal = violations.kept().front().text;
   if (record.refusal)
     return fail(Code::kUnavailable, "the simulated work failed: {}", *record.refusal);

@@ -24,8 +24,8 @@ ClusterShape wire_shape(const WireCluster& cluster) {
   return shape;
 }
 
-Task<Result<void>> make_moved_directory(OperatorClients desk) {
-  CO_TRY_VOID(co_await desk.client.make_directory(std::string(kMovedDirectory), true, {}));
+Task<Result<void>> make_moved_directory(OperatorClients clients) {
+  CO_TRY_VOID(co_await clients.client.make_directory(std::string(kMovedDirectory), true, {}));
   co_return Result<void>();
 }
 

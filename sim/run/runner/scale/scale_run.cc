@@ -37,72 +37,74 @@ bool leaders_are_spread(const nodes::GroupsView& view) {
 class ScaleRun {
  public:
   explicit ScaleRun(const ScaleShape& shape)
-      : shape_(shape), stage_(shape.seed, cluster_of(shape), true, options_) {}
+      : shape_(shape), fixture_(shape.seed, cluster_of(shape), true, options_) {}
 
   Result<ScaleMeasurements> run() {
-    stage_.cluster().start();
-    stage_.world().run_for(5s);
+    fixture_.cluster().start();
+    fixture_.world().run_for(5s);
     if (step("splits the metadata", &ScaleRun::spread_groups)) measure();
-    if (stage_.violations().empty()) step("counts the files", &ScaleRun::count_files);
-    if (stage_.violations().empty()) return figures_;
-    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+    if (fixture_.violations().empty()) step("counts the files", &ScaleRun::count_files);
+    if (fixture_.violations().empty()) return figures_;
+    return fail(Code::kCorrupt, "{}", fixture_.violations().kept().front().text);
   }
 
  private:
   enum class Phase : uint8_t { kPreparing, kCreating, kOver };
 
   bool step(std::string_view what, Task<Result<void>> (ScaleRun::*work)(OperatorClients)) {
-    return stage_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
+    return fixture_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
   }
 
-  Task<Result<void>> spread_groups(OperatorClients desk) {
+  Task<Result<void>> spread_groups(OperatorClients clients) {
     figures_.groups = shape_.servers + (shape_.servers > kRootKeepsNamesUpTo ? 1 : 0);
-    CO_TRY_VOID(co_await split_metadata(desk, figures_.groups));
-    CO_TRY_VOID(
-        co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
+    CO_TRY_VOID(co_await split_metadata(clients, figures_.groups));
+    CO_TRY_VOID(co_await nodes::wait_for_groups(clients.env, clients.admin, 300s,
+                                                nodes::groups_are_settled));
     // A timeout is ignored: unevenly spread leaders should show in the measurement.
-    (void)co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilLeadersAreSpread,
+    (void)co_await nodes::wait_for_groups(clients.env, clients.admin, kUntilLeadersAreSpread,
                                           leaders_are_spread);
-    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    CO_TRY_VOID(co_await clients.client.make_directory("/top", false, std::nullopt));
     co_return Result<void>();
   }
 
-  Task<> work_as_program(OperatorClients desk, uint32_t number) {
+  Task<> work_as_program(OperatorClients clients, uint32_t number) {
     const std::string directory = fmt::format("/top/program-{}", number);
-    if (const auto made = co_await desk.client.make_directory(directory, false, {}); !made)
-      stage_.violations().add(Oracle::kLiveness, "{}: {}", directory, made.error());
-    co_await create(desk, directory + "/first");
+    if (const auto made = co_await clients.client.make_directory(directory, false, {}); !made)
+      fixture_.violations().add(Oracle::kLiveness, "{}: {}", directory, made.error());
+    co_await create(clients, directory + "/first");
     ++ready_;
-    while (phase_ == Phase::kPreparing) co_await desk.env.sleep(kScaleLookEvery);
-    co_await nursery(desk.env, [&](Nursery& workers) {
-      for (uint32_t i = 0; i < shape_.in_flight; ++i) workers.spawn(keep_creating(desk, directory));
+    while (phase_ == Phase::kPreparing) co_await clients.env.sleep(kScaleLookEvery);
+    co_await nursery(clients.env, [&](Nursery& workers) {
+      for (uint32_t i = 0; i < shape_.in_flight; ++i)
+        workers.spawn(keep_creating(clients, directory));
       return workers.join();
     });
     --ready_;
   }
 
-  Task<> keep_creating(OperatorClients desk, std::string directory) {
-    while (phase_ == Phase::kCreating && stage_.violations().empty())
-      co_await create(desk, fmt::format("{}/file-{:019}", directory, begun_++));
+  Task<> keep_creating(OperatorClients clients, std::string directory) {
+    while (phase_ == Phase::kCreating && fixture_.violations().empty())
+      co_await create(clients, fmt::format("{}/file-{:019}", directory, begun_++));
   }
 
-  Task<> create(OperatorClients desk, std::string path) {
+  Task<> create(OperatorClients clients, std::string path) {
     nodes::MemorySource source{std::string()};
     nodes::PutOptions options;
     options.size = 0;
-    if (const auto put = co_await desk.client.put(path, source, std::move(options)))
+    if (const auto put = co_await clients.client.put(path, source, std::move(options)))
       ++created_;
     else
-      stage_.violations().add(Oracle::kLiveness, "{}: {}", path, put.error());
+      fixture_.violations().add(Oracle::kLiveness, "{}: {}", path, put.error());
   }
 
   void await_programs(uint32_t ready) {
-    while (ready_ != ready && stage_.violations().empty()) stage_.world().run_for(kScaleLookEvery);
+    while (ready_ != ready && fixture_.violations().empty())
+      fixture_.world().run_for(kScaleLookEvery);
   }
 
   std::vector<Duration> spent() {
     std::vector<Duration> times;
-    for (Host* server : stage_.cluster().metadata())
+    for (Host* server : fixture_.cluster().metadata())
       times.push_back(server->process()->processor()->spent());
     return times;
   }
@@ -110,22 +112,22 @@ class ScaleRun {
   void measure() {
     const uint32_t programs = shape_.programs_per_server * shape_.servers;
     for (uint32_t number = 0; number < programs; ++number) {
-      Host& host = stage_.cluster().add_client();
+      Host& host = fixture_.cluster().add_client();
       host.set_main([this, number](Env& env) {
         return run_as_operator(
-            env, stage_.cluster().client_options(),
-            [this, number](OperatorClients desk) { return work_as_program(desk, number); });
+            env, fixture_.cluster().client_options(),
+            [this, number](OperatorClients clients) { return work_as_program(clients, number); });
       });
       host.boot();
     }
     await_programs(programs);
-    for (Host* server : stage_.cluster().metadata())
+    for (Host* server : fixture_.cluster().metadata())
       server->process()->model_processor(kMetadataProcessor);
     phase_ = Phase::kCreating;
-    stage_.world().run_for(kScaleWarmUp);
+    fixture_.world().run_for(kScaleWarmUp);
     const uint64_t created = created_;
     const std::vector<Duration> before = spent();
-    stage_.world().run_for(shape_.measured);
+    fixture_.world().run_for(shape_.measured);
     figures_.creates = created_ - created;
     const std::vector<Duration> after = spent();
     for (size_t i = 0; i < after.size(); ++i) {
@@ -137,16 +139,16 @@ class ScaleRun {
     await_programs(0);
   }
 
-  Task<Result<void>> count_files(OperatorClients desk) {
-    CO_TRY(status, co_await desk.client.cluster_status());
+  Task<Result<void>> count_files(OperatorClients clients) {
+    CO_TRY(status, co_await clients.client.cluster_status());
     if (status.counters.files == created_) co_return Result<void>();
     co_return fail(Code::kCorrupt, "{} files were created, and the cluster counts {}", created_,
                    status.counters.files);
   }
 
   const ScaleShape shape_;
-  const RunOptions options_{};  // must outlive `stage_`
-  DrillFixture stage_;
+  const RunOptions options_{};  // must outlive `fixture_`
+  DrillFixture fixture_;
   Phase phase_ = Phase::kPreparing;
   uint32_t ready_ = 0;  // programs that have their directory, and have not ended
   uint64_t begun_ = 0;

@@ -52,22 +52,22 @@ class TrafficRun {
  public:
   explicit TrafficRun(const TrafficShape& shape)
       : shape_(shape),
-        stage_(shape.seed, shape_of_traffic(shape), true, options_,
-               {.metadata = tune_for_traffic, .chunk = {}}) {}
+        fixture_(shape.seed, shape_of_traffic(shape), true, options_,
+                 {.metadata = tune_for_traffic, .chunk = {}}) {}
 
   Result<TrafficMeasurements> run() {
-    stage_.cluster().start();
-    stage_.world().run_for(5s);
+    fixture_.cluster().start();
+    fixture_.world().run_for(5s);
     if (step("splits the metadata", &TrafficRun::spread_groups) && add_chunk_servers() &&
         step("stores files", &TrafficRun::fill))
       measure();
-    if (stage_.violations().empty()) return figures_;
-    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+    if (fixture_.violations().empty()) return figures_;
+    return fail(Code::kCorrupt, "{}", fixture_.violations().kept().front().text);
   }
 
  private:
   bool step(std::string_view what, Task<Result<void>> (TrafficRun::*work)(OperatorClients)) {
-    return stage_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
+    return fixture_.require_success(Oracle::kLiveness, what, std::bind_front(work, this));
   }
 
   bool leaders_are_even(const nodes::GroupsView& view) const {
@@ -78,50 +78,50 @@ class TrafficRun {
     return nodes::groups_are_settled(view);
   }
 
-  Task<Result<void>> spread_groups(OperatorClients desk) {
-    CO_TRY_VOID(co_await split_metadata(desk, shape_.groups));
-    CO_TRY_VOID(
-        co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
+  Task<Result<void>> spread_groups(OperatorClients clients) {
+    CO_TRY_VOID(co_await split_metadata(clients, shape_.groups));
+    CO_TRY_VOID(co_await nodes::wait_for_groups(clients.env, clients.admin, 300s,
+                                                nodes::groups_are_settled));
     // A timeout is ignored: unevenly spread leaders should show in the measurement.
     (void)co_await nodes::wait_for_groups(
-        desk.env, desk.admin, kUntilLeadersAreEven,
+        clients.env, clients.admin, kUntilLeadersAreEven,
         [this](const nodes::GroupsView& view) { return leaders_are_even(view); });
-    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    CO_TRY_VOID(co_await clients.client.make_directory("/top", false, std::nullopt));
     co_return Result<void>();
   }
 
   bool add_chunk_servers() {
-    for (Host* host : stage_.cluster().chunk())
+    for (Host* host : fixture_.cluster().chunk())
       if (!host->up()) host->boot();
-    stage_.world().run_for(kUntilReportsAreIn);
-    return stage_.violations().empty();
+    fixture_.world().run_for(kUntilReportsAreIn);
+    return fixture_.violations().empty();
   }
 
-  Task<Result<void>> put(OperatorClients desk) {
+  Task<Result<void>> put(OperatorClients clients) {
     std::string path = fmt::format("/top/file-{}", begun_++);
     nodes::MemorySource source(std::string(kTrafficFileBytes, 'x'));
     nodes::PutOptions options;
     options.pack = false;
     options.size = kTrafficFileBytes;
-    CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
+    CO_TRY_VOID(co_await clients.client.put(path, source, std::move(options)));
     stored_.push_back(std::move(path));
     co_return Result<void>();
   }
 
   // Stores as many files as there are chunk servers, so that each server gets some shards.
-  Task<Result<void>> fill(OperatorClients desk) {
-    while (stored_.size() < shape_.chunk) CO_TRY_VOID(co_await put(desk));
+  Task<Result<void>> fill(OperatorClients clients) {
+    while (stored_.size() < shape_.chunk) CO_TRY_VOID(co_await put(clients));
     co_return Result<void>();
   }
 
   // Replaces the newest file, so that the old files stay to be repaired. A put may fail while the
   // dead servers still count as live.
-  Task<> keep_replacing(OperatorClients desk) {
-    for (;; co_await desk.env.sleep(kTrafficPutEvery)) {
+  Task<> keep_replacing(OperatorClients clients) {
+    for (;; co_await clients.env.sleep(kTrafficPutEvery)) {
       const std::string path = std::move(stored_.back());
       stored_.pop_back();
-      (void)co_await desk.client.remove(path, false, true);
-      while (!co_await put(desk)) co_await desk.env.sleep(kTrafficPutEvery);
+      (void)co_await clients.client.remove(path, false, true);
+      while (!co_await put(clients)) co_await clients.env.sleep(kTrafficPutEvery);
       ++figures_.puts;
     }
   }
@@ -129,7 +129,7 @@ class TrafficRun {
   using ShardFiles = std::set<std::pair<uint32_t, std::string>>;  // by host and path
   ShardFiles shard_files() {
     ShardFiles files;
-    for (Host* host : stage_.cluster().chunk())
+    for (Host* host : fixture_.cluster().chunk())
       for (const std::string& path : ImageDisk(host->name(), host->disk_image()).files())
         if (path.starts_with(kShardsFolder)) files.emplace(host->id(), path);
     return files;
@@ -148,7 +148,7 @@ class TrafficRun {
   }
 
   void measure() {
-    Cluster& cluster = stage_.cluster();
+    Cluster& cluster = fixture_.cluster();
     for (const Host* host : cluster.chunk()) chunk_hosts_.insert(host->id());
     for (const Host* host : cluster.metadata())
       counted_[host->id()] = {.name = host->name(), .leads_root = host == cluster.leader()};
@@ -157,21 +157,21 @@ class TrafficRun {
     for (uint32_t i = 0; i < kTrafficPrograms; ++i) {
       Host& host = cluster.add_client();
       host.set_main([this](Env& env) {
-        return run_as_operator(env, stage_.cluster().client_options(),
-                               [this](OperatorClients desk) { return keep_replacing(desk); });
+        return run_as_operator(env, fixture_.cluster().client_options(),
+                               [this](OperatorClients clients) { return keep_replacing(clients); });
       });
       host.boot();
     }
     ShardFiles last = shard_files();
-    stage_.world().fabric().on_send([this](const Transmission& sent) { count(sent); });
+    fixture_.world().fabric().on_send([this](const Transmission& sent) { count(sent); });
     // Counts deleted shards by a scan every second, which sees each during its grace period.
     for (Duration passed{}; passed < kTrafficMeasured; passed += 1s) {
-      stage_.world().run_for(1s);
+      fixture_.world().run_for(1s);
       ShardFiles now = shard_files();
       for (const auto& file : last) figures_.shards_deleted += now.contains(file) ? 0 : 1;
       last = std::move(now);
     }
-    stage_.world().fabric().on_send({});
+    fixture_.world().fabric().on_send({});
     for (const auto& [host, server] : counted_) figures_.servers.push_back(server);
   }
 
@@ -182,7 +182,7 @@ class TrafficRun {
   std::set<uint32_t> chunk_hosts_;
   std::map<uint32_t, TrafficMeasurements::Server> counted_;  // by host
   TrafficMeasurements figures_;
-  DrillFixture stage_;  // last: its programs refer to the members above
+  DrillFixture fixture_;  // last: its programs refer to the members above
 };
 
 }  // namespace

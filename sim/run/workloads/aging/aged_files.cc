@@ -40,12 +40,12 @@ Task<> demand_aged_read(RunContext run, Env& env, std::string subject,
   }
 }
 
-AgedFiles::AgedFiles(const RunContext& run, OperatorClients desk)
+AgedFiles::AgedFiles(const RunContext& run, OperatorClients clients)
     : run_(run),
       aging_(run.scenario.aging),
-      env_(desk.env),
-      client_(desk.client),
-      random_(desk.env.random().fork("aged files")),
+      env_(clients.env),
+      client_(clients.client),
+      random_(clients.env.random().fork("aged files")),
       directories_(8 + aging_.files / 1000) {}
 
 Task<> AgedFiles::repeat(size_t times, std::function<Task<>()> work) {

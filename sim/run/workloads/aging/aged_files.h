@@ -25,7 +25,7 @@ Task<> demand_aged_read(RunContext run, Env& env, std::string subject,
 
 class AgedFiles {
  public:
-  AgedFiles(const RunContext& run, OperatorClients desk);
+  AgedFiles(const RunContext& run, OperatorClients clients);
 
   // These three methods retry until they succeed.
   Task<> make_directories();

@@ -21,23 +21,23 @@ constexpr uint32_t kAgedBackupsKept = 2;
 
 }  // namespace
 
-AgedServices::AgedServices(const RunContext& run, OperatorClients desk, Tally& figures)
+AgedServices::AgedServices(const RunContext& run, OperatorClients clients, Tally& figures)
     : run_(run),
-      desk_(desk),
+      clients_(clients),
       figures_(figures),
-      random_(desk.env.random().fork("aged services")),
-      site_(desk, kAgingHost, run, site_figures_) {}
+      random_(clients.env.random().fork("aged services")),
+      site_(clients, kAgingHost, run, site_figures_) {}
 
 Task<> AgedServices::begin() {
   const metadata::CreateBucket bucket{.name = std::string(kAgedObjects).substr(1), .labels = {}};
-  for (;; co_await desk_.env.sleep(kAgedRetryPause)) {
-    const auto made = co_await desk_.client.change_objects(bucket);
+  for (;; co_await clients_.env.sleep(kAgedRetryPause)) {
+    const auto made = co_await clients_.client.change_objects(bucket);
     if (made || made.error().is(Code::kExists)) co_return;
   }
 }
 
 Task<> AgedServices::work_month() {
-  co_await nursery(desk_.env, [this](Nursery& children) {
+  co_await nursery(clients_.env, [this](Nursery& children) {
     children.spawn(serve_gateway());
     return change_objects();
   });
@@ -47,9 +47,9 @@ Task<> AgedServices::work_month() {
   nodes::ClientOptions client = run_.machines.client_options();
   mount::tune_client(options, client);
   client.asker = {.root = true};
-  co_await run_as_operator(desk_.env, client,
-                           [&](OperatorClients desk) { return serve_mount(desk, options); });
-  co_await nursery(desk_.env, [this](Nursery& children) {
+  co_await run_as_operator(clients_.env, client,
+                           [&](OperatorClients clients) { return serve_mount(clients, options); });
+  co_await nursery(clients_.env, [this](Nursery& children) {
     children.spawn(site_.proxy.serve(children));
     return back_up();
   });
@@ -60,7 +60,7 @@ Task<> AgedServices::serve_gateway() {
   options.listen = run_.machines.gateway_address(kAgingHost);
   options.client = run_.machines.client_options();
   options.s3.keys = {posix::visitor_key()};
-  nodes::Gateway gateway(desk_.env, std::move(options));
+  nodes::Gateway gateway(clients_.env, std::move(options));
   std::ignore = co_await gateway.run();
 }
 
@@ -68,8 +68,8 @@ Task<> AgedServices::serve_gateway() {
 Task<> AgedServices::change_objects() {
   const Aging& aging = run_.scenario.aging;
   const uint64_t keys = 2 + aging.files / 50;
-  co_await desk_.env.sleep(kAgedRetryPause);  // until the gateway listens
-  GatewayConnection connection(desk_.env, run_.machines.gateway_address(kAgingHost));
+  co_await clients_.env.sleep(kAgedRetryPause);  // until the gateway listens
+  GatewayConnection connection(clients_.env, run_.machines.gateway_address(kAgingHost));
   for (uint64_t i = 0; i < keys / 2; ++i) {
     const bool puts = random_.chance(4, 5);
     nodes::S3Request request{.method = puts ? "PUT" : "DELETE",
@@ -84,8 +84,8 @@ Task<> AgedServices::change_objects() {
   }
 }
 
-Task<> AgedServices::serve_mount(OperatorClients desk, mount::MountOptions options) {
-  posix::Kernel kernel(desk.env, desk.client, std::move(options));
+Task<> AgedServices::serve_mount(OperatorClients clients, mount::MountOptions options) {
+  posix::Kernel kernel(clients.env, clients.client, std::move(options));
   std::ignore = co_await kernel.serve([&] { return overwrite_pages(kernel); });
 }
 
@@ -119,7 +119,7 @@ Task<> AgedServices::back_up() {
 Task<Result<void>> AgedServices::compare() {
   for (const auto& [path, bytes] : objects_) {
     nodes::MemorySink sink;
-    CO_TRY_VOID(co_await desk_.client.get(path, sink, {}));
+    CO_TRY_VOID(co_await clients_.client.get(path, sink, {}));
     if (sink.bytes != bytes.text())
       run_.violations.add(Oracle::kWrongBytes, "{} has other bytes than were stored", path);
   }
@@ -127,17 +127,17 @@ Task<Result<void>> AgedServices::compare() {
   std::string written;
   for (const auto& [offset, bytes] : pages_) written += bytes.text();
   nodes::MemorySink sink;
-  CO_TRY_VOID(co_await desk_.client.get(fmt::format("/{}", kAgedDatabase), sink, {}));
+  CO_TRY_VOID(co_await clients_.client.get(fmt::format("/{}", kAgedDatabase), sink, {}));
   if (sink.bytes != written)
     run_.violations.add(Oracle::kWrongBytes, "the database lacks pages that its mount has synced");
   co_return Result<void>();
 }
 
 Task<> AgedServices::read_all() {
-  co_await demand_aged_read(run_, desk_.env, "an object or the database",
+  co_await demand_aged_read(run_, clients_.env, "an object or the database",
                             [this] { return compare(); });
   if (site_.acknowledged().empty()) co_return;
-  co_await nursery(desk_.env, [this](Nursery& children) {
+  co_await nursery(clients_.env, [this](Nursery& children) {
     children.spawn(site_.proxy.serve(children));
     return site_.check_store();
   });

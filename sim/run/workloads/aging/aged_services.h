@@ -18,7 +18,7 @@ inline constexpr const char* kAgingHost = "aging-checker";
 
 class AgedServices {
  public:
-  AgedServices(const RunContext& run, OperatorClients desk, Tally& figures);
+  AgedServices(const RunContext& run, OperatorClients clients, Tally& figures);
 
   // Creates the bucket, and retries until that succeeds.
   Task<> begin();
@@ -30,13 +30,13 @@ class AgedServices {
  private:
   Task<> serve_gateway();
   Task<> change_objects();
-  Task<> serve_mount(OperatorClients desk, mount::MountOptions options);
+  Task<> serve_mount(OperatorClients clients, mount::MountOptions options);
   Task<> overwrite_pages(posix::Kernel& kernel);
   Task<> back_up();
   Task<Result<void>> compare();
 
   const RunContext& run_;
-  OperatorClients desk_;
+  OperatorClients clients_;
   Tally& figures_;
   Random random_;
   Tally site_figures_;  // kept apart, since they would count for the floors of the backup workload

@@ -43,33 +43,33 @@ std::vector<metadata::ScheduleSnapshots> AgedSnapshots::schedules() const {
 }
 
 Task<> AgedSnapshots::begin() {
-  for (;; co_await desk_.env.sleep(kAgedRetryPause)) {
-    const auto made =
-        co_await nodes::create_tree_snapshot(desk_.client, {kLastingDirectory, kLastingSnapshot});
+  for (;; co_await clients_.env.sleep(kAgedRetryPause)) {
+    const auto made = co_await nodes::create_tree_snapshot(clients_.client,
+                                                           {kLastingDirectory, kLastingSnapshot});
     if (made || made.error().is(Code::kExists)) break;
   }
   for (const metadata::ScheduleSnapshots& schedule : schedules())
-    while (!co_await procedures::schedule_snapshots(desk_.client, schedule))
-      co_await desk_.env.sleep(kAgedRetryPause);
+    while (!co_await procedures::schedule_snapshots(clients_.client, schedule))
+      co_await clients_.env.sleep(kAgedRetryPause);
 }
 
 // An empty path stands for all directories of the aging workload.
 Task<Result<void>> AgedSnapshots::delete_snapshots(std::string path) {
-  CO_TRY(all, co_await nodes::list_tree_snapshots(desk_.client));
+  CO_TRY(all, co_await nodes::list_tree_snapshots(clients_.client));
   for (const metadata::TreeSnapshot& snapshot : all)
     if (path.empty() ? snapshot.path.starts_with("/aged-") : snapshot.path == path)
-      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk_.client, snapshot.number, true));
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(clients_.client, snapshot.number, true));
   co_return Result<void>();
 }
 
 Task<> AgedSnapshots::make_room() {
-  while (!co_await delete_snapshots(kAgedDirectory)) co_await desk_.env.sleep(kAgedRetryPause);
+  while (!co_await delete_snapshots(kAgedDirectory)) co_await clients_.env.sleep(kAgedRetryPause);
 }
 
 Task<Result<void>> AgedSnapshots::check_lasting() {
   CO_TRY(snapshot,
-         co_await nodes::find_tree_snapshot(desk_.client, kLastingDirectory, kLastingSnapshot));
-  const auto reader = desk_.client.at_snapshot(snapshot.number);
+         co_await nodes::find_tree_snapshot(clients_.client, kLastingDirectory, kLastingSnapshot));
+  const auto reader = clients_.client.at_snapshot(snapshot.number);
   CO_TRY(listing, co_await list_aged_tree(*reader, snapshot.path));
   for (const nodes::StoredFile& file : listing) {
     nodes::MemorySink sink;
@@ -82,15 +82,15 @@ Task<Result<void>> AgedSnapshots::check_lasting() {
 
 Task<> AgedSnapshots::end() {
   if (run_.scenario.aging.snapshots > 0)
-    co_await demand_aged_read(run_, desk_.env, "the first snapshot",
+    co_await demand_aged_read(run_, clients_.env, "the first snapshot",
                               [this] { return check_lasting(); });
   for (const metadata::ScheduleSnapshots& schedule : schedules())
-    for (;; co_await desk_.env.sleep(kAgedRetryPause)) {
+    for (;; co_await clients_.env.sleep(kAgedRetryPause)) {
       const auto removed =
-          co_await procedures::remove_schedule(desk_.client, {.name = schedule.directory});
+          co_await procedures::remove_schedule(clients_.client, {.name = schedule.directory});
       if (removed || removed.error().is(Code::kNotFound)) break;
     }
-  while (!co_await delete_snapshots("")) co_await desk_.env.sleep(kAgedRetryPause);
+  while (!co_await delete_snapshots("")) co_await clients_.env.sleep(kAgedRetryPause);
 }
 
 // A cut file is a prefix of its content, so the longest file of a content counts.
@@ -107,13 +107,13 @@ void AgedSnapshots::count(const Listing& listing, std::map<uint64_t, uint64_t>& 
 Task<Result<uint64_t>> AgedSnapshots::needed_bytes() {
   std::map<uint64_t, uint64_t> needs;  // by the seed of a content, or else the id of a file
   for (const char* path : {"/", "/.trash"}) {
-    CO_TRY(live, co_await list_aged_tree(desk_.client, path));
+    CO_TRY(live, co_await list_aged_tree(clients_.client, path));
     count(live, needs);
   }
-  CO_TRY(all, co_await nodes::list_tree_snapshots(desk_.client));
+  CO_TRY(all, co_await nodes::list_tree_snapshots(clients_.client));
   for (const metadata::TreeSnapshot& snapshot : all) {
     if (!listed_.contains(snapshot.number)) {
-      const auto reader = desk_.client.at_snapshot(snapshot.number);
+      const auto reader = clients_.client.at_snapshot(snapshot.number);
       CO_TRY(listing, co_await list_aged_tree(*reader, snapshot.path));
       listed_[snapshot.number] = std::move(listing);
     }

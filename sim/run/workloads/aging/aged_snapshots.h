@@ -15,8 +15,8 @@ namespace dogfs::sim {
 
 class AgedSnapshots {
  public:
-  AgedSnapshots(const RunContext& run, OperatorClients desk, const AgedFiles& files)
-      : run_(run), desk_(desk), files_(files) {}
+  AgedSnapshots(const RunContext& run, OperatorClients clients, const AgedFiles& files)
+      : run_(run), clients_(clients), files_(files) {}
 
   // Schedules snapshots. Also takes a lasting snapshot of one directory, whose files share their
   // packs with all other directories. These three methods retry until they succeed.
@@ -40,7 +40,7 @@ class AgedSnapshots {
   void count(const Listing& listing, std::map<uint64_t, uint64_t>& needs) const;
 
   const RunContext& run_;
-  OperatorClients desk_;
+  OperatorClients clients_;
   const AgedFiles& files_;
   std::map<metadata::SnapshotNumber, Listing> listed_;
 };

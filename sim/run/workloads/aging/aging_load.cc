@@ -44,7 +44,8 @@ class AgingLoad final : public WorkloadRun {
         fixed_bytes_(kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks) {}
 
   void start() override {
-    open_desk(run_.machines, kAgingHost, [this](OperatorClients desk) { return live(desk); });
+    boot_operator(run_.machines, kAgingHost,
+                  [this](OperatorClients clients) { return live(clients); });
   }
   void stop() override { stopped_ = true; }
   void verify() override { verifying_ = true; }
@@ -57,18 +58,18 @@ class AgingLoad final : public WorkloadRun {
   // A check that describes a remaining problem, or returns "" if there is none.
   using ConditionCheck = std::function<Task<std::string>()>;
 
-  Task<> live(OperatorClients desk) {
-    AgedFiles files(run_, desk);
-    AgedSnapshots snapshots(run_, desk, files);
-    AgedServices services(run_, desk, figures_);
+  Task<> live(OperatorClients clients) {
+    AgedFiles files(run_, clients);
+    AgedSnapshots snapshots(run_, clients, files);
+    AgedServices services(run_, clients, figures_);
     co_await files.make_directories();
     co_await files.store_missing();
     if (aging_.services) co_await services.begin();
     if (aging_.snapshots > 0) co_await snapshots.begin();
     for (uint32_t month = 1; month <= aging_.months; ++month) {
       for (int i = 0; i < kSkipsPerMonth; ++i)
-        co_await skip(desk.env, kAgingMonth / kSkipsPerMonth);
-      if (month == aging_.full_in) co_await live_with_full_disks(desk.env, files, snapshots);
+        co_await skip(clients.env, kAgingMonth / kSkipsPerMonth);
+      if (month == aging_.full_in) co_await live_with_full_disks(clients.env, files, snapshots);
       if (month == aging_.policy_in && !aging_.policy.empty()) {
         co_await files.convert(*placement::Policy::parse(aging_.policy));
         ++figures_["aging_conversions"];
@@ -77,13 +78,14 @@ class AgingLoad final : public WorkloadRun {
       if (aging_.services) co_await services.work_month();
       ++figures_["aging_months"];
     }
-    while (!verifying_) co_await desk.env.sleep(100ms);
-    co_await demand(desk.env, [&] { return check_space_ledger(desk.client); });
-    co_await try_conversions(desk);
-    co_await demand(desk.env, [&] { return check_with_snapshots(snapshots); }, aging_.trash);
+    while (!verifying_) co_await clients.env.sleep(100ms);
+    co_await demand(clients.env, [&] { return check_space_ledger(clients.client); });
+    co_await try_conversions(clients);
+    co_await demand(clients.env, [&] { return check_with_snapshots(snapshots); }, aging_.trash);
     co_await services.read_all();
     co_await snapshots.end();
-    co_await demand(desk.env, [&] { return check_steady_state(desk.client, files); }, aging_.trash);
+    co_await demand(
+        clients.env, [&] { return check_steady_state(clients.client, files); }, aging_.trash);
     co_await files.read_all();
     figures_["aging_runs_with_groups"] = cluster_.partitioned() ? 1 : 0;
     verified_ = true;
@@ -91,7 +93,7 @@ class AgingLoad final : public WorkloadRun {
 
   // The trials need the trash, the disks and the conversions for themselves, as only these runs
   // have.
-  Task<> try_conversions(OperatorClients desk) {
+  Task<> try_conversions(OperatorClients clients) {
     using enum ConversionTrials::Trial;
     const auto usual = *placement::Policy::parse(cluster_.shape().policy);
     const auto large = placement::Policy::parse(fmt::format("rep-{}", usual.parity_shards() + 2));
@@ -101,7 +103,7 @@ class AgingLoad final : public WorkloadRun {
     std::vector chosen{aging_.services ? kOwnRateAndCancel : kBusyClients};
     if (!cluster_.partitioned()) chosen.push_back(kLowSpace);
     if (aging_.trash > 0s) chosen.push_back(kRemovedTree);
-    ConversionTrials trials(run_, desk, usual, *large);
+    ConversionTrials trials(run_, clients, usual, *large);
     for (const ConversionTrials::Trial trial : chosen)
       if (run_.violations.empty() && co_await trials.run(trial)) ++figures_["conversion_trials"];
   }

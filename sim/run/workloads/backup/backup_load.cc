@@ -36,8 +36,8 @@ class BackupLoad final : public WorkloadRun {
 
   void start() override {
     for (const std::string tree : kBackedUpTrees)
-      open_desk(run_.machines, tree + "-backups",
-                [this, tree](OperatorClients desk) { return administer(desk, tree); });
+      boot_operator(run_.machines, tree + "-backups",
+                    [this, tree](OperatorClients clients) { return administer(clients, tree); });
   }
   void faults_end() override { is_stopped_ = true; }
   void verify() override { is_healed_ = true; }
@@ -47,16 +47,16 @@ class BackupLoad final : public WorkloadRun {
   }
 
  private:
-  Task<> administer(OperatorClients desk, std::string tree) {
-    BackupSite site(desk, tree + "-backups", run_, tally_);
+  Task<> administer(OperatorClients clients, std::string tree) {
+    BackupSite site(clients, tree + "-backups", run_, tally_);
     const std::string top = "/backed-up-" + tree;
     const auto rounds = standby_rounds(site, top, tree == "bucket");
-    co_await nursery(desk.env, [&](Nursery& children) {
+    co_await nursery(clients.env, [&](Nursery& children) {
       children.spawn(site.proxy.serve(children));
       return run_rounds(site, *rounds, top);
     });
-    co_await run_.errors.insist(desk.env, "the removal of backed-up trees",
-                                [&] { return remove_backed_up_trees(desk.client, top); });
+    co_await run_.errors.insist(clients.env, "the removal of backed-up trees",
+                                [&] { return remove_backed_up_trees(clients.client, top); });
     ++ended_;
   }
 

@@ -38,10 +38,10 @@ BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
   site.proxy.inject(faults.proxy ? *faults.proxy : ProxyFault::generate(site.env.random()));
 }
 
-BackupSite::BackupSite(OperatorClients desk, const std::string& host, const RunContext& run,
+BackupSite::BackupSite(OperatorClients clients, const std::string& host, const RunContext& run,
                        Tally& figures)
-    : env(desk.env),
-      client(desk.client),
+    : env(clients.env),
+      client(clients.client),
       violations(run.violations),
       errors(run.errors),
       tally(figures),

@@ -27,7 +27,8 @@ struct CommandFaults {
 
 class BackupSite {
  public:
-  BackupSite(OperatorClients desk, const std::string& host, const RunContext& run, Tally& figures);
+  BackupSite(OperatorClients clients, const std::string& host, const RunContext& run,
+             Tally& figures);
 
   // One backup command's connection to the store, with the faults injected into that command.
   struct Connection {

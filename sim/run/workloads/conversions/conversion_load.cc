@@ -43,8 +43,8 @@ class ConversionLoad final : public WorkloadRun {
         usual_(*placement::Policy::parse(run.scenario.cluster.policy)) {}
 
   void faults_begin() override {
-    open_desk(run_.machines, "conversion-operator",
-              [this](OperatorClients desk) { return work(desk); });
+    boot_operator(run_.machines, "conversion-operator",
+                  [this](OperatorClients clients) { return work(clients); });
   }
   void faults_end() override { stopping_ = true; }
   void verify() override { verifying_ = true; }
@@ -89,41 +89,41 @@ class ConversionLoad final : public WorkloadRun {
     return scenario.lasting.empty() || scenario.cluster.chunk > usual_.width() ? policy : usual_;
   }
 
-  Task<bool> convert(OperatorClients desk, std::string path, placement::Policy policy,
+  Task<bool> convert(OperatorClients clients, std::string path, placement::Policy policy,
                      std::optional<uint64_t> rate = {}) {
-    co_return co_await run_.errors.watch("a change of policy",
-                                         desk.client.set_layout(path, {.policy = policy}, false)) &&
+    co_return co_await run_.errors.watch(
+        "a change of policy", clients.client.set_layout(path, {.policy = policy}, false)) &&
         co_await run_.errors.watch("a conversion",
-                                   procedures::convert_tree(desk.client, path, rate));
+                                   procedures::convert_tree(clients.client, path, rate));
   }
 
-  Task<> work(OperatorClients desk) {
+  Task<> work(OperatorClients clients) {
     const placement::Policy strong = generate_policy(true);
     for (const char* path : {kNeverConverted, kConvertedTree})
-      while (!stopping_ && !co_await desk.client.make_directory(path, true, strong))
-        co_await desk.env.sleep(500ms);
+      while (!stopping_ && !co_await clients.client.make_directory(path, true, strong))
+        co_await clients.env.sleep(500ms);
     while (!stopping_) {
-      co_await add_files(desk);
-      co_await join_aged_file(desk.client);
+      co_await add_files(clients);
+      co_await join_aged_file(clients.client);
       const auto rate = random_.chance(1, 4) ? std::optional(random_.below(4) << 16) : std::nullopt;
       if (random_.chance(1, 3))
-        co_await convert(desk, "/", generate_root_policy(), rate);
+        co_await convert(clients, "/", generate_root_policy(), rate);
       else
-        co_await convert(desk, kConvertedTree, generate_policy(random_.chance(1, 2)), rate);
-      co_await pause_and_race_rewriter(desk);
+        co_await convert(clients, kConvertedTree, generate_policy(random_.chance(1, 2)), rate);
+      co_await pause_and_race_rewriter(clients);
       if (random_.chance(1, 3) && co_await procedures::cancel_conversion(
-                                      desk.client, random_.chance(1, 3) ? "/" : kConvertedTree))
+                                      clients.client, random_.chance(1, 3) ? "/" : kConvertedTree))
         ++figures_["conversions_cancelled"];
       check_strength();
     }
-    while (!verifying_) co_await desk.env.sleep(200ms);
-    co_await finish(desk);
+    while (!verifying_) co_await clients.env.sleep(200ms);
+    co_await finish(clients);
     verified_ = true;
   }
 
   // A file is checked only if the outcomes of all its changes are known.
-  Task<> add_files(OperatorClients desk) {
-    nodes::Client& client = desk.client;
+  Task<> add_files(OperatorClients clients) {
+    nodes::Client& client = clients.client;
     if (!co_await client.make_directory(kConvertedFiles, true, {})) co_return;
     for (const uint64_t length : std::array<uint64_t, 3>{1500, 9000, 30'000}) {
       const bool copied = length == 9000;
@@ -157,21 +157,21 @@ class ConversionLoad final : public WorkloadRun {
 
   // Where inline files move to blocks, the rewriter's commits may wait for the end of the pause.
   // Files are truncated just before, so the rewriter has read outdated bytes.
-  Task<> pause_and_race_rewriter(OperatorClients desk) {
+  Task<> pause_and_race_rewriter(OperatorClients clients) {
     const Instant end = run_.machines.now() + run_.scenario.convert_every + kTruncationsWithin;
     const bool holds_up = run_.scenario.within_budget && run_.scenario.cluster.cold_after > 0s &&
                           end < Instant(run_.scenario.faults_until) && random_.chance(1, 2);
     for (Host* host : run_.simulation->cluster.chunk())
       if (holds_up) host->hold_up(nodes::kRewriteHeldUp, end);
-    co_await pause_unless(desk.env, run_.scenario.convert_every, [this] { return stopping_; });
+    co_await pause_unless(clients.env, run_.scenario.convert_every, [this] { return stopping_; });
     if (!holds_up) co_return;
     for (const auto before = files_; const auto& [path, file] : before) {
       if (run_.machines.now() >= end || !random_.chance(1, row_of(file).is_inline() ? 2 : 8))
         continue;
       const std::string bytes = file.bytes.substr(0, file.bytes.size() - file.bytes.size() / 10);
       files_.erase(path);
-      if (co_await run_.errors.watch("a truncation", desk.client.truncate(path, bytes.size())))
-        co_await remember(desk.client, path, bytes);
+      if (co_await run_.errors.watch("a truncation", clients.client.truncate(path, bytes.size())))
+        co_await remember(clients.client, path, bytes);
     }
   }
 
@@ -255,46 +255,46 @@ class ConversionLoad final : public WorkloadRun {
   }
 
   // A cluster that stays short of servers converts nothing, but must still serve reads.
-  Task<> finish(OperatorClients desk) {
+  Task<> finish(OperatorClients clients) {
     if (!run_.scenario.expect.durable || files_.empty()) co_return;
     const Cluster& cluster = run_.simulation->cluster;
     const bool whole = tables().settings().settings.cluster_version >= metadata::kAgingVersion &&
                        std::ranges::none_of(cluster.chunk(),
                                             [&](Host* host) { return cluster.is_excused(*host); });
     const placement::Policy policy = generate_policy(false);
-    while (whole && !(co_await convert(desk, kConvertedTree, policy) &&
-                      co_await procedures::convert_tree(desk.client, "/")))
-      co_await desk.env.sleep(500ms);
-    for (const Instant end = desk.env.now() + kRewrittenWithin; whole;) {
-      co_await desk.env.sleep(500ms);
+    while (whole && !(co_await convert(clients, kConvertedTree, policy) &&
+                      co_await procedures::convert_tree(clients.client, "/")))
+      co_await clients.env.sleep(500ms);
+    for (const Instant end = clients.env.now() + kRewrittenWithin; whole;) {
+      co_await clients.env.sleep(500ms);
       check_strength();
       const std::string left = find_unfinished(policy);
-      if (!left.empty() && desk.env.now() < end) continue;
+      if (!left.empty() && clients.env.now() < end) continue;
       if (!left.empty()) run_.violations.add(Oracle::kRedundancy, "in a healed cluster {}", left);
       ++figures_["conversions_judged"];
       break;
     }
-    for (int order = 0; whole && order < 2; ++order) co_await join_aged_file(desk.client);
-    co_await read_all(desk);
+    for (int order = 0; whole && order < 2; ++order) co_await join_aged_file(clients.client);
+    co_await read_all(clients);
   }
 
-  Task<std::string> bytes_at(OperatorClients desk, std::string path) {
-    for (;; co_await desk.env.sleep(500ms))
+  Task<std::string> bytes_at(OperatorClients clients, std::string path) {
+    for (;; co_await clients.env.sleep(500ms))
       if (nodes::MemorySink sink;
-          co_await run_.errors.watch("a get", desk.client.get(path, sink, {})))
+          co_await run_.errors.watch("a get", clients.client.get(path, sink, {})))
         co_return sink.bytes;
   }
 
-  Task<> read_all(OperatorClients desk) {
+  Task<> read_all(OperatorClients clients) {
     for (const auto& [path, file] : files_) {
-      if (co_await bytes_at(desk, path) != file.bytes)
+      if (co_await bytes_at(clients, path) != file.bytes)
         run_.violations.add(Oracle::kWrongBytes, "{} has other bytes after its rewriting", path);
       const metadata::FileRow row = row_of(file);
       if (row.changes != file.attributes.changes || row.modified != file.attributes.modified)
         run_.violations.add(Oracle::kLinearizability, "rewriting changed the version of {}", path);
     }
     if (lines_.empty()) co_return;
-    const std::string log = co_await bytes_at(desk, kConvertedLog);
+    const std::string log = co_await bytes_at(clients, kConvertedLog);
     for (const auto& [offset, line] : lines_)
       if (offset > log.size() || log.compare(offset, line.size(), line) != 0)
         run_.violations.add(Oracle::kWrongBytes, "the joined log lacks its line at {}", offset);

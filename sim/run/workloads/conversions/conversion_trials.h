@@ -22,9 +22,9 @@ class ConversionTrials {
   };
 
   // `large` takes more space than `small`.
-  ConversionTrials(const RunContext& run, OperatorClients desk, placement::Policy small,
+  ConversionTrials(const RunContext& run, OperatorClients clients, placement::Policy small,
                    placement::Policy large)
-      : run_(run), env_(desk.env), client_(desk.client), small_(small), large_(large) {}
+      : run_(run), env_(clients.env), client_(clients.client), small_(small), large_(large) {}
 
   // Runs the trial and removes its files. Returns whether it reached a verdict.
   Task<bool> run(Trial trial);

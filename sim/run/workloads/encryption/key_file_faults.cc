@@ -15,12 +15,12 @@ constexpr Duration kAfterKeylessStart = 700ms;
 
 class KeyFileFault {
  public:
-  KeyFileFault(OperatorClients desk, Cluster& cluster, ReadRecord& record)
-      : desk_(desk), cluster_(cluster), files_(cluster.master_key_files()), record_(record) {}
+  KeyFileFault(OperatorClients clients, Cluster& cluster, ReadRecord& record)
+      : clients_(clients), cluster_(cluster), files_(cluster.master_key_files()), record_(record) {}
 
   Task<Result<void>> run() {
     CO_TRY(before, co_await ask_status());
-    Random& random = desk_.env.random();
+    Random& random = clients_.env.random();
     const nodes::GroupMember member = before.members[random.below(before.members.size())];
     Host* const chosen = cluster_.find(member.name);
     if (chosen == nullptr) co_return Result<void>();
@@ -36,15 +36,15 @@ class KeyFileFault {
     if (!allowed && !is_rash) co_return Result<void>();
     for (Host* server : cluster_.metadata())
       if (server == chosen || is_rash) restart(*server);
-    co_await desk_.env.sleep(kAfterKeylessStart);
+    co_await clients_.env.sleep(kAfterKeylessStart);
     CO_TRY_VOID(co_await ask_status());
     co_return Result<void>();
   }
 
  private:
   void corrupt_key_file(const Host& server) {
-    const crypto::Key foreign = desk_.env.secret_key();
-    const bool is_lost = desk_.env.random().chance(1, 2);
+    const crypto::Key foreign = clients_.env.secret_key();
+    const bool is_lost = clients_.env.random().chance(1, 2);
     files_.replace(server, is_lost ? "" : crypto::to_hex(crypto::view(foreign)));
   }
 
@@ -61,7 +61,7 @@ class KeyFileFault {
   // and still runs afterwards, had that key when it answered.
   Task<Result<nodes::GroupView>> ask_status() {
     const MasterKeyFiles before = files_;
-    CO_TRY(group, co_await nodes::examine_metadata(desk_.env, desk_.client, desk_.admin));
+    CO_TRY(group, co_await nodes::examine_metadata(clients_.env, clients_.client, clients_.admin));
     const nodes::KeyInventory& keys = group.master_keys;
     if (keys.needed == 0) co_return fail(Code::kUnavailable, "the leader is new");
     for (const nodes::KeyHolder& holder : keys.holders)
@@ -118,7 +118,7 @@ class KeyFileFault {
   Task<> plan_removal(Host& chosen, uint64_t master) {
     if (!files_.has(chosen, master) || others_have_file(chosen, master)) co_return;
     ++record_.tally["key_mishaps.last_file"];
-    if (co_await desk_.admin.change({.add = {}, .remove = chosen.name(), .dry_run = true}))
+    if (co_await clients_.admin.change({.add = {}, .remove = chosen.name(), .dry_run = true}))
       record_.violations.add(Oracle::kStatus,
                              "{} may be removed, though it has the last file of the master key",
                              chosen.name());
@@ -135,7 +135,7 @@ class KeyFileFault {
     return true;
   }
 
-  const OperatorClients desk_;
+  const OperatorClients clients_;
   Cluster& cluster_;
   MasterKeyFiles& files_;
   ReadRecord& record_;
@@ -143,9 +143,9 @@ class KeyFileFault {
 
 }  // namespace
 
-Task<Result<void>> inject_key_file_fault(OperatorClients desk, Cluster& cluster,
+Task<Result<void>> inject_key_file_fault(OperatorClients clients, Cluster& cluster,
                                          ReadRecord& record) {
-  KeyFileFault injected_fault(desk, cluster, record);
+  KeyFileFault injected_fault(clients, cluster, record);
   co_return co_await injected_fault.run();
 }
 

@@ -8,7 +8,7 @@
 namespace dogfs::sim {
 
 // The caller must restore the key files. Returns an error if the cluster did not answer.
-Task<Result<void>> inject_key_file_fault(OperatorClients desk, Cluster& cluster,
+Task<Result<void>> inject_key_file_fault(OperatorClients clients, Cluster& cluster,
                                          ReadRecord& record);
 
 }  // namespace dogfs::sim

@@ -57,12 +57,12 @@ void KeyLoad::search_disks(const std::vector<std::string>& keys) {
 Task<> KeyLoad::main(Env& env) {
   cluster_.master_key_files().restore();
   return run_as_operator(env, cluster_.client_options(),
-                         [this](OperatorClients desk) { return run_operator(desk); });
+                         [this](OperatorClients clients) { return run_operator(clients); });
 }
 
-Task<> KeyLoad::run_operator(OperatorClients desk) {
-  Env& env = desk.env;
-  nodes::Client& client = desk.client;
+Task<> KeyLoad::run_operator(OperatorClients clients) {
+  Env& env = clients.env;
+  nodes::Client& client = clients.client;
   ErrorJudge& errors = record_.errors;
   if (!set_up_)
     co_await errors.insist(env, "the first encrypted put", [&] { return set_up(client); });
@@ -76,11 +76,11 @@ Task<> KeyLoad::run_operator(OperatorClients desk) {
                                 Code::kPrecondition))
         ++record_.tally["ring_keys_rotated"];
     } else if (act == 1) {
-      if (co_await errors.watch("a master key rotation", rotate_master_key(desk),
+      if (co_await errors.watch("a master key rotation", rotate_master_key(clients),
                                 Code::kPrecondition))
         ++record_.tally["master_keys_rotated"];
     } else if (act == 2) {
-      (void)co_await within(env, kKeyFaultLimit, inject_key_file_fault(desk, cluster_, record_));
+      (void)co_await within(env, kKeyFaultLimit, inject_key_file_fault(clients, cluster_, record_));
       cluster_.master_key_files().restore();
     } else {
       co_await probe_encryption(env, cluster_.client_options(), record_);
@@ -104,9 +104,9 @@ Task<Result<void>> KeyLoad::set_up(nodes::Client& client) {
 }
 
 // Rotates the master key as the manual describes. An interrupted rotation resumes where it was.
-Task<Result<void>> KeyLoad::rotate_master_key(OperatorClients desk) {
-  Env& env = desk.env;
-  nodes::Client& client = desk.client;
+Task<Result<void>> KeyLoad::rotate_master_key(OperatorClients clients) {
+  Env& env = clients.env;
+  nodes::Client& client = clients.client;
   if (new_master_key_.empty()) {
     const crypto::Key key = env.secret_key();
     keys_.emplace_back(crypto::view(key));
@@ -115,11 +115,11 @@ Task<Result<void>> KeyLoad::rotate_master_key(OperatorClients desk) {
     cluster_.master_keys().insert(0, new_master_key_ + '\n');
     if (env.random().chance(1, 2)) {
       (void)co_await within(env, kKeyFaultLimit,
-                            rotate_with_key_fault(desk, std::move(former_text)));
+                            rotate_with_key_fault(clients, std::move(former_text)));
       cluster_.master_key_files().restore();
     }
   }
-  CO_TRY_VOID(co_await nodes::rotate_master_key(env, client, desk.admin, true));
+  CO_TRY_VOID(co_await nodes::rotate_master_key(env, client, clients.admin, true));
   CO_TRY(ring, co_await client.key_ring());
   CO_TRY(masters, encryption::MasterKeys::parse(new_master_key_));
   for (const metadata::RingKey& row : ring.keys) {
@@ -132,18 +132,22 @@ Task<Result<void>> KeyLoad::rotate_master_key(OperatorClients desk) {
 
 // Either the new key overwrites every key file, so that the rotation depends on the servers'
 // memory, or one server is forgotten.
-Task<Result<void>> KeyLoad::rotate_with_key_fault(OperatorClients desk, std::string former_text) {
+Task<Result<void>> KeyLoad::rotate_with_key_fault(OperatorClients clients,
+                                                  std::string former_text) {
   MasterKeyFiles& files = cluster_.master_key_files();
-  if (desk.env.random().chance(1, 2)) {
+  if (clients.env.random().chance(1, 2)) {
     for (const Host* server : cluster_.metadata()) files.replace(*server, new_master_key_);
-    CO_TRY_VOID(co_await nodes::rotate_master_key(desk.env, desk.client, desk.admin, false));
+    CO_TRY_VOID(
+        co_await nodes::rotate_master_key(clients.env, clients.client, clients.admin, false));
     ++record_.tally["master_keys_saved_from_memory"];
     co_return Result<void>();
   }
-  const Host& forgotten = *cluster_.metadata()[desk.env.random().below(cluster_.metadata().size())];
+  const Host& forgotten =
+      *cluster_.metadata()[clients.env.random().below(cluster_.metadata().size())];
   files.replace(forgotten, std::move(former_text));
   ++record_.tally["key_mishaps.forgotten_server"];
-  CO_TRY(rotation, co_await nodes::rotate_master_key(desk.env, desk.client, desk.admin, false));
+  CO_TRY(rotation,
+         co_await nodes::rotate_master_key(clients.env, clients.client, clients.admin, false));
   if (std::ranges::count(rotation.servers, forgotten.name()) > 0 &&
       !files.has(forgotten, rotation.to))
     record_.violations.add(Oracle::kDurability, "the ring was moved to a master key that {} lacks",

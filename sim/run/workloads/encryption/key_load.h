@@ -30,10 +30,10 @@ class KeyLoad {
 
  private:
   Task<> main(Env& env);
-  Task<> run_operator(OperatorClients desk);
+  Task<> run_operator(OperatorClients clients);
   Task<Result<void>> set_up(nodes::Client& client);
-  Task<Result<void>> rotate_master_key(OperatorClients desk);
-  Task<Result<void>> rotate_with_key_fault(OperatorClients desk, std::string former_text);
+  Task<Result<void>> rotate_master_key(OperatorClients clients);
+  Task<Result<void>> rotate_with_key_fault(OperatorClients clients, std::string former_text);
   Task<Result<void>> read_first_file(nodes::Client& client);
   void search_disks(const std::vector<std::string>& keys);
   void keep_searching();

@@ -41,7 +41,8 @@ class EventLoad final : public WorkloadRun {
       : run_(run), random_(run.machines.random("events", 0)) {}
 
   void start() override {
-    open_desk(run_.machines, kEventHost, [this](OperatorClients desk) { return work(desk); });
+    boot_operator(run_.machines, kEventHost,
+                  [this](OperatorClients clients) { return work(clients); });
   }
   void stop() override { stopping_ = true; }
   bool ended() const override { return ended_; }
@@ -50,10 +51,10 @@ class EventLoad final : public WorkloadRun {
   void count(Tally& tally) const override { tally.insert(figures_.begin(), figures_.end()); }
 
  private:
-  Task<> work(OperatorClients desk) {
-    WatchedWriter followed{desk.client, run_.errors, Random(random_.next()), "watched-followed",
+  Task<> work(OperatorClients clients) {
+    WatchedWriter followed{clients.client, run_.errors, Random(random_.next()), "watched-followed",
                            random_.chance(1, 3)};
-    WatchedWriter bounded{desk.client, run_.errors, Random(random_.next()), "watched-bounded"};
+    WatchedWriter bounded{clients.client, run_.errors, Random(random_.next()), "watched-bounded"};
     followed.mounts_after_keys = random_.chance(1, 2) ? 0 : kKeysBeforeLateMounts;
     followed.may_seem_abandoned = [this](Instant opened) {
       const auto& skips = run_.simulation->cluster.skips();
@@ -63,24 +64,24 @@ class EventLoad final : public WorkloadRun {
     bool is_ready = false;
     while (!stopping_ && !is_ready) {
       // A webhook's record is refused if the late request of an earlier attempt changes it.
-      is_ready =
-          (co_await run_.errors.watch("watching a bucket", set_up_buckets(desk, followed, bounded),
-                                      {Code::kExists, Code::kPrecondition}))
-              .has_value();
-      if (!is_ready) co_await desk.env.sleep(1s);
+      is_ready = (co_await run_.errors.watch("watching a bucket",
+                                             set_up_buckets(clients, followed, bounded),
+                                             {Code::kExists, Code::kPrecondition}))
+                     .has_value();
+      if (!is_ready) co_await clients.env.sleep(1s);
     }
-    if (is_ready) co_await with_webhook(desk, write_and_follow(desk, followed, bounded));
+    if (is_ready) co_await with_webhook(clients, write_and_follow(clients, followed, bounded));
     ended_ = true;
-    while (!verifying_) co_await desk.env.sleep(500ms);
+    while (!verifying_) co_await clients.env.sleep(500ms);
     if (is_ready && run_.scenario.expect.durable)
-      co_await with_webhook(desk, judge_all(desk, followed, bounded));
+      co_await with_webhook(clients, judge_all(clients, followed, bounded));
     verified_ = true;
   }
 
-  Task<Result<void>> set_up_buckets(OperatorClients desk, WatchedWriter& followed,
+  Task<Result<void>> set_up_buckets(OperatorClients clients, WatchedWriter& followed,
                                     WatchedWriter& bounded) {
-    nodes::SecretStore secrets(desk.env, desk.client, {});
-    nodes::Webhooks webhooks(desk.client, secrets);
+    nodes::SecretStore secrets(clients.env, clients.client, {});
+    nodes::Webhooks webhooks(clients.client, secrets);
     CO_TRY_VOID(co_await webhooks.put(
         {kEventHost, fmt::format("http://{}:{}/", kEventHost, kEventReceiverPort)}, true));
     auto labels = s3::notification_labels(
@@ -88,37 +89,40 @@ class EventLoad final : public WorkloadRun {
     if (followed.keeps_versions)
       labels.push_back(
           {metadata::LabelKind::kXattr, std::string(metadata::kVersioningLabel), "Enabled"});
-    CO_TRY_VOID(co_await desk.client.change_objects(metadata::CreateBucket{followed.bucket, {}}));
-    CO_TRY_VOID(co_await desk.client.change_objects(metadata::CreateBucket{bounded.bucket, {}}));
     CO_TRY_VOID(
-        co_await desk.client.change_objects(metadata::ChangeBucket{{followed.bucket}, labels}));
+        co_await clients.client.change_objects(metadata::CreateBucket{followed.bucket, {}}));
+    CO_TRY_VOID(co_await clients.client.change_objects(metadata::CreateBucket{bounded.bucket, {}}));
+    CO_TRY_VOID(
+        co_await clients.client.change_objects(metadata::ChangeBucket{{followed.bucket}, labels}));
     CO_TRY_VOID(co_await nodes::change_feed(
-        desk.client, {.path = '/' + bounded.bucket, .events_max = kFewEventsKept}));
-    nodes::EventFeed feed(desk.client, followed.bucket, "");
+        clients.client, {.path = '/' + bounded.bucket, .events_max = kFewEventsKept}));
+    nodes::EventFeed feed(clients.client, followed.bucket, "");
     CO_TRY_VOID(co_await feed.open(""));
     cursor_ = feed.cursor();
     co_return Result<void>();
   }
 
-  Task<> write_and_follow(OperatorClients desk, WatchedWriter& followed, WatchedWriter& bounded) {
-    return nursery(desk.env, [&, desk](Nursery& children) {
-      children.spawn(follow(desk, followed.bucket));
-      children.spawn(watch_foreign_buckets(desk));
-      return write(desk.env, followed, bounded);
+  Task<> write_and_follow(OperatorClients clients, WatchedWriter& followed,
+                          WatchedWriter& bounded) {
+    return nursery(clients.env, [&, clients](Nursery& children) {
+      children.spawn(follow(clients, followed.bucket));
+      children.spawn(watch_foreign_buckets(clients));
+      return write(clients.env, followed, bounded);
     });
   }
 
   // In a watched bucket files stay unfinished for longer. The other workloads' oracles and the
   // invariants check that nothing else changes.
-  Task<> watch_foreign_buckets(OperatorClients desk) {
-    co_await desk.env.sleep(1s);
-    const auto root = co_await run_.errors.watch("listing buckets", desk.client.list("/", "", 100));
+  Task<> watch_foreign_buckets(OperatorClients clients) {
+    co_await clients.env.sleep(1s);
+    const auto root =
+        co_await run_.errors.watch("listing buckets", clients.client.list("/", "", 100));
     if (!root) co_return;
     for (const metadata::ListEntry& bucket : root->listing.entries) {
       if (!bucket.name.starts_with(model::kMountedStem) && !bucket.name.starts_with("mixed-"))
         continue;
       if (co_await run_.errors.watch("watching a foreign bucket",
-                                     nodes::change_feed(desk.client, {'/' + bucket.name}),
+                                     nodes::change_feed(clients.client, {'/' + bucket.name}),
                                      {Code::kNotFound, Code::kInvalid}))
         ++figures_["watched_foreign_buckets"];
     }
@@ -131,9 +135,9 @@ class EventLoad final : public WorkloadRun {
   }
 
   // Now and then the reader forgets the rest of a page, and continues from its last cursor.
-  Task<> follow(OperatorClients desk, std::string bucket) {
-    nodes::EventFeed feed(desk.client, std::move(bucket), "");
-    for (;; co_await desk.env.sleep(1ms * static_cast<int>(random_.below(1500)))) {
+  Task<> follow(OperatorClients clients, std::string bucket) {
+    nodes::EventFeed feed(clients.client, std::move(bucket), "");
+    for (;; co_await clients.env.sleep(1ms * static_cast<int>(random_.below(1500)))) {
       if (feed.cursor() != cursor_) CHECK(feed.seek(cursor_).has_value());
       auto events = co_await run_.errors.watch("reading events", feed.read(true));
       if (!events) continue;
@@ -151,10 +155,10 @@ class EventLoad final : public WorkloadRun {
       received.add(event.sequencer(), {std::string(event_name(event.kind)), event.key, event.size});
   }
 
-  Task<> with_webhook(OperatorClients desk, Task<> body) {
-    co_await nursery(desk.env, [&](Nursery& children) {
-      children.spawn(keep_receiving(desk.env));
-      children.spawn(keep_delivering(desk));
+  Task<> with_webhook(OperatorClients clients, Task<> body) {
+    co_await nursery(clients.env, [&](Nursery& children) {
+      children.spawn(keep_receiving(clients.env));
+      children.spawn(keep_delivering(clients));
       return std::move(body);
     });
   }
@@ -168,11 +172,11 @@ class EventLoad final : public WorkloadRun {
     });
   }
 
-  Task<> keep_delivering(OperatorClients desk) {
-    nodes::SecretStore secrets(desk.env, desk.client, {});
+  Task<> keep_delivering(OperatorClients clients) {
+    nodes::SecretStore secrets(clients.env, clients.client, {});
     for (;;) {
-      nodes::WebhookDelivery delivery({desk.env, desk.client, secrets, {}, "simulated"});
-      co_await until_crash(desk.env, delivery.run());
+      nodes::WebhookDelivery delivery({clients.env, clients.client, secrets, {}, "simulated"});
+      co_await until_crash(clients.env, delivery.run());
     }
   }
 
@@ -204,19 +208,19 @@ class EventLoad final : public WorkloadRun {
     std::ignore = co_await exchange.answer({}, "");
   }
 
-  Task<> judge_all(OperatorClients desk, WatchedWriter& followed, WatchedWriter& bounded) {
+  Task<> judge_all(OperatorClients clients, WatchedWriter& followed, WatchedWriter& bounded) {
     ReceivedEvents few;
-    co_await run_.errors.insist(desk.env, "finding abandoned files", [&] {
+    co_await run_.errors.insist(clients.env, "finding abandoned files", [&] {
       return followed.settle_abandoned(&run_.simulation->census.log());
     });
-    co_await run_.errors.insist(desk.env, "reading all events",
+    co_await run_.errors.insist(clients.env, "reading all events",
                                 [&] { return judge_feed(followed, cursor_, read_); });
-    co_await run_.errors.insist(desk.env, "reading few events", [&] {
+    co_await run_.errors.insist(clients.env, "reading few events", [&] {
       return judge_feed(bounded, std::string(nodes::kStartCursor), few);
     });
-    co_await run_.errors.insist(desk.env, "ending a feed", [&] { return end_feed(bounded); });
-    co_await run_.errors.insist(desk.env, "awaiting the webhook",
-                                [&] { return judge_webhook(desk.env, followed); });
+    co_await run_.errors.insist(clients.env, "ending a feed", [&] { return end_feed(bounded); });
+    co_await run_.errors.insist(clients.env, "awaiting the webhook",
+                                [&] { return judge_webhook(clients.env, followed); });
     // Only the events of a feed expire.
     if (posted_.has_gap || (read_.has_gap && run_.simulation->cluster.skips().empty()))
       run_.violations.add(Oracle::kEvents, "{} has a gap, though no queue was full",

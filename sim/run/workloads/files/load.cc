@@ -32,9 +32,9 @@ Task<> make_directory(Checker& checker, std::string path) {
   co_await checker.insist(std::move(make), {});
 }
 
-Task<> await_first_chunk_servers(OperatorClients desk, ClusterShape shape) {
-  for (;; co_await desk.env.sleep(kRetryPause)) {
-    const auto status = co_await desk.client.cluster_status();
+Task<> await_first_chunk_servers(OperatorClients clients, ClusterShape shape) {
+  for (;; co_await clients.env.sleep(kRetryPause)) {
+    const auto status = co_await clients.client.cluster_status();
     if (status && status->map.count(placement::NodeKind::kChunk, placement::NodeState::kLive) +
                           shape.newcomers >=
                       shape.chunk)
@@ -43,9 +43,9 @@ Task<> await_first_chunk_servers(OperatorClients desk, ClusterShape shape) {
 }
 
 // An older cluster version has no stand-ins anyway.
-Task<> refuse_stand_ins(OperatorClients desk) {
-  for (;; co_await desk.env.sleep(kRetryPause)) {
-    const auto set = co_await desk.client.set_stand_ins(false);
+Task<> refuse_stand_ins(OperatorClients clients) {
+  for (;; co_await clients.env.sleep(kRetryPause)) {
+    const auto set = co_await clients.client.set_stand_ins(false);
     if (set || set.error().is(Code::kUnsupported)) co_return;
   }
 }
@@ -74,7 +74,7 @@ uint32_t chunk_servers_left(const Cluster& cluster) {
 Load::Load(const RunContext& run) : run_(run), machines_(run.machines), scenario_(run.scenario) {
   machines_.add_checker(kChecker, [this](Env& env) {
     return run_as_operator(env, machines_.client_options(),
-                           [this](OperatorClients desk) { return checker_loop(desk); });
+                           [this](OperatorClients clients) { return checker_loop(clients); });
   });
   uint32_t number = 0;
   for (const Workload& load : scenario_.workload)
@@ -132,19 +132,19 @@ Task<> Load::run_lane(Env& env, nodes::Client& shared, size_t index, uint32_t la
                            env.random().fork("catch up", lane), [&] { return load_is_over(load); });
 }
 
-Task<> Load::checker_loop(OperatorClients desk) {
-  Env& env = desk.env;
-  User user(machines_, env, desk.client, record_);
+Task<> Load::checker_loop(OperatorClients clients) {
+  Env& env = clients.env;
+  User user(machines_, env, clients.client, record_);
   Checker checker(user);
   // Without other clients, the log holds only the steps' changes until the final checks.
   const bool unseen = steps_ && loads_until(scenario_) == 0s && !scenario_.cluster.known_content;
-  if (steps_) co_await await_first_chunk_servers(desk, scenario_.cluster);
+  if (steps_) co_await await_first_chunk_servers(clients, scenario_.cluster);
   if (!unseen) co_await checker.make_directories();
-  if (scenario_.cluster.known_content) co_await set_content_modes(env, desk.client);
-  if (!scenario_.cluster.stand_ins) co_await refuse_stand_ins(desk);
+  if (scenario_.cluster.known_content) co_await set_content_modes(env, clients.client);
+  if (!scenario_.cluster.stand_ins) co_await refuse_stand_ins(clients);
   if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
   // A caller follows the members from its first request on.
-  while (scenario_.cluster.successors > 0 && !co_await desk.admin.view())
+  while (scenario_.cluster.successors > 0 && !co_await clients.admin.view())
     co_await env.sleep(kRetryPause);
   set_up_ = true;
   while (!verifying_) {
@@ -152,24 +152,24 @@ Task<> Load::checker_loop(OperatorClients desk) {
     for (Duration waited{}; waited < kProbeEvery && !verifying_; waited += kRetryPause)
       co_await env.sleep(kRetryPause);
   }
-  if (steps_) co_await steps_->cancel_drains(desk);
+  if (steps_) co_await steps_->cancel_drains(clients);
   if (unseen) co_await checker.make_directories();
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);
   co_await checker.walk_everything({AppendLoad::kDirectory}, final_tree_);
-  if (run_.simulation != nullptr) co_await await_background_work(desk);
+  if (run_.simulation != nullptr) co_await await_background_work(clients);
   verified_ = true;
 }
 
-Task<> Load::await_background_work(OperatorClients desk) {
-  if (can_be_whole()) co_await await_redundancy(desk.env, desk.admin);
+Task<> Load::await_background_work(OperatorClients clients) {
+  if (can_be_whole()) co_await await_redundancy(clients.env, clients.admin);
   // A server that stays away confirms no deletion.
   const Cluster& cluster = run_.simulation->cluster;
   const bool all_confirm =
       std::ranges::none_of(cluster.chunk(), [&](Host* host) { return cluster.is_excused(*host); });
   if (!all_confirm || scenario_.cluster.deletion_grace > kGraceAwaitedMax) co_return;
-  if (compacts_soon()) co_await await_compaction(desk.env);
-  co_await await_no_garbage(desk.env, desk.client);
+  if (compacts_soon()) co_await await_compaction(clients.env);
+  co_await await_no_garbage(clients.env, clients.client);
   quiet_ = true;
 }
 

@@ -69,8 +69,8 @@ class Load final : public WorkloadRun {
   Task<> client_main(Env& env, size_t index);
   Task<> run_lanes(Env& env, nodes::Client& client, size_t index);
   Task<> run_lane(Env& env, nodes::Client& client, size_t index, uint32_t lane);
-  Task<> checker_loop(OperatorClients desk);
-  Task<> await_background_work(OperatorClients desk);
+  Task<> checker_loop(OperatorClients clients);
+  Task<> await_background_work(OperatorClients clients);
   Task<> set_content_modes(Env& env, nodes::Client& client);
   bool can_be_whole() const;
   Task<> await_redundancy(Env& env, nodes::GroupAdmin& admin);

@@ -10,19 +10,19 @@
 namespace dogfs::sim {
 
 void PartitionLoad::set_up() {
-  open_desk(cluster_, "partition-operator",
-            [this](OperatorClients desk) { return run_operator(desk); });
+  boot_operator(cluster_, "partition-operator",
+                [this](OperatorClients clients) { return run_operator(clients); });
 }
 
-Task<> PartitionLoad::run_operator(OperatorClients desk) {
-  PartitionOperator person(desk.env, desk.admin.connections(), cluster_.metadata_addresses(), plan_,
-                           splits_, &errors_);
+Task<> PartitionLoad::run_operator(OperatorClients clients) {
+  PartitionOperator person(clients.env, clients.admin.connections(), cluster_.metadata_addresses(),
+                           plan_, splits_, &errors_);
   co_await person.prepare();
   set_up_ = true;
-  while (!started_) co_await desk.env.sleep(200ms);
-  co_await nursery(desk.env, [&](Nursery& children) {
-    children.spawn(removals_.work(desk, &stopping_));
-    if (plan_.upgrade_at) children.spawn(upgrade(desk));
+  while (!started_) co_await clients.env.sleep(200ms);
+  co_await nursery(clients.env, [&](Nursery& children) {
+    children.spawn(removals_.work(clients, &stopping_));
+    if (plan_.upgrade_at) children.spawn(upgrade(clients));
     children.spawn(person.work(&stopping_));
     return children.join();
   });
@@ -30,14 +30,14 @@ Task<> PartitionLoad::run_operator(OperatorClients desk) {
   ended_ = true;
 }
 
-Task<> PartitionLoad::upgrade(OperatorClients desk) {
+Task<> PartitionLoad::upgrade(OperatorClients clients) {
   // An upgrade needs every server, so it may succeed only after the faults, or never.
   for (int tries_at_end = 10; tries_at_end > 0 && !upgraded_;
-       co_await desk.env.sleep(stopping_ ? 1s : 200ms)) {
+       co_await clients.env.sleep(stopping_ ? 1s : 200ms)) {
     tries_at_end -= stopping_ ? 1 : 0;
     if (world_.now() >= Instant(*plan_.upgrade_at) && cluster_.partitioned())
       upgraded_ =
-          (co_await errors_.watch("an upgrade", desk.admin.upgrade(false), Code::kPrecondition))
+          (co_await errors_.watch("an upgrade", clients.admin.upgrade(false), Code::kPrecondition))
               .has_value();
     cluster_.groups_await_upgrade() = !upgraded_;
   }

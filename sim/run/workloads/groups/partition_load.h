@@ -33,8 +33,8 @@ class PartitionLoad final : public WorkloadRun {
   void count(Tally& tally) const override;
 
  private:
-  Task<> run_operator(OperatorClients desk);
-  Task<> upgrade(OperatorClients desk);
+  Task<> run_operator(OperatorClients clients);
+  Task<> upgrade(OperatorClients clients);
 
   World& world_;
   Cluster& cluster_;

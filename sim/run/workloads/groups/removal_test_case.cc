@@ -25,11 +25,11 @@ constexpr Duration kRiskKnownAfterMin = 1500ms;
 
 }  // namespace
 
-Task<> RemovalTestCase::work(OperatorClients desk, const bool* done) {
+Task<> RemovalTestCase::work(OperatorClients clients, const bool* done) {
   if (cluster_.metadata().size() <= PartitionOperator::kVoters) co_return;
-  co_await nursery(desk.env, [&](Nursery& children) {
-    children.spawn(follow_risk(desk, done));
-    children.spawn(polling_loop(desk, done));
+  co_await nursery(clients.env, [&](Nursery& children) {
+    children.spawn(follow_risk(clients, done));
+    children.spawn(polling_loop(clients, done));
     return children.join();
   });
 }
@@ -58,39 +58,39 @@ std::optional<RemovalTestCase::Risk> RemovalTestCase::find_risk() const {
   return std::nullopt;
 }
 
-Task<> RemovalTestCase::follow_risk(OperatorClients desk, const bool* done) {
-  for (; !*done; co_await desk.env.sleep(kLookForRiskEvery)) {
+Task<> RemovalTestCase::follow_risk(OperatorClients clients, const bool* done) {
+  for (; !*done; co_await clients.env.sleep(kLookForRiskEvery)) {
     std::optional<Risk> found = find_risk();
-    if (found != risk_) risk_since_ = desk.env.now();
+    if (found != risk_) risk_since_ = clients.env.now();
     risk_ = std::move(found);
   }
   risk_.reset();
 }
 
-Task<> RemovalTestCase::polling_loop(OperatorClients desk, const bool* done) {
+Task<> RemovalTestCase::polling_loop(OperatorClients clients, const bool* done) {
   const Duration tick = cluster_.shape().tick;
   const Duration known_after = std::max(kRiskKnownAfterMin, kTicksUntilRiskIsKnown * tick);
-  for (; !*done; co_await desk.env.sleep(kLookForRiskEvery)) {
-    if (!risk_ || desk.env.now() - risk_since_ < known_after) continue;
+  for (; !*done; co_await clients.env.sleep(kLookForRiskEvery)) {
+    if (!risk_ || clients.env.now() - risk_since_ < known_after) continue;
     const Risk risk = *risk_;
     const Instant since = risk_since_;
     const auto lasts = [&] { return risk_since_ == since && risk_ == risk && find_risk() == risk; };
-    const bool accepted = co_await is_accepted(desk, risk.leaver);
-    co_await desk.env.sleep(kTicksBetweenRemovals * tick);
+    const bool accepted = co_await is_accepted(clients, risk.leaver);
+    co_await clients.env.sleep(kTicksBetweenRemovals * tick);
     if (!accepted || !lasts()) continue;
-    const bool again = co_await is_accepted(desk, risk.leaver);
+    const bool again = co_await is_accepted(clients, risk.leaver);
     if (again && lasts())
       violations_.add(Oracle::kStatus,
                       "the removal of {} is accepted, though of the {} voters of group {} only {} "
                       "have run for the last {} ms",
                       risk.leaver, risk.voters.size(), risk.group, fmt::join(risk.running, ", "),
-                      to_ms(desk.env.now() - since));
+                      to_ms(clients.env.now() - since));
   }
 }
 
-Task<bool> RemovalTestCase::is_accepted(OperatorClients desk, std::string leaver) {
+Task<bool> RemovalTestCase::is_accepted(OperatorClients clients, std::string leaver) {
   nodes::GroupAdmin::Change change{.add = {}, .remove = std::move(leaver), .dry_run = true};
-  const auto plan = co_await desk.admin.change(std::move(change));
+  const auto plan = co_await clients.admin.change(std::move(change));
   if (!plan && plan.error().is(Code::kPrecondition)) ++refused_;
   co_return plan.has_value();
 }

@@ -31,7 +31,7 @@ class RemovalTestCase {
       : cluster_(cluster), watch_(watch), violations_(violations) {}
 
   // Attempts unsafe removals until `*done` is set.
-  Task<> work(OperatorClients desk, const bool* done);
+  Task<> work(OperatorClients clients, const bool* done);
   void count(Tally& tally) const { tally["risky_removals_refused"] = refused_; }
 
  private:
@@ -45,9 +45,9 @@ class RemovalTestCase {
 
   std::vector<std::string> running(const std::vector<raft::Member>& voters) const;
   std::optional<Risk> find_risk() const;
-  Task<> follow_risk(OperatorClients desk, const bool* done);
-  Task<> polling_loop(OperatorClients desk, const bool* done);
-  Task<bool> is_accepted(OperatorClients desk, std::string leaver);
+  Task<> follow_risk(OperatorClients clients, const bool* done);
+  Task<> polling_loop(OperatorClients clients, const bool* done);
+  Task<bool> is_accepted(OperatorClients clients, std::string leaver);
 
   const Cluster& cluster_;
   const RaftWatch& watch_;

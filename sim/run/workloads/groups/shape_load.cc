@@ -45,19 +45,19 @@ void ShapeLoad::set_up() {
   host.set_main([this](Env& env) {
     nodes::ClientOptions options = cluster_.client_options();
     options.operation_limit = nodes::ClientOptions().operation_limit;
-    return run_as_operator(env, options, [this](OperatorClients desk) { return work(desk); });
+    return run_as_operator(env, options, [this](OperatorClients clients) { return work(clients); });
   });
   host.boot();
 }
 
-Task<> ShapeLoad::work(OperatorClients desk) {
-  Env& env = desk.env;
-  while (plan_.trash && !co_await desk.client.set_trash(kShapeTrashSeconds))
+Task<> ShapeLoad::work(OperatorClients clients) {
+  Env& env = clients.env;
+  while (plan_.trash && !co_await clients.client.set_trash(kShapeTrashSeconds))
     co_await env.sleep(kShapePause);
-  co_await add_buckets(desk, false);
+  co_await add_buckets(clients, false);
   set_up_ = true;
   while (plan_.count > 1 && !cluster_.partitioned() && !stopping_) co_await env.sleep(kShapePause);
-  co_await add_buckets(desk, true);
+  co_await add_buckets(clients, true);
   for (ShapedBucket& bucket : buckets_) {
     // Before the upgrade, sets the quota last: each put under it would lock all groups, starving
     // others.
@@ -83,19 +83,19 @@ Task<> ShapeLoad::work(OperatorClients desk) {
 }
 
 // Creates a bucket of each shape. Before the metadata split, also stores two thirds of its keys.
-Task<> ShapeLoad::add_buckets(OperatorClients desk, bool split) {
+Task<> ShapeLoad::add_buckets(OperatorClients clients, bool split) {
   const auto keys = static_cast<uint32_t>(plan_.names / (2 * std::size(kNameShapes)));
   for (const NameShape shape : kNameShapes) {
     const bool quota = plan_.quota && split && shape == NameShape::kFlat;
     ShapedBucket& bucket = buckets_.emplace_back(
-        ShapedBucket::Dependencies{desk.env, desk.client, violations_, tally_},
+        ShapedBucket::Dependencies{clients.env, clients.client, violations_, tally_},
         ShapedBucket::Plan{.name = fmt::format("{}{}", model::kShapedStem, buckets_.size()),
                            .shape = shape,
                            .keys = keys,
-                           .versioned = !quota && desk.env.random().chance(1, 4),
+                           .versioned = !quota && clients.env.random().chance(1, 4),
                            .quota = quota});
     co_await bucket.create(&stopping_);
-    if (!split) co_await fill(desk.env, bucket, 2 * keys / 3);
+    if (!split) co_await fill(clients.env, bucket, 2 * keys / 3);
   }
 }
 

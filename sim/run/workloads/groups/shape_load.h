@@ -42,8 +42,8 @@ class ShapeLoad final : public WorkloadRun {
     std::vector<std::string> keys;
   };
 
-  Task<> work(OperatorClients desk);
-  Task<> add_buckets(OperatorClients desk, bool split);
+  Task<> work(OperatorClients clients);
+  Task<> add_buckets(OperatorClients clients, bool split);
   Task<> fill(Env& env, ShapedBucket& bucket, uint32_t keys);
   Task<> keep_racing(Env& env);
   Task<> start_races(Env& env, Nursery& races);

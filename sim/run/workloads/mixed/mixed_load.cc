@@ -77,7 +77,7 @@ MixedLoad::MixedLoad(const RunContext& run)
   add_clients(Machines::Part::kMount, mixed::ClientKind::kMount);
   run.machines.add_checker(kMixedOperator, [this](Env& env) {
     return run_as_operator(env, run_.machines.client_options(),
-                           [this](OperatorClients desk) { return run_operator(desk); });
+                           [this](OperatorClients clients) { return run_operator(clients); });
   });
 }
 
@@ -116,10 +116,10 @@ Task<> MixedLoad::client_main(Env& env, std::string name, mixed::ClientKind via)
     mount::tune_client(mixed_mount_options(run_.scenario.cluster), options);
     options.asker = {.root = true};
     co_await run_as_operator(env, options,
-                             [&](OperatorClients desk) { return keep_mounted(desk, name); });
+                             [&](OperatorClients clients) { return keep_mounted(clients, name); });
   } else if (via == mixed::ClientKind::kNative) {
-    co_await run_as_operator(env, options, [&](OperatorClients desk) {
-      return keep_acting(env, name, via, mixed::native_interface(desk.client));
+    co_await run_as_operator(env, options, [&](OperatorClients clients) {
+      return keep_acting(env, name, via, mixed::native_interface(clients.client));
     });
   } else {
     co_await keep_acting(env, name, via,
@@ -128,13 +128,14 @@ Task<> MixedLoad::client_main(Env& env, std::string name, mixed::ClientKind via)
   finished_.insert(name);
 }
 
-Task<> MixedLoad::keep_mounted(OperatorClients desk, std::string name) {
-  for (; !is_over(); co_await desk.env.sleep(kMixedPause)) {
-    posix::Kernel kernel(desk.env, desk.client, mixed_mount_options(run_.scenario.cluster));
+Task<> MixedLoad::keep_mounted(OperatorClients clients, std::string name) {
+  for (; !is_over(); co_await clients.env.sleep(kMixedPause)) {
+    posix::Kernel kernel(clients.env, clients.client, mixed_mount_options(run_.scenario.cluster));
     const auto served = co_await kernel.serve([&] {
-      return keep_acting(desk.env, name, mixed::ClientKind::kMount, mixed::mount_interface(kernel));
+      return keep_acting(clients.env, name, mixed::ClientKind::kMount,
+                         mixed::mount_interface(kernel));
     });
-    if (!served) desk.env.log().info("not mounted: {}", served.error());
+    if (!served) clients.env.log().info("not mounted: {}", served.error());
   }
 }
 
@@ -147,9 +148,9 @@ Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::ClientKind via,
   co_await actor.close_files();
 }
 
-Task<> MixedLoad::run_operator(OperatorClients desk) {
-  mixed::SettingsOperator settings(desk, workspaces_, run_.scenario.cluster);
-  while (!co_await settings.add_workspace()) co_await desk.env.sleep(kMixedPause);
+Task<> MixedLoad::run_operator(OperatorClients clients) {
+  mixed::SettingsOperator settings(clients, workspaces_, run_.scenario.cluster);
+  while (!co_await settings.add_workspace()) co_await clients.env.sleep(kMixedPause);
   run_.machines.boot_soon(gateway_);
   for (const std::string& client : clients_) run_.machines.boot_soon(client);
   started_ = true;
@@ -158,10 +159,10 @@ Task<> MixedLoad::run_operator(OperatorClients desk) {
       co_await settings.change_a_setting();
     else if (co_await settings.add_workspace())
       continue;
-    co_await pause_for_about(desk.env, load_.change_every, [this] { return is_over(); });
+    co_await pause_for_about(clients.env, load_.change_every, [this] { return is_over(); });
   }
-  while (!verifying_ || finished_.size() < clients_.size()) co_await desk.env.sleep(kMixedPause);
-  co_await audit(desk.env);
+  while (!verifying_ || finished_.size() < clients_.size()) co_await clients.env.sleep(kMixedPause);
+  co_await audit(clients.env);
   verified_ = true;
 }
 

@@ -30,10 +30,10 @@ class MixedLoad final : public WorkloadRun {
   void add_clients(Machines::Part part, mixed::ClientKind via);
   Task<> gateway_main(Env& env);
   Task<> client_main(Env& env, std::string name, mixed::ClientKind via);
-  Task<> keep_mounted(OperatorClients desk, std::string name);
+  Task<> keep_mounted(OperatorClients clients, std::string name);
   Task<> keep_acting(Env& env, std::string name, mixed::ClientKind via,
                      std::unique_ptr<mixed::Interface> interface);
-  Task<> run_operator(OperatorClients desk);
+  Task<> run_operator(OperatorClients clients);
   Task<> audit(Env& env);
 
   mixed::GroupTables committed_rows() const;

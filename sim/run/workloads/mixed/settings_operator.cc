@@ -19,12 +19,12 @@ constexpr std::string_view kSettingNames[] = {"versioning", "retention", "quota"
 
 }  // namespace
 
-SettingsOperator::SettingsOperator(OperatorClients desk, Workspaces& workspaces,
+SettingsOperator::SettingsOperator(OperatorClients clients, Workspaces& workspaces,
                                    const ClusterShape& shape)
-    : env_(desk.env),
-      client_(desk.client),
+    : env_(clients.env),
+      client_(clients.client),
       workspaces_(workspaces),
-      random_(desk.env.random().fork("settings")) {
+      random_(clients.env.random().fork("settings")) {
   const uint32_t width_max = std::max(3U, placement::Policy::parse(shape.policy)->width());
   for (const std::string_view text : kMixedPolicies)
     if (const auto policy = placement::Policy::parse(text); policy->width() <= width_max)

@@ -16,7 +16,7 @@ namespace dogfs::sim::mixed {
 
 class SettingsOperator {
  public:
-  SettingsOperator(OperatorClients desk, Workspaces& workspaces, const ClusterShape& shape);
+  SettingsOperator(OperatorClients clients, Workspaces& workspaces, const ClusterShape& shape);
 
   // Creates the directories of a new workspace. After an error, no client uses that workspace.
   Task<Result<void>> add_workspace();

@@ -18,8 +18,8 @@ class InlineOperator final : public WorkloadRun {
       : machines_(run.machines), scenario_(run.scenario), errors_(run.errors) {}
 
   void faults_begin() override {
-    open_desk(machines_, "inline-operator",
-              [this](OperatorClients desk) { return keep_changing(desk); });
+    boot_operator(machines_, "inline-operator",
+                  [this](OperatorClients clients) { return keep_changing(clients); });
   }
   void count(Tally& tally) const override {
     tally["inline_size_lowered"] = lowered_;
@@ -27,7 +27,7 @@ class InlineOperator final : public WorkloadRun {
   }
 
  private:
-  Task<> keep_changing(OperatorClients desk) {
+  Task<> keep_changing(OperatorClients clients) {
     using enum placement::StrategyKind;
     constexpr std::array<uint32_t, 6> kSizes = {0, 64, 512, 4096, 16384, limits::kInlineBytesMax};
     // Runs with concatenations never exceed the initial limit, which the linearizability check
@@ -38,13 +38,13 @@ class InlineOperator final : public WorkloadRun {
     Random random = machines_.random("inline sizes", 0);
     uint32_t present = scenario_.cluster.inline_bytes;
     while (machines_.now() + scenario_.inline_every < Instant(scenario_.faults_until)) {
-      co_await desk.env.sleep(scenario_.inline_every);
+      co_await clients.env.sleep(scenario_.inline_every);
       if (scenario_.within_budget && random.chance(1, 3))
         (void)co_await errors_.watch(
             "a new strategy",
-            desk.client.set_strategy(random.chance(1, 2) ? kFirstHealthy : kWeightedSpread));
+            clients.client.set_strategy(random.chance(1, 2) ? kFirstHealthy : kWeightedSpread));
       const uint32_t bytes = std::min(most, kSizes.at(random.below(kSizes.size())));
-      if (!co_await errors_.watch("a new inline size", desk.client.set_inline_bytes(bytes)))
+      if (!co_await errors_.watch("a new inline size", clients.client.set_inline_bytes(bytes)))
         continue;
       lowered_ += bytes < present ? 1 : 0;
       raised_ += bytes > present ? 1 : 0;
@@ -52,9 +52,9 @@ class InlineOperator final : public WorkloadRun {
     }
     if (!scenario_.within_budget) co_return;
     // The healed cluster must spread the shards that first-healthy has crowded together.
-    while (
-        !co_await errors_.watch("the default strategy", desk.client.set_strategy(kWeightedSpread)))
-      co_await desk.env.sleep(1s);
+    while (!co_await errors_.watch("the default strategy",
+                                   clients.client.set_strategy(kWeightedSpread)))
+      co_await clients.env.sleep(1s);
   }
 
   Machines& machines_;

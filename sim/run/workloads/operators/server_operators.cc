@@ -19,7 +19,8 @@ class ServerOperators final : public WorkloadRun {
   explicit ServerOperators(const RunContext& run) : run_(run), cluster_(run.simulation->cluster) {}
 
   void start() override {
-    open_desk(cluster_, "server-operator", [this](OperatorClients desk) { return work(desk); });
+    boot_operator(cluster_, "server-operator",
+                  [this](OperatorClients clients) { return work(clients); });
   }
   void faults_end() override { bringing_back_ = true; }
   std::optional<Violation> unsettled() const override {
@@ -40,21 +41,21 @@ class ServerOperators final : public WorkloadRun {
   }
 
  private:
-  Task<> work(OperatorClients desk) {
-    co_await nursery(desk.env, [&](Nursery& children) {
-      if (run_.scenario.operator_every > 0s) children.spawn(move_members(desk));
-      if (run_.scenario.drain_every > 0s) children.spawn(drain(desk));
+  Task<> work(OperatorClients clients) {
+    co_await nursery(clients.env, [&](Nursery& children) {
+      if (run_.scenario.operator_every > 0s) children.spawn(move_members(clients));
+      if (run_.scenario.drain_every > 0s) children.spawn(drain(clients));
       return children.join();
     });
     brought_back_ = true;
   }
 
-  Task<> move_members(OperatorClients desk) {
+  Task<> move_members(OperatorClients clients) {
     std::vector<GroupOperator::Server> servers;
     for (Host* host : cluster_.metadata())
       servers.push_back({host->name(), cluster_.address_of(*host)});
     GroupOperator person(
-        desk.env, desk.admin, std::move(servers), of_group_,
+        clients.env, clients.admin, std::move(servers), of_group_,
         [this] { run_.simulation->injector.note_by_hand(); }, &run_.errors);
     person.on_removal([this](const std::string& name) { cluster_.keyring().expose(name); });
     co_await person.work(run_.scenario.operator_every, &bringing_back_,
@@ -66,10 +67,10 @@ class ServerOperators final : public WorkloadRun {
     co_await person.bring_back(std::move(names));
   }
 
-  Task<> drain(OperatorClients desk) {
+  Task<> drain(OperatorClients clients) {
     std::vector<std::string> servers;
     for (Host* host : cluster_.chunk()) servers.push_back(host->name());
-    ServerOperator person(desk.env, desk.admin, std::move(servers), of_drains_, &run_.errors);
+    ServerOperator person(clients.env, clients.admin, std::move(servers), of_drains_, &run_.errors);
     co_await person.work(run_.scenario.drain_every, &bringing_back_,
                          run_.scenario.expect.heals_within);
     co_await person.cancel_all_drains();

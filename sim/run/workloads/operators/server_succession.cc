@@ -24,7 +24,8 @@ class ServerSuccession final : public WorkloadRun {
         errors_(run.errors) {}
 
   void start() override {
-    open_desk(cluster_, "succession-operator", [this](OperatorClients desk) { return work(desk); });
+    boot_operator(cluster_, "succession-operator",
+                  [this](OperatorClients clients) { return work(clients); });
   }
   std::optional<Violation> unsettled() const override {
     if (retired_ == cluster_.shape().successors) return std::nullopt;
@@ -34,33 +35,33 @@ class ServerSuccession final : public WorkloadRun {
   void count(Tally& tally) const override { tally["servers_retired"] = retired_; }
 
  private:
-  Task<> work(OperatorClients desk) {
+  Task<> work(OperatorClients clients) {
     const ClusterShape& shape = cluster_.shape();
-    co_await desk.env.sleep(std::max(Duration(), Instant(shape.newcomers_at) - cluster_.now()));
+    co_await clients.env.sleep(std::max(Duration(), Instant(shape.newcomers_at) - cluster_.now()));
     for (; retired_ < shape.successors; ++retired_) {
       Host* old = cluster_.metadata()[retired_];
       Host* successor = cluster_.metadata()[shape.metadata + retired_];
       cluster_.put_in_service(*successor);
       cluster_.keyring().expose(old->name());
-      co_await replace(desk, old, successor);
-      co_await desk.env.sleep(kSwitchedOffAfter);
+      co_await replace(clients, old, successor);
+      co_await clients.env.sleep(kSwitchedOffAfter);
       cluster_.retire(*old);
     }
   }
 
   // The group's membership shows whether a request took effect, whatever its answer was.
-  Task<> replace(OperatorClients desk, const Host* old, const Host* successor) {
+  Task<> replace(OperatorClients clients, const Host* old, const Host* successor) {
     for (;;) {
-      co_await desk.env.sleep(kSuccessionLooksEvery);
-      const auto view = co_await desk.admin.view();
+      co_await clients.env.sleep(kSuccessionLooksEvery);
+      const auto view = co_await clients.admin.view();
       if (!view || !view->settled()) continue;
       if (std::ranges::count(view->members, old->name(), &nodes::GroupMember::name) == 0) co_return;
       nodes::GroupAdmin::Change change{.add = cluster_.advertised_address(*successor),
                                        .remove = old->name()};
       injector_.note_by_hand();
       const auto begun = co_await errors_.watch(
-          "a replacement", desk.admin.change(std::move(change)), kPathConflicts);
-      if (!begun) desk.env.log().info("{} is not replaced yet: {}", old->name(), begun.error());
+          "a replacement", clients.admin.change(std::move(change)), kPathConflicts);
+      if (!begun) clients.env.log().info("{} is not replaced yet: {}", old->name(), begun.error());
     }
   }
 

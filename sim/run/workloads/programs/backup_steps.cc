@@ -19,7 +19,7 @@ namespace {
 class BackupSteps final : public StepFamily {
  public:
   BackupSteps(Program& program, Nursery& servers)
-      : program_(program), site_(program.desk, "program", program.run, program.tally) {
+      : program_(program), site_(program.clients, "program", program.run, program.tally) {
     servers.spawn(site_.proxy.serve(servers));
     program.backups = &site_;
     program.add_step(9, [this] { return back_up(); });

@@ -142,7 +142,7 @@ class MachineSteps final : public StepFamily {
     if (cluster_.partitioned()) co_return;
     co_await program_.await_calm();
     co_await program_.insist(
-        [this] { return split_metadata(program_.desk, cluster_.shape().groups.count); });
+        [this] { return split_metadata(program_.clients, cluster_.shape().groups.count); });
   }
 
   ProgramCall put_filler(uint64_t size) {

@@ -79,7 +79,7 @@ ProgramEntry program_entry_of(const std::string& path, const metadata::Attribute
 }  // namespace
 
 Program::Program(OperatorClients clients, const RunContext& context, Tally& figures)
-    : run(context), desk(clients), tally(figures), top(model::kProgramsDirectory) {
+    : run(context), clients(clients), tally(figures), top(model::kProgramsDirectory) {
   if (!is_alone) calm_at = Instant(run.scenario.faults_until + 8s);
 }
 

@@ -122,9 +122,9 @@ class Program {
   bool has_ended() const { return has_lost_data_ || !run.violations.empty(); }
 
   const RunContext& run;
-  const OperatorClients desk;
-  Env& env = desk.env;
-  nodes::Client& client = desk.client;
+  const OperatorClients clients;
+  Env& env = clients.env;
+  nodes::Client& client = clients.client;
   Cluster& cluster = *run.machines.simulated();
   Tally& tally;
   Random random = run.machines.random("program", 0);

@@ -13,7 +13,8 @@ class ProgramLoad final : public WorkloadRun {
   explicit ProgramLoad(const RunContext& run) : run_(run) {}
 
   void start() override {
-    open_desk(run_.machines, "program", [this](OperatorClients desk) { return work(desk); });
+    boot_operator(run_.machines, "program",
+                  [this](OperatorClients clients) { return work(clients); });
   }
   void stop() override { stopping_ = true; }
   bool ended() const override { return ended_; }
@@ -22,9 +23,9 @@ class ProgramLoad final : public WorkloadRun {
   }
 
  private:
-  Task<> work(OperatorClients desk) {
+  Task<> work(OperatorClients clients) {
     const Duration every = run_.scenario.restore_every > 0s ? run_.scenario.restore_every : 5s;
-    Program program(desk, run_, tally_);
+    Program program(clients, run_, tally_);
     co_await program.perform(every / kStepsBetweenRestores, [this] { return stopping_; });
     ended_ = true;
   }

@@ -46,7 +46,8 @@ class SnapshotLoad final : public WorkloadRun {
       : run_(run), random_(run.machines.random("tree snapshots", 0)) {}
 
   void start() override {
-    open_desk(run_.machines, "snapshots", [this](OperatorClients desk) { return work(desk); });
+    boot_operator(run_.machines, "snapshots",
+                  [this](OperatorClients clients) { return work(clients); });
   }
   void faults_end() override { healed_ = true; }
   void stop() override { stopping_ = true; }
@@ -67,40 +68,41 @@ class SnapshotLoad final : public WorkloadRun {
            run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0;
   }
 
-  Task<> work(OperatorClients desk) {
+  Task<> work(OperatorClients clients) {
     const auto is_over = [this] { return stopping_; };
-    for (; !is_over(); co_await pause_unless(desk.env, run_.scenario.tree_snapshot_every, is_over))
-      (void)co_await errors_.watch("a round of snapshots", round(desk));
+    for (; !is_over();
+         co_await pause_unless(clients.env, run_.scenario.tree_snapshot_every, is_over))
+      (void)co_await errors_.watch("a round of snapshots", round(clients));
     ended_ = true;
     // Keeps the snapshots while other workloads await repairs, which must cover their blocks, too.
-    while (!verifying_) co_await desk.env.sleep(500ms);
+    while (!verifying_) co_await clients.env.sleep(500ms);
     for (const KeptSnapshot& kept : kept_)
-      co_await errors_.insist(desk.env, "a restore after healing",
-                              [&] { return read_and_restore(desk, kept); });
+      co_await errors_.insist(clients.env, "a restore after healing",
+                              [&] { return read_and_restore(clients, kept); });
     // A barrier: the leader takes snapshots serially, so none is in flight after this snapshot.
-    co_await errors_.insist(desk.env, "the last snapshot", [&] { return take(desk, "/"); });
-    co_await errors_.insist(desk.env, "the deletion of snapshots",
-                            [&] { return delete_all(desk); });
-    co_await await_space(desk);
+    co_await errors_.insist(clients.env, "the last snapshot", [&] { return take(clients, "/"); });
+    co_await errors_.insist(clients.env, "the deletion of snapshots",
+                            [&] { return delete_all(clients); });
+    co_await await_space(clients);
     verified_ = true;
   }
 
-  Step round(OperatorClients desk) {
-    CO_TRY_VOID(co_await desk.client.make_directory(top_ + "/in", true, {}));
-    for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
+  Step round(OperatorClients clients) {
+    CO_TRY_VOID(co_await clients.client.make_directory(top_ + "/in", true, {}));
+    for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(clients);
     const uint64_t choice = random_.below(8);
-    if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
-    if (choice == 1 || choice == 4) CO_TRY_VOID(co_await truncate_moved_file(desk));
-    if (choice == 2) CO_TRY_VOID(co_await snapshot_during_appends(desk));
-    if (choice == 3 && random_.chance(1, 2)) CO_TRY_VOID(co_await export_all(desk));
-    if (choice == 3 || choice > 4) CO_TRY_VOID(co_await snapshot_during_changes(desk));
+    if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(clients));
+    if (choice == 1 || choice == 4) CO_TRY_VOID(co_await truncate_moved_file(clients));
+    if (choice == 2) CO_TRY_VOID(co_await snapshot_during_appends(clients));
+    if (choice == 3 && random_.chance(1, 2)) CO_TRY_VOID(co_await export_all(clients));
+    if (choice == 3 || choice > 4) CO_TRY_VOID(co_await snapshot_during_changes(clients));
     if (kept_.empty() || stopping_) co_return Result<void>();
     for (int i = 0; i < 3; ++i, ++tally_["snapshot_reads"])
-      CO_TRY_VOID(co_await read_in_snapshot(desk, random_kept_snapshot(), run_.violations));
-    CO_TRY_VOID(
-        co_await check_snapshot_diff(desk, random_kept_snapshot(), kept_.back(), run_.violations));
+      CO_TRY_VOID(co_await read_in_snapshot(clients, random_kept_snapshot(), run_.violations));
+    CO_TRY_VOID(co_await check_snapshot_diff(clients, random_kept_snapshot(), kept_.back(),
+                                             run_.violations));
     while (kept_.size() > kTreeSnapshotsKept)
-      CO_TRY_VOID(co_await forget(desk, random_.below(kept_.size())));
+      CO_TRY_VOID(co_await forget(clients, random_.below(kept_.size())));
     co_return Result<void>();
   }
 
@@ -114,17 +116,17 @@ class SnapshotLoad final : public WorkloadRun {
   std::string new_name() { return fmt::format("{}/n{}", top_, ++names_); }
   KeptSnapshot random_kept_snapshot() { return kept_[random_.below(kept_.size())]; }
 
-  Step put(OperatorClients desk, std::string path, bool pack) {
+  Step put(OperatorClients clients, std::string path, bool pack) {
     const std::string fill(1, static_cast<char>('a' + random_.below(26)));
     nodes::MemorySource bytes(std::string(random_.between(100, 6000), fill.front()));
     const metadata::Label label{metadata::LabelKind::kXattr, std::string(kFillLabel), fill};
-    CO_TRY_VOID(co_await desk.client.make_directory(path.substr(0, path.rfind('/')), true, {}));
-    CO_TRY_VOID(co_await desk.client.put(
+    CO_TRY_VOID(co_await clients.client.make_directory(path.substr(0, path.rfind('/')), true, {}));
+    CO_TRY_VOID(co_await clients.client.put(
         path, bytes, {.attributes = {.labels = {label}}, .pack = pack, .in_blocks = !pack}));
     co_return Result<void>();
   }
 
-  Step change(OperatorClients desk) {
+  Step change(OperatorClients clients) {
     const std::string path = any_file();
     std::vector<metadata::Operation> changes{
         metadata::Rename{path, any_file()},
@@ -145,46 +147,47 @@ class SnapshotLoad final : public WorkloadRun {
     if (std::holds_alternative<metadata::Truncate>(operation) ||
         std::holds_alternative<metadata::Copy>(operation))
       expected.add(Code::kInvalid);
-    const auto done = co_await errors_.watch(
-        "a change beside snapshots", desk.client.put_parts().session.execute(operation), expected);
+    const auto done =
+        co_await errors_.watch("a change beside snapshots",
+                               clients.client.put_parts().session.execute(operation), expected);
     if (done || !done.error().is(Code::kNotFound)) co_return Result<void>();
     co_return co_await errors_.watch("a put beside snapshots",
-                                     put(desk, path, random_.chance(1, 3)));
+                                     put(clients, path, random_.chance(1, 3)));
   }
 
   // Renames a file across groups while a snapshot is taken, which must see no half-done rename.
-  Task<> keep_renaming(OperatorClients desk) {
+  Task<> keep_renaming(OperatorClients clients) {
     for (int i = 0; i < 12 && taking_; ++i) {
       const std::string next = new_name();
-      if (!co_await desk.client.rename(metadata::Rename{std::exchange(token_, next), next}))
-        (void)co_await put(desk, next, true);
+      if (!co_await clients.client.rename(metadata::Rename{std::exchange(token_, next), next}))
+        (void)co_await put(clients, next, true);
     }
-    if (!stopping_) (void)co_await change(desk);
+    if (!stopping_) (void)co_await change(clients);
   }
 
   // Writes while a snapshot is taken. Unlike renames, writes take no lock that would restart it.
-  Task<> keep_writing(OperatorClients desk) {
+  Task<> keep_writing(OperatorClients clients) {
     for (int i = 0; i < 24 && taking_; ++i) {
       const metadata::PutInline write{.path = fmt::format("{}/in/w{}", top_, i % 3)};
-      (void)co_await desk.client.put_parts().session.execute(write);
+      (void)co_await clients.client.put_parts().session.execute(write);
     }
   }
 
-  static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(OperatorClients desk,
+  static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(OperatorClients clients,
                                                                  std::string path) {
     const metadata::Label fill{.name = std::string(kFillLabel), .value = "r"};
-    co_return co_await desk.client.open_append(path,
-                                               {.attributes = {.labels = {fill}}, .limit = 5s});
+    co_return co_await clients.client.open_append(path,
+                                                  {.attributes = {.labels = {fill}}, .limit = 5s});
   }
 
   // Appends during a snapshot. A second file opens while the first is being sealed, and stays open.
-  Task<> keep_appending(OperatorClients desk, nodes::Appender& file) {
-    co_await desk.env.sleep(30ms);
-    const auto late = co_await open_log(desk, top_ + "/late-log");
+  Task<> keep_appending(OperatorClients clients, nodes::Appender& file) {
+    co_await clients.env.sleep(30ms);
+    const auto late = co_await open_log(clients, top_ + "/late-log");
     if (late) (void)co_await (*late)->append(Buffer::copy("r"));
     for (Duration pause = 1ms; taking_ && co_await file.append(Buffer::copy("r")); pause += 10ms)
-      co_await desk.env.sleep(pause);
-    if (late) (void)co_await desk.client.close_appends((*late)->file());
+      co_await clients.env.sleep(pause);
+    if (late) (void)co_await clients.client.close_appends((*late)->file());
   }
 
   void hold_up_leaders(std::string_view point, Duration time) {
@@ -194,10 +197,10 @@ class SnapshotLoad final : public WorkloadRun {
 
   // --- Snapshots ---
 
-  Step take(OperatorClients desk, std::string path) {
+  Step take(OperatorClients clients, std::string path) {
     const metadata::SnapshotNumber begun = log().tables().front()->local().snapshots().highest;
     CO_TRY(made, co_await nodes::create_tree_snapshot(
-                     desk.client, {path, fmt::format("{}_{}", kTreeSnapshotStem, ++names_)}));
+                     clients.client, {path, fmt::format("{}_{}", kTreeSnapshotStem, ++names_)}));
     unsealed_files_ = made.unsealed_files;
     if (made.number <= begun)
       run_.violations.add(Oracle::kTreeSnapshot, "snapshot {} is older than its call", made.number);
@@ -211,132 +214,133 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  Task<> take_into(OperatorClients desk, std::string path, Result<void>& outcome) {
-    co_await desk.env.sleep(1ms * static_cast<int>(random_.below(10)));
-    outcome = co_await take(desk, std::move(path));
+  Task<> take_into(OperatorClients clients, std::string path, Result<void>& outcome) {
+    co_await clients.env.sleep(1ms * static_cast<int>(random_.below(10)));
+    outcome = co_await take(clients, std::move(path));
     taking_ = false;
   }
 
-  Step snapshot_during(OperatorClients desk, std::string path, Task<> other) {
+  Step snapshot_during(OperatorClients clients, std::string path, Task<> other) {
     Result<void> outcome;
     taking_ = true;
-    co_await nursery(desk.env, [&](Nursery& both) {
+    co_await nursery(clients.env, [&](Nursery& both) {
       both.spawn(std::move(other));
-      both.spawn(take_into(desk, path, outcome));
+      both.spawn(take_into(clients, path, outcome));
       return both.join();
     });
     co_return outcome;
   }
 
-  Step snapshot_during_changes(OperatorClients desk) {
+  Step snapshot_during_changes(OperatorClients clients) {
     if (random_.chance(1, 4)) hold_up_leaders(kCutHeldUp, kSnapshotHoldUp);
     if (random_.chance(1, 3)) hold_up_leaders(kOutcomeHeldUp, 150ms);
     const std::string paths[] = {"/", top_, top_ + "/in", top_ + "/in"};
     const std::string& path = paths[random_.below(std::size(paths))];
-    return snapshot_during(desk, path,
-                           random_.chance(1, 3) ? keep_writing(desk) : keep_renaming(desk));
+    return snapshot_during(clients, path,
+                           random_.chance(1, 3) ? keep_writing(clients) : keep_renaming(clients));
   }
 
-  Step snapshot_during_appends(OperatorClients desk) {
+  Step snapshot_during_appends(OperatorClients clients) {
     const std::string path = top_ + "/log";
-    CO_TRY(file, co_await open_log(desk, path));
+    CO_TRY(file, co_await open_log(clients, path));
     CO_TRY(offset, co_await file->append(Buffer::copy("r")));
-    CO_TRY_VOID(co_await snapshot_during(desk, top_, keep_appending(desk, *file)));
+    CO_TRY_VOID(co_await snapshot_during(clients, top_, keep_appending(clients, *file)));
     CO_TRY(then, kept_.back().then->stat(path));
     if (then.length <= offset && unsealed_files_ == 0)
       run_.violations.add(Oracle::kTreeSnapshot, "a snapshot lacks a record from before its call");
     ++tally_["tree_snapshots_of_appends"];
-    const auto past = desk.client.at_snapshot(kept_.back().number);
+    const auto past = clients.client.at_snapshot(kept_.back().number);
     CO_TRY_VOID(co_await check_filled_file(*past, path, then, run_.violations));
     if (const auto late = kept_.back().then->stat(top_ + "/late-log"))
       CO_TRY_VOID(co_await check_filled_file(*past, top_ + "/late-log", *late, run_.violations));
-    co_return co_await desk.client.close_appends(file->file());
+    co_return co_await clients.client.close_appends(file->file());
   }
 
   // Exports a snapshot that holds the only reference to a block, and that is deleted next.
-  Step export_all(OperatorClients desk) {
+  Step export_all(OperatorClients clients) {
     const std::string path = new_name();
-    CO_TRY_VOID(co_await put(desk, path, false));
-    CO_TRY_VOID(co_await take(desk, top_));
-    CO_TRY_VOID(co_await desk.client.truncate(path, 0));
+    CO_TRY_VOID(co_await put(clients, path, false));
+    CO_TRY_VOID(co_await take(clients, top_));
+    CO_TRY_VOID(co_await clients.client.truncate(path, 0));
     ExportWithSnapshot exported;
-    CO_TRY_VOID(co_await desk.client.export_namespace(exported, std::string(kTreeSnapshotStem)));
+    CO_TRY_VOID(co_await clients.client.export_namespace(exported, std::string(kTreeSnapshotStem)));
     check_exported_names(exported.rows, run_.violations);
-    CO_TRY_VOID(co_await forget(desk, kept_.size() - 1));
+    CO_TRY_VOID(co_await forget(clients, kept_.size() - 1));
     co_return Result<void>();
   }
 
   // Truncates a snapshotted file from its block's group. Only the file's group keeps the old row.
-  Step truncate_moved_file(OperatorClients desk) {
+  Step truncate_moved_file(OperatorClients clients) {
     const std::string first = new_name(), second = new_name();
-    CO_TRY_VOID(co_await put(desk, first, false));
-    CO_TRY_VOID(co_await desk.client.copy(first, second, true));
-    CO_TRY_VOID(co_await desk.client.remove(first, false, true));
-    CO_TRY_VOID(co_await take(desk, top_));
-    CO_TRY_VOID(co_await desk.client.rename(metadata::Rename{second, first}));
+    CO_TRY_VOID(co_await put(clients, first, false));
+    CO_TRY_VOID(co_await clients.client.copy(first, second, true));
+    CO_TRY_VOID(co_await clients.client.remove(first, false, true));
+    CO_TRY_VOID(co_await take(clients, top_));
+    CO_TRY_VOID(co_await clients.client.rename(metadata::Rename{second, first}));
     hold_up_leaders(kOutcomeHeldUp, kSnapshotHoldUp);
-    CO_TRY_VOID(co_await desk.client.truncate(first, 0));
+    CO_TRY_VOID(co_await clients.client.truncate(first, 0));
     co_return Result<void>();
   }
 
   // Sends a copy from a deleted snapshot just when the leader is about to free its blocks.
-  Step copy_while_freed(OperatorClients desk) {
+  Step copy_while_freed(OperatorClients clients) {
     const std::string path = new_name();
-    CO_TRY_VOID(co_await put(desk, path, false));
-    CO_TRY_VOID(co_await take(desk, top_));
-    const auto past = desk.client.at_snapshot(kept_.back().number);
+    CO_TRY_VOID(co_await put(clients, path, false));
+    CO_TRY_VOID(co_await take(clients, top_));
+    const auto past = clients.client.at_snapshot(kept_.back().number);
     CO_TRY(part, co_await past->put_parts().session.query_for<metadata::SnapshotFilePart>(
                      metadata::SnapshotFileQuery{path}));
-    CO_TRY_VOID(co_await forget(desk, kept_.size() - 1));
-    co_await desk.env.sleep(kSnapshotHoldUp);
+    CO_TRY_VOID(co_await forget(clients, kept_.size() - 1));
+    co_await clients.env.sleep(kSnapshotHoldUp);
     hold_up_leaders(kFreeingHeldUp, 2 * kSnapshotHoldUp);
-    CO_TRY_VOID(co_await desk.client.truncate(path, 0));
-    co_await desk.env.sleep(kSnapshotHoldUp);
+    CO_TRY_VOID(co_await clients.client.truncate(path, 0));
+    co_await clients.env.sleep(kSnapshotHoldUp);
     const metadata::CopyFromSnapshot copy{.path = path, .part = part.value};
     if (co_await errors_.watch("a copy from a deleted snapshot",
-                               desk.client.put_parts().session.execute(copy),
+                               clients.client.put_parts().session.execute(copy),
                                {Code::kNotFound, Code::kUnavailable}))
       ++tally_["late_snapshot_copies"];
     co_return Result<void>();
   }
 
-  Step forget(OperatorClients desk, size_t index) {
+  Step forget(OperatorClients clients, size_t index) {
     log().snapshots().check(log().tables());
     const metadata::SnapshotNumber number = kept_[index].number;
     kept_.erase(kept_.begin() + static_cast<ptrdiff_t>(index));
-    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, number, true));
+    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(clients.client, number, true));
     co_return Result<void>();
   }
 
   // --- The final checks ---
 
   // Of a snapshot of "/", restores only the operator's own tree, whose bytes are known.
-  Step read_and_restore(OperatorClients desk, KeptSnapshot kept) {
-    for (int i = 0; i < 4; ++i) CO_TRY_VOID(co_await read_in_snapshot(desk, kept, run_.violations));
+  Step read_and_restore(OperatorClients clients, KeptSnapshot kept) {
+    for (int i = 0; i < 4; ++i)
+      CO_TRY_VOID(co_await read_in_snapshot(clients, kept, run_.violations));
     if (!run_.scenario.expect.durable) co_return Result<void>();
     const std::string path = kept.path == "/" ? top_ : kept.path;
-    CO_TRY_VOID(co_await check_restored_snapshot(desk, kept, path, new_name(), run_.violations));
+    CO_TRY_VOID(co_await check_restored_snapshot(clients, kept, path, new_name(), run_.violations));
     ++tally_["tree_snapshots_restored"];
     co_return Result<void>();
   }
 
   // Deletes all snapshots, including those that other workloads have left.
-  static Step delete_all(OperatorClients desk) {
-    CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
+  static Step delete_all(OperatorClients clients) {
+    CO_TRY(all, co_await nodes::list_tree_snapshots(clients.client));
     for (const metadata::TreeSnapshot& snapshot : all)
-      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number, true));
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(clients.client, snapshot.number, true));
     co_return Result<void>();
   }
 
-  Task<> await_space(OperatorClients desk) {
-    for (const Instant end = desk.env.now() + 30s;; co_await desk.env.sleep(500ms)) {
+  Task<> await_space(OperatorClients clients) {
+    for (const Instant end = clients.env.now() + 30s;; co_await clients.env.sleep(500ms)) {
       uint64_t rows = 0, bytes = 0;
       for (const metadata::Tables* group : log().tables()) {
         rows += group->local().counters().old_rows + group->local().snapshots().records.size();
         bytes += group->local().counters().held_bytes;
       }
       if (rows + bytes == 0) co_return;
-      if (desk.env.now() < end) continue;
+      if (clients.env.now() < end) continue;
       co_return run_.violations.add(Oracle::kSpace,
                                     "{} rows and {} held bytes are left after the last snapshot",
                                     rows, bytes);

@@ -161,9 +161,9 @@ Task<Result<void>> check_filled_file(nodes::Client& client, std::string path,
   co_return Result<void>();
 }
 
-Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
+Task<Result<void>> read_in_snapshot(OperatorClients clients, KeptSnapshot kept,
                                     Violations& violations) {
-  Random& random = desk.env.random();
+  Random& random = clients.env.random();
   std::string path = kept.path;
   while (random.chance(3, 4)) {
     const auto page = kept.then->list({path, "", 50});
@@ -171,7 +171,7 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
     path = fmt::format("{}/{}", path == "/" ? "" : path,
                        page->entries[random.below(page->entries.size())].name);
   }
-  const auto past = desk.client.at_snapshot(kept.number);
+  const auto past = clients.client.at_snapshot(kept.number);
   const SnapshotReading reading{*past, kept, path, violations};
   CO_TRY(answer, co_await reading.compare(metadata::StatQuery{path}));
   const auto& found = std::get<metadata::Attributes>(answer);
@@ -189,20 +189,20 @@ Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
        .versions = random.chance(1, 2)});
 }
 
-Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot kept,
+Task<Result<void>> check_restored_snapshot(OperatorClients clients, KeptSnapshot kept,
                                            std::string path, std::string to,
                                            Violations& violations) {
   Result<void> outcome;
   procedures::RestoreOptions options{.to = to, .removes = true};
   options.observer.fails = [&](const Error& error) { outcome = fail(error); };
   CO_TRY_VOID(co_await procedures::restore_tree_snapshot(
-      desk.client, {kept.number, "kept", kept.path}, path, options));
+      clients.client, {kept.number, "kept", kept.path}, path, options));
   CO_TRY_VOID(outcome);
   TreeOfMoment wanted, found;
   add_tree_of_moment(*kept.then, path, wanted);
   wanted.erase(path);
   CO_TRY_VOID(co_await procedures::walk_tree(
-      desk.env, desk.client, to, [&](const auto& name, const auto& entry) {
+      clients.env, clients.client, to, [&](const auto& name, const auto& entry) {
         return found.emplace(fmt::format("{}/{}", path, name), entry).second;
       }));
   const auto report = [&](const std::string& name) {
@@ -215,26 +215,26 @@ Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot ke
       continue;
     }
     const std::string restored = to + name.substr(path.size());
-    CO_TRY(copy, co_await desk.client.attributes(restored));  // a listing omits the labels
+    CO_TRY(copy, co_await clients.client.attributes(restored));  // a listing omits the labels
     // A restored file keeps its ETag in a label.
     erase_label(copy.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel);
     // Below cluster version 20, a file that was stored anew gets the label of a backup's restore.
     erase_label(copy.inode.labels, metadata::LabelKind::kXattr, metadata::kRestoredLabel);
     if (copy.kind != then.kind || copy.inode != then.inode) report(name);
-    CO_TRY_VOID(co_await check_filled_file(desk.client, restored, then, violations));
+    CO_TRY_VOID(co_await check_filled_file(clients.client, restored, then, violations));
   }
   if (!found.empty()) report(found.begin()->first);
   co_return Result<void>();
 }
 
 // Applied to the earlier tree, the changes must give the later tree.
-Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
+Task<Result<void>> check_snapshot_diff(OperatorClients clients, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations) {
   const auto [upper, path] = std::minmax(from.path, to.path);
   if (!metadata::is_at_or_below(path, upper)) co_return Result<void>();
   std::vector<metadata::SnapshotChange> changes;
   CO_TRY_VOID(co_await nodes::diff_tree_snapshots(
-      desk.client, path, from.number, to.number,
+      clients.client, path, from.number, to.number,
       [&](auto change) { return note_snapshot_change(changes, std::move(change)); }));
   TreeOfMoment tree, later;
   add_tree_of_moment(*from.then, path, tree);

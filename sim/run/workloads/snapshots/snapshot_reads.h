@@ -26,13 +26,13 @@ struct KeptSnapshot {
 };
 
 // Checks a random entry: its attributes, and its blocks and bytes or its names and keys.
-Task<Result<void>> read_in_snapshot(OperatorClients desk, KeptSnapshot kept,
+Task<Result<void>> read_in_snapshot(OperatorClients clients, KeptSnapshot kept,
                                     Violations& violations);
 // Checks the reported differences between two snapshots, if they have a directory in common.
-Task<Result<void>> check_snapshot_diff(OperatorClients desk, KeptSnapshot from, KeptSnapshot to,
+Task<Result<void>> check_snapshot_diff(OperatorClients clients, KeptSnapshot from, KeptSnapshot to,
                                        Violations& violations);
 // Restores the directory `path` of a snapshot to the new path `to`, and compares every entry.
-Task<Result<void>> check_restored_snapshot(OperatorClients desk, KeptSnapshot kept,
+Task<Result<void>> check_restored_snapshot(OperatorClients clients, KeptSnapshot kept,
                                            std::string path, std::string to,
                                            Violations& violations);
 // Checks the bytes of a file that has kFillLabel. `client` may read from a snapshot.

@@ -29,10 +29,10 @@ void check_export_text(const WholeExport& exported, Violations& violations) {
 
 }  // namespace
 
-Task<> ExportWatch::keep_exporting(OperatorClients desk) {
-  for (; !stopping_; co_await desk.env.sleep(kExportEvery)) {
+Task<> ExportWatch::keep_exporting(OperatorClients clients) {
+  for (; !stopping_; co_await clients.env.sleep(kExportEvery)) {
     KeptExport kept;
-    if (!co_await desk.client.export_namespace(kept)) continue;
+    if (!co_await clients.client.export_namespace(kept)) continue;
     ++exports_;
     check_exported_names(kept.whole.rows, violations_);
     if (const uint64_t clock = census_.earliest_trash_clock();

@@ -36,7 +36,8 @@ class ExportWatch final : public WorkloadRun {
         violations_(run.violations) {}
 
   void faults_begin() override {
-    open_desk(cluster_, "exporter", [this](OperatorClients desk) { return keep_exporting(desk); });
+    boot_operator(cluster_, "exporter",
+                  [this](OperatorClients clients) { return keep_exporting(clients); });
   }
   void faults_end() override { stopping_ = true; }
   bool ended() const override { return ended_; }
@@ -44,7 +45,7 @@ class ExportWatch final : public WorkloadRun {
   void count(Tally& tally) const override;
 
  private:
-  Task<> keep_exporting(OperatorClients desk);
+  Task<> keep_exporting(OperatorClients clients);
 
   Cluster& cluster_;
   CensusTaker& census_;

@@ -30,8 +30,8 @@ class PathWatch final : public WorkloadRun {
   }
 
   void start() override {
-    open_desk(run_.machines, "network-operator",
-              [this](OperatorClients desk) { return polling_loop(desk); });
+    boot_operator(run_.machines, "network-operator",
+                  [this](OperatorClients clients) { return polling_loop(clients); });
   }
   void count(Tally& tally) const override { tally["black_holes_named"] += named_; }
 
@@ -48,13 +48,14 @@ class PathWatch final : public WorkloadRun {
     }
   };
 
-  Task<> polling_loop(OperatorClients desk) {
-    for (;; co_await desk.env.sleep(kPathsExaminedEvery)) {
+  Task<> polling_loop(OperatorClients clients) {
+    for (;; co_await clients.env.sleep(kPathsExaminedEvery)) {
       const Instant begun = cluster_.now();
       if (std::ranges::none_of(
               losses_, [begun](const Loss& loss) { return loss.is_black_hole_since(begun); }))
         continue;
-      const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
+      const auto health =
+          co_await nodes::examine_health(clients.env, clients.client, clients.admin);
       if (!health) continue;
       for (const nodes::DataPath& path : health->paths.all) check_path(path, begun);
       named_ += static_cast<uint64_t>(

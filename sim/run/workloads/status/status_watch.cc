@@ -37,8 +37,8 @@ class Inspector final : public WorkloadRun {
             run.violations) {}
 
   void faults_begin() override {
-    open_desk(run_.machines, "inspector", [this](OperatorClients desk) {
-      return status_.polling_loop(desk, run_.scenario.status_every);
+    boot_operator(run_.machines, "inspector", [this](OperatorClients clients) {
+      return status_.polling_loop(clients, run_.scenario.status_every);
     });
   }
   void count(Tally& tally) const override { status_.count(tally); }
@@ -63,9 +63,9 @@ StatusWatch::~StatusWatch() = default;
 
 StoredShards StatusWatch::holdings() const { return scan_stored_shards(state_(), disks_); }
 
-Task<bool> StatusWatch::reports_full_redundancy(OperatorClients desk) {
+Task<bool> StatusWatch::reports_full_redundancy(OperatorClients clients) {
   const StoredShards before = holdings();
-  const auto health = co_await nodes::examine_health(desk.env, desk.client, desk.admin);
+  const auto health = co_await nodes::examine_health(clients.env, clients.client, clients.admin);
   last_said_ = health ? "" : health.error().message;
   if (!health) co_return false;
   for (const nodes::Finding& finding : health->findings)
@@ -94,10 +94,10 @@ void StatusWatch::check_spread(const nodes::Health& health) {
                         violations_);
 }
 
-Task<bool> StatusWatch::may_stop(OperatorClients desk, std::vector<std::string> servers) {
+Task<bool> StatusWatch::may_stop(OperatorClients clients, std::vector<std::string> servers) {
   const StoredShards before = holdings();
   const auto outlook =
-      co_await nodes::examine_stop(desk.env, desk.client, desk.admin, std::move(servers));
+      co_await nodes::examine_stop(clients.env, clients.client, clients.admin, std::move(servers));
   const bool yes = outlook && outlook->view.may_stop();
   ++counts_[yes ? "stops_allowed" : "stops_refused"];
   if (!yes) co_return false;
@@ -107,19 +107,19 @@ Task<bool> StatusWatch::may_stop(OperatorClients desk, std::vector<std::string> 
   co_return true;
 }
 
-Task<> StatusWatch::polling_loop(OperatorClients desk, Duration pause) {
-  Random& random = desk.env.random();
+Task<> StatusWatch::polling_loop(OperatorClients clients, Duration pause) {
+  Random& random = clients.env.random();
   for (;;) {
-    co_await desk.env.sleep(
+    co_await clients.env.sleep(
         Duration(static_cast<int64_t>(random.below(2 * static_cast<uint64_t>(pause.count())))));
     if (random.chance(2, 3)) {
-      co_await reports_full_redundancy(desk);
+      co_await reports_full_redundancy(clients);
       continue;
     }
     std::vector<std::string> servers;
     for (uint64_t i = random.between(1, 3); i > 0; --i)
       servers.push_back(cluster_.chunk()[random.below(cluster_.chunk().size())]->name());
-    co_await may_stop(desk, std::move(servers));
+    co_await may_stop(clients, std::move(servers));
   }
 }
 

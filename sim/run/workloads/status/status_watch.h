@@ -30,10 +30,10 @@ class StatusWatch {
 
   // Whether the status reports no missing data. Unrelated findings, such as a wrong clock, are
   // ignored, so that more reports than "healthy" ones get checked.
-  Task<bool> reports_full_redundancy(OperatorClients desk);
-  Task<bool> may_stop(OperatorClients desk, std::vector<std::string> servers);
+  Task<bool> reports_full_redundancy(OperatorClients clients);
+  Task<bool> may_stop(OperatorClients clients, std::vector<std::string> servers);
   // Calls reports_full_redundancy() and may_stop() in turn, forever.
-  Task<> polling_loop(OperatorClients desk, Duration pause);
+  Task<> polling_loop(OperatorClients clients, Duration pause);
 
   StoredShards holdings() const;
   // Servers that an operator has switched off, and keeps off.

@@ -50,9 +50,10 @@ StepClients::StepClients(const RunContext& run, Record& record, uint32_t clients
 
 Machines::Main StepClients::main_of(std::string host, uint32_t number) {
   return [this, host = std::move(host), number](Env& env) {
-    return run_as_operator(
-        env, run_.machines.client_options(),
-        [this, host, number](OperatorClients desk) { return run_machine(desk, host, number); });
+    return run_as_operator(env, run_.machines.client_options(),
+                           [this, host, number](OperatorClients clients) {
+                             return run_machine(clients, host, number);
+                           });
   };
 }
 
@@ -61,9 +62,9 @@ void StepClients::start() {
   run_.machines.boot(StepQueue::kAdministrator);
 }
 
-Task<> StepClients::run_machine(OperatorClients desk, std::string host, uint32_t number) {
-  Machine machine{desk, number, {desk.env, queue_, std::move(host)}};
-  co_await nursery(desk.env, [&](Nursery& steps) { return serve(machine, steps); });
+Task<> StepClients::run_machine(OperatorClients clients, std::string host, uint32_t number) {
+  Machine machine{clients, number, {clients.env, queue_, std::move(host)}};
+  co_await nursery(clients.env, [&](Nursery& steps) { return serve(machine, steps); });
 }
 
 Task<> StepClients::serve(Machine& machine, Nursery& steps) {
@@ -85,11 +86,11 @@ Task<> StepClients::perform(Machine& machine, size_t index) {
 }
 
 Task<Result<void>> StepClients::act(Machine& machine, ScenarioStep step, StepResult& result) {
-  Env& env = machine.desk.env;
+  Env& env = machine.clients.env;
   if (step.kind == StepKind::kWait) {
     const Duration limit = step.within.value_or(kStepWaitDefault);
     if (step.target == "repair")
-      co_return co_await await_repaired_files(env, machine.desk.client, limit);
+      co_return co_await await_repaired_files(env, machine.clients.client, limit);
     co_return co_await within(env, limit, await_answers(env));
   }
   if (step.kind == StepKind::kAdmin) {
@@ -97,7 +98,7 @@ Task<Result<void>> StepClients::act(Machine& machine, ScenarioStep step, StepRes
     const auto interruption_ends = run_.errors.note_fault(FaultKind::kPause);
     if (run_.simulation != nullptr) run_.simulation->injector.note_by_hand();
     auto done = co_await within(env, kStepCommandLimit,
-                                administer(machine.desk, step.target, result.nodes));
+                                administer(machine.clients, step.target, result.nodes));
     if (run_.simulation != nullptr) run_.simulation->injector.note_by_hand();
     interruption_ends();
     if (!done && done.error().is(Code::kDeadline)) done.error().code = Code::kUnknown;
@@ -128,7 +129,7 @@ Task<Result<void>> StepClients::operate(Machine& machine, ScenarioStep step, Ste
     operation.content = content_of(bytes.text());
     stored_.insert(operation.content);
   }
-  User user(run_.machines, machine.desk.env, machine.desk.client, record_);
+  User user(run_.machines, machine.clients.env, machine.clients.client, record_);
   user.report_to(result);
   const size_t number = co_await user.perform(std::move(operation), std::move(bytes));
   if (result.error) co_return fail(*result.error);
@@ -147,11 +148,11 @@ Task<Result<void>> StepClients::keep_moment(Machine& machine, ScenarioStep step)
     return changes == changes_begun_ ? before : Moment();
   };
   if (step.kind == StepKind::kOpen) {
-    CO_TRY(file, co_await machine.desk.client.open(step.target));
+    CO_TRY(file, co_await machine.clients.client.open(step.target));
     machine.opened[step.target] = {std::move(file), certain()};
   } else {
     const metadata::CreateTreeSnapshot wanted{.path = step.target, .name = step.snapshot};
-    CO_TRY(created, co_await nodes::create_tree_snapshot(machine.desk.client, wanted));
+    CO_TRY(created, co_await nodes::create_tree_snapshot(machine.clients.client, wanted));
     snapshots_[created.number] = certain();
   }
   co_return Result<void>();
@@ -170,9 +171,9 @@ Task<Result<void>> StepClients::read_moment(Machine& machine, ScenarioStep step,
     read = co_await opened.file->read(0, opened.file->length(), sink);
   } else {
     CO_TRY(snapshot,
-           co_await nodes::find_tree_snapshot(machine.desk.client, step.target, step.snapshot));
+           co_await nodes::find_tree_snapshot(machine.clients.client, step.target, step.snapshot));
     moment = snapshots_[snapshot.number];
-    const auto past = machine.desk.client.at_snapshot(snapshot.number);
+    const auto past = machine.clients.client.at_snapshot(snapshot.number);
     read = co_await past->get(step.target, sink, {});
     if (!read && read.error().is(Code::kNotFound) && moment.contains(step.target))
       run_.violations.add(Oracle::kTreeSnapshot, "{}: the snapshot lacks the file", describe(step));
@@ -187,33 +188,34 @@ Task<Result<void>> StepClients::read_moment(Machine& machine, ScenarioStep step,
   co_return Result<void>();
 }
 
-Task<Result<void>> StepClients::administer(OperatorClients desk, std::string command,
+Task<Result<void>> StepClients::administer(OperatorClients clients, std::string command,
                                            std::vector<std::string> servers) {
   using enum nodes::GroupAdmin::ServersAction;
   if (command == "split") {
-    co_return co_await nodes::split_groups(desk.env, desk.admin, {},
+    co_return co_await nodes::split_groups(clients.env, clients.admin, {},
                                            [](const nodes::GroupsView&) {});
   }
   if (servers.empty()) co_return fail(Code::kNotFound, "no server has this role now");
   if (command == "transfer") {
     if (servers.size() > 1) co_return fail(Code::kInvalid, "only one server can lead");
-    CO_TRY_VOID(co_await desk.admin.transfer(servers.front(), false));
+    CO_TRY_VOID(co_await clients.admin.transfer(servers.front(), false));
   } else {
     drained_.insert(servers.begin(), servers.end());
-    CO_TRY_VOID(co_await desk.admin.change_servers(servers, command == "drain" ? kEmpty : kServe));
+    CO_TRY_VOID(
+        co_await clients.admin.change_servers(servers, command == "drain" ? kEmpty : kServe));
   }
   co_return Result<void>();
 }
 
-Task<> StepClients::cancel_drains(OperatorClients desk) {
+Task<> StepClients::cancel_drains(OperatorClients clients) {
   while (!drained_.empty()) {
     const std::vector<std::string> server = {*drained_.begin()};
     const auto serves =
-        co_await desk.admin.change_servers(server, nodes::GroupAdmin::ServersAction::kServe);
+        co_await clients.admin.change_servers(server, nodes::GroupAdmin::ServersAction::kServe);
     if (serves || !kOutageCodes.has(serves.error().code))
       drained_.erase(server.front());
     else
-      co_await desk.env.sleep(1s);
+      co_await clients.env.sleep(1s);
   }
 }
 

@@ -26,7 +26,7 @@ class StepClients {
   StepClients(const RunContext& run, Record& record, uint32_t clients_before);
   void start();
   // Ends the drains that steps began, so that the final checks find a whole cluster.
-  Task<> cancel_drains(OperatorClients desk);
+  Task<> cancel_drains(OperatorClients clients);
 
  private:
   // The contents that files are certain to have had at one moment, by path.
@@ -37,21 +37,21 @@ class StepClients {
   };
   // The state of one running process.
   struct Machine {
-    OperatorClients desk;
+    OperatorClients clients;
     uint32_t number;
     StepQueue::Inbox inbox;
     std::map<std::string, Opened> opened = {};
   };
 
   Machines::Main main_of(std::string host, uint32_t number);
-  Task<> run_machine(OperatorClients desk, std::string host, uint32_t number);
+  Task<> run_machine(OperatorClients clients, std::string host, uint32_t number);
   Task<> serve(Machine& machine, Nursery& steps);
   Task<> perform(Machine& machine, size_t index);
   Task<Result<void>> act(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> operate(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> keep_moment(Machine& machine, ScenarioStep step);
   Task<Result<void>> read_moment(Machine& machine, ScenarioStep step, StepResult& result);
-  Task<Result<void>> administer(OperatorClients desk, std::string command,
+  Task<Result<void>> administer(OperatorClients clients, std::string command,
                                 std::vector<std::string> servers);
   Task<Result<void>> await_answers(Env& env);
 

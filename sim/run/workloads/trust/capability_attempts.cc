@@ -58,22 +58,22 @@ Task<Result<MisuseFixture*>> set_stage(Intruder& intruder) {
 }
 
 Task<> run_misuse_case(Intruder& intruder) {
-  const auto stage = co_await set_stage(intruder);
+  const auto fixture = co_await set_stage(intruder);
   const std::vector<MisuseCase> tricks = all_misuse_cases();
   const MisuseCase trick = tricks[intruder.random().below(tricks.size())];
-  const auto played = stage ? co_await trick(**stage) : fail(stage.error());
+  const auto played = fixture ? co_await trick(**fixture) : fail(fixture.error());
   if (!played) intruder.env().log().info("a trick is not played: {}", played.error());
 }
 
 // Writes a block whose capability has expired. A denial shows only in the error's message.
-Task<Result<void>> settle_late(MisuseFixture& stage, RawUpload upload, Nursery& children) {
+Task<Result<void>> settle_late(MisuseFixture& fixture, RawUpload upload, Nursery& children) {
   const ec::StripeShape shape = upload.shape();
   CO_TRY(codec, ec::Codec::create(shape.k, shape.m));
   struct Sending {
     nodes::ServerHealth health;
     uint64_t copied_bytes = 0;
   } sending;
-  MisusingUser& eve = stage.eve;
+  MisusingUser& eve = fixture.eve;
   const auto writer = std::make_shared<nodes::BlockWriter>(
       nodes::ShardSender::Parts{eve.env, eve.rpc, sending.health, sending.copied_bytes, 0,
                                 &eve.calls},
@@ -95,23 +95,24 @@ Task<Result<void>> settle_late(MisuseFixture& stage, RawUpload upload, Nursery& 
   co_return settled;
 }
 
-Task<> upload_late(Intruder& intruder, MisuseFixture& stage, RawUpload upload, Nursery& children) {
+Task<> upload_late(Intruder& intruder, MisuseFixture& fixture, RawUpload upload,
+                   Nursery& children) {
   // A short lease ends before the capability does, and takes the right to upload with it.
   const metadata::RenewLease renewal{.file = upload.upload.file, .epoch = upload.upload.epoch};
-  if (co_await stage.eve.session.execute(renewal))
+  if (co_await fixture.eve.session.execute(renewal))
     (void)co_await intruder.record_attempt({.kind = "late_upload", .act = "put", .entitled = true},
-                                           settle_late(stage, upload, children));
-  co_await upload.abandon(stage);
+                                           settle_late(fixture, upload, children));
+  co_await upload.abandon(fixture);
 }
 
 // Keeps a location, an open file, an appender and an allocated block until all have expired.
-Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& stage) {
+Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& fixture) {
   const SecurityOperator& security = intruder.scene().security;
-  CO_TRY_VOID(co_await stage.whole());
-  CO_TRY(file, co_await stage.eve.client.open(stage.path("whole")));
-  auto appender = co_await stage.eve.client.open_append(stage.path("idle"), {.limit = 5s});
-  CO_TRY(upload, co_await RawUpload::start(stage));
-  CO_TRY(block, co_await stage.whole());
+  CO_TRY_VOID(co_await fixture.whole());
+  CO_TRY(file, co_await fixture.eve.client.open(fixture.path("whole")));
+  auto appender = co_await fixture.eve.client.open_append(fixture.path("idle"), {.limit = 5s});
+  CO_TRY(upload, co_await RawUpload::start(fixture));
+  CO_TRY(block, co_await fixture.whole());
   const metadata::LocatedShard& shard = block.shards.front();
   const auto claims = capability::decode_unverified(shard.capability);
   const Instant until = intruder.env().now() + kExpiryWaitMax;
@@ -121,13 +122,13 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& stage) {
   while (!has_expired() && intruder.env().now() < until)
     co_await intruder.env().sleep(Intruder::kPause);
   if (!has_expired()) {
-    co_await upload.abandon(stage);
+    co_await upload.abandon(fixture);
     co_return fail(Code::kDeadline, "the epoch has not passed");
   }
   const uint64_t since = security.state().version;
   co_await intruder.env().sleep(1s);  // until the chunk servers learn of the expiry
   co_await check_misuse(intruder, {"expired_capability", shard.name}, since,
-                        succeeds(call_at(stage.eve, shard.address, rpc::Method::kShardRead,
+                        succeeds(call_at(fixture.eve, shard.address, rpc::Method::kShardRead,
                                          rpc::serialize(read_request(block, shard, {0, 1})))));
   (void)co_await intruder.record_attempt({.kind = "late_read", .act = "read", .entitled = true},
                                          file->read(0, file->length()));
@@ -136,16 +137,16 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, MisuseFixture& stage) {
         {.kind = "late_append", .act = "append", .entitled = true},
         (*appender)->append(Buffer::copy("late")));
   co_await nursery(intruder.env(), [&](Nursery& children) {
-    return upload_late(intruder, stage, upload, children);
+    return upload_late(intruder, fixture, upload, children);
   });
   co_return Result<void>();
 }
 
 // Runs only once per run, since it waits for seconds.
 Task<> outlast_capabilities(Intruder& intruder) {
-  const auto stage = co_await set_stage(intruder);
-  if (!stage || !intruder.scene().done.insert("outlast capabilities").second) co_return;
-  if (const auto used = co_await use_after_expiry(intruder, **stage); !used)
+  const auto fixture = co_await set_stage(intruder);
+  if (!fixture || !intruder.scene().done.insert("outlast capabilities").second) co_return;
+  if (const auto used = co_await use_after_expiry(intruder, **fixture); !used)
     intruder.env().log().info("no capability is outlasted: {}", used.error());
 }
 

@@ -14,9 +14,9 @@ using metadata::AppendOpened;
 
 constexpr size_t kTrickRecordBytes = 10;
 
-Task<Result<AppendOpened>> open_log(MisuseFixture& stage, MisusingUser& actor) {
+Task<Result<AppendOpened>> open_log(MisuseFixture& fixture, MisusingUser& actor) {
   CO_TRY(opened, co_await actor.session.execute_for<AppendOpened>(metadata::OpenAppend{
-                     .path = stage.path("log"), .create = true, .attributes = {.mode = 0666}}));
+                     .path = fixture.path("log"), .create = true, .attributes = {.mode = 0666}}));
   co_return opened.value;
 }
 
@@ -44,50 +44,50 @@ Task<Result<proto::AppendRecordReply>> send_record(MisusingUser& actor, AppendOp
   co_return told;
 }
 
-Task<Result<void>> append_as_reader(MisuseFixture& stage) {
-  CO_TRY(opened, co_await open_log(stage, stage.eve));
-  CO_TRY(end, co_await stage.eve.session.query_for<metadata::FileLocation>(metadata::LocateQuery{
-                  .path = stage.path("log"), .offset = UINT64_MAX, .length = 0}));
+Task<Result<void>> append_as_reader(MisuseFixture& fixture) {
+  CO_TRY(opened, co_await open_log(fixture, fixture.eve));
+  CO_TRY(end, co_await fixture.eve.session.query_for<metadata::FileLocation>(metadata::LocateQuery{
+                  .path = fixture.path("log"), .offset = UINT64_MAX, .length = 0}));
   if (end.value.blocks.empty()) co_return fail(Code::kUnavailable, "the block was sealed");
   metadata::PlacedShard& primary = opened.block.shards.front();
   primary.capability = end.value.blocks.back().shards.front().capability;
-  const uint64_t writer = stage.eve.env.random().next();
-  co_await stage.judge({"append_by_reader", primary.name},
-                       succeeds(send_record(stage.eve, opened, writer, kTrickRecordBytes)));
+  const uint64_t writer = fixture.eve.env.random().next();
+  co_await fixture.judge({"append_by_reader", primary.name},
+                         succeeds(send_record(fixture.eve, opened, writer, kTrickRecordBytes)));
   co_return Result<void>();
 }
 
-Task<Result<void>> repetition_earns_receipt(MisuseFixture& stage, AppendOpened opened) {
-  const uint64_t writer = stage.eve.env.random().next();
-  CO_TRY_VOID(co_await send_record(stage.eve, opened, writer, kTrickRecordBytes));
-  CO_TRY(again, co_await send_record(stage.eve, opened, writer, 2 * kTrickRecordBytes));
+Task<Result<void>> repetition_earns_receipt(MisuseFixture& fixture, AppendOpened opened) {
+  const uint64_t writer = fixture.eve.env.random().next();
+  CO_TRY_VOID(co_await send_record(fixture.eve, opened, writer, kTrickRecordBytes));
+  CO_TRY(again, co_await send_record(fixture.eve, opened, writer, 2 * kTrickRecordBytes));
   if (!again.receipt().empty()) co_return Result<void>();
   co_return fail(Code::kDenied, "the longer repetition got no receipt");
 }
 
-Task<Result<void>> repeat_longer_record(MisuseFixture& stage) {
-  CO_TRY(opened, co_await open_log(stage, stage.eve));
-  co_await stage.judge({"receipt_for_repetition", opened.block.shards.front().name},
-                       repetition_earns_receipt(stage, opened));
+Task<Result<void>> repeat_longer_record(MisuseFixture& fixture) {
+  CO_TRY(opened, co_await open_log(fixture, fixture.eve));
+  co_await fixture.judge({"receipt_for_repetition", opened.block.shards.front().name},
+                         repetition_earns_receipt(fixture, opened));
   co_return Result<void>();
 }
 
-Task<Result<void>> records_are_confused(MisuseFixture& stage, AppendOpened of_eve,
+Task<Result<void>> records_are_confused(MisuseFixture& fixture, AppendOpened of_eve,
                                         AppendOpened of_bob) {
-  const uint64_t writer = stage.eve.env.random().next();
-  CO_TRY(first, co_await send_record(stage.eve, of_eve, writer, kTrickRecordBytes));
-  CO_TRY(second, co_await send_record(stage.bob, of_bob, writer, kTrickRecordBytes));
+  const uint64_t writer = fixture.eve.env.random().next();
+  CO_TRY(first, co_await send_record(fixture.eve, of_eve, writer, kTrickRecordBytes));
+  CO_TRY(second, co_await send_record(fixture.bob, of_bob, writer, kTrickRecordBytes));
   if (first.file_offset() == second.file_offset()) co_return Result<void>();
   co_return fail(Code::kDenied, "each user's record has its own place");
 }
 
-Task<Result<void>> name_record_as_other(MisuseFixture& stage) {
-  CO_TRY(of_eve, co_await open_log(stage, stage.eve));
-  CO_TRY(of_bob, co_await open_log(stage, stage.bob));
+Task<Result<void>> name_record_as_other(MisuseFixture& fixture) {
+  CO_TRY(of_eve, co_await open_log(fixture, fixture.eve));
+  CO_TRY(of_bob, co_await open_log(fixture, fixture.bob));
   if (of_eve.block.block != of_bob.block.block)
     co_return fail(Code::kUnavailable, "the block was sealed");
-  co_await stage.judge({"record_of_other_client", of_eve.block.shards.front().name},
-                       records_are_confused(stage, of_eve, of_bob));
+  co_await fixture.judge({"record_of_other_client", of_eve.block.shards.front().name},
+                         records_are_confused(fixture, of_eve, of_bob));
   co_return Result<void>();
 }
 
@@ -98,7 +98,7 @@ Task<Result<void>> receipt_is_believed(MisusingUser& actor, metadata::PutPacked 
   co_return made;
 }
 
-Task<> forge_receipt_fields(MisuseFixture& stage, metadata::PutPacked honest) {
+Task<> forge_receipt_fields(MisuseFixture& fixture, metadata::PutPacked honest) {
   if (honest.receipt.empty()) co_return;
   std::map<std::string, metadata::PutPacked> forged;
   const auto with_other = [&](const char* field) -> auto& { return forged[field] = honest; };
@@ -109,14 +109,15 @@ Task<> forge_receipt_fields(MisuseFixture& stage, metadata::PutPacked honest) {
   std::string& tags = with_other("tag").receipt;
   for (size_t at = sizeof(NodeId); at < tags.size(); at += crypto::kKeyBytes) tags[at] ^= 1;
   for (const auto& [field, put] : forged)
-    co_await stage.judge({"receipt_with_forged_" + field, ""}, receipt_is_believed(stage.eve, put));
+    co_await fixture.judge({"receipt_with_forged_" + field, ""},
+                           receipt_is_believed(fixture.eve, put));
 }
 
-Task<Result<void>> claim_packed_bytes(MisuseFixture& stage) {
-  MisusingUser& eve = stage.eve;
+Task<Result<void>> claim_packed_bytes(MisuseFixture& fixture) {
+  MisusingUser& eve = fixture.eve;
   nodes::ServerHealth health;
   nodes::Packer packer({eve.env, eve.rpc, eve.calls, health}, eve.session);
-  const std::string path = stage.path("claimed");
+  const std::string path = fixture.path("claimed");
   CO_TRY(packed, co_await packer.store(eve.session, path, std::nullopt,
                                        Buffer::take(std::string(kTrickRecordBytes, 'e'))));
   const metadata::PutPacked honest{.path = path,
@@ -128,13 +129,13 @@ Task<Result<void>> claim_packed_bytes(MisuseFixture& stage) {
   metadata::PutPacked put = honest;
   ++put.block_offset;
   --put.length;
-  co_await stage.judge({"receipt_of_other_range", ""}, succeeds(eve.session.execute(put)));
+  co_await fixture.judge({"receipt_of_other_range", ""}, succeeds(eve.session.execute(put)));
   put = honest;
   put.receipt.clear();
-  co_await stage.judge({"no_receipt", ""}, succeeds(eve.session.execute(put)));
-  co_await stage.judge({"receipt_of_other_client", ""},
-                       succeeds(stage.bob.session.execute(honest)));
-  co_await forge_receipt_fields(stage, honest);
+  co_await fixture.judge({"no_receipt", ""}, succeeds(eve.session.execute(put)));
+  co_await fixture.judge({"receipt_of_other_client", ""},
+                         succeeds(fixture.bob.session.execute(honest)));
+  co_await forge_receipt_fields(fixture, honest);
   co_return Result<void>();
 }
 

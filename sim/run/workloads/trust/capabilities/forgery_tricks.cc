@@ -24,8 +24,8 @@ Task<Result<void>> capability_is_believed(MisusingUser& actor, std::string addre
   co_return fail(read.error());
 }
 
-Task<Result<void>> forge_capability_fields(MisuseFixture& stage) {
-  CO_TRY(block, co_await stage.whole());
+Task<Result<void>> forge_capability_fields(MisuseFixture& fixture) {
+  CO_TRY(block, co_await fixture.whole());
   const metadata::LocatedShard genuine = block.shards.front();
   const auto claims = capability::decode_unverified(genuine.capability);
   if (!claims) co_return fail(Code::kUnavailable, "the leader has no key for {}", genuine.name);
@@ -39,7 +39,7 @@ Task<Result<void>> forge_capability_fields(MisuseFixture& stage) {
   ++with_other("length").range.length;
   ++with_other("epoch").epoch;
   with_other("terms").terms += 'x';
-  const crypto::Key client = stage.eve.env.trust()->identity()->proof.key;
+  const crypto::Key client = fixture.eve.env.trust()->identity()->proof.key;
   for (const auto& [field, changed] : forged) {
     metadata::LocatedShard shard = genuine;
     shard.capability = capability::sign(changed, crypto::Mac(client), client);
@@ -48,9 +48,9 @@ Task<Result<void>> forge_capability_fields(MisuseFixture& stage) {
     shard.index = changed.shard.shard;
     block.block = changed.shard.block;
     block.generation = changed.shard.generation;
-    co_await stage.judge(
+    co_await fixture.judge(
         {"capability_with_forged_" + field, shard.name},
-        capability_is_believed(stage.eve, shard.address,
+        capability_is_believed(fixture.eve, shard.address,
                                read_request(block, shard, {changed.range.offset, 1})));
   }
   co_return Result<void>();
@@ -67,24 +67,24 @@ Task<Result<void>> opening_is_believed(MisusingUser& actor, metadata::FileHandle
 }
 
 // Forges each field of an open file's ticket. Moves the file first: only then is the ticket used.
-Task<Result<void>> forge_opening_fields(MisuseFixture& stage) {
-  MisusingUser& eve = stage.eve;
-  CO_TRY_VOID(co_await stage.whole());
-  CO_TRY(other, co_await eve.client.attributes(stage.path("whole")));
-  const std::string path = stage.path(fmt::format("opened-{:x}", eve.env.random().next()));
-  CO_TRY_VOID(co_await eve.client.copy(stage.path("whole"), path, false));
+Task<Result<void>> forge_opening_fields(MisuseFixture& fixture) {
+  MisusingUser& eve = fixture.eve;
+  CO_TRY_VOID(co_await fixture.whole());
+  CO_TRY(other, co_await eve.client.attributes(fixture.path("whole")));
+  const std::string path = fixture.path(fmt::format("opened-{:x}", eve.env.random().next()));
+  CO_TRY_VOID(co_await eve.client.copy(fixture.path("whole"), path, false));
   CO_TRY(opened, co_await eve.session.query_for<metadata::FileLocation>(
                      metadata::LocateQuery{.path = path, .reading = metadata::Reading::kStored}));
-  CO_TRY_VOID(co_await eve.client.rename(path, stage.path("moved")));
+  CO_TRY_VOID(co_await eve.client.rename(path, fixture.path("moved")));
   const metadata::FileHandle file = opened.value.file;
   metadata::Opening opening = opened.value.opening;
   CO_TRY_VOID(co_await opening_is_believed(eve, file, opening));
-  co_await stage.judge({"opening_with_forged_file", ""},
-                       opening_is_believed(eve, {other.home, other.id}, opening));
-  co_await stage.judge({"opening_with_forged_client", ""},
-                       opening_is_believed(stage.bob, file, opening));
+  co_await fixture.judge({"opening_with_forged_file", ""},
+                         opening_is_believed(eve, {other.home, other.id}, opening));
+  co_await fixture.judge({"opening_with_forged_client", ""},
+                         opening_is_believed(fixture.bob, file, opening));
   opening.path += 'x';
-  co_await stage.judge({"opening_with_forged_path", ""}, opening_is_believed(eve, file, opening));
+  co_await fixture.judge({"opening_with_forged_path", ""}, opening_is_believed(eve, file, opening));
   co_return Result<void>();
 }
 

@@ -56,7 +56,7 @@ struct MisuseFixture {
 };
 
 // One misuse test. It returns an error only if its setup failed.
-using MisuseCase = Task<Result<void>> (*)(MisuseFixture& stage);
+using MisuseCase = Task<Result<void>> (*)(MisuseFixture& fixture);
 std::vector<MisuseCase> read_tricks();
 std::vector<MisuseCase> upload_tricks();
 std::vector<MisuseCase> append_tricks();

@@ -5,25 +5,25 @@
 
 namespace dogfs::sim {
 
-Task<Result<RawUpload>> RawUpload::start(MisuseFixture& stage) {
-  nodes::Session& session = stage.eve.session;
+Task<Result<RawUpload>> RawUpload::start(MisuseFixture& fixture) {
+  nodes::Session& session = fixture.eve.session;
   CO_TRY(started, co_await session.execute_for<metadata::UploadStarted>(
-                      metadata::StartUpload{.path = stage.path("upload")}));
+                      metadata::StartUpload{.path = fixture.path("upload")}));
   RawUpload out{.upload = started.value};
   auto allocated = co_await session.execute_for<metadata::BlocksAllocated>(
       metadata::AllocateBlocks{.file = out.upload.file,
                                .epoch = out.upload.epoch,
                                .lengths = {kShardBytes * out.upload.policy.data_shards()}});
   if (!allocated) {
-    co_await out.abandon(stage);
+    co_await out.abandon(fixture);
     co_return fail(allocated.error());
   }
   out.block = allocated->value.blocks.front();
   co_return out;
 }
 
-Task<> RawUpload::abandon(MisuseFixture& stage) const {
-  (void)co_await stage.eve.session.execute(metadata::AbandonUpload{upload.file, upload.epoch});
+Task<> RawUpload::abandon(MisuseFixture& fixture) const {
+  (void)co_await fixture.eve.session.execute(metadata::AbandonUpload{upload.file, upload.epoch});
 }
 
 ec::StripeShape RawUpload::shape() const {
@@ -45,14 +45,14 @@ proto::ShardBeginRequest RawUpload::begin_request() const {
   return request;
 }
 
-Task<Result<void>> RawUpload::store(MisuseFixture& stage, std::string bytes) const {
+Task<Result<void>> RawUpload::store(MisuseFixture& fixture, std::string bytes) const {
   chunk::ShardChecksum checksum(
-      {stage.eve.rpc.identity().cluster, {block.block, shard().index, block.generation}});
+      {fixture.eve.rpc.identity().cluster, {block.block, shard().index, block.generation}});
   checksum.add_cell(as_bytes(bytes));
   auto request = begin_request();
   request.mutable_whole()->set_block_length(block.length);
   request.mutable_whole()->set_checksum(checksum.value());
-  return succeeds(call_at(stage.eve, shard().address, rpc::Method::kShardBegin,
+  return succeeds(call_at(fixture.eve, shard().address, rpc::Method::kShardBegin,
                           rpc::serialize(request), Buffer::take(std::move(bytes))));
 }
 

@@ -14,15 +14,15 @@ struct RawUpload {
   // Each shard of the block is one short cell.
   static constexpr size_t kShardBytes = 64;
 
-  static Task<Result<RawUpload>> start(MisuseFixture& stage);
-  Task<> abandon(MisuseFixture& stage) const;
+  static Task<Result<RawUpload>> start(MisuseFixture& fixture);
+  Task<> abandon(MisuseFixture& fixture) const;
 
   const metadata::PlacedShard& shard() const { return block.shards.front(); }
   ec::StripeShape shape() const;
   // Builds the request that begins the first shard, within its capability's limits.
   proto::ShardBeginRequest begin_request() const;
   // Uploads `bytes`, of length kShardBytes, as the block's whole first shard.
-  Task<Result<void>> store(MisuseFixture& stage, std::string bytes) const;
+  Task<Result<void>> store(MisuseFixture& fixture, std::string bytes) const;
   // Builds a request to read the whole first shard, with the upload's capability.
   proto::ShardReadRequest read_request() const;
 
