@@ -85,7 +85,6 @@ class Operations {
 
   // Tasks.
   TaskId new_task() { return ++last_task_; }
-  TaskId current_task() const { return current_task_; }
   // Runs f with operations parked in it belonging to `task`.
   template <class F>
   void as_task(TaskId task, F&& f) {

@@ -52,9 +52,6 @@ namespace dogfs::metadata {
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
 
-// From this one on the bytes of packs are moved to others.
-inline constexpr uint32_t kCompactionVersion = 4;
-
 // From this one on verdicts on replicas of append logs count.
 inline constexpr uint32_t kLogVerdictsVersion = 5;
 

@@ -26,7 +26,6 @@ class ConversionWalk {
   Found next(const metadata::Tables& tables);
   bool at_end() const { return levels_.empty() && !old_row_ && old_.blocks.empty(); }
   // The walk visits all names first, and then the old rows that snapshots keep.
-  bool past_names() const { return levels_.empty(); }
   void skip_names() { levels_.clear(); }
   void skip_old_rows() { old_row_.reset(); }
 
