@@ -6,8 +6,10 @@ network that a test gets. The scripts run on a small project whose tests do as t
 
 import os
 import pathlib
+import re
 import runpy
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -28,7 +30,8 @@ foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking dogfs_capabili
   add_custom_target(${target})
 endforeach()
 function(add name label)
-  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  add_test(NAME ${name} COMMAND python3 tools/testing/timed.py ${name} ${ARGN}
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${label}")
 endfunction()
 add(unit_test unit true)
@@ -45,6 +48,20 @@ class Cases(unittest.TestCase):
     def test_present(self): pass
     def test_absent(self): self.skipTest("there's no such thing here")
 unittest.main()
+"""
+# Starts a server that leaves its parent and works for 0.6 s. With `lasts` it outlives the test.
+SERVER = """#!/usr/bin/env python3
+import os, sys, time
+done, working = os.pipe()
+if os.fork() == 0:
+    os.setsid()
+    if os.fork() == 0:
+        while time.process_time() < 0.6: pass
+        os.close(working)
+        if "lasts" in sys.argv: sys.stdin.read()
+    os._exit(0)
+os.close(working)
+os.read(done, 1)
 """
 # tools/install_packages for a user who may not install.
 DENIED = """#!/bin/sh
@@ -79,7 +96,7 @@ class Counts(unittest.TestCase):
     def setUp(self):
         self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dogfs ")))
         for name in ("tools/test", "tools/build", "tools/testing/results.py",
-                     "tools/testing/scenarios.py", ".ci/run"):
+                     "tools/testing/scenarios.py", "tools/testing/timed.py", ".ci/run"):
             (self.place / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(SOURCE / name, self.place / name)
         for name, text in (("CMakePresets.json", PRESETS), ("CMakeLists.txt", PROJECT),
@@ -110,7 +127,7 @@ class Counts(unittest.TestCase):
                           "2 passed, 1 failed, 2 skipped")
         self.assertEqual(said.splitlines()[-2], "failed in programs: process_test.staging")
         self.assertRegex((self.place / "build/test/times.txt").read_text(),
-                         r"(?s)\nprograms +FAILED +\d+:\d\d .*slow test.* some_test ")
+                         r"(?s)\nprograms +FAILED +\d+:\d\d +\d+:\d\d .* s  some_test ")
         self.check("tools/test --quick", 0, "2 passed, 0 failed")
 
     def test_both_halves_of_a_long_test_run_in_the_second_tier(self):
@@ -127,8 +144,24 @@ class Counts(unittest.TestCase):
             self.write(f"scenarios/{name}.json", "")
         self.write("build/release/dogfs", '#!/bin/sh\ntest "$3" != scenarios/bad.json\n')
         said = self.check("tools/test --part scenarios", 1, "0 passed, 1 failed")
+        self.assertIn(" s  scenarios/bad.json (scenarios)\n", said)
         self.check("tools/test --part other-scenarios", 0, "2 passed, 0 failed")
         self.assertIn("failed in scenarios: scenarios/bad.json\n", said)
+
+    def test_a_part_and_its_tests_have_the_cpu_time_of_their_servers(self):
+        self.write("cases.py", SERVER)
+        self.check("tools/test --part release", 0, "2 passed, 0 failed")
+        times = (self.place / "build/test/times.txt").read_text()
+        self.assertRegex(times, r"\nrelease +ok +\d+:\d\d +(?!0:00)\d+:\d\d ")
+        costs = {name: float(cpu) for cpu, name in re.findall(r"(\S+) s of CPU .* s  (\S+)", times)}
+        self.assertEqual(list(costs), ["some_test", "unit_test"])
+        self.assertGreaterEqual(costs["some_test"], 0.6)
+
+    def test_ci_prints_the_twenty_costliest_tests_of_both_tiers(self):
+        self.write("tools/test", '#!/bin/sh\necho "1 passed, 0 failed"\n'
+                   "seq -f '%g s of CPU in 1 s' $# 2 30 >build/test/times.txt\n")
+        said = self.check(".ci/run", 0, "2 passed, 0 failed")
+        self.assertEqual(re.findall(r"(\d+) s of CPU", said), [str(n) for n in range(30, 10, -1)])
 
     def test_ci_adds_both_tiers(self):
         tiers = '#!/bin/sh\nif [ -z "$1" ]; then echo "3 passed, 0 failed"; else {}; fi\n'
@@ -138,6 +171,25 @@ class Counts(unittest.TestCase):
         said = self.check(".ci/run", 1, "3 passed, 1 failed")
         self.assertEqual(said.splitlines()[-2],
                          "failed in the second tier: it broke off with exit code 9")
+
+
+class Timed(unittest.TestCase):
+    COMMAND = (sys.executable, SOURCE / "tools/testing/timed.py", "a name", sys.executable, "-c")
+
+    def test_a_server_that_outlives_its_test_counts(self):
+        with tempfile.NamedTemporaryFile("r") as record:
+            with subprocess.Popen([*self.COMMAND, SERVER, "lasts"], stdin=subprocess.PIPE,
+                                  env={**os.environ, "DOGFS_TIMES": record.name}) as test:
+                self.assertEqual(test.wait(), 0)
+            cpu, _, name = record.read().split(" ", 2)
+        self.assertEqual(name, "a name\n")
+        self.assertGreaterEqual(float(cpu), 0.6)
+
+    def test_it_ends_as_the_test_does(self):
+        self.assertEqual(subprocess.call([*self.COMMAND, "exit(7)"]), 7)
+        for ending in (signal.SIGTERM, signal.SIGKILL):
+            kill = f"import os; os.kill(os.getpid(), {ending.value})"
+            self.assertEqual(subprocess.call([*self.COMMAND, kill]), -ending)
 
 
 class OwnNetwork(unittest.TestCase):

@@ -3,7 +3,6 @@
     passed NAME
     failed NAME
     skipped NAME: CASE: REASON
-    took SECONDS NAME
 
 To ctest a test passes when it skips its cases, so the skips are taken from the test's output. A
 test that skipped all of its cases has not passed.
@@ -56,7 +55,6 @@ def results(report: str, is_root: bool) -> Iterator[str]:
         if not is_root:
             skips += [f"{case}: it needs root" for case in cases_for_root(name)]
         yield from (f"skipped {name}: {skip}" for skip in skips)
-        yield f"took {float(test.get('time') or 0):.0f} {name}"
 
 
 if __name__ == "__main__":

@@ -11,18 +11,18 @@ import os
 import pathlib
 import subprocess
 import sys
-import time
+
+TIMED = pathlib.Path(__file__).with_name("timed.py")
 
 
 def run(program: str, seeds: str, file: str) -> str:
     command = [program, "sim", "run", file, "--seeds", seeds]
-    begin = time.monotonic()
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          errors="replace", check=False)
+    done = subprocess.run([sys.executable, "-S", TIMED, file, *command], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
     ending = f"failed with exit code {done.returncode}: {file}\n" if done.returncode else ""
     print(f"+ {' '.join(command)}\n{done.stdout}{ending}", end="", flush=True)
     result = "failed" if done.returncode else "passed"
-    return f"{result} {file}\ntook {time.monotonic() - begin:.0f} {file}\n"
+    return f"{result} {file}\n"
 
 
 def main(program: str, seeds: str, results: str, *files: str) -> None:
