@@ -8,11 +8,14 @@ include(${CMAKE_CURRENT_LIST_DIR}/precompiled.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/units.cmake)
 
 # The presets dev and fuzz build small parts of the table, so each of their rows has its own target.
+# The sanitizers test only some rows of a batch. These rows leave it, so that the rest is not compiled.
+set(DOGFS_SANITIZED_APART base crypto chunk wal oidc)
 function(dogfs_batch name level)
   cmake_parse_arguments(arg "" "" "WITH" ${ARGN})
   foreach(row ${name} ${arg_WITH})
     set(DOGFS_LEVEL_OF_${row} ${level} PARENT_SCOPE)
-    if(NOT DOGFS_INCREMENTAL AND NOT DOGFS_SANITIZE MATCHES "fuzzer")
+    if(NOT DOGFS_INCREMENTAL AND NOT DOGFS_SANITIZE MATCHES "fuzzer" AND
+       NOT (DOGFS_SANITIZE AND row IN_LIST DOGFS_SANITIZED_APART))
       set(DOGFS_BATCH_OF_${row} ${name} PARENT_SCOPE)
     endif()
   endforeach()

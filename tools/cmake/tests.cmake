@@ -32,8 +32,10 @@ endfunction()
 # tests is optimised as the build says; its own sources are not.
 # EACH: ctest runs the cases of each file apart, for they wait more than they work: NAME.FILE.
 # LONG: the test is in the second tier of tools/test. ctest runs it in two halves, NAME and NAME.rest.
+# DOGFS_ONLY_HEADERS_FOR_name: libraries of the row that the test does not link, and does not wait for.
 function(dogfs_test name folder)
   cmake_parse_arguments(arg "EACH;LONG" "" "LINK" ${ARGN})
+  list(REMOVE_ITEM arg_LINK "" ${DOGFS_ONLY_HEADERS_FOR_${name}})
   dogfs_sources(sources ${folder})
   add_executable(${name})
   dogfs_compile_together(${name} ${sources})
