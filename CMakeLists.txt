@@ -188,6 +188,7 @@ dogfs_program(dogfs_fuzzer tests/fuzz/driver LINK fuzz_targets)
 include(tools/cmake/fuzzer.cmake)
 
 include(tools/cmake/tests.cmake)
+set(DOGFS_WITH_SLOW_CASES namespace_test)
 set(DOGFS_ONLY_HEADERS_FOR_proto_test namespace)
 dogfs_test(base_test        tests/core/base        LINK base)
 dogfs_test(crypto_test      tests/core/crypto      LINK crypto)

@@ -35,6 +35,7 @@ function(add name label)
   set_tests_properties(${name} PROPERTIES LABELS "${label}")
 endfunction()
 add(unit_test unit true)
+add(unit_test.slow "unit;slow" test ! -e slow-broken)
 add(long_test "unit;long" true)
 add(long_test.rest "unit;long" test ! -e broken)
 add(process_test.staging "" sh -c "printf '\\\\33\\\\377' && test ! -e broken")
@@ -70,9 +71,25 @@ case "$*" in --missing) echo iproute2 ;; "--build --check") ;; *) exit 3 ;; esac
 
 
 class Changed(unittest.TestCase):
-    def picked(self, *files):
+    def distances(self, *files):
         tests_of = runpy.run_path(str(SOURCE / "tools/testing/changed_tests.py"))["tests_of"]
         return tests_of(list(files), (SOURCE / "CMakeLists.txt").read_text())
+
+    def picked(self, *files):
+        return list(self.distances(*files))
+
+    def near(self, *files):
+        return [name for name, distance in self.distances(*files).items() if distance == "near"]
+
+    def test_each_file_has_one_nearest_test(self):
+        self.assertEqual(self.near("core/namespace/rules/invariants.cc"), ["namespace_test"])
+        self.assertEqual(self.near("core/namespace/store/tables.h", "core/ec/codec.cc"),
+                         ["ec_test", "namespace_test"])
+        self.assertEqual(self.near("core/proto/wire.proto"), ["proto_test"])
+        self.assertEqual(self.near("nodes/client/client.cc"), ["nodes_test"])
+        self.assertEqual(self.near("scenarios/quickstart.json"), ["sim_test"])
+        self.assertEqual(self.near("tests/kill/kill_test.cc"), ["kill_test"])
+        self.assertEqual(self.near("tools/manual/tasks/s3.md"), [])
 
     def test_a_library_picks_what_links_it_and_its_own_test_first(self):
         picked = self.picked("core/raft/log.cc")
@@ -116,19 +133,28 @@ class Counts(unittest.TestCase):
 
     def test_skips_are_named_and_are_no_passes(self):
         said = self.check("tools/test --part packages --part release --part programs", 0,
-                          "3 passed, 0 failed, 3 skipped")
+                          "4 passed, 0 failed, 3 skipped")
         self.assertIn("skipped none_test: test_absent: there's no such thing here\n", said)
         self.assertIn("skipped process_test.staging: the package iproute2 is not installed\n", said)
 
     def test_a_failure_counts_and_the_rest_runs(self):
         self.write("broken", "")
-        self.check("tools/test --part release", 0, "2 passed, 0 failed, 1 skipped")
+        self.check("tools/test --part release", 0, "3 passed, 0 failed, 1 skipped")
         said = self.check("tools/test --part release --part programs", 1,
-                          "2 passed, 1 failed, 2 skipped")
+                          "3 passed, 1 failed, 2 skipped")
         self.assertEqual(said.splitlines()[-2], "failed in programs: process_test.staging")
         self.assertRegex((self.place / "build/test/times.txt").read_text(),
                          r"(?s)\nprograms +FAILED +\d+:\d\d +\d+:\d\d .* s  some_test ")
         self.check("tools/test --quick", 0, "2 passed, 0 failed")
+
+    def test_a_quick_verdict_comes_from_the_nearest_test_without_its_slow_cases(self):
+        self.write("tools/testing/changed_tests.py", 'print("unit_test near\\nlong_test far")')
+        self.check("tools/test --changed", 0, "4 passed, 0 failed")
+        self.write("slow-broken", "")
+        said = self.check("tools/test --changed --quick", 0, "1 passed, 0 failed, 1 skipped")
+        self.assertRegex(said, r"(?s)\n== unit_test passed, .*\nskipped by --quick: .*long_test\n")
+        said = self.check("tools/test --changed", 1, "1 passed, 1 failed")
+        self.assertIn("\n== unit_test FAILED, ", said)
 
     def test_both_halves_of_a_long_test_run_in_the_second_tier(self):
         self.write("broken", "")
@@ -150,11 +176,11 @@ class Counts(unittest.TestCase):
 
     def test_a_part_and_its_tests_have_the_cpu_time_of_their_servers(self):
         self.write("cases.py", SERVER)
-        self.check("tools/test --part release", 0, "2 passed, 0 failed")
+        self.check("tools/test --part release", 0, "3 passed, 0 failed")
         times = (self.place / "build/test/times.txt").read_text()
         self.assertRegex(times, r"\nrelease +ok +\d+:\d\d +(?!0:00)\d+:\d\d ")
         costs = {name: float(cpu) for cpu, name in re.findall(r"(\S+) s of CPU .* s  (\S+)", times)}
-        self.assertEqual(list(costs), ["some_test", "unit_test"])
+        self.assertEqual(sorted(costs), ["some_test", "unit_test", "unit_test.slow"])
         self.assertGreaterEqual(costs["some_test"], 0.6)
 
     def test_ci_prints_the_twenty_costliest_tests_of_both_tiers(self):

@@ -13,25 +13,31 @@ function(dogfs_add_test name)
   add_test(NAME ${name} COMMAND python3 -S ${PROJECT_SOURCE_DIR}/tools/testing/timed.py ${name} ${ARGN})
 endfunction()
 
-# The first half has the cases of every second source, and the other half has all other cases.
-function(dogfs_test_in_halves name)
-  set(sources ${ARGN})
+# dogfs_unit_test(name program labels OPTION ...): the cases that doctest's options select.
+function(dogfs_unit_test name program labels)
+  dogfs_add_test(${name} $<TARGET_FILE:${program}> ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+endfunction()
+
+# dogfs_test_in_halves(name labels sources OPTION ...): the first half has the cases of every second
+# source, and the other half has all other cases.
+function(dogfs_test_in_halves name labels sources)
   set(patterns "")
   while(sources)
     list(POP_FRONT sources first second)
     list(APPEND patterns "*${first}")
   endwhile()
   list(JOIN patterns , patterns)
-  dogfs_add_test(${name} $<TARGET_FILE:${name}> --source-file=${patterns})
-  dogfs_add_test(${name}.rest $<TARGET_FILE:${name}> --source-file-exclude=${patterns})
-  set_tests_properties(${name} ${name}.rest PROPERTIES LABELS "unit;long" COST 1000
-                       WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  dogfs_unit_test(${name} ${name} "${labels}" --source-file=${patterns} ${ARGN})
+  dogfs_unit_test(${name}.rest ${name} "${labels}" --source-file-exclude=${patterns} ${ARGN})
 endfunction()
 
 # dogfs_test: one doctest program per folder of tests/, run by ctest under its own name. What it
 # tests is optimised as the build says; its own sources are not.
 # EACH: ctest runs the cases of each file apart, for they wait more than they work: NAME.FILE.
 # LONG: the test is in the second tier of tools/test. ctest runs it in two halves, NAME and NAME.rest.
+# DOGFS_WITH_SLOW_CASES: ctest runs these tests in halves too, and their cases of doctest's suite "slow"
+# as NAME.slow, which tools/test --quick leaves out.
 # DOGFS_ONLY_HEADERS_FOR_name: libraries of the row that the test does not link, and does not wait for.
 function(dogfs_test name folder)
   cmake_parse_arguments(arg "EACH;LONG" "" "LINK" ${ARGN})
@@ -44,12 +50,17 @@ function(dogfs_test name folder)
   dogfs_link_optimised_first(${name})
   dogfs_precompile_test(${name})
   if(arg_LONG)
-    dogfs_test_in_halves(${name} ${sources})
-    set(sources)
+    dogfs_test_in_halves(${name} "unit;long" "${sources}")
+    set_tests_properties(${name} ${name}.rest PROPERTIES COST 1000)
+  elseif(name IN_LIST DOGFS_WITH_SLOW_CASES)
+    dogfs_test_in_halves(${name} unit "${sources}" --test-suite-exclude=slow)
+    dogfs_unit_test(${name}.slow ${name} "unit;slow" --test-suite=slow)
+    set_tests_properties(${name}.slow PROPERTIES COST 1000)
   elseif(NOT arg_EACH)
-    set(sources)
-    dogfs_add_test(${name} $<TARGET_FILE:${name}>)
-    set_tests_properties(${name} PROPERTIES LABELS unit WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    dogfs_unit_test(${name} ${name} unit)
+  endif()
+  if(NOT arg_EACH)
+    return()
   endif()
   foreach(file ${sources})
     if(file MATCHES "([^/]+)_test[.]cc$")

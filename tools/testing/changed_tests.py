@@ -2,14 +2,16 @@
 
     python3 tools/testing/changed_tests.py REVISION
 
-It prints the unit tests that link a file which differs from REVISION, those with the fewest
-libraries first. Then `programs` if the tests of the real programs are concerned, and `lint`.
+For each file that differs from REVISION it prints the nearest unit test, as "NAME near". Lines of
+"NAME far" follow: the other unit tests that link such a file, those with the fewest libraries
+first; `programs` if the tests of the real programs are concerned; and `lint`.
 """
 
 import pathlib
 import runpy
 import subprocess
 import sys
+from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 Table = runpy.run_path(str(ROOT / "tools/lint/layers.py"))["Table"]
@@ -27,31 +29,48 @@ def git(*words: str) -> list[str]:
     return [name for name in done.stdout.split("\0") if name]
 
 
-def tests_of(files: list[str], cmake: str) -> list[str]:
+def rows_of(file: str, table: Any) -> set[str]:
+    """The rows that a file belongs to; none for scripts and pages."""
+    owner = table.owner(file)
+    if file.startswith(BUILD_FILES) or file.rpartition("/")[0] == "tests":
+        return set(table.rows)
+    if file.startswith("scenarios/"):
+        return {"sim_run"}  # sim_run has the scenarios' schema and tests
+    if not owner or file.endswith(".md"):
+        return set()
+    return {owner, f"{owner}_generated"} if file.endswith(".proto") else {owner}
+
+
+def nearest(row: str, units: list[str], table: Any) -> list[str]:
+    """Of the tests that link the row: its namesake, or the test of its folder, or the first."""
+    def is_above(test: str) -> bool:
+        return f"tests/{table.rows[row][1]}/".startswith(table.rows[test][1] + "/")
+
+    linking = [test for test in units if row in table.rows and row in table.reach(test)]
+    return sorted(linking, key=lambda test: (test != f"{row}_test", not is_above(test)))[:1]
+
+
+def tests_of(files: list[str], cmake: str) -> dict[str, str]:
+    """Each test with its distance, in the order in which they run."""
     table = Table(cmake)
     kinds = {name: row[0] for name, row in table.rows.items()}
     units = [name for name, kind in kinds.items() if kind == "test" and name != PROCESS_TEST]
+    units.sort(key=lambda name: len(table.reach(name)))
     programs = [name for name, kind in kinds.items() if kind == "program"] + [PROCESS_TEST]
-    rows: set[str] = set()
-    real = False
-    for file in files:
-        owner = table.owner(file)
-        if file.startswith(BUILD_FILES) or file.rpartition("/")[0] == "tests":
-            rows.update(kinds)
-        elif file.startswith("scenarios/"):
-            rows.add("sim_run")  # sim_run has the scenarios' schema and tests
-        elif owner and not file.endswith(".md"):
-            rows.update({owner, f"{owner}_generated"} if file.endswith(".proto") else {owner})
-        elif not file.startswith(LINT_FILES):
-            real = True  # scripts, their tests, and pages whose commands are tested
-    chosen = [name for name in units if rows & table.reach(name)]
-    chosen.sort(key=lambda name: len(table.reach(name)))
+    rows = {row for file in files for row in rows_of(file, table)}
+    near = {test for row in rows for test in nearest(row, units, table)}
+    far = [name for name in units if name not in near and rows & table.reach(name)]
+    # Scripts, their tests, and pages whose commands are tested.
+    real = any(not rows_of(file, table) and not file.startswith(LINT_FILES) for file in files)
     if real or any(rows & table.reach(name) for name in programs):
-        chosen.append("programs")
-    return [*chosen, "lint"] if files else []
+        far.append("programs")
+    if files:
+        far.append("lint")
+    return {name: "near" for name in units if name in near} | dict.fromkeys(far, "far")
 
 
 if __name__ == "__main__":
     changed = git("ls-files", "-z", "--others", "--exclude-standard")
     changed += git("diff", "-z", "--name-only", "--no-renames", "--relative", sys.argv[1], "--")
-    print("\n".join(tests_of(changed, (ROOT / "CMakeLists.txt").read_text())))
+    for chosen in tests_of(changed, (ROOT / "CMakeLists.txt").read_text()).items():
+        print(*chosen)

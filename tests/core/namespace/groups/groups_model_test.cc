@@ -91,7 +91,8 @@ uint64_t compare_with_one_group(uint64_t seed, bool mounts) {
   return parts.joint_writes;
 }
 
-TEST_CASE("groups answer as one group does, and so does the import of their export") {
+TEST_CASE("groups answer as one group does, and so does the import of their export" *
+          doctest::test_suite("slow")) {
   uint64_t joint_writes = 0;
   for (uint64_t seed = 1; seed <= kGroupSeeds; ++seed) {
     CAPTURE(seed);
@@ -100,7 +101,8 @@ TEST_CASE("groups answer as one group does, and so does the import of their expo
   CHECK_GT(joint_writes, 5 * kGroupSeeds);
 }
 
-TEST_CASE("groups answer mounts as one group does, and so does the import of their export") {
+TEST_CASE("groups answer mounts as one group does, and so does the import of their export" *
+          doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds_to_run(6); ++seed) {
     CAPTURE(seed);
     compare_with_one_group(seed, true);

@@ -74,7 +74,7 @@ void compare_names(GroupsFixture& fs, const StateMachine& whole, ListQuery query
   }
 }
 
-TEST_CASE("merged pages and sums equal those of the joined state") {
+TEST_CASE("merged pages and sums equal those of the joined state" * doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= kShareSeeds; ++seed) {
     CAPTURE(seed);
     Random random(seed);

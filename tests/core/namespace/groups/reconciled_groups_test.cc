@@ -96,7 +96,8 @@ size_t tear_and_reunite(const GroupsFixture& present, const ReconciliationHistor
   return changes;
 }
 
-TEST_CASE("groups of different moments become one sound namespace, which keeps all settled files") {
+TEST_CASE("groups of different moments become one sound namespace, which keeps all settled files" *
+          doctest::test_suite("slow")) {
   size_t changes = 0;
   for (uint64_t seed = 1; seed <= kReunionSeeds + seeds_to_run(6); ++seed) {
     CAPTURE(seed);

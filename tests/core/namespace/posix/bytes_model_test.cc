@@ -283,7 +283,8 @@ class ByteModel {
   std::vector<Held> holds_;
 };
 
-TEST_CASE("files, their holds and their versions have the bytes of a model, and leave nothing") {
+TEST_CASE("files, their holds and their versions have the bytes of a model, and leave nothing" *
+          doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds_to_run(12); ++seed) {
     CAPTURE(seed);
     ByteModel model(seed);

@@ -76,7 +76,7 @@ TEST_CASE("hard links stay in one bucket, under one key, and outside versioning"
   fs.check_all();
 }
 
-TEST_CASE("a file has a bounded number of names") {
+TEST_CASE("a file has a bounded number of names" * doctest::test_suite("slow")) {
   PosixFixture fs;
   const InodeName file = fs.create("/top/f");
   for (size_t i = 1; i < limits::kLinksMax; ++i)

@@ -5,7 +5,8 @@
 
 namespace dogfs::metadata {
 
-TEST_CASE("the most open files that a group holds refuse no put, write, pin or copy") {
+TEST_CASE("the most open files that a group holds refuse no put, write, pin or copy" *
+          doctest::test_suite("slow")) {
   PosixFixture fs;
   const InodeName file = fs.create("/top/open");
   FileHandle claim;

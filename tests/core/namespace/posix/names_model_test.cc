@@ -216,7 +216,8 @@ class NameModel {
   std::map<std::string, size_t> names_;  // indexes into nodes_
 };
 
-TEST_CASE("links, renames and removals do what POSIX says, and count each file's bytes once") {
+TEST_CASE("links, renames and removals do what POSIX says, and count each file's bytes once" *
+          doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds_to_run(6); ++seed) {
     CAPTURE(seed);
     NameModel model(seed);

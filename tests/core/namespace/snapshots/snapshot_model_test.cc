@@ -269,7 +269,8 @@ class SnapshotModel {
 
 }  // namespace
 
-TEST_CASE("a tree snapshot shows its moment for as long as it exists, and then leaves nothing") {
+TEST_CASE("a tree snapshot shows its moment for as long as it exists, and then leaves nothing" *
+          doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds_to_run(6); ++seed) {
     CAPTURE(seed);
     const SnapshotModel model(seed);
