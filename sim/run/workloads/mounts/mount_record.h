@@ -1,6 +1,6 @@
 #pragma once
 // MountRecord: the files that the mounts of a run and the unmounted client share, each with its
-// history (../../check/posix/README.md). Owned by the MountLoad; outlives the processes.
+// history (sim/check/posix/README.md). Owned by the MountLoad; outlives the processes.
 
 #include <array>
 #include <cstdint>
