@@ -113,12 +113,14 @@ dogfs_library(node_metadata       nodes/metadata            LINK metadata_reques
 # The simulated world; net is the real one. Neither includes the other, and no node includes either.
 dogfs_library(sim_world   sim/world        LINK env)
 dogfs_library(sim_check   sim/check        LINK base raft namespace chunk ec)
+dogfs_library(sim_mutants sim/mutants      LINK sim_check)
 dogfs_library(sim_record  sim/record       LINK sim_check)
 dogfs_library(sim_scenario  sim/run/scenario  LINK sim_check s3 nlohmann_json::nlohmann_json)
 dogfs_library(sim_cluster   sim/run/cluster   LINK sim_scenario sim_world sim_record node_metadata node_chunk gateway_auth)
 dogfs_library(sim_faults    sim/run/faults    LINK sim_cluster)
 dogfs_library(sim_workloads sim/run/workloads LINK sim_faults procedures recovery_procedures gateway backup mount pugixml::pugixml)
-dogfs_library(sim_run       sim/run/runner    LINK sim_workloads)
+dogfs_library(sim_run       sim/run/runner    LINK sim_workloads sim_mutants)
+dogfs_mutant_table(sim_mutants sim/mutants/mutant_table.inc)
 dogfs_text(sim_scenario scenarios/schema.json sim/run/scenario/scenario_schema.inc)
 dogfs_text(sim_run sim/run/runner/costs/ceilings.txt sim/run/runner/costs/ceilings.inc)
 dogfs_text(sim_run sim/run/runner/costs/request_ceilings.txt sim/run/runner/costs/request_ceilings.inc)
@@ -306,6 +308,7 @@ dogfs_script_test(install_test         tests/install/install_test.py    ${progra
 dogfs_script_test(fetch_test           tests/install/install_test.py    ${program} ${PROJECT_BINARY_DIR} -k Fetched LABEL from-source)
 dogfs_script_test(lint                 tools/lint/lint.py               ${PROJECT_SOURCE_DIR} LABEL lint)
 dogfs_script_test(lint_test            tests/lint/lint_test.py          LABEL lint)
+dogfs_script_test(mutant_catalogue_test tests/lint/mutant_catalogue_test.py LABEL lint)
 dogfs_script_test(linters_test         tests/lint/linters_test.py       LABEL lint)
 
 # It compares a latency with a fixed timer of the gateway.

@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/base/thread_work.h"
 #include "core/chunk/disk_reserve.h"
 #include "core/env/shortage.h"
@@ -146,9 +145,8 @@ Task<Result<void>> AppendLog::write_mark() {
 
 Task<Result<void>> AppendLog::write_seal() {
   const Epoch epoch = to_seal_;
-  if (!MUTANT("M40", "a replica answers a seal before it is durable"))
-    CO_TRY_VOID(co_await file_->write_durably(kAppendSealOffset,
-                                              Buffer::take(encode_append_seal(origin_, epoch))));
+  CO_TRY_VOID(co_await file_->write_durably(kAppendSealOffset,
+                                            Buffer::take(encode_append_seal(origin_, epoch))));
   sealed_ = epoch;
   co_return Result<void>();
 }
@@ -213,10 +211,8 @@ Result<void> AppendLog::check_next(const AppendEntryHeader& header) {
 Task<Result<void>> AppendLog::append(std::vector<Buffer> entries, Epoch epoch,
                                      uint64_t activation) {
   if (failure_) co_return fail(*failure_);
-  const Epoch fence =
-      MUTANT("M38", "a sealed replica obeys a former primary") ? Epoch(0) : sealing_;
   const bool of_primary = epoch == origin_.epoch && activation == origin_.activation;
-  if (epoch < fence || !of_primary || epoch == Epoch(0))
+  if (epoch < sealing_ || !of_primary || epoch == Epoch(0))
     co_return fail(Code::kPrecondition, "{} is sealed, or takes appends from another server now",
                    describe(origin_.identity.name));
   if (damage_) co_return fail(*damage_);
@@ -253,8 +249,7 @@ Result<size_t> AppendLog::take(Buffer entry) {
   for (size_t i = taken; i-- > 0 && header_of(i).offset >= header.offset;) {
     const AppendEntryHeader& known = header_of(i);
     if (known.offset != header.offset || known.kind != header.kind) continue;
-    if (known.checksum == header.checksum || MUTANT("M41", "a restarted primary keeps its epoch"))
-      return i;
+    if (known.checksum == header.checksum) return i;
     return fail(Code::kExists, "{} has another entry at {}", describe(origin_.identity.name),
                 header.offset);
   }
@@ -274,7 +269,7 @@ Task<Result<void>> AppendLog::wait_until_durable(size_t index, uint32_t checksum
   const uint64_t refusals = refusals_;
   while (!failure_ && index >= places_.size() && refusals == refusals_) co_await changed_.wait();
   const bool same = index < places_.size() && places_[index].header.checksum == checksum;
-  if (same || (MUTANT("M41") && index < places_.size())) co_return Result<void>();
+  if (same) co_return Result<void>();
   co_return fail(failure_ ? *failure_ : refusal_);
 }
 
@@ -386,8 +381,7 @@ std::optional<CheckedBytes> AppendLog::read_at_once(ec::ByteRange range) {
   const size_t data_at = kAppendEntryHeaderBytes + header.head_bytes;
   Buffer part = entry->slice(data_at + (range.offset - header.offset), range.length);
   const auto crc = verified_part(origin_.block(), header.checksum, entry->view(), part.view());
-  if (!crc && !MUTANT("M523", "the direct path of a packed file skips its checksum"))
-    return std::nullopt;
+  if (!crc) return std::nullopt;
   // A reply that waits must not keep much more memory than it counts for.
   return CheckedBytes{2 * part.size() < entry->size() ? Buffer::copy(part.view()) : part, crc};
 }

@@ -6,7 +6,6 @@
 #include <cstdint>
 
 #include "core/base/error.h"
-#include "core/base/mutation.h"
 #include "core/env/disk.h"
 #include "core/placement/reserve.h"
 
@@ -15,8 +14,6 @@ namespace dogfs::chunk {
 using placement::SpaceUse;
 
 inline uint64_t free_bytes_on(const Space& disk, SpaceUse use) {
-  if (MUTANT("M4200", "new data takes the reserve of a disk")) return disk.free_bytes;
-  if (MUTANT("M4201", "the rewriter may not use the reserve")) use = SpaceUse::kNewData;
   return disk.free_bytes -
          std::min(disk.free_bytes, placement::reserved_bytes_for(use, disk.total_bytes));
 }

@@ -4,7 +4,6 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -77,8 +76,6 @@ std::optional<CheckedBytes> OpenShard::read_at_once(ec::ByteRange range) {
   if (!around || around->empty()) return std::nullopt;
   const auto bytes = file_->read_at_once(around->offset, around->length);
   if (!bytes || bytes->size() != around->length) return std::nullopt;
-  if (MUTANT("M522", "the direct path of a shard skips its checksums"))
-    return CheckedBytes{bytes->slice(range.offset - around->offset, range.length)};
   auto checked = cut_out(range, around->offset, *bytes);
   return checked ? std::optional(*std::move(checked)) : std::nullopt;
 }
@@ -92,9 +89,6 @@ StoredRange OpenShard::stored(ec::ByteRange range) const {
   uint32_t crc = 0;
   for (uint64_t unit = units.at(range.offset); unit <= last; ++unit)
     crc = extend_by_unit(crc, {cluster_, facts_.name}, units.range(unit), checksums_[unit]);
-  if (MUTANT("M5001", "damaged bytes get a fresh checksum"))
-    if (const auto bytes = file_->read_at_once(range.offset, range.length))
-      crc = crc32c(bytes->view());
   return {file_, range.offset, static_cast<uint32_t>(range.length), crc};
 }
 
@@ -116,9 +110,6 @@ Result<ec::ByteRange> OpenShard::units_around(ec::ByteRange range) const {
 Result<CheckedBytes> OpenShard::cut_out(ec::ByteRange range, uint64_t begin,
                                         const Buffer& units) const {
   TRY(crc, verify(range, begin, units.view()));
-  if (units.size() != range.length && begin % facts_.shape.cell_bytes != 0 &&
-      MUTANT("M193", "a read starts at its checksum unit's start"))
-    return CheckedBytes{units.slice(0, range.length)};
   return CheckedBytes{units.slice(range.offset - begin, range.length), crc};
 }
 
@@ -139,7 +130,7 @@ Result<std::optional<uint32_t>> OpenShard::verify(ec::ByteRange range, uint64_t 
     const ChecksumWithPart crc = large ? crc32c_with_part(content, part) : ChecksumWithPart();
     const uint32_t found = large ? cell_checksum(identity, begin, crc.whole, length)
                                  : cell_checksum(identity, begin, content);
-    if (found != checksums_[unit] && !MUTANT("M20", "shard reads skip their checksums"))
+    if (found != checksums_[unit])
       return fail(Code::kCorrupt, "{} is damaged in cell {}, within {} bytes at {}",
                   describe(facts_.name), begin / facts_.shape.cell_bytes, length, begin);
     of_range = crc32c_combine(of_range, crc.part, part.size());

@@ -4,7 +4,6 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/chunk/store.h"
 
 namespace dogfs::chunk {
@@ -101,10 +100,7 @@ Task<Result<ShardFacts>> ShardWriter::finish_file(ShardEnd end) {
   const auto tail =
       Buffer::take(encode_tail(store_.identity_.cluster, facts, unit_checksums_, origin_));
   // A file whose sync failed is thrown away: a second sync would prove nothing about it.
-  if (MUTANT("M17", "a put ends with too few durable shards"))
-    CO_TRY_VOID(co_await file_->write(written_bytes(), tail));
-  else
-    CO_TRY_VOID(co_await file_->write_durably(written_bytes(), tail));
+  CO_TRY_VOID(co_await file_->write_durably(written_bytes(), tail));
   file_.reset();
   CO_TRY_VOID(co_await store_.publish(*this, facts));
   co_return facts;

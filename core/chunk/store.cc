@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/network.h"
 
 namespace dogfs::chunk {
@@ -301,7 +300,6 @@ Task<Result<void>> Store::check_same_content(ShardFacts facts) {
 Task<Result<void>> Store::rename_durably(std::string temporary, ShardName name) {
   const auto before = directory_sync_.mark();
   CO_TRY_VOID(co_await env_.disk().rename(path(temporary), path(file_name(name))));
-  if (MUTANT("M28", "a new shard's directory is not synced")) co_return Result<void>();
   co_return co_await directory_sync_.sync(before);
 }
 
@@ -345,9 +343,7 @@ Task<Result<std::shared_ptr<OpenShard>>> Store::open_shard(ShardName name) {
   // ones must not.
   if (Entry* entry = unchanged(name, writing)) {
     // Another read may have opened it meanwhile, and that read's reply still needs its handle.
-    if (auto open = open_shards_.find(name);
-        open && !MUTANT("M6606", "a second open of a shard drops the first handle"))
-      co_return open;
+    if (auto open = open_shards_.find(name); open) co_return open;
     entry->facts = opened->facts();
     open_shards_.insert(opened);
   }
@@ -463,8 +459,7 @@ Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
     // here.
     if (!facts && !facts.error().is(Code::kCorrupt) && !facts.error().is(Code::kNotFound))
       co_return fail(facts.error());
-    if (facts && facts->placement > until &&
-        !MUTANT("M484", "a delayed order deletes a newer shard"))
+    if (facts && facts->placement > until)
       co_return fail(Code::kNotFound, "{} was put here again", describe(name));
   }
   open_shards_.drop(name);

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/chunk/shard_batch.h"
 #include "core/chunk/store.h"
 #include "core/env/nursery.h"
@@ -80,11 +79,8 @@ Task<Result<void>> Store::recover() {
   for (const BatchNumber number : numbers) {
     last_batch_ = std::max(last_batch_, number);
     batches_.try_emplace(number, env_, directory_of(number));
-    if (MUTANT("M4301", "a start skips a batch with a damaged index") &&
-        !co_await read_index(number))
-      continue;
     CO_TRY_VOID(co_await recover_directory(number));
-    if (batches_.at(number).shards == 0 || MUTANT("M4300", "a start reads no index")) continue;
+    if (batches_.at(number).shards == 0) continue;
     const auto read = co_await read_index(number);
     if (read) continue;
     env_.log().warning("{}: {}; it is rebuilt from the shards", directory_of(number), read.error());

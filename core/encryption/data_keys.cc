@@ -1,6 +1,5 @@
 #include "core/encryption/data_keys.h"
 
-#include "core/base/mutation.h"
 #include "core/crypto/mac.h"
 
 namespace dogfs::encryption {
@@ -12,9 +11,8 @@ constexpr size_t kGrantNonceBytes = 12;
 
 std::string grant_id(const crypto::Key& ring_key, std::string_view nonce, std::string_view user) {
   std::string id(nonce);
-  const crypto::Key proof = crypto::derive(
-      crypto::view(ring_key), "dogfs grant user",
-      (MUTANT("M390", "the proof of a grant leaves out its nonce") ? "" : id) + std::string(user));
+  const crypto::Key proof =
+      crypto::derive(crypto::view(ring_key), "dogfs grant user", id + std::string(user));
   return id.append(crypto::view(proof).substr(0, kSeedIdBytes - kGrantNonceBytes));
 }
 

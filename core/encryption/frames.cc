@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/base/thread_work.h"
 #include "core/crypto/aead.h"
 
@@ -57,7 +56,6 @@ class PieceReader {
 
 // Each key encrypts one segment, so the frame's number never repeats under it.
 crypto::Nonce nonce_of(uint64_t frame, bool last) {
-  if (MUTANT("M381", "the frames of a put have the same nonce")) frame = 0;
   crypto::Nonce nonce{};
   for (size_t i = 0; i < sizeof(frame); ++i) nonce[10 - i] = static_cast<uint8_t>(frame >> (8 * i));
   nonce[11] = last ? 1 : 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/event.h"
 
 namespace dogfs {
@@ -31,10 +30,7 @@ struct NameCache::Name {
     took = now - asked;
     const bool missing = !answer && answer.error().is(Code::kNotFound);
     kept_until = missing ? std::min(kept_until, now + kMissingNameKeptFor) : kNever;
-    if (MUTANT("M6608", "the late answer of a name server is dropped") && took > 2s)
-      last = fail(Code::kUnavailable, "it took too long");
-    else if (answer || !last || now >= kept_until)
-      last = std::move(answer);
+    if (answer || !last || now >= kept_until) last = std::move(answer);
     fresh_until = now + kAnswerFreshFor;
     idle.set();
   }

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
@@ -199,8 +198,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
                    .content = row->content,
                    .type = row->posix.type};
   if (!row->segments.empty()) {
-    if (range.reading == Reading::kUnaware &&
-        !MUTANT("M256", "a client that cannot decrypt is given cipher text"))
+    if (range.reading == Reading::kUnaware)
       return fail(Code::kUnsupported, "the file is encrypted; read it with a newer client");
     out.plain_length = row->length();
   }

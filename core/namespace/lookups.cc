@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/user_xattrs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
@@ -74,8 +73,7 @@ Attributes attributes_of(const Tables& tables, const DentryRow& entry,
   out.more_names = posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size());
   if (with_status) out.status = status_of(entry.file(), *row);
   out.modified = row->modified;
-  put_layout({.policy = MUTANT("M3006", "stat reports the directory's policy") ? inherited.policy
-                                                                               : row->policy,
+  put_layout({.policy = row->policy,
               .block_bytes = block_bytes_of(tables, *row),
               .cell_bytes = cell_bytes_of(tables, row->cell_bytes),
               .content_mode = inherited.content_mode,

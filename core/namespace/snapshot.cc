@@ -3,7 +3,6 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/partition/join.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/state_machine.h"
@@ -20,15 +19,6 @@ void put_header(Encoder& out, LogIndex applied, const BTreeView& rows) {
   out.u8(kSnapshotFormat).id(applied).u64(rows.size()).u64(rows.digest());
 }
 
-// The rows without those of sessions: the planted bug M15.
-BTreeView without_sessions(const BTreeView& rows) {
-  BTree kept;
-  for (auto at = rows.seek(""); at.valid(); at.next()) {
-    if (key::parse(at.key())->tag != Tag::kSession) kept.put(at.key(), at.value());
-  }
-  return kept.freeze();
-}
-
 }  // namespace
 
 struct Snapshot::Rows {
@@ -38,7 +28,6 @@ struct Snapshot::Rows {
 
 Snapshot StateMachine::freeze() {
   BTreeView rows = tables_->store().freeze();
-  if (MUTANT("M15", "sessions are left out of snapshots")) rows = without_sessions(rows);
   Snapshot snapshot;
   snapshot.applied_ = applied_;
   snapshot.rows_ =
@@ -140,8 +129,7 @@ Result<> StateMachine::Restore::complete() {
 Result<> StateMachine::Restore::finish() {
   if (!complete_) TRY_VOID(complete());
   std::swap(machine_->tables_, tables_);
-  if (!MUTANT("M9", "a received snapshot's entries are applied again"))
-    machine_->applied_ = applied_;
+  machine_->applied_ = applied_;
   return {};
 }
 

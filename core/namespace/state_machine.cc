@@ -2,7 +2,6 @@
 
 #include "core/base/check.h"
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/visit_kind.h"
@@ -129,8 +128,7 @@ Response respond(Tables& tables, LogIndex index, const Command& command) {
 
 Response execute_command(Tables& tables, const EntryContext& entry, const Command& command) {
   const Clearance* clearance = command.client && command.clearance ? &*command.clearance : nullptr;
-  if (clearance != nullptr && !preconditions_hold(tables, *clearance) &&
-      !MUTANT("M220", "a command ignores its precondition"))
+  if (clearance != nullptr && !preconditions_hold(tables, *clearance))
     return fail(outdated_preconditions());
   if (auto fence = fencing_reply(tables, entry, command.operation)) return *std::move(fence);
   NameRecorder names(tables);

@@ -4,7 +4,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/http/headers.h"
 #include "core/oidc/encoding.h"
@@ -127,8 +126,7 @@ Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, i
   if (const std::string issuer = text_member(claims, "iss"); issuer != rules.issuer)
     return fail(Code::kDenied, "the token's issuer is {}, not {}", quoted_for_message(issuer),
                 rules.issuer);
-  if (!MUTANT("M272", "the audience of a provider's token is not checked"))
-    TRY_VOID(check_audience(claims, rules));
+  TRY_VOID(check_audience(claims, rules));
   TRY_VOID(check_times(claims, now));
   if (rules.nonce && !s3::equal_secrets(text_member(claims, "nonce"), *rules.nonce))
     return fail(Code::kDenied, "the token belongs to another login: its nonce differs");

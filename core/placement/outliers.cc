@@ -4,8 +4,6 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::placement {
 namespace {
 
@@ -43,7 +41,6 @@ bool Outliers::watched(Subject subject) const {
 }
 
 Duration Outliers::limit() const {
-  if (MUTANT("M467", "a fixed latency decides which servers are slow")) return kMargin;
   const Duration usual = std::max(usual_, usual_min_);
   return std::max(kFactor * usual, usual + kMargin);
 }
@@ -98,7 +95,7 @@ void Outliers::update_verdicts(Instant now) {
     if (record.slow) {
       const bool sound = contrary_for(record, 2 * latency < limit()) >= record.healthy_after ||
                          record.heard - record.within_limit_since > kHealthyAfterMax;
-      if (!sound || MUTANT("M466", "a server stays marked as slow")) continue;
+      if (!sound) continue;
       record.slow = false;
       record.contrary_since.reset();
       record.released = now;

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/base/random.h"
 #include "core/base/words.h"
 #include "core/placement/failure_domains.h"
@@ -27,14 +26,10 @@ struct Candidate {
   bool slow = false;
 };
 
-bool is_shunned(const Node& node) {
-  return node.slow != Slowness::kNone && !MUTANT("M465", "slow servers get new shards");
-}
+bool is_shunned(const Node& node) { return node.slow != Slowness::kNone; }
 
 SpaceLevel room_of(const Node& node, const Choice& choice, Rules rules) {
-  if (rules == Rules::kZonesOnly ||
-      (!choice.only_with_room && MUTANT("M164", "full servers get new shards")))
-    return SpaceLevel::kAmple;
+  if (rules == Rules::kZonesOnly) return SpaceLevel::kAmple;
   uint64_t used = node.used_bytes;
   if (choice.planned != nullptr)
     if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
@@ -126,9 +121,7 @@ Drawn draw_all(std::vector<Candidate> candidates, ZoneLoad load, const Choice& c
   Drawn drawn;
   while (drawn.servers.size() < choice.count && !candidates.empty()) {
     const size_t next = draw(candidates, load, random);
-    if (!choice.exclude.empty() ||
-        !MUTANT("M477", "only repairs and moves spread a block over zones"))
-      load.add(candidates[next].zone, candidates[next].machine);
+    load.add(candidates[next].zone, candidates[next].machine);
     drawn.servers.push_back(candidates[next]);
     drawn.lack_of_room += std::to_underlying(candidates[next].room);
     candidates.erase(candidates.begin() + static_cast<ptrdiff_t>(next));

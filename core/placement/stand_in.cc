@@ -6,22 +6,18 @@
 #include <fmt/format.h>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::placement {
 
 Policy stand_in_policy(const Policy& wanted) {
-  const uint32_t replicas =
-      wanted.parity_shards() + (MUTANT("M4400", "a stand-in has one replica too few") ? 0 : 1);
+  const uint32_t replicas = wanted.parity_shards() + 1;
   const auto policy = Policy::parse(fmt::format("rep-{}", std::max(replicas, 1U)));
   CHECK(policy.has_value());
   return *policy;
 }
 
 uint32_t servers_for_put(const ClusterMap& map, const Policy& wanted, bool with_stand_ins) {
-  if (!with_stand_ins || wanted.data_shards() == 1 ||
-      MUTANT("M4401", "puts are refused although stand-ins are possible"))
-    return wanted.min_shards();
+  if (!with_stand_ins || wanted.data_shards() == 1) return wanted.min_shards();
   const uint32_t registered = map.registered(NodeKind::kChunk);
   const uint32_t staying = registered - map.count(NodeKind::kChunk, NodeState::kDraining);
   if (registered < wanted.width() || staying < wanted.min_shards()) return wanted.min_shards();

@@ -201,8 +201,6 @@ const std::map<Member, Progress>* Core::followers() const {
 SnapshotMeta Core::snapshot_meta(LogIndex applied) const {
   CHECK(applied <= log_.handed_out() && applied >= log_.snapshot().last.index,
         "{} is not between snapshot {} and {}", applied, log_.snapshot().last, log_.handed_out());
-  if (MUTANT("M33", "a snapshot's last entry gets the current term"))
-    return {{applied, term()}, log_.configuration_at(applied)};
   return {{applied, *log_.term_at(applied)}, log_.configuration_at(applied)};
 }
 

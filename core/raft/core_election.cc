@@ -31,7 +31,7 @@ Verdict verdict(const Configuration& configuration, const Votes& votes) {
 // new store id: neither may decide an election.
 bool Core::may_vote() const {
   if (options_.votes_while_blank && !log_.last().index) return true;
-  return MUTANT("M43") || configuration().contains(options_.self);
+  return configuration().contains(options_.self);
 }
 
 // Also whom a change removes that is not known to be committed: its log may be the longest, and
@@ -45,7 +45,6 @@ bool Core::may_campaign() const {
 }
 
 bool Core::hears_leader() const {
-  if (MUTANT("M16", "there is no pre-vote and no check-quorum")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
   if (!leader()) return false;
   // Whoever asks for a vote misses the leader, too. So the timeout is not doubled here, and a long
@@ -81,8 +80,6 @@ void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& req
     hard_state_.voted_for = envelope.from;
     hard_state_changed_ = true;
   }
-  if (MUTANT("M1", "a vote is given before it is durable"))
-    return send(envelope.from, VoteReply{.granted = true});
   send_when_durable(envelope.from, VoteReply{.granted = true});
 }
 
@@ -94,8 +91,7 @@ bool Core::may_grant(const Envelope& envelope, const VoteRequest& request) const
 }
 
 bool Core::is_up_to_date(const LogPosition& candidate_last) const {
-  return MUTANT("M3", "a candidate with an outdated log gets a vote") ||
-         log_.is_up_to_date(candidate_last);
+  return log_.is_up_to_date(candidate_last);
 }
 
 // Both members miss their leader, but the first to time out lacks entries, as a deferred follower
@@ -114,7 +110,6 @@ void Core::tick_election() {
   if (in_timer_units(now_ - election_timer_start_) < election_timeout_) return;
   // A vote may be on its way to a slow disk. A new term would void it, and be no quicker.
   if (!leader() && !outstanding_.empty() && !own_disk_hangs()) return;
-  if (may_campaign() && MUTANT("M16")) return campaign(/*transfer=*/false);
   if (may_campaign()) return campaign_pre_vote();
   if (leader()) become_follower(term(), Member());
 }
@@ -136,9 +131,6 @@ void Core::campaign(bool transfer) {
   hard_state_changed_ = true;
   held_.clear();
   Candidate candidate{.own_vote = persist_issued_.next()};
-  if (const auto* before = std::get_if<PreCandidate>(&role_);
-      before && MUTANT("M132", "pre-votes are kept as votes of the next term"))
-    candidate.votes = before->votes;
   role_ = std::move(candidate);
   // A request that was sent before the own vote and the log behind it are durable could be granted
   // to this candidate's next life, which has forgotten both.
@@ -150,8 +142,6 @@ void Core::campaign(bool transfer) {
 
 // A grant comes from a member whose term is not above ours, maybe below.
 void Core::receive_pre_vote_grant(const Envelope& envelope) {
-  if (role() == Role::kCandidate && MUTANT("M116", "a pre-vote that comes late counts as a vote"))
-    return receive(envelope, VoteReply{.granted = true});
   auto* candidate = std::get_if<PreCandidate>(&role_);
   if (!candidate || envelope.term > term() || !configuration().is_voter(envelope.from)) {
     return ignore();

@@ -65,7 +65,7 @@ void Core::receive(const Envelope& envelope, const AppendRequest& request) {
   if (commit > log_.commit()) log_.commit_to(commit);
 
   // With entries still on their way to the disk, the answer waits for on(Persisted).
-  const bool durable = log_.durable() >= verified || MUTANT("M5");
+  const bool durable = log_.durable() >= verified;
   if (request.entries.empty() || new_round || durable) acknowledge(request);
 }
 
@@ -89,18 +89,11 @@ void Core::append_missing(const AppendRequest& request, Follower& follower) {
     }
     log_.append(entry);
   }
-  if (MUTANT("M115", "a late append truncates a follower's log") && !request.entries.empty()) {
-    const LogIndex end = std::max(request.entries.back().index, log_.commit());
-    if (end < log_.last().index) log_.truncate(end.next());
-    follower.verified = std::min(follower.verified, log_.last().index);
-  }
 }
 
 // Durable here, and known to be the leader's: verified by it in this term, or committed.
 LogIndex Core::own_match(const Follower& follower) const {
   const LogIndex known = std::max(follower.verified, log_.commit());
-  if (MUTANT("M5")) return known;
-  if (MUTANT("M131", "a follower acknowledges unverified entries")) return log_.durable();
   return std::min(known, log_.durable());
 }
 

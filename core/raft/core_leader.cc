@@ -34,9 +34,7 @@ void Core::become_leader() {
 void Core::tick_leader() {
   if (now_ - election_timer_start_ >= options_.election_ticks) {
     election_timer_start_ = now_;
-    if (!quorum_is_active() && !MUTANT("M16") &&
-        !(MUTANT("M117", "a leader that is cut off renews its own lease") && lease_holds()))
-      return become_follower(term(), Member());
+    if (!quorum_is_active()) return become_follower(term(), Member());
     if (own_disk_hangs()) return become_follower(term(), Member());
     for (auto& [member, progress] : leading().followers) progress.active = false;
   }
@@ -64,7 +62,6 @@ bool Core::quorum_is_active() {
 }
 
 bool Core::own_disk_moves() const {
-  if (MUTANT("M30", "a leader whose disk hangs goes on leading")) return true;
   return outstanding_.empty() || now_ - outstanding_.front().at < options_.election_ticks;
 }
 
@@ -242,16 +239,12 @@ void Core::advance_commit() {
   const uint64_t reached = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
     if (same_member(voter, options_.self)) return log_.durable().value;
     const Progress* progress = progress_of(voter);
-    if (MUTANT("M5500", "a deferred follower counts as if it had the entries") && progress &&
-        is_deferred(voter, *progress))
-      return UINT64_MAX;
     return progress ? progress->match().value : 0;
   });
   const LogIndex before = log_.commit();
   const LogIndex index = std::min(LogIndex(reached), log_.last().index);
   if (index <= before) return;
-  if (log_.term_at(index) != term() && !MUTANT("M2", "an old term's entry commits by majority"))
-    return;
+  if (log_.term_at(index) != term()) return;
   log_.commit_to(index);
   leading().uncommitted_bytes -= log_.bytes_between(before, index);
   note_quickest();
@@ -265,7 +258,7 @@ void Core::on(TransferLeadership transfer) {
   Leader& leader = leading();
   const bool stays = std::ranges::binary_search(configuration().voters, transfer.to);
   if (!stays || !progress_of(transfer.to)) return;
-  leader.lease.revoked = !MUTANT("M47", "a leader keeps its lease in a handover");
+  leader.lease.revoked = true;
   leader.transferee = transfer.to;
   leader.transfer_ticks = 0;
   end_deferral();

@@ -19,11 +19,7 @@ bool can_be_left(const Core& core, const Configuration& joint) {
 }  // namespace
 
 // In force when appended, committed or not.
-const Configuration& Core::configuration() const {
-  if (MUTANT("M12", "a configuration applies only once committed"))
-    return log_.configuration_at(log_.commit());
-  return log_.configuration();
-}
+const Configuration& Core::configuration() const { return log_.configuration(); }
 
 void Core::on(ChangeMembership& change) {
   if (const auto reason = refusal_of(change.wanted)) {
@@ -62,9 +58,6 @@ std::optional<Refusal> Core::refusal_of(const Membership& wanted) const {
 bool Core::is_settled() const {
   const auto* leader = std::get_if<Leader>(&role_);
   if (!leader || leader->transferee) return false;
-  if (MUTANT("M11", "members change before the term's first commit") &&
-      log_.configuration_index() < leader->term_start)
-    return true;
   return log_.commit() >= std::max(leader->term_start, log_.configuration_index());
 }
 

@@ -12,8 +12,7 @@ namespace dogfs::raft {
 void Core::on(ReadIndex read) {
   auto* leader = std::get_if<Leader>(&role_);
   if (!leader) return refuse_read(read.id, Refusal::kNotLeader);
-  if (lease_holds() || MUTANT("M14", "a leader answers reads without a quorum"))
-    return output_.reads.push_back({read.id, log_.commit()});
+  if (lease_holds()) return output_.reads.push_back({read.id, log_.commit()});
   ReadQueue& reads = leader->reads;
   const size_t waiting = reads.queued.size() + (reads.round ? reads.round->ids.size() : 0);
   if (waiting >= limits::kReadsWaitingMax) return refuse_read(read.id, Refusal::kBusy);
@@ -47,9 +46,7 @@ void Core::finish_read_round() {
   const bool confirmed = is_quorum(configuration(), [&](const Member& voter) {
     if (same_member(voter, options_.self)) return true;
     const Progress* progress = progress_of(voter);
-    return progress &&
-           (progress->read_round >= round ||
-            (progress->read_round && MUTANT("M195", "an earlier round's answers confirm a read")));
+    return progress && progress->read_round >= round;
   });
   if (!confirmed) return;
   reads.quickest.clear();
@@ -66,8 +63,6 @@ void Core::finish_read_round() {
 // A follower counts its promise from when the heartbeat came, the leader from when it was sent. A
 // wait of n ticks may be as short as n - 1 periods.
 uint64_t Core::lease_ticks() const {
-  if (MUTANT("M130", "a lease ignores clock drift")) return options_.election_ticks - 1;
-  if (MUTANT("M133", "a lease outlasts the followers' promise")) return options_.election_ticks + 1;
   return (options_.election_ticks - 1) * 100 / (100 + *options_.lease_drift_percent);
 }
 
@@ -84,7 +79,7 @@ void Core::renew_lease() {
   if (!options_.lease_drift_percent) return;
   Leader& leader = leading();
   const uint64_t confirmed = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
-    if (same_member(voter, options_.self) || MUTANT("M117")) return leader.reads.last_round.value;
+    if (same_member(voter, options_.self)) return leader.reads.last_round.value;
     const Progress* progress = progress_of(voter);
     return progress ? progress->read_round.value : 0;
   });

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::raft {
 namespace {
 
@@ -22,7 +20,6 @@ constexpr uint64_t kDelayDecaysAfter = 100;
 }  // namespace
 
 uint64_t TimeoutEstimator::ticks(RoundTrip round_trip) const {
-  if (MUTANT("M6603", "the election timeout is fixed")) return ticks_min_;
   const uint64_t most = kPatienceMax * ticks_min_;
   const uint64_t likely = std::min(round_trip.likely, most);
   const uint64_t longest = std::clamp(round_trip.longest, likely, most);

@@ -9,7 +9,6 @@
 #include "core/base/buffer.h"
 #include "core/base/ids.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/base/strong.h"
 
 namespace dogfs::raft {
@@ -36,10 +35,7 @@ struct Member {
 };
 
 // The one comparison of identities.
-inline bool same_member(const Member& a, const Member& b) {
-  if (MUTANT("M43", "an empty disk votes under its old node id")) return a.node == b.node;
-  return a == b;
-}
+inline bool same_member(const Member& a, const Member& b) { return a == b; }
 
 struct LogPosition {
   LogIndex index;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::repair {
 namespace {
@@ -55,8 +54,7 @@ void DrainPlan::add(BlockId block, const BlockRow& row) {
     need = need_of(after, then_, silence_);
   }
   const auto left = static_cast<uint64_t>(std::ranges::count_if(after.shards, leaves));
-  if (left > 0 && lacks_only_space(after, then_) &&
-      !MUTANT("M163", "a drain plan ignores how full its targets are")) {
+  if (left > 0 && lacks_only_space(after, then_)) {
     ++blocks_without_space_;
     bytes_without_space_ += left * shard_bytes(row);
   }
@@ -77,7 +75,7 @@ void DrainPlan::convert(BlockId block, const BlockRow& row) {
                                                .use = placement::SpaceUse::kRepair});
   for (const NodeId node : chosen) charge(node, bytes);
   const uint32_t live = then_.count(placement::NodeKind::kChunk, NodeState::kLive);
-  if (chosen.size() >= std::min(policy.min_shards(), live) || MUTANT("M163")) return;
+  if (chosen.size() >= std::min(policy.min_shards(), live)) return;
   ++blocks_without_space_;
   bytes_without_space_ += bytes;
 }

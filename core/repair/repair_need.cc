@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/commands.h"
 #include "core/placement/space_level.h"
 
@@ -81,8 +80,7 @@ RepairNeed need_of(const BlockRow& row, const ClusterMap& map, const Unresponsiv
   need.lacks = readable < std::ssize(row.shards) || is_underreplicated_log(row);
   need.lost = need.margin + silent < 0;
   // Without redundancy, do not wait for absent servers: one more loss makes the block unreadable.
-  if (need.margin <= 0 && !MUTANT("M165", "a block without a margin waits for its dead servers"))
-    need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
+  if (need.margin <= 0) need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
   if (need.margin < 0 || row.has_log()) {
     need.rebuild.clear();
     need.move.clear();
@@ -152,9 +150,7 @@ std::vector<RepairTarget> targets_for(const BlockRow& row, const RepairNeed& nee
     if (row.shards[i].node && !goes) choice.exclude.push_back(row.shards[i].node);
   }
   choice.seed = block.value ^ row.placement_version.value << 40 ^ uint64_t { attempt } << 52;
-  const auto chosen = MUTANT("M22", "repairs and moves ignore zones")
-                          ? placement::FirstHealthy().choose(map, choice)
-                          : strategy.choose(map, choice);
+  const auto chosen = strategy.choose(map, choice);
   // A chosen server that has a damaged shard of the block gets that same shard, because the state
   // machine refuses two shards on one server.
   for (size_t i = 0; i < chosen.size(); ++i) {

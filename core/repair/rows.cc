@@ -1,7 +1,6 @@
 #include "core/repair/rows.h"
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::repair {
@@ -28,7 +27,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
       others = 0;
       const auto row = metadata::decode<metadata::BlockRow>(at.value());
       CHECK(row.has_value(), "{}", row.error());
-      if (row->held_since == 0 || !MUTANT("M4511", "repair skips held blocks")) visit(id, *row);
+      visit(id, *row);
     } else if (++others > kOthersMax && key->tag > metadata::Tag::kBlock && id.value < UINT64_MAX) {
       at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // skip this id's other rows
       others = 0;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/placement/failure_domains.h"
 #include "core/placement/space_level.h"
 
@@ -93,7 +92,7 @@ std::optional<RepairTarget> ShardBalancer::move_for(const BlockRow& row) {
 // only that server makes the block safer.
 std::optional<RepairTarget> ShardBalancer::spread(const BlockRow& row) {
   const uint32_t most = std::ranges::max(in_zone_);
-  if (most < 2 || MUTANT("M22")) return std::nullopt;
+  if (most < 2) return std::nullopt;
   const auto from = std::ranges::find_if(
       holders_, [&](const Server* holder) { return in_zone_[holder->zone] == most; });
   Server* to = nullptr;  // the emptiest server in the zones with the fewest shards

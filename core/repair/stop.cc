@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::repair {
 namespace {
@@ -61,8 +60,7 @@ void StopEffect::add(const BlockRow& row) {
       !now.salvage.empty() || std::ranges::any_of(row.shards, [&](const metadata::ShardRow& shard) {
         return use_.contains(shard.node) && (row.unsealed() ? !shard.lost : shard.durable);
       });
-  const bool overlooked = now.lacks && MUTANT("M162", "ok-to-stop overlooks missing shards");
-  unreadable_ += after < 0 && worse && !hopeless && !overlooked;
+  unreadable_ += after < 0 && worse && !hopeless;
   lost_ += !hopeless && need_of(row, without_, silence_).lost;
   stuck_ += before < 0;
   at_risk_ += after == 0 && before > 0;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/telemetry.h"
 #include "core/trust/trust.h"
@@ -69,15 +68,12 @@ Result<void> CallerCheck::admit(Method method) {
   const trust::Principal& caller = peer_.principal;
   // Re-identify users on every call, because user changes do not raise the trust generation.
   const bool may_be_user = trust->knows_users() && caller.key && !caller.pinned;
-  if ((generation_ != trust->generation() &&
-       !MUTANT("M205", "a connection ignores a change of trust")) ||
-      may_be_user)
-    identify();
+  if (generation_ != trust->generation() || may_be_user) identify();
   const bool is_client = !peer_.identity.node && !is_about_to_upgrade() &&
                          (method == Method::kMetadataExecute || method == Method::kMetadataQuery);
   if (caller.role == Role::kUnchecked && trust->mode() == Mode::kAllow && is_client)
     trust->note_unauthenticated(peer_.address.host, caller.key.has_value(), env_.now());
-  if (may_call(caller.role, method) || MUTANT("M200", "any caller may call any method")) return {};
+  if (may_call(caller.role, method)) return {};
   Error error = refusal(method);
   if (error.is(Code::kDenied) && !std::exchange(refusal_logged_, true))
     env_.log().info("rpc: {} from {} is refused: {}", method_name(method),

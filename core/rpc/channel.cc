@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/error_coding.h"
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
 #include "core/trust/trust.h"
@@ -128,9 +127,7 @@ Result<void> Channel::check_role(Method method, const Peer& peer) const {
   const trust::Role role = peer.principal.role;
   if (role == trust::Role::kUnchecked) return {};
   const MethodRule* const rule = rule_of(method);
-  if ((rule != nullptr && rule->servers.has(role)) ||
-      MUTANT("M206", "a client trusts a server of any role"))
-    return {};
+  if (rule != nullptr && rule->servers.has(role)) return {};
   return fail(Code::kUnsupported, "{} is not served at {}, which is {}", method_name(method),
               address_.to_string(), peer.principal.to_string());
 }
@@ -163,7 +160,7 @@ Duration Channel::step_limit() const {
 }
 
 Task<Result<void>> Channel::look_up() {
-  const Duration limit = MUTANT("M6608") ? options_.connect_limit : waits::kNameLookUp;
+  const Duration limit = waits::kNameLookUp;
   resolving_ = true;
   auto found = co_await within(env_, limit, env_.network().resolve(address_.host));
   if (found || !unresolved_) stepped_ = env_.now();

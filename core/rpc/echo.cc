@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/server.h"
@@ -35,10 +34,7 @@ void serve_echo(Server& server) {
   });
 }
 
-Buffer echo_padding() {
-  return Buffer::take(
-      std::string(MUTANT("M6607", "probes use only small packets") ? 1 : kEchoBytes, '\0'));
-}
+Buffer echo_padding() { return Buffer::take(std::string(kEchoBytes, '\0')); }
 
 Task<Result<HelloProbe>> probe_with_hello(Env& env, Address server, Duration limit) {
   const Instant begun = env.now();

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/checksum_combine.h"
-#include "core/base/mutation.h"
 #include "core/base/thread_work.h"
 #include "core/env/env.h"
 
@@ -84,8 +83,7 @@ std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buf
   const uint32_t found =
       pieces.empty() ? crc32c(bulk.view(), message_crc)
                      : crc32c_combine(message_crc, crc32c_join(pieces, bulk.size()), bulk.size());
-  if (found != header.body_crc &&
-      !(MUTANT("M490", "a bulk frame's checksum is not verified") && !bulk.empty()))
+  if (found != header.body_crc)
     return std::unexpected(Ending{
         Reason::kCorrupt,
         fmt::format("the checksum of a {} frame's body is wrong", frame_type_name(header.type))});
@@ -100,7 +98,7 @@ std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buf
 Frame FrameReader::checked_stored(const FrameHeader& header, Buffer bulk, Checksummed so_far) {
   ++stats_.frames_received;
   const uint32_t found = crc32c(bulk.view().subspan(so_far.bytes), so_far.crc);
-  if (found != header.body_crc && !MUTANT("M5000", "the reader does not verify stored bytes"))
+  if (found != header.body_crc)
     return {.header = header, .message = {}, .bulk = {}, .mismatched = true};
   return {.header = header, .message = {}, .bulk = std::move(bulk), .bulk_crc = found};
 }

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/rpc/channel.h"
 
 namespace dogfs::rpc {
@@ -49,7 +48,6 @@ PendingCall::~PendingCall() {
 }
 
 Instant PendingCall::progressed() const {
-  if (MUTANT("M6601", "a call times out despite progress")) return Instant::min();
   const Instant last = outcome_ ? progress_ : std::max(progress_, channel_.progress_for(id_));
   return last > begun_ ? last : Instant::min();
 }
@@ -60,7 +58,6 @@ Instant PendingCall::due() const {
   // A running DNS lookup counts as constant progress, so a tiny timeout would make the caller spin.
   const Duration least =
       channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.likely_round_trip();
-  if (MUTANT("M6601")) return begun_ + limit_;
   Duration stall = channel_.stall_allowance_since(begun_);
   // On a congested link, also allow for stalls at its rate: this connection's own may mislead.
   const OwnLink& own = channel_.own_link_;

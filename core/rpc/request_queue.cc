@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/rpc/overload.h"
 #include "core/rpc/session.h"
 
@@ -44,17 +43,14 @@ RequestPriority request_priority_of(Method method, const Peer& peer) {
 }
 
 bool RequestQueue::admits_now(RequestPriority urgency) {
-  if (urgency == RequestPriority::kFirst ||
-      MUTANT("M471", "Raft waits behind the requests of clients"))
-    return true;
+  if (urgency == RequestPriority::kFirst) return true;
   if (left_ == 0 || !waiting_.empty()) return false;
   if (--left_ == 0) due_.notify();
   return true;
 }
 
 void RequestQueue::add(std::shared_ptr<Session*> session, uint64_t call, RequestPriority urgency) {
-  const bool refusable = urgency == RequestPriority::kRefusable &&
-                         !MUTANT("M470", "an overloaded server refuses nothing");
+  const bool refusable = urgency == RequestPriority::kRefusable;
   waiting_.push_back({std::move(session), call, refusable ? env_.now() + kQueueTimeMax : kNever});
 }
 

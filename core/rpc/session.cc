@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/error_coding.h"
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
@@ -115,7 +114,6 @@ Result<void> Session::admit(Method method) {
 }
 
 Result<void> Session::check_relay() {
-  if (MUTANT("M462", "any caller may vouch for another")) return {};
   TRY_VOID(admit(Method::kRelayed));
   if (peer_.principal.role == trust::Role::kMetadata || server_.is_relay_(peer_.identity.node))
     return {};
@@ -137,10 +135,7 @@ Result<void> Session::unwrap_relayed(Frame& frame) {
   frame.bulk_pieces.clear();
   Peer& peer = relayed_[frame.header.call] = std::move(voucher.peer);
   const TlsProof* proof = voucher.proof ? &*voucher.proof : nullptr;
-  CallerCheck caller(
-      env_,
-      MUTANT("M460", "a relayed request has the rights of its relay") ? connection_.proof() : proof,
-      voucher.greeting, peer);
+  CallerCheck caller(env_, proof, voucher.greeting, peer);
   caller.identify();
   auto admitted = caller.admit(voucher.method);
   if (!admitted && admitted.error().is(Code::kDenied)) ++server_.denied_;

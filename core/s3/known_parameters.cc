@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::s3 {
 namespace {
 
@@ -55,8 +53,7 @@ Listed listed_parameter(const KnownParameters& known, std::string_view name,
   const std::string lower = http::lower_case(name);
   if (lower.starts_with(kAmazonPrefix))
     return http::is_token(lower) ? listed_header(known, lower, value) : Listed::kNo;
-  if (lower.starts_with("x-") || MUTANT("M120", "an unknown query parameter is ignored"))
-    return Listed::kYes;
+  if (lower.starts_with("x-")) return Listed::kYes;
   return std::max(listed_in(kSigningParameters, lower, value),
                   listed_in(known.parameters, name, value));
 }

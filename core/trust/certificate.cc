@@ -10,7 +10,6 @@
 #include <openssl/x509v3.h>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/base/sha256.h"
 #include "core/crypto/signing.h"
 
@@ -209,10 +208,9 @@ Result<CertifiedSubject> verify_chain(std::span<const std::string> chain,
   CertifiedSubject certified{.server = *subject->server};
   for (size_t i = 1; i < chain.size() && i <= kAuthoritiesMax; ++i) {
     TRY(issuer, facts_of(chain[i]));
-    if (!issuer->authority && !MUTANT("M202", "an issuer need not be an authority"))
+    if (!issuer->authority)
       return invalid_certificate_error("its certificate was signed by a key that is no authority");
-    if (!is_signed_by(chain[i - 1], *subject, issuer->key) &&
-        !MUTANT("M201", "a certificate's signature is not checked"))
+    if (!is_signed_by(chain[i - 1], *subject, issuer->key))
       return invalid_certificate_error("the signature of its certificate is wrong");
     if (i == 1) certified.issuer = issuer->key;
     if (std::ranges::count(authorities, fingerprint_of(issuer->key)) > 0) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
 #include "core/crypto/signing.h"
@@ -47,12 +46,12 @@ Result<void> use_token(State& state, const crypto::Key& digest, const EnrolmentR
     return fail(Code::kDenied, "the join token {} is not known: it expired or was revoked; {}",
                 token_id(digest), kNewToken);
   Token& token = found->second;
-  if (token.used_by && !MUTANT("M207", "a token works twice"))
+  if (token.used_by)
     return fail(Code::kDenied, "the join token {} was used already, and works only once; {}",
                 token_id(digest), kNewToken);
-  if (asked.token_is_late && !MUTANT("M208", "a token does not expire"))
+  if (asked.token_is_late)
     return fail(Code::kDenied, "the join token {} has expired; {}", token_id(digest), kNewToken);
-  if (token.role != asked.role && !MUTANT("M209", "a token's role is not checked"))
+  if (token.role != asked.role)
     return fail(Code::kDenied, "the join token {} is for a {} server, not a {} server; {}",
                 token_id(digest), role_name(token.role), role_name(asked.role), kNewToken);
   token.used_by = asked.key;
@@ -152,8 +151,7 @@ Result<void> enrol(State& state, const EnrolmentRequest& asked) {
     return fail(Code::kInvalid, "a certificate is for a chunk server, or a metadata server's id");
   // A key that is already registered means a retry after a lost reply, which succeeds.
   const auto known = state.servers.find(asked.key);
-  if (known != state.servers.end() && known->second.valid() && known->second.role == asked.role &&
-      !(asked.token && MUTANT("M210", "a token cannot be retried after a lost reply")))
+  if (known != state.servers.end() && known->second.valid() && known->second.role == asked.role)
     return {};
   TRY_VOID(asked.token ? use_token(state, *asked.token, asked) : check_without_token(state, asked));
   // A chunk server that joins by token gets its node id later, when its registration is checked.

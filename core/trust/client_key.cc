@@ -1,6 +1,5 @@
 #include "core/trust/client_key.h"
 
-#include "core/base/mutation.h"
 #include "core/crypto/mac.h"
 #include "core/crypto/signing.h"
 
@@ -36,7 +35,7 @@ std::optional<Fingerprint> endorsed_by(const crypto::Key& key, std::string_view 
   if (!authority) return std::nullopt;
   if (crypto::verify(key, endorsed_text(*authority), endorsement.substr(crypto::kKeyBytes)))
     return authority;
-  return MUTANT("M214", "endorsements are not verified") ? authority : std::nullopt;
+  return std::nullopt;
 }
 
 }  // namespace dogfs::trust

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "core/base/mutation.h"
 #include "core/crypto/signing.h"
 
 namespace dogfs::trust {
@@ -103,11 +102,7 @@ Result<void> add_root_key(State& state, std::span<const ClientKey> keys) {
 }
 
 void retire_root_keys(State& state) {
-  std::erase_if(state.root_keys, [](const auto& root) {
-    return root.second.name == kOldRootName &&
-           (root.second.role == Role::kGateway ||
-            !MUTANT("M350", "commands keep a retired root key"));
-  });
+  std::erase_if(state.root_keys, [](const auto& root) { return root.second.name == kOldRootName; });
 }
 
 }  // namespace dogfs::trust

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/crypto/signing.h"
 #include "core/trust/changes.h"
 
@@ -87,7 +86,7 @@ const ServerKey* Trust::server_key(const crypto::Key& key) const {
 
 Result<Principal> Trust::prove_server(const TlsProof& proof) {
   if (const ServerKey* pin = server_key(proof.key)) {
-    if (!pin->valid() && !MUTANT("M204", "a revoked key is accepted"))
+    if (!pin->valid())
       return fail(Code::kDenied, "its key was {}",
                   pin->standing == KeyStatus::kRevoked ? "revoked" : "replaced");
     return Principal{
@@ -99,7 +98,7 @@ Result<Principal> Trust::prove_server(const TlsProof& proof) {
     if (verified_.size() >= kVerifiedChainsMax) verified_.clear();
     known = verified_.emplace(proof.chain, std::move(certified.server)).first;
   }
-  if (known->second.key != proof.key && !MUTANT("M203", "a certificate works without its key"))
+  if (known->second.key != proof.key)
     return fail(Code::kDenied, "its certificate is for another key");
   return known->second;
 }
@@ -195,8 +194,6 @@ void Trust::state_changed() {
   if (mode_ != Mode::kAllow) unproven_.clear();
   if (state().authorities.empty()) return;
   std::vector<Fingerprint> authorities = state().fingerprints();
-  if (state().authorities.front().retired && MUTANT("M213", "a retired authority is trusted"))
-    for (const Authority& old : state().authorities) authorities.push_back(fingerprint_of(old.key));
   if (authorities != authorities_) verified_.clear();
   authorities_ = std::move(authorities);
 }

@@ -2,7 +2,6 @@
 
 #include <optional>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/wal/directory.h"
 #include "core/wal/read_back.h"
@@ -129,8 +128,7 @@ Task<Result<bool>> Recovery::take(uint64_t sequence, bool is_last) {
   tail_ = std::move(segment);
   scan_ = scan_segment(tail_.bytes.view(), identity(sequence), header->after);
   // What broke off was a torn tail only if nothing good says that it had been durable.
-  if (scan_.claimed > scan_.last && !MUTANT("M7", "damage within the log counts as a torn tail"))
-    co_return damage();
+  if (scan_.claimed > scan_.last) co_return damage();
   CO_TRY_VOID(visit_frames());
   co_return true;
 }

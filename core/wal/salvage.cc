@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/wal/read_back.h"
 
@@ -51,7 +50,6 @@ Task<Result<void>> salvage(Env& env, SalvagePlace place, SalvageVisitor visit) {
     for (const Frame& frame : intact_frames(bytes, {place.cluster, place.store, sequence})) {
       if (frame.records.empty()) continue;
       const bool follows = frame.header.durable == last;
-      if (!follows && last && MUTANT("M7665", "recovery ignores the entries behind damage")) break;
       if (!follows) ++run;
       last = frame.header.last();
       for (const FrameRecord& record : frame.records) CO_TRY_VOID(visit(record.payload, run));

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/shortage.h"
 
@@ -205,7 +204,6 @@ Task<Result<void>> Wal::write(std::shared_ptr<Batch> batch) {
                            .durable = durable_,
                            .payload_crc = crc32c(payload)};
   batch->frame.replace(0, kFrameHeaderBytes, encode_frame_header(header, identity(), end_));
-  if (MUTANT("M5")) announce(*batch, {});
   batch->frame.append(zeros_behind(size), '\0');
   const Buffer padded = Buffer::take(std::move(batch->frame));
   CO_TRY_VOID(co_await with_reserve(size, [&] { return write_frame(padded, size); }));
@@ -240,13 +238,7 @@ uint64_t Wal::zeros_behind(size_t frame_bytes) const {
 
 // `padded` is the frame with its zeros. A disk without space for both gets the frame alone.
 Task<Result<void>> Wal::write_frame(Buffer padded, size_t frame_bytes) {
-  if (MUTANT("M5501", "a frame written over zeros is not synced") &&
-      end_ + frame_bytes <= zeros_end_)
-    co_return co_await active_->write(end_, padded);
   auto written = co_await active_->write_durably(end_, padded);
-  if (!written && written.error().is(Code::kIo) &&
-      MUTANT("M6", "a failed sync counts as successful"))
-    written = {};
   if (written) {
     zeros_end_ = std::max(zeros_end_, end_ + padded.size());
     co_return written;

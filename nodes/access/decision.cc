@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/s3/policy/policy_actions.h"
 #include "core/s3/policy/policy_keys.h"
@@ -97,7 +96,7 @@ AccessVerdict verdict_from_policy(Ground ground, const s3::Policy& policy,
 
 // Nothing if no policy of the caller applies. A session policy denies all that it does not allow.
 std::optional<AccessVerdict> ask_user_policies(const Caller& caller, const s3::PolicyInput& asked) {
-  if (caller.session_policy && !MUTANT("M270", "a session policy is ignored")) {
+  if (caller.session_policy) {
     s3::PolicyRuling ruling = caller.session_policy->rule(asked);
     if (ruling.decision != PolicyDecision::kAllowed)
       return verdict_from_policy(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));
@@ -118,10 +117,6 @@ std::optional<AccessVerdict> ask_bucket_policy(const AccessQuestion& question,
                                                s3::PolicyInput asked) {
   const Bucket& bucket = *question.bucket;
   if (!bucket.policy) return std::nullopt;
-  if (MUTANT("M192", "a bucket policy's conditions get no context"))
-    asked.facts = [&](std::string_view key) {
-      return builtin_condition_values(question, key).value_or(FactValues());
-    };
   s3::PolicyRuling ruling = bucket.policy->rule(asked);
   if (ruling.decision == PolicyDecision::kSilent) return std::nullopt;
   if (ruling.decision == PolicyDecision::kAllowed && bucket.block.restrict_buckets &&
@@ -211,8 +206,7 @@ AccessVerdict decide_in_bucket(const AccessQuestion& question) {
       needs_object_tags(question, asked))
     return {.outcome = Outcome::kNeedsObject};
   const auto own = ask_user_policies(question.caller, asked);
-  if (own && (!own->allowed() || MUTANT("M190", "a user's policy overrides the bucket's Deny")))
-    return *own;
+  if (own && !own->allowed()) return *own;
   if (owns(question.caller, question.bucket->owner) &&
       std::ranges::count(kBucketPolicyActions, question.action) > 0)
     return allowed_as(Ground::kBucketOwner);
@@ -270,8 +264,7 @@ std::vector<std::string> condition_values_of(const AccessQuestion& question, std
 }
 
 std::string_view effective_action(const AccessQuestion& question) {
-  if (question.version.empty() || MUTANT("M191", "a versioned request needs only the plain action"))
-    return question.action;
+  if (question.version.empty()) return question.action;
   return s3::action_on_version(question.action);
 }
 

@@ -6,8 +6,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 namespace {
 
@@ -106,8 +104,7 @@ std::string disabled_entry(std::string_view kind, std::string_view id) {
 }
 
 bool lists_as_disabled(std::string_view list, std::string_view kind, std::string_view id) {
-  return list.contains(disabled_entry(kind, id)) &&
-         !MUTANT("M412", "a user disabled during a group's loss is served");
+  return list.contains(disabled_entry(kind, id));
 }
 
 std::vector<std::string> listed_as_disabled(std::string_view list, std::string_view kind) {

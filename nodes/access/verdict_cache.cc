@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/s3/policy/policy_keys.h"
 
 namespace dogfs::nodes {
@@ -25,24 +24,14 @@ bool VerdictCache::Entry::covers(const AccessQuestion& question,
   if (object != question.object || assumes_object != question.assumes_object ||
       has_key == question.key.empty() || action != question.action)
     return false;
-  if (bucket.lock() != asked_bucket &&
-      !(bucket.expired() &&
-        MUTANT("M5300", "a cached verdict outlives the settings of its bucket")))
-    return false;
+  if (bucket.lock() != asked_bucket) return false;
   return !has_key ||
-         (question.key.size() > key_prefix.size() && question.key.starts_with(key_prefix)) ||
-         MUTANT("M5301", "a cached verdict serves every key of its bucket");
+         (question.key.size() > key_prefix.size() && question.key.starts_with(key_prefix));
 }
 
 bool VerdictCache::Entry::has_facts_of(const AccessQuestion& question) const {
   return std::ranges::all_of(facts, [&](const AccessBasis::Fact& fact) {
-    return condition_values_of(question, fact.key) == fact.values ||
-           (fact.key.ends_with("time") &&
-            MUTANT("M5302", "a cached verdict outlives a condition on the time")) ||
-           (fact.key == kObjectAclFact &&
-            MUTANT("M5303", "a cached verdict outlives the object's ACL")) ||
-           (fact.key.starts_with(s3::kExistingTagKey) &&
-            MUTANT("M5304", "a cached verdict outlives the object's tag"));
+    return condition_values_of(question, fact.key) == fact.values;
   });
 }
 

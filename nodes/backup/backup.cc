@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/backup/store/store_lock.h"
@@ -61,7 +60,6 @@ class BackupRun {
     auto saved = co_await nodes::while_holding_snapshot(
         client_.put_parts().env, client_, snapshot_.number, reader_name(),
         [&] { return save_snapshot(std::move(previous)); });
-    if (saved && MUTANT("M4700", "a manifest is stored before its data")) saved = co_await commit();
     // The open packs are stored even after a failure, so the next run need not send them again.
     if (auto finished = co_await packs_.finish(); saved) saved = std::move(finished);
     if (saved) saved = co_await commit();

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/snapshots/tree_snapshots.h"
 #include "nodes/backup/entries.h"
 #include "nodes/client/procedures/paths.h"
@@ -95,9 +94,7 @@ Task<Result<void>> Browser::list(const Manifest* backup, std::string path, Recor
       if (options_.recursive && record.image.is_directory)
         CO_TRY_VOID(co_await list(backup, below, std::move(record)));
     }
-    if (number)
-      without_match_[*number] = reports_ == earlier_reports ||
-                                MUTANT("M6725", "a search skips records that it has read before");
+    if (number) without_match_[*number] = reports_ == earlier_reports;
   }
   co_return Result<void>();
 }

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "nodes/backup/backup_scan.h"
 
 namespace dogfs::backup {
@@ -27,7 +26,6 @@ Task<Result<void>> HeldBackups::refresh() {
   CO_TRY(holds, co_await finder_.new_holds());
   const auto& notice = repository_.options().notice;
   for (const BackupHold& hold : holds) {
-    if (MUTANT("M8201", "a prune ignores the readers of a backup")) continue;
     if (hold.manifests.empty() && !std::exchange(holds_store_, true)) {
       notice("a verify is reading the store, so its backups and data stay until the next prune");
       for (Pack& pack : repository_.index().packs()) pack.held = true;
@@ -36,8 +34,7 @@ Task<Result<void>> HeldBackups::refresh() {
       if (holds_store_ || !manifests_.insert(manifest.object).second) continue;
       notice(fmt::format("a restore is reading backup {}, so this run passes over it and its data",
                          manifest.number));
-      if (!MUTANT("M8202", "a prune rewrites the packs that a restore is reading"))
-        CO_TRY_VOID(co_await spare_packs_of(manifest));
+      CO_TRY_VOID(co_await spare_packs_of(manifest));
     }
   }
   co_return Result<void>();

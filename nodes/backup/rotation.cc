@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 
 namespace dogfs::backup {
@@ -23,8 +22,7 @@ class Rotation {
 
   Task<Result<void>> run() {
     auto saved = co_await save();
-    if (!saved && saved.error().is(Code::kNoSpace) && options_.keep &&
-        !MUTANT("M6722", "a backup never prunes a full store"))
+    if (!saved && saved.error().is(Code::kNoSpace) && options_.keep)
       saved = co_await prune_and_save(saved.error());
     if (!saved) co_return fail(saved.error());
     options_.on_backup(*saved);
@@ -35,8 +33,7 @@ class Rotation {
                      manifest.number, counted(manifest.unreadable, "file"));
     if (!options_.keep) co_return Result<void>();
     const auto pruned = co_await prune_series(manifest.cluster);
-    if (pruned || MUTANT("M6723", "a run whose prune failed counts as a success"))
-      co_return Result<void>();
+    if (pruned) co_return Result<void>();
     co_return fail(pruned.error().in(
         fmt::format("backup {} is complete, but its prune failed", manifest.number)));
   }
@@ -50,8 +47,7 @@ class Rotation {
   Task<Result<void>> prune_series(ClusterId cluster) {
     Repository fresh(repository_.env(), repository_.store(), repository_.options());
     PruneOptions rules{.keep = *options_.keep, .observer = options_.backup.observer};
-    if (!MUTANT("M6724", "a backup's --keep prunes other directories"))
-      rules.series = Series{cluster, options_.backup.path};
+    rules.series = Series{cluster, options_.backup.path};
     CO_TRY(pruned, co_await prune(fresh, std::move(rules)));
     may_gain_space_ = may_gain_space_ || !pruned.removed.empty();
     options_.on_prune(pruned);

@@ -4,7 +4,6 @@
 #include <deque>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/procedures/deep_directories.h"
@@ -36,9 +35,7 @@ Task<Result<Record>> previous_record(SavedEntries& saved, metadata::ImageFound e
 
 Result<void> check_savable(const std::string& path, const metadata::ImageFound& entry) {
   if (procedures::exceeds_path_limits(path)) {
-    if (entry.file.file && !entry.partial &&
-        !MUTANT("M6720", "a deep path makes every backup incomplete"))
-      return {};
+    if (entry.file.file && !entry.partial) return {};
     return fail(Code::kUnsupported,
                 "the path is too long for these metadata servers; upgrade them, or move a "
                 "directory of the path up");
@@ -65,8 +62,7 @@ Task<Result<void>> TreeSaver::save_root_and_parents() {
   if (!inherited.encryption_key.empty())
     manifest_.root.image.layout.encryption_key = inherited.encryption_key;
   manifest_.parents.clear();
-  for (std::string path = manifest_.path;
-       path != "/" && !MUTANT("M6721", "a manifest lacks the directories above its path");) {
+  for (std::string path = manifest_.path; path != "/";) {
     path = procedures::parent_path(path);
     CO_TRY(parent, co_await procedures::live_entry(files_.client, path));
     manifest_.parents.push_back(std::move(parent.image));
@@ -147,14 +143,10 @@ Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record)
 }
 
 bool TreeSaver::can_reuse(const Record& previous, const metadata::ImageFound& file) {
-  const bool seems_same = previous.image.modified == file.image.modified &&
-                          previous.image.length == file.image.length &&
-                          MUTANT("M4703", "a file of the same length and time counts as unchanged");
   const auto is_stored = [this](const BlobId& id) {
     return repository_.index().find(id).has_value();
   };
-  return (previous.has_bytes_of(file) || seems_same) &&
-         std::ranges::all_of(previous.blobs, is_stored);
+  return previous.has_bytes_of(file) && std::ranges::all_of(previous.blobs, is_stored);
 }
 
 Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& directory) {

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "nodes/backup/backup_scan.h"
 #include "nodes/backup/held_backups.h"
 #include "nodes/backup/store/pack_sweep.h"
@@ -47,14 +46,14 @@ Task<Result<void>> verify_pack(Repository& repository, Pack& pack, BackupScan& s
           repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length));
       intact = intact && survey.readable[number];
     }
-    return intact || MUTANT("M6705", "one bad download counts as damage");
+    return intact;
   };
   const auto read = co_await repository.get_checked({pack.name, pack.bytes}, check);
   if (!read && !read.error().is(Code::kNotFound)) co_return fail(read.error());
   if (!read) check("");
   pack.missing = !read;
   pack.damaged = pack.damaged || !intact;
-  if (read && pack.damaged && !MUTANT("M6705")) {
+  if (read && pack.damaged) {
     CO_TRY(is_unproven, co_await may_be_intact(repository, pack, *read, survey));
     pack.spared = pack.spared || is_unproven;
   }
@@ -138,9 +137,6 @@ std::vector<const Manifest*> expired_in_series(std::vector<const Manifest*> seri
 bool is_expired_though_incomplete(const Manifest& manifest, std::vector<const Manifest*> complete,
                                   const metadata::KeepRules& rules) {
   const auto later = std::ranges::upper_bound(complete, manifest.object, {}, &Manifest::object);
-  if (later != complete.end() &&
-      MUTANT("M8200", "a complete backup expires all incomplete backups before it"))
-    return true;
   complete.insert(later, &manifest);
   return std::ranges::count(expired_in_series(std::move(complete), rules), &manifest) > 0;
 }
@@ -250,7 +246,7 @@ class PruneRun {
       };
       if (std::ranges::any_of(stored.intact, settles))
         removed_objects_.push_back(manifest.object);
-      else if (!MUTANT("M4706", "a prune overlooks a pending manifest"))
+      else
         CO_TRY_VOID(co_await survey.walk(manifest, nobody));
     }
     co_return Result<void>();

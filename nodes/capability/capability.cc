@@ -3,7 +3,6 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/base/sha256.h"
 
 namespace dogfs::capability {
@@ -19,10 +18,9 @@ std::string_view hint_of(const crypto::Key& client) {
 }
 
 std::string tag_of(std::string_view body, const crypto::Mac& key, const crypto::Key& client) {
-  if (MUTANT("M389", "the tag of a capability leaves out its kind")) body.remove_prefix(1);
   Encoder message;
   message.text("dogfs capability").text(body);
-  if (!MUTANT("M236", "a capability serves any client")) message.raw(crypto::view(client));
+  message.raw(crypto::view(client));
   return std::string(crypto::view(key.of(message.bytes())).substr(0, kTagBytes));
 }
 
@@ -122,8 +120,7 @@ Result<Capability> verify(std::string_view bytes, std::span<const crypto::Mac> k
   if (!claims) return fail(Code::kDenied, "the capability is malformed");
   const std::string_view body = bytes.substr(0, bytes.size() - kTagBytes);
   for (const crypto::Mac& key : keys) {
-    if (crypto::same(tag_of(body, key, client), bytes.substr(body.size())) ||
-        MUTANT("M235", "a capability's signature is not checked"))
+    if (crypto::same(tag_of(body, key, client), bytes.substr(body.size())))
       return *std::move(claims);
   }
   if (!body.ends_with(hint_of(client)))

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/trust/trust.h"
 
 namespace dogfs::capability {
@@ -23,25 +22,23 @@ bool satisfies_capability_terms(const Capability& capability, const CapabilityUs
 }  // namespace
 
 Result<void> check_use(const Capability& capability, const CapabilityUse& use, uint64_t epoch) {
-  if (capability.shard != use.shard && !MUTANT("M237", "a capability serves for any block"))
+  if (capability.shard != use.shard)
     return fail(Code::kDenied, "the capability is for another block or shard: {}, not {}",
                 chunk::describe(capability.shard), chunk::describe(use.shard));
-  if (!allows(capability.kind, use.operation) &&
-      !MUTANT("M238", "a capability allows any operation"))
+  if (!allows(capability.kind, use.operation))
     return fail(Code::kDenied, "the capability does not allow the operation {}",
                 operation_name(use.operation));
   const bool rebuilds = use.operation == Operation::kRebuild;
   const bool ranged =
       rebuilds || use.operation == Operation::kRead || use.operation == Operation::kWrite;
   const ec::ByteRange given = rebuilds ? range_from_terms(capability.terms) : capability.range;
-  if (ranged && !covers(given, use.range) && !MUTANT("M239", "a capability's range is not checked"))
+  if (ranged && !covers(given, use.range))
     return fail(Code::kDenied, "the capability is for another range: {} bytes at {}, not {} at {}",
                 given.length, given.offset, use.range.length, use.range.offset);
-  if (!satisfies_capability_terms(capability, use) &&
-      !MUTANT("M240", "a capability's terms are not checked"))
+  if (!satisfies_capability_terms(capability, use))
     return fail(Code::kDenied, "the capability is for another file, layout or placement of {}",
                 chunk::describe(use.shard));
-  if (epoch > 0 && capability.epoch < epoch - 1 && !MUTANT("M241", "a capability never expires"))
+  if (epoch > 0 && capability.epoch < epoch - 1)
     return fail(Code::kDenied,
                 "the capability has expired: it is of epoch {}, and this is epoch {}",
                 capability.epoch, epoch);

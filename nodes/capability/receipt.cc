@@ -1,7 +1,6 @@
 #include "nodes/capability/receipt.h"
 
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/base/sha256.h"
 
 namespace dogfs::capability {
@@ -10,8 +9,8 @@ namespace {
 crypto::Key receipt_tag(const Receipt& receipt, const crypto::Mac& key) {
   Encoder message;
   message.text("dogfs receipt").id(receipt.block);
-  message.u64(MUTANT("M392", "a receipt leaves out the offset") ? 0 : receipt.range.offset);
-  message.u64(MUTANT("M388", "a receipt leaves out the length") ? 0 : receipt.range.length);
+  message.u64(receipt.range.offset);
+  message.u64(receipt.range.length);
   message.raw(crypto::view(receipt.client));
   return key.of(message.bytes());
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/disk.h"
@@ -428,9 +427,7 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   for (const std::string& caller : reply.callers)
     if (const auto address = Address::parse(caller)) streams_.want(*address);
   if (reply.cluster_version >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
-  if (reply.cluster_version >= metadata::kAgingVersion ||
-      MUTANT("M4302", "shards move into subdirectories before the upgrade"))
-    parts_.disks.use_batches();
+  if (reply.cluster_version >= metadata::kAgingVersion) parts_.disks.use_batches();
   if (reply.applied) {
     witness_.advance_mark(*reply.applied);
     parts_.metadata.world()->hear_of(
@@ -473,12 +470,6 @@ Task<> Heartbeat::delete_ordered() {
 Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
   parts_.uploads.abort(name, until);
   parts_.logs.remove_on_return(name);
-  if (parts_.logs.contains(name) ? MUTANT("M102", "a deleted append log stays on disk")
-                                 : MUTANT("M119", "a deleted shard stays on disk")) {
-    ordered_.erase(name);
-    deleted_.insert(name);
-    co_return;
-  }
   auto removed = parts_.logs.contains(name) ? co_await parts_.logs.remove(name)
                                             : co_await parts_.disks.remove(name, until);
   // This fails while a disk has not said which logs it has.
@@ -561,8 +552,6 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   page.report = reports_;
   page.after = after.block;
   auto shards = co_await parts_.disks.list(after, kReportPage);
-  if (!shards.empty() && MUTANT("M118", "an intact but unreported shard counts as lost"))
-    shards.back().facts = fail(Code::kIo, "it is left out");
   for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
     add_logs_to_page(parts_.logs.names(disk), after, shards);
   for (const auto& [name, facts] : shards) {

@@ -5,7 +5,6 @@
 #include <map>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/chunk/disks.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
@@ -377,9 +376,6 @@ Task<Result<void>> Rebuilder::commit(Work& work) {
     (void)co_await execute_openly(parts_.metadata, commit, kRepairCommitLimit);
   auto done = co_await execute_openly(parts_.metadata, std::move(commit), kRepairCommitLimit);
   if (done) co_return Result<void>();
-  if (MUTANT("M45", "a repair whose commit is refused deletes its copy"))
-    (void)co_await parts_.disks.remove(
-        {work.block.block, work.task.shards.front().index, work.block.generation});
   co_return fail(std::move(done).error());
 }
 

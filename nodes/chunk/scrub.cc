@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
@@ -86,12 +85,9 @@ Task<bool> Scrub::pass(size_t disk, bool resume) {
 }
 
 Task<> Scrub::check(size_t disk, chunk::Store& store, chunk::ShardName name) {
-  if (name.shard % 2 == 1 && MUTANT("M150", "the scrub skips some shards")) co_return;
   const auto paced = [this, disk](uint64_t bytes) { return pause(disk, bytes); };
   if (co_await parts_.disks.remove_if_replaced(disk, name, paced)) co_return;
   const auto facts = co_await store.verify(name, paced);
-  if (name.shard == 0 && MUTANT("M151", "the scrub reports an intact shard as lost"))
-    doubt(disk, name);
   if (!facts && store.contains(name) && is_damage(facts.error().code)) doubt(disk, name);
 }
 

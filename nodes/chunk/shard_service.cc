@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
@@ -318,8 +317,6 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
   co_await nursery(env_, [&](Nursery& children) {
     auto read = reads.begin();
     children.spawn(read_into(guard, request, *read));
-    if (guard.checks() && MUTANT("M242", "further reads of a frame need no capability"))
-      guard = Guard(nullptr, {});
     for (auto& further : *request.mutable_more())
       children.spawn(read_into(guard, further, *++read));
     return children.join();

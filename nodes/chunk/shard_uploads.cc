@@ -5,7 +5,6 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
@@ -170,9 +169,7 @@ Result<void> ShardUploads::check_harmless(const chunk::ShardName& name,
 Result<void> ShardUploads::check_owner(uint64_t upload,
                                        const std::optional<crypto::Key>& client) const {
   const auto found = uploads_.find(upload);
-  if (found == uploads_.end() || (client && found->second->uploader.client == client) ||
-      MUTANT("M243", "anybody may continue an upload"))
-    return {};
+  if (found == uploads_.end() || (client && found->second->uploader.client == client)) return {};
   return fail(Code::kDenied, "upload {} was begun by another client", upload);
 }
 
@@ -207,8 +204,7 @@ Result<void> ShardUploads::enqueue(Upload& upload, uint64_t offset, chunk::Check
                 upload.cell_bytes);
   if (upload.end) return fail(Code::kInvalid, "bytes at {} after the end", offset);
   if (const auto most = upload.uploader.bytes_max;
-      most && (offset > *most || bytes.size() > *most - offset) &&
-      !MUTANT("M291", "an upload may exceed its capability"))
+      most && (offset > *most || bytes.size() > *most - offset))
     return fail(Code::kDenied, "the capability is for another range: {} bytes at 0, not {} at {}",
                 *most, bytes.size(), offset);
   if (upload.has_heard(offset, bytes.size())) return {};
@@ -331,8 +327,7 @@ Task<> ShardUploads::work(std::shared_ptr<Upload> upload) {
 // The store replaces a shard by other bytes with the same checksum, which a user can make up. So a
 // user who repeats an upload is answered with the shard that is here.
 Task<Result<chunk::ShardFacts>> ShardUploads::publish(Upload& upload) {
-  if (!upload.uploader.bytes_max || !is_stored(disks_, upload.name) ||
-      MUTANT("M247", "a user's upload replaces a shard"))
+  if (!upload.uploader.bytes_max || !is_stored(disks_, upload.name))
     co_return co_await upload.writer->finish(*upload.end);
   co_await upload.writer->abort();
   CO_TRY(present, co_await disks_.stat(upload.name));

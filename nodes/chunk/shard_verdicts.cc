@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
@@ -107,7 +106,6 @@ Task<> ShardVerdicts::run() {
 Task<std::optional<metadata::ShardVerdict>> ShardVerdicts::judge(chunk::ShardName name) {
   auto checksum = co_await verify(name);
   for (int i = 1; i < kReads && !checksum && checksum.error().is(Code::kIo); ++i) {
-    if (MUTANT("M478", "a transient read error is not retried")) break;
     co_await env_.sleep(kReadAgainAfter);
     checksum = co_await verify(name);
   }
@@ -117,11 +115,10 @@ Task<std::optional<metadata::ShardVerdict>> ShardVerdicts::judge(chunk::ShardNam
     env_.log().warning("lost: {}", checksum.error());
     logs_.condemn(name, checksum.error());
   }
-  const bool slandered = MUTANT("M118") || (name.shard == 0 && MUTANT("M151"));
   co_return metadata::ShardVerdict{.block = name.block,
                                    .index = name.shard,
                                    .generation = name.generation,
-                                   .sound = checksum.has_value() && !slandered,
+                                   .sound = checksum.has_value(),
                                    .checksum = checksum.value_or(0)};
 }
 

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/slots.h"
 #include "core/oidc/discovery.h"
@@ -37,8 +36,6 @@ Task<Result<void>> post_event(OutboundConnection& receiver, oidc::Url url, std::
       "POST {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: dogfs\r\nContent-Type: application/json\r\n"
       "Content-Length: {}\r\n{}\r\n{}",
       url.target, url.authority, body.size(), token, body));
-  if (!answer && MUTANT("M7862", "a webhook's cursor passes an unanswered event"))
-    co_return Result<void>();
   if (!answer)
     co_return fail(Code::kUnavailable, "{} gives no answer: {}", url.authority,
                    answer.error().message);

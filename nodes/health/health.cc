@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
@@ -166,7 +165,7 @@ void check_blocks(const GroupView& group, const ClusterStatus& status, Findings&
          "wait a few seconds"});
     return;
   }
-  if (!unchecked.empty() && !MUTANT("M161", "the status skips a restarted server's report"))
+  if (!unchecked.empty())
     out.push_back({"BLOCKS_UNCHECKED", false,
                    fmt::format("the shards of {} are being checked, after a start or an error",
                                joined(unchecked)),

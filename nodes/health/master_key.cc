@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "nodes/client/group_admin.h"
 
 namespace dogfs::nodes {
@@ -13,7 +12,6 @@ namespace {
 
 bool leader_lacks_key(const GroupView& group) {
   const KeyInventory& keys = group.master_keys;
-  if (MUTANT("M372", "a leader without the master key is no error")) return false;
   return keys.lacks(group.leader) || std::ranges::any_of(group.groups, [&](const auto& other) {
            return other.available && keys.lacks(other.leader);
          });

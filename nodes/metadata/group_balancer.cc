@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
@@ -71,8 +70,7 @@ GroupLayout GroupBalancer::layout() const {
   for (const raft::Member& server : out.servers)
     if (keys.lacks(server.node) || (keys.needed != 0 && keys.find(server.node) == nullptr))
       out.keyless.insert(server.node);
-  if (!MUTANT("M415", "groups are placed without regard to zones and machines"))
-    out.sites = placement::Sites(root_.group.state().cluster_map(), options_.machines);
+  out.sites = placement::Sites(root_.group.state().cluster_map(), options_.machines);
   for (const proto::GroupStatus& status : others_.statuses()) {
     GroupLayout::Group& group = out.groups.emplace_back();
     group.slots = {static_cast<uint16_t>(status.id.value), static_cast<uint16_t>(status.last_slot)};
@@ -108,13 +106,9 @@ void GroupBalancer::note_unresponsive_servers(GroupLayout& now) {
     if (now.silent.contains(server.node))
       still[server] = unresponsive_since_.try_emplace(server, env_.now()).first->second;
   unresponsive_since_ = std::move(still);
-  if (!root_.group.state().tables().local().group().automatic ||
-      MUTANT("M416", "a member that stays dead is never replaced"))
-    return;
+  if (!root_.group.state().tables().local().group().automatic) return;
   for (const auto& [server, since] : unresponsive_since_)
-    if (env_.now() - since >= options_.replace_after ||
-        MUTANT("M417", "an unresponsive member is replaced at once"))
-      now.dead.insert(server.node);
+    if (env_.now() - since >= options_.replace_after) now.dead.insert(server.node);
 }
 
 const ServerSets& GroupBalancer::sets_for(const GroupLayout& now) {

@@ -4,7 +4,6 @@
 #include <functional>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/group_import.h"
@@ -332,8 +331,7 @@ Task<Result<std::string>> GroupReplica::move(proto::MoveGroupRequest request) {
   if (wanted.voters == raft::membership_of(now).voters) co_return std::string();
   // A move may replace an unfinished move. Even then no voter leaves before a new member votes.
   for (const raft::Member& voter : wanted.voters)
-    if (!now.is_voter(voter) && !MUTANT("M453", "a second move drops a voter too early"))
-      wanted.successor = voter;
+    if (!now.is_voter(voter)) wanted.successor = voter;
 
   CO_TRY_VOID(co_await group.host().change_membership(std::move(wanted)));
   co_return std::string();

@@ -1,7 +1,6 @@
 #include "nodes/metadata/joint_exports.h"
 
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/access/features.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
@@ -39,9 +38,7 @@ Task<Result<FrozenGroups>> JointExports::freeze() {
   const auto is_shared = [this] { return shares_work(root_.group.state().tables()); };
   if (!is_shared()) {
     auto frozen = co_await freeze_by_locks();
-    if (!frozen || !is_shared() ||
-        MUTANT("M525", "an export during an upgrade mixes up its clocks"))
-      co_return frozen;
+    if (!frozen || !is_shared()) co_return frozen;
   }
   co_return co_await root_.reader.freeze();
 }
@@ -67,8 +64,7 @@ Task<Result<uint64_t>> JointExports::begin(std::optional<FrozenGroups> held) {
   FrozenGroups& frozen = *held;
   const uint64_t id = frozen.export_id;
   CO_TRY(settings, root_.exports.settings_of_export(id));
-  if (!MUTANT("M443", "an export has the root group's trash clock"))
-    settings.trash_clock = frozen.earliest_clock;
+  settings.trash_clock = frozen.earliest_clock;
   exports_[id] = {.groups = std::move(frozen.groups), .settings = settings, .kept = env_.now()};
   co_return id;
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/group_news.h"
 #include "core/proto/metadata.pb.h"
@@ -89,9 +88,7 @@ OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory
                             [this] { return refresh_statuses(); });
   root_.requests.set_current_space([this](placement::Node& node) {
     const repair::ServerSpace heard = root_.repair.last_report_of(node.id).space;
-    if (!root_.group.leading() || heard.capacity_bytes == 0 ||
-        MUTANT("M4202", "df shows the space that the log has recorded"))
-      return;
+    if (!root_.group.leading() || heard.capacity_bytes == 0) return;
     node.capacity_bytes = heard.capacity_bytes;
     node.used_bytes = heard.used_bytes;
   });
@@ -253,7 +250,6 @@ uint64_t OtherGroups::releasing_bytes() const {
 }
 
 bool OtherGroups::can_spare_server(const placement::Node& node) const {
-  if (MUTANT("M316", "the root group alone declares a server empty")) return true;
   return std::ranges::all_of(others(), [&](GroupId group) {
     const proto::GroupStatus& told = directory_.last_status(group);
     return directory_.available(group) && told.last_slot == directory_.status(group).last_slot &&
@@ -368,7 +364,6 @@ Task<Result<proto::ShardReportReply>> OtherGroups::compare_page(proto::ShardRepo
 
 // Each answer says where the next group begins, so that no split hides a block.
 Task<Result<void>> OtherGroups::visit_blocks(repair::VisitBlock visit) {
-  if (MUTANT("M316")) co_return Result<void>();
   const metadata::StateMachine& state = root_.group.state();
   uint32_t first = uint32_t{state.tables().local().slots().last} + 1;
   for (uint64_t after = 0; first < metadata::kSlots;) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/group_news.h"
 #include "core/proto/metadata.pb.h"
@@ -91,7 +90,7 @@ void ReplicaRouter::hibernate_or_wake(const proto::GroupStatus& status) {
   const NodeId self = host.core().self().node;
   // The last status of a group without a leader may be older than a move to this server.
   const bool may_be_needed =
-      !status.available && !MUTANT("M323", "a moved group hibernates without a leader") &&
+      !status.available &&
       std::ranges::count(host.core().configuration().members(), self, &raft::Member::node) > 0;
   if (may_be_needed || std::ranges::count(status.voters, self, &proto::GroupVoter::node) > 0)
     host.wake();

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/env/nursery.h"
 #include "core/proto/admin_messages.h"
@@ -76,7 +75,6 @@ Task<RevocationCost::Nodes> RevocationCost::still_serving(placement::NodeKind ki
 }
 
 Task<> RevocationCost::probe(placement::Node node, Nodes& serving) {
-  if (MUTANT("M364", "a revocation plan counts on dead servers")) serving.insert(node.id);
   if (node.kind == placement::NodeKind::kChunk) {
     if (co_await parts_.liveness.answers(node.id)) serving.insert(node.id);
     co_return;

@@ -1,6 +1,5 @@
 #include "nodes/mount/cluster_calls.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
@@ -403,9 +402,7 @@ Task<MountResult<bool>> ClusterCalls::was_applied(nodes::SentRequest request) {
 
 Task<> ClusterCalls::fence_crashed_workers() {
   const auto requests = parts_.journal.inherited_requests();
-  if (requests.empty() ||
-      MUTANT("M7842", "a crashed worker's request is applied after its successor's"))
-    co_return;
+  if (requests.empty()) co_return;
   co_await nursery(parts_.env, [&](Nursery& fences) {
     for (const auto& [slot, last] : requests) fences.spawn(fence_requests(slot, last));
     return fences.join();

@@ -4,8 +4,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::mount {
 
 // After a crash, revokes all handles of users who had locks, since a lock may guard any file.
@@ -152,8 +150,7 @@ void FileRecords::note_loss(InodeId file, int error) {
 
 // A failed write is enough for an appender: a log is never synced, and has no outdated bytes.
 bool FileRecords::Handle::is_unaware_writer() const {
-  return record.error != 0 && record.mode.writes && !(record.mode.appends && has_failed_write) &&
-         !MUTANT("M7841", "a read gives the bytes from before a lost write");
+  return record.error != 0 && record.mode.writes && !(record.mode.appends && has_failed_write);
 }
 
 bool FileRecords::hides_loss(InodeId file) const {
@@ -185,10 +182,7 @@ int FileRecords::report_to_sync(HandleNumber handle) {
   const auto found = handles_.find(handle);
   if (found == handles_.end()) return 0;
   HandleRecord& record = found->second.record;
-  const int error =
-      record.error != 0 || MUTANT("M3500", "only open descriptors are told of a lost write")
-          ? record.error
-          : loss_of(record.file.file);
+  const int error = record.error != 0 ? record.error : loss_of(record.file.file);
   record.error = 0;
   save(found->second);
   forget_loss(record.file.file);

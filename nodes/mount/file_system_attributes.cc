@@ -1,6 +1,5 @@
 // FileSystem: the requests on attributes and free space.
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/placement/file_capacity.h"
 #include "core/placement/reserve.h"
@@ -55,9 +54,7 @@ Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
 Task<MountResult<>> FileSystem::renew_refused_mode(Caller caller, InodePointer inode) {
   const Instant begun = parts_.env.now();
   const bool is_current = parts_.inodes.is_leased(*inode) && begun >= inode->suspect_until;
-  if (parts_.options.keep_for > Duration() || is_current ||
-      MUTANT("M7726", "an open is refused by a cached mode"))
-    co_return MountResult<>();
+  if (parts_.options.keep_for > Duration() || is_current) co_return MountResult<>();
   // On a user's mount the kernel checks only what it checks for root.
   const uint32_t rights = doubtful_rights(needs_kernel_checks() ? caller.uid : 0, stat_of(*inode),
                                           !inode->status->protection.acl.empty());

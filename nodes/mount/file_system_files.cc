@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/set_id_bits.h"
 #include "nodes/mount/caches/kept_opens.h"
@@ -95,8 +94,7 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
 // writers would then make one version. No release follows the flush of a duplicate.
 Task<> FileSystem::await_late_release(InodePointer inode) {
   const std::shared_ptr<OpenState> state = inode->open;
-  if (state->writing_handles == 0 || state->flushed_handles.size() < state->writing_handles ||
-      MUTANT("M7844", "an open that overtakes a release continues the last version"))
+  if (state->writing_handles == 0 || state->flushed_handles.size() < state->writing_handles)
     co_return;
   if (const std::shared_ptr<Event> read = state->last_read) co_await read->wait();
   for (const Instant deadline = parts_.env.now() + kReleaseFollowsWithin;
@@ -158,8 +156,7 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
   // Force a fresh lookup if a name or the mode may have changed: the kernel used its cached ones.
   const bool is_suspect = !found->moved_name.empty() || found->status.links < links ||
                           found->status.links == 0 || begun.when < inode->suspect_until;
-  if (is_suspect && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
-    co_return retries_.retry_open(caller.thread, inode->file.file.value);
+  if (is_suspect && !retry) co_return retries_.retry_open(caller.thread, inode->file.file.value);
   if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing && !co_await writes_.drain(inode)) ++inode->foreign_changes;
@@ -306,11 +303,8 @@ Task<ErrnoResult<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) 
   if (file->mode.writes) file->state().flushed_handles.insert(handle);
   if (file->state().hidden_appender == handle) WriteBack::end_append(*file->inode);
   if (file->state().gathered.handle == handle) co_await accept_gathered(file->inode);
-  if (file->mode.writes && MUTANT("M3504", "the close of a duplicate ends a version"))
-    writes_.close(file->inode);
   MountResult<> stored;
-  if (file->mode.writes && !MUTANT("M518", "close returns before the bytes are committed"))
-    stored = co_await writes_.drain(file->inode);
+  if (file->mode.writes) stored = co_await writes_.drain(file->inode);
   std::ignore = co_await unlock(handle, {.owner = lock_owner});
   if (!file->mode.writes || !stored) co_return stored;
   co_return unless_error(file->is_revoked() ? EIO : parts_.records.report_to_close(handle));
@@ -371,7 +365,7 @@ Task<ErrnoResult<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offse
   CO_TRY_VOID(co_await writes_.drain(file->inode));
   const metadata::InodeStatus& status = *file->inode->status;
   if (file->state().mappable_handles > 0 && status.data_bytes < status.length &&
-      offset < status.length && !MUTANT("M3503", "lseek takes mapped bytes for a hole")) {
+      offset < status.length) {
     co_await parts_.kernel.invalidate(parts_.inodes.number_of(*file->inode), offset);
     CO_TRY_VOID(co_await writes_.drain(file->inode));
   }

@@ -2,7 +2,6 @@
 // large the directory is. Each name keeps the offset that it got first, so that seekdir(3) skips
 // and repeats nothing; for that the listing remembers a hash of each name.
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
@@ -78,9 +77,7 @@ void FileSystem::restart_listing(Listing& listing) {
   if (!unfinished_listing_ || unfinished_listing_->directory != listing.directory) return;
   const auto earlier = std::exchange(unfinished_listing_, nullptr);
   if (is_rewound || !parts_.inodes.is_recent(earlier->asked.when)) return;
-  if (earlier->asked.own_changes != parts_.inodes.now().own_changes &&
-      !MUTANT("M5405", "an unfinished listing hides its mount's own change"))
-    return;
+  if (earlier->asked.own_changes != parts_.inodes.now().own_changes) return;
   listing = std::move(*earlier);
   listing.may_be_resumed = false;
 }

@@ -1,6 +1,5 @@
 // FileSystem: the requests on locks.
 
-#include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -48,8 +47,7 @@ std::vector<FileLocks::Request> FileSystem::unlocks_at_release(HandleNumber hand
   std::vector<FileLocks::Request> unlocks;
   for (const HolderPointer& holder : lock_table_.holders_of(file)) {
     const metadata::FileLock& span = holder->record.span;
-    if (holder->record.handle == handle ||
-        (span.whole && MUTANT("M7725", "a late release ends the flock of the next open")))
+    if (holder->record.handle == handle)
       unlocks.push_back(
           {parts_.inodes.find(file), holder, {.owner = span.owner, .whole = span.whole}});
   }

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "nodes/mount/file_system.h"
 
 namespace dogfs::mount {
@@ -19,7 +18,6 @@ Task<bool> FileSystem::recall(NodeNumber node) {
   const auto handles = parts_.records.inherited(InodeId(node));
   if (handles.empty() && parts_.inodes.held(node)) co_return true;
   auto record = parts_.kernel_names.record_of(node);
-  if (MUTANT("M7727", "a file that is held but not open is lost in a crash")) record.reset();
   if (!record && !handles.empty())
     record = {handles.back().file, handles.back().directory.value, handles.back().name};
   if (record && record->file.home) {

@@ -7,7 +7,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -41,16 +40,14 @@ Task<ErrnoResult<>> FileSystem::write(HandleNumber handle, WritePlace place, Buf
     return write_whole(handle, place, std::move(bytes));
   const Description& file = found->second;
   const bool may_be_cut = place.appends && is_direct(file->mode) && file->looks_left > 0 &&
-                          bytes.size() >= ThreadCall::kShortestCutBytes &&
-                          !MUTANT("M7723", "the parts of a writev are appended one by one");
+                          bytes.size() >= ThreadCall::kShortestCutBytes;
   if (may_be_cut || file->state().gathered.missing_bytes > 0)
     return gather_write(file, handle, place, std::move(bytes));
   return write_whole(handle, place, std::move(bytes));
 }
 
 Task<ErrnoResult<>> FileSystem::write_whole(HandleNumber handle, WritePlace place, Buffer bytes) {
-  if (place.syncs && !MUTANT("M7724", "a direct write with O_DSYNC waits for no commit"))
-    return write_durably(handle, place, std::move(bytes));
+  if (place.syncs) return write_durably(handle, place, std::move(bytes));
   return accept_write(handle, place, std::move(bytes));
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/open_state.h"
 
@@ -212,8 +211,7 @@ bool InodeTable::is_leased_since(const Inode& inode, Instant asked) const {
            (is_name_leased_since(inode, asked) &&
             inode.parent->lease->group->slots.contains(slot_of(inode.file.file)));
   return is_name_leased_since(inode, asked) &&
-         (inode.file.home == inode.parent->file.file || has_lease(find(inode.file.home).get()) ||
-          MUTANT("M7742", "a moved file is cached under the lease of its new directory alone"));
+         (inode.file.home == inode.parent->file.file || has_lease(find(inode.file.home).get()));
 }
 
 bool InodeTable::is_leased(const Inode& inode) const {
@@ -235,17 +233,14 @@ bool InodeTable::is_recent(Instant asked) const {
 
 Duration InodeTable::extended_cache_ttl(Instant asked) const {
   if (keep_for_ == Duration() || asked <= kept_after_) return {};
-  if (!may_cache(asked) && !MUTANT("M5403", "a cache outlasts a lock")) return {};
-  const Duration limit =
-      MUTANT("M5401", "a cache outlasts its stated time") ? keep_for_ + cache_for_ : keep_for_;
-  return std::max(asked + limit - env_.now(), Duration());
+  if (!may_cache(asked)) return {};
+  return std::max(asked + keep_for_ - env_.now(), Duration());
 }
 
 bool InodeTable::keeps(const Inode& inode, RequestTime asked) const {
   if (extended_cache_ttl(asked.when) == Duration() || inode.removed) return false;
   if (asked.when + cache_for_ < inode.suspect_until) return false;
-  return asked.own_changes >= inode.own_change ||
-         MUTANT("M5402", "a cache hides its mount's own change");
+  return asked.own_changes >= inode.own_change;
 }
 
 void InodeTable::outdate(Inode& inode) {

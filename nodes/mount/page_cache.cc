@@ -4,8 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::mount {
 namespace {
 
@@ -74,9 +72,7 @@ Task<> PageCache::reveal_remote_change(InodePointer inode) {
 
 // Only earlier reads can have cached a stale last page: later reads include the appended bytes.
 Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
-  if (!std::exchange(inode->in_kernel.may_have_last_page, false) ||
-      MUTANT("M3502", "a cached page keeps zeros where bytes were appended"))
-    co_return;
+  if (!std::exchange(inode->in_kernel.may_have_last_page, false)) co_return;
   struct RevealChangeGuard {
     InodePointer inode;
     std::shared_ptr<OpenState> state;

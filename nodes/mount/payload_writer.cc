@@ -1,6 +1,5 @@
 #include "nodes/mount/payload_writer.h"
 
-#include "core/base/mutation.h"
 #include "nodes/client/put/put_keys.h"
 #include "nodes/mount/errors.h"
 #include "nodes/transport/metadata_calls.h"
@@ -42,11 +41,8 @@ Task<MountResult<PayloadWriter::Key>> PayloadWriter::choose_key(InodePointer ino
     CO_TRY_VOID(co_await calls_.inspect(inode));
   const std::string name = inode->layout->key_name;
   if (name.empty()) co_return std::nullopt;
-  if (planted_key_ && MUTANT("M504", "a mount uses one seed for several writes"))
-    co_return planted_key_;
   auto key = co_await parts_.puts.keys.make(parts_.puts.session, {.key_name = name});
   if (!key) co_return calls_.failure(inode->path(), key.error());
-  if (MUTANT("M504")) planted_key_ = *key;
   co_return *std::move(key);
 }
 

@@ -38,7 +38,6 @@ class PayloadWriter {
 
   MountParts& parts_;
   ClusterCalls& calls_;
-  Key planted_key_;  // of mutant M504
 };
 
 }  // namespace dogfs::mount

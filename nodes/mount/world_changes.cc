@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/session.h"
 
@@ -24,9 +23,7 @@ bool WorldChanges::continues_last_worker() {
   Incarnation& confirmed = parts_.handover.incarnation;
   if (!confirmed) confirmed = now;
   const bool has_old_servers = !now && parts_.world().history() == 0;
-  if (has_old_servers || now == confirmed ||
-      MUTANT("M8302", "a new worker continues a lost history"))
-    return true;
+  if (has_old_servers || now == confirmed) return true;
   parts_.records.revoke_inherited();
   parts_.spawn(confirm_open_files());
   return false;
@@ -34,8 +31,6 @@ bool WorldChanges::continues_last_worker() {
 
 void WorldChanges::forget(nodes::WorldChange change) {
   const bool is_of_history = change == nodes::WorldChange::kHistory;
-  if (is_of_history && MUTANT("M8300", "a mount keeps its beliefs after a recovery")) return;
-  if (!is_of_history && MUTANT("M8301", "a mount keeps the rights of its start")) return;
   parts_.env.log().warning("{}; the mount forgets what it has cached",
                            is_of_history ? "the metadata were recovered, imported or rolled back"
                                          : "the rights of the mount's key have changed");

@@ -1,6 +1,5 @@
 // WriteBack: committing batches, and merging the small pieces that they leave.
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/rpc/client.h"
 #include "nodes/mount/errors.h"
@@ -68,8 +67,7 @@ void WriteBack::settle(Inode& inode, WriteBatch& batch, std::optional<MountFailu
   if (failure && batch.has_accepted_changes()) {
     ++state.losses;
     state.last_error = errno_of_loss(*failure);
-    if (!MUTANT("M514", "a failed commit is not reported"))
-      parts_.records.note_loss(inode.file.file, state.last_error);
+    parts_.records.note_loss(inode.file.file, state.last_error);
     parts_.env.log().warning("changes of {} are lost; its next fsync will report error {}",
                              metadata::shown(inode.path()), state.last_error);
   }
@@ -141,11 +139,6 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer
   CO_TRY_VOID(co_await calls_.confirm_state(inode));
   if (batch->failure) co_return refuse(*batch->failure);
   CO_TRY(way, co_await first_storage_method(inode, batch));
-  if (!batch->appends && MUTANT("M503", "a file grows before its bytes are there"))
-    std::ignore = co_await calls_.change({inode}, [&]() -> metadata::Operation {
-      return metadata::WriteInode{.inode = inode->full_name(),
-                                  .bytes = {{.length_min = batch->bytes.end()}}};
-    });
   for (int attempt = 0; attempt < kPayloadAttemptsMax && !batch->settled.is_set(); ++attempt) {
     CO_TRY(stored, co_await payloads_.store(inode, batch->bytes.buffers(), way));
     if (before) co_await before->done.wait();
@@ -153,10 +146,6 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer
     operation.bytes = std::move(stored.change);
     operation.bytes->ranges = batch->bytes.ranges();
     operation.bytes->at_end = batch->appends;
-    if (batch->appends && MUTANT("M515", "an append uses its mount's stale length")) {
-      operation.bytes->at_end = false;
-      operation.bytes->ranges[0].offset = inode->status->length;
-    }
     auto done = co_await send(inode, batch, operation);
     const Obstacle obstacle = done ? done->obstacle : Obstacle::kNone;
     if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error().is(Code::kUnknown)))

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "nodes/mount/write_back.h"
 
@@ -30,8 +29,7 @@ bool ends_with_batch(const metadata::InodeStatus& now, const WriteBatch& batch) 
 }  // namespace
 
 bool WriteBack::persists(const WriteBatch& batch) const {
-  return (!batch.is_awaited || parts_.options.hard) &&
-         !MUTANT("M3501", "an outage drops dirty bytes");
+  return !batch.is_awaited || parts_.options.hard;
 }
 
 Task<MountResult<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePointer inode,
@@ -68,8 +66,6 @@ Task<MountResult<metadata::InodeChanged>> WriteBack::prove_outcome(InodePointer 
   if (ends_with_batch(found->status, *batch)) co_return found;
   inode->open->places = nullptr;
   parts_.inodes.note_foreign_change(*inode);
-  if (!batch->is_awaited && !batch->appends && MUTANT("M8400"))
-    co_return refuse(Code::kUnavailable);
   parts_.env.log().warning(
       "a change of {} may or may not be stored: the cluster has forgotten its session, and others "
       "have changed the file since; check the file",
@@ -81,10 +77,8 @@ Task<MountResult<>> WriteBack::learn_outcome(InheritedFile* file) {
   if (!file->sent) co_return MountResult<>();
   const auto applied = co_await calls_.was_applied(*file->sent);
   if (!applied && !applied.error().is(Code::kUnknown)) co_return refuse(applied.error());
-  if (!applied || (!file->batches.front()->appends &&
-                   MUTANT("M8400", "the next worker repeats a write over a newer write")))
-    co_return MountResult<>();
-  if (*applied && !MUTANT("M7843", "the next worker repeats an applied append"))
+  if (!applied) co_return MountResult<>();
+  if (*applied)
     drop_applied_batch(*file);
   else
     parts_.journal.forget_sent(*file);

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::mount {
 namespace {
@@ -155,7 +154,7 @@ void WriteJournal::replay(Buffer entries, WriteBatch& batch) {
       if (kept.owner) batch.attributes.owner = kept.owner->data();
       if (kept.group) batch.attributes.group = kept.group->data();
       batch.changed = entry.time;
-    } else if (!MUTANT("M7840", "the next worker drops the accepted writes")) {
+    } else {
       batch.appends = entry.kind == Entry::kAppend;
       batch.bytes.write(entry.value, std::move(bytes));
       batch.attributes.modified = batch.changed = entry.time;

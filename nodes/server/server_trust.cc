@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/crypto/signing.h"
 #include "core/env/repeated_warning.h"
 #include "core/proto/trust.pb.h"
@@ -162,8 +161,7 @@ Task<Result<void>> ServerTrust::enrol(MetadataCalls& metadata, Self self) {
       is_certified() ? trust().credentials().next_seed.has_value() : file_.exists();
   auto enrolled = co_await offer_key(metadata, self);
   // The key of an earlier attempt may have been pinned and then revoked, while the token is good.
-  if (is_refused(enrolled) && has_token && offered_before &&
-      !MUTANT("M360", "a token is dropped with a revoked key")) {
+  if (is_refused(enrolled) && has_token && offered_before) {
     const crypto::Key fresh = env_.secret_key();
     CO_TRY_VOID(co_await keep([&](ServerCredentials& own) {
       own.next_seed.reset();
@@ -267,7 +265,6 @@ Task<Result<void>> ServerTrust::step(MetadataCalls& metadata, Self self) {
   for (;;) {
     // Continue after a failed save, so that a server with a full disk still learns of revocations.
     Result<void> saved;
-    if (MUTANT("M216", "the state of trust is not saved to disk")) saved_stamp_ = trust().stamp();
     if (saved_stamp_ != trust().stamp()) saved = co_await keep([](ServerCredentials&) {});
     if (!is_certified() || is_to_join()) CO_TRY_VOID(co_await enrol(metadata, self));
     CO_TRY(changed, co_await fetch(metadata, self));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/disk.h"
 #include "core/trust/key_coding.h"
 
@@ -158,7 +157,7 @@ Task<Result<void>> TrustFile::write_copy(Copy copy, Buffer bytes) {
 }
 
 bool TrustFile::lacks_copies() const {
-  if (newest_.empty() || MUTANT("M361", "a new disk gets no key")) return false;
+  if (newest_.empty()) return false;
   return std::ranges::any_of(
       copies(), [this](const Copy& copy) { return std::ranges::count(current_, copy) == 0; });
 }

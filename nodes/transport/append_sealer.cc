@@ -6,7 +6,6 @@
 #include <tuple>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
@@ -250,9 +249,6 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                    round->lacking());
   }
   round->length = round->lengths.at(round->longest().index);
-  if (MUTANT("M37", "the shortest replica of a sealed block wins"))
-    for (const auto& [index, length] : round->lengths)
-      round->length = std::min(round->length, length);
   // Writers wait for the seal, so a replica that fails slowly is not asked again.
   const Instant retries_end = parts_.env.now() + kReplicaLimit;
   co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });

@@ -4,7 +4,6 @@
 
 #include "core/base/backoff.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/placement/reserve.h"
 #include "core/proto/append.pb.h"
@@ -213,7 +212,7 @@ Task<Result<void>> Appender::check_room(Instant deadline) {
 
 Task<bool> Appender::await_space(WantedSpace wanted) {
   const Instant began = parts_.env.now();
-  if (began < full_until_ || MUTANT("M7625", "an append does not wait for space")) co_return false;
+  if (began < full_until_) co_return false;
   awaits_space_ = wanted.until == kNever;
   const SpaceWaitEnd end = co_await wait_for_space(parts_.calls, wanted);
   if (std::exchange(awaits_space_, false)) space_waits_ += parts_.env.now() - began;

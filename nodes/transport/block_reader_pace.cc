@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/rpc/client.h"
 #include "core/rpc/pending_call.h"
 #include "nodes/transport/block_reader.h"
@@ -34,7 +33,6 @@ rpc::LinkEstimate BlockReader::link_to(const metadata::LocatedShard& shard) cons
 
 // Connects to the replicas of unknown distance, and waits while they could still prove the nearest.
 Task<> BlockReader::order_by_distance() {
-  if (MUTANT("M6605", "reads ignore the near replica")) co_return;
   rpc::Client& rpc = parts_.reads.rpc();
   std::map<uint32_t, Duration> distances;
   Duration nearest = parts_.hedge;
@@ -94,7 +92,6 @@ uint64_t BlockReader::rate_of_others(uint32_t index) const {
 
 // Whether a shard read that is slower than usual should be hedged. README.md tabulates the cases.
 bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
-  if (MUTANT("M6602", "reads hedge by age, without a budget")) return true;
   const rpc::PendingCall* const call = asked.read->call();
   if (call == nullptr) return false;
   rpc::Client& rpc = parts_.reads.rpc();
@@ -140,7 +137,7 @@ void BlockReader::mark_late(Progress& progress) {
       return !each.second.late && each.second.range.length > limits::kSharedReadBytesMax &&
              is_wide_area(parts_.reads.rpc(), each.second.read->server());
     });
-    return std::cmp_greater(distant, layout_.shape().m) && !MUTANT("M6602");
+    return std::cmp_greater(distant, layout_.shape().m);
   };
   for (auto& [index, asked] : progress.under_way) {
     if (asked.late || now < asked.next_look) continue;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "nodes/transport/links/link_rules.h"
@@ -194,7 +193,6 @@ Task<Result<void>> BlockWriter::write_encoded(std::vector<Buffer> shards, uint64
 }
 
 Task<Result<void>> BlockWriter::wait_for_room() {
-  if (MUTANT("M101", "a writer does not wait for a slow server")) co_return Result<void>();
   const Instant since = env_.now();
   const auto full = [this](const auto& sender) {
     return sender->queued_bytes() >= format_.queue_bytes;
@@ -283,8 +281,7 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
     if (!check_enough()) CO_TRY_VOID(co_await move_failed());
     if (count(ShardSender::State::kSending) == 0) break;
     Instant until = move_ ? late_at() : waited_for_until();
-    if (env_.now() >= until && !MUTANT("M17"))
-      until = all_excused_until(move_ ? waits::kAnswer : lag_);
+    if (env_.now() >= until) until = all_excused_until(move_ ? waits::kAnswer : lag_);
     if (env_.now() < until) {
       co_await changed_.wait_until(std::min(until, env_.now() + lag_));
       continue;
@@ -349,7 +346,6 @@ Instant BlockWriter::durable_at(size_t shards) const {
 Instant BlockWriter::waited_for_until() const {
   const Instant enough = durable_at(needed());
   if (enough == kNever) return stand_in_due();
-  if (MUTANT("M17")) return enough;
   Duration longest{};
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kSending)
@@ -378,7 +374,7 @@ size_t BlockWriter::needed() const { return std::max(required(), moved_ + 1) - m
 
 size_t BlockWriter::required() const {
   if (format_.needed != 0) return format_.needed;
-  return MUTANT("M17") ? format_.policy.data_shards() : format_.policy.min_shards();
+  return format_.policy.min_shards();
 }
 
 bool BlockWriter::is_accepted() const {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
@@ -366,11 +365,6 @@ Result<MetadataAnswer> MetadataCalls::take_reply(Search& search, rpc::Method met
 Task<Error> MetadataCalls::after_failure(Search& search, Address to, ServerPaths::Outcome outcome) {
   const auto& [reply, next, relayed, transit] = outcome;
   const Error& error = reply.error();
-  if (MUTANT("M34", "a client keeps asking a former leader") && leader(search.group) == to) {
-    search.redirect = to;
-    co_await pause(search);
-    co_return error;
-  }
   if (error.is(Code::kUnknown)) ++search.doubtful_attempts;
   search.refused = search.refused && rpc_.refusal(to) && !next && !relayed;
   if (next) {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
@@ -23,16 +22,11 @@ constexpr int kTriesInGroup = 8;
 
 bool Session::Registered::has_room(const Lane& lane) const {
   size_t under_way = lane.window.size();
-  if (MUTANT("M411", "a session has one limit of requests for all groups"))
-    for (const auto& [group, other] : lanes) under_way = std::max(under_way, other.window.size());
   return under_way < limits::kClientRequestsMax;
 }
 
 RequestId Session::Registered::mark(const Lane& lane) const {
   RequestId oldest = lane.window.oldest();
-  if (MUTANT("M410", "a session confirms answers across groups"))
-    for (const auto& [group, other] : lanes)
-      if (other.window.size() > 0) oldest = std::min(oldest, other.window.oldest());
   return oldest;
 }
 
@@ -56,9 +50,7 @@ class Session::Request {
 
   std::string encode(metadata::Operation operation, std::optional<metadata::Route> route,
                      Incarnation incarnation) const {
-    if (route && !MUTANT("M413", "a waiting request keeps later answers in memory") &&
-        !MUTANT("M410"))
-      route->unsettled = lane_.window.unsettled();
+    if (route) route->unsettled = lane_.window.unsettled();
     const metadata::Command command{.client = registered_->client,
                                     .request = number_,
                                     .acknowledged_below = registered_->mark(lane_),
@@ -221,9 +213,6 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     }
     if (!answer) co_return fail(std::move(answer).error());
     auto decoded = proto::decode_response(answer->body.text());
-    if (route && answer->doubtful_attempts > 0 &&
-        MUTANT("M318", "an unanswered request is resent with a new id"))
-      continue;
     if (decoded && way.follow_redirect(*decoded)) {
       if (watcher_) watcher_(std::nullopt);
       continue;

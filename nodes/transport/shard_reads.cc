@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/pending_call.h"
@@ -75,7 +74,7 @@ struct ShardReads::Frame {
     for (size_t i = 0; i < members.size(); ++i) {
       if (!served(i)) continue;
       members[i].outcome.emplace(reply.bulk.slice(at, members[i].length));
-      if (!MUTANT("M194", "the reads of a frame all get its first bytes")) at += members[i].length;
+      at += members[i].length;
     }
     return {};
   }

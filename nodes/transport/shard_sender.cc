@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
@@ -159,8 +158,7 @@ Task<Result<void>> ShardSender::send() {
 template <class Request>
 Task<Result<rpc::Reply>> ShardSender::call_with_proof(rpc::Method method, Request request,
                                                       chunk::CheckedBytes bulk) {
-  const bool renewable = leader_ != nullptr && !target_.ticket.empty() &&
-                         !MUTANT("M249", "an upload does not renew its capability");
+  const bool renewable = leader_ != nullptr && !target_.ticket.empty();
   for (int renewals = 0;; ++renewals) {
     request.set_capability(capability_);
     auto reply = co_await call(method, rpc::serialize(request), bulk);
@@ -313,7 +311,6 @@ Task<Result<void>> ShardSender::finish() {
   auto reply = co_await call(rpc::Method::kShardFinish, rpc::serialize(request));
   if (reply) co_return Result<void>();
   if (!reply.error().is(Code::kNotFound)) co_return fail(std::move(reply).error());
-  if (MUTANT("M113", "an upload lost in a restart counts as stored")) co_return Result<void>();
   // The upload is forgotten: perhaps since it was finished, and the server was started anew.
   proto::ShardStatRequest question;
   question.mutable_name()->set_block(target_.shard.name.block.value);

@@ -298,12 +298,8 @@ class ShapeTest(Table):
 
 
 class MutantTest(Table):
-    bad = [
-        ("mutant", "core/raft/a.cc", 'bool a = MUTANT("M1");  // MUTANT("M1", "a bug")\n'),
-        ("mutant", "core/raft/a.cc", 'bool a = MUTANT("M1", "a bug") || MUTANT("M1", "a bug");\n'),
-        ("mutant", "sim/run/a.cc", 'Mutant a{"M1", {Oracle::kSpace}, ""};\n'),
-    ]
-    good = [("core/raft/a.cc", 'bool a = MUTANT("M1") || MUTANT("M1",\n    "a bug");\n')]
+    bad = [("mutant", "core/raft/a.cc", 'bool a = MUTANT("M1");\n')]
+    good = [("sim/run/a.cc", 'bool a = MUTANT("CANARY");\n')]
 
 
 class AllowedTest(unittest.TestCase):

@@ -4,7 +4,7 @@
 
 #include <fmt/ranges.h>
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 #include "sim/world/disk_image.h"
 
 #include "tests/replicated_map/map_cluster.h"

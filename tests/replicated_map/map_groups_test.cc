@@ -1,5 +1,5 @@
 // Several groups on each server, in the simulator: splits, moves, the shared log and heartbeats.
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/replicated_map/map_chaos.h"
 #include "tests/replicated_map/map_cluster.h"

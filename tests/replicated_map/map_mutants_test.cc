@@ -2,7 +2,7 @@
 // and prints for each the seed that killed it, the oracle that fired, and the time.
 #ifdef DOGFS_MUTANTS
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/replicated_map/map_chaos.h"
 

@@ -3,6 +3,7 @@
 # share one target; the lint keeps each row to its own LINK line.
 
 include(${CMAKE_CURRENT_LIST_DIR}/generated.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/mutants.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/optimisation.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/precompiled.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/units.cmake)

@@ -50,9 +50,11 @@ set(DOGFS_SECOND_UNIT
   tools/dogfs/admin/admin_commands.cc
 )
 
-# These collide in both units; and tests/previous replaces newest_cluster_version.cc.
+# These collide in both units; tests/previous replaces newest_cluster_version.cc; and an edit of the
+# catalogue of mutants recompiles mutants.cc.
 set(DOGFS_ALONE
   core/namespace/api/newest_cluster_version.cc
+  sim/mutants/mutants.cc
   tests/core/proto/description_test.cc
   tests/core/proto/namespace_codec_test.cc
   tests/core/proto/namespace_samples.cc

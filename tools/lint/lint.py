@@ -17,7 +17,7 @@ import error_texts
 import field_numbers
 import layers
 import linters
-import mutant_sites
+import mutant_catalogue
 import private_names
 import shape
 from source import CPP, Source
@@ -38,6 +38,7 @@ _SHAPE_RULES = [
     ("coroutine", determinism.check_coroutines),
     ("error text", error_texts.check),
     ("field numbers", field_numbers.check),
+    ("mutant", mutant_catalogue.check_source),
     ("proto map", determinism.check_proto),
 ]
 
@@ -88,8 +89,6 @@ def check(sources, cmake):
         yield Finding(path, line, "private name", found, advice)
     for path, line, found, advice in class_size.check(sources):
         yield Finding(path, line, "class size", found, advice)
-    for path, line, found, advice in mutant_sites.check(sources):
-        yield Finding(path, line, "mutant", found, advice)
     for path, found, advice in shape.check_folders(sources):
         yield Finding(path, 1, "folder", found, advice)
     for path, found, advice in shape.check_readmes(sources):
@@ -139,6 +138,8 @@ def check_format(root, sources, program):
 
 def main():
     root = sys.argv[1] if len(sys.argv) > 1 else "."
+    if not mutant_catalogue.report(root):  # at once: the other rules take many seconds
+        return 1
     sources = read_tree(root)
     with open(os.path.join(root, "CMakeLists.txt"), encoding="utf-8") as file:
         findings = list(check(sources, file.read()))

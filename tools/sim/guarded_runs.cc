@@ -6,7 +6,7 @@
 
 #include <unistd.h>
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 #include "sim/world/world.h"
 #include "tools/dogfs/cli/allocator.h"
 #include "tools/sim/seed_runs.h"

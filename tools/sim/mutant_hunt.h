@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "tools/sim/seed_runs.h"
 
 namespace dogfs::tool {

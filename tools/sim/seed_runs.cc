@@ -7,7 +7,7 @@
 
 #include <fmt/ranges.h>
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 #include "sim/run/runner/swarm/features.h"
 #include "sim/run/runner/swarm/swarm.h"
 #include "tools/sim/guarded_runs.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "net/limits/cores.h"
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "sim/run/runner/swarm/swarm.h"
 #include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/command.h"
@@ -42,7 +42,7 @@ Result<void> check_mutant_name(const std::string& mutant) {
       std::ranges::count(sim::mutants(), mutant, &sim::Mutant::id) > 0)
     return {};
   return fail(Code::kInvalid,
-              "there is no mutant {:?}; in the source, git grep -w MUTANT lists them", mutant);
+              "there is no mutant {:?}; in the source, the files in sim/mutants list them", mutant);
 }
 
 Result<void> check_mutant(const std::string& mutant) {

@@ -11,10 +11,9 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
+#include "sim/mutants/mutants.h"
 #include "sim/run/runner/floors.h"
-#include "sim/run/runner/mutants.h"
 #include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
@@ -153,7 +152,7 @@ void tell_end(Output& output, const HuntedMutant& hunted) {
   const bool killed = hunted.killed_by_seed > 0;
   output.object({{"type", "mutant"},
                  {"id", mutant.id},
-                 {"what", mutation::description(mutant.id)},
+                 {"what", mutant.bug},
                  {"killed", killed},
                  {"seeds", hunted.seeds},
                  {"runs", hunted.runs},
@@ -182,7 +181,7 @@ void print_mutants(Output& output, const std::vector<HuntedMutant>& mutants) {
         mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, hunted.fault);
     table.add({std::string(mutant.id), std::to_string(hunted.seeds), std::to_string(hunted.runs),
                hunted.killed_by_seed > 0 ? hunted.oracle : "LIVES", std::to_string(hunted.visits),
-               came, std::string(mutation::description(mutant.id))});
+               came, std::string(mutant.bug)});
   }
   output.line("");
   table.print(output);

@@ -4,7 +4,6 @@
 #include <map>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/partition/row_locks.h"
@@ -30,9 +29,7 @@ class SingleGroupGuard final : public UndoLog {
     if (is_everywhere(*parsed, shared)) return;
     const Slot owner = owning_slot(*parsed, shared);
     if (slots_.contains(owner)) return note_local_key(*parsed, key);
-    if (!tables_.unguarded().tree().find(key) &&
-        !MUTANT("M311", "another group's row counts as absent"))
-      refer(*parsed, owner);
+    if (!tables_.unguarded().tree().find(key)) refer(*parsed, owner);
   }
 
   void read_first(const KeyInterval& keys, SlotRange slots) override {
@@ -51,9 +48,7 @@ class SingleGroupGuard final : public UndoLog {
 
   void read_sum(InodeId directory) override {
     read(key::directory(directory));
-    if (tables_.unguarded().shared(directory) != nullptr &&
-        !MUTANT("M312", "a group's partial sum counts as the total"))
-      throw_conflict({});
+    if (tables_.unguarded().shared(directory) != nullptr) throw_conflict({});
     if (!stale_) require_sum_readable(tables_, directory);
   }
 
@@ -180,9 +175,6 @@ std::optional<Conflict> write_alone(Tables& tables, const std::function<void()>&
 std::optional<Conflict> read_in_single_group(const Tables& tables,
                                              const std::function<void()>& work, bool stale) {
   const SingleGroupGuard guard(tables, stale);
-  if (!stale && MUTANT("M5704", "reads wait for the root group's change of the settings"))
-    if (auto locked = catch_conflict([&] { require_readable(tables, key::tunables()); }))
-      return locked;
   return catch_conflict(work);
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/conflict.h"
 #include "core/namespace/partition/joint_view.h"
@@ -59,10 +58,7 @@ void lend_quota_credit(JointView& view, InodeId directory, bool in_need) {
   const uint64_t parts = (others.size() + 1) * (in_need ? 2 : 1);
   const QuotaCredit share{room.bytes / parts, room.entries / parts};
   for (const GroupId group : others) {
-    put_credit(tables, group, directory,
-               in_need && MUTANT("M405", "other groups keep their outdated quota credits")
-                   ? group_credit(tables, group, directory)
-                   : share);
+    put_credit(tables, group, directory, share);
     room = {room.bytes - share.bytes, room.entries - share.entries};
   }
   if (scope.meets(tables.local().slots()))

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
@@ -242,7 +241,6 @@ class WriteDistributor {
   // The existing directories whose usage changes. No reader knows a new directory's tentative id.
   std::vector<InodeId> changed_sums() const {
     std::vector<InodeId> directories;
-    if (MUTANT("M406", "sums can be read during a transaction")) return directories;
     for (const InodeId directory : view_.counted())
       if (!view_.is_fresh({directory.value, Tag::kDirectory, {}})) directories.push_back(directory);
     return directories;
@@ -263,7 +261,6 @@ class WriteDistributor {
       return {key::all_of(key.id, Tag::kDentry, key.tail.substr(0, key.tail.find('-') + 1))};
     if (!by_directory && !(is_file_key(key) && is_given_here(key::file_of(key.tail))))
       return keys_to_lock(change.former.key, change.now ? change.now : change.former.value);
-    if (MUTANT("M321", "a transaction does not lock its new rows")) return {};
     if (by_directory) return {{keys_of(id), keys_of(last_like(id))}};
     const FileHandle file = file_in(key);
     return {{key::file(file), key::file({file.home, last_like(file.file)})}};
@@ -276,9 +273,7 @@ class WriteDistributor {
     // The upgrade to kAgingVersion locks both keys, or the next change could overtake its outcome.
     if (tables_.settings().settings.cluster_version < kAgingVersion) return {row};
     const KeyInterval tunables = KeyInterval::of(key::tunables());
-    if (rule_settings_differ(before, tables_.settings()) ||
-        MUTANT("M5705", "all writes wait for any change of the settings"))
-      return {row, tunables};
+    if (rule_settings_differ(before, tables_.settings())) return {row, tunables};
     return {tunables};
   }
 
@@ -303,21 +298,10 @@ class WriteDistributor {
       if (locked == nullptr || locked->end < keys.end)
         wants_.push_back({participant.slots, WantedLock::Kind::kWrite, keys});
     }
-    if (key::tag_of(change.former.key) == Tag::kReferrer && change.now &&
-        MUTANT("M313", "a block's group misses a new reference"))
-      return;
-    if (MUTANT("M320", "a file changes groups with an open append block") && seals_file(change))
-      return;
     CommittedWrites& outcome = outcomes_[participant.slots.group()];
     outcome.group = participant.slots.group();
     outcome.since = participant.since;
     outcome.writes.push_back(*write_for(change, participant.slots));
-  }
-
-  static bool seals_file(const Change& change) {
-    return key::tag_of(change.former.key) == Tag::kFile && change.former.value && change.now &&
-           decode<FileRow>(*change.former.value)->unsealed() &&
-           !decode<FileRow>(*change.now)->unsealed();
   }
 
   // The view may have a participant's trash clock, which must not enter this group's settings.

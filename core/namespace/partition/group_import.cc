@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/visit_kind.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/rules/events/event_queues.h"
@@ -67,9 +66,7 @@ Response import_step(Tables& tables, const EntryContext& entry, const BeginImpor
   if (!tables.settings().importing) TRY_VOID(check_unused(tables));
   Tables kept;
   for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
-    if (!outlasts_import(*key::parse(at.key())) &&
-        !MUTANT("M442", "a group keeps the rows of an import that was cut off"))
-      continue;
+    if (!outlasts_import(*key::parse(at.key()))) continue;
     const auto restored = kept.store().restore(at.key(), at.value());
     CHECK(restored.has_value(), "a row of the tables is refused: {}", restored.error());
   }
@@ -156,8 +153,7 @@ Response import_step(Tables& tables, const EntryContext&, const FinishImport& op
     settings.checked_steps = 1;
     tables.put(settings);
   }
-  if (!is_root_group(tables) && !MUTANT("M441", "a group serves before the whole import ends"))
-    return StepTaken{.entries = 0, .more = true};
+  if (!is_root_group(tables)) return StepTaken{.entries = 0, .more = true};
   end_import(tables);
   return Done{};
 }

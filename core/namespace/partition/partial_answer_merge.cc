@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 
 namespace dogfs::metadata {
@@ -73,9 +72,7 @@ std::vector<PartialAnswerMerge::SourceRequest> PartialAnswerMerge::next() {
   std::ranges::sort(open);
   const auto full = page_size();
   const size_t wanted = full.value_or(limit_);
-  if (full && items_.size() > wanted &&
-      (open.front().first >= wanted || MUTANT("M400", "a page omits the names of a lagging group")))
-    return asks;
+  if (full && items_.size() > wanted && open.front().first >= wanted) return asks;
   size_t expected = 0;
   for (const auto& [within, source] : open) {
     if (within + expected >= wanted && !asks.empty()) break;

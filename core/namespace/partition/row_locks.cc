@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/partition/conflict.h"
 #include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/hidden_names.h"
@@ -13,7 +12,6 @@ namespace dogfs::metadata {
 void throw_conflict(Conflict conflict) { throw std::move(conflict); }
 
 void require_readable(const Tables& tables, std::string_view begin, std::string_view end) {
-  if (MUTANT("M310", "readers ignore the locks of transactions")) return;
   for (const auto& [id, lock] : tables.unguarded().groups().locks())
     if (lock.claim.exclusive.meets(begin, end)) throw_conflict({.locked = true});
 }

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/users_directory.h"
@@ -150,8 +149,6 @@ class SplitMarks {
 // A row version kept for snapshots goes to the metadata groups that own or copy its current row.
 HoldingGroups holders_of_old_row(const Tables& tables, const SharingMarks& marks,
                                  std::string_view old) {
-  if (MUTANT("M4504", "a split leaves old rows behind"))
-    return {Slot(tables.local().slots().first), {}};
   const std::string key = key::old_key_of(old).key;
   const key::Parsed parsed = *key::parse(key);
   if (parsed.tag == Tag::kShared) return {{}, SlotRange()};
@@ -198,8 +195,7 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
     if (key.tag == Tag::kGroup) continue;
     HoldingGroups holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
                                                     : holders_of(key, row.value(), marks);
-    if (key.tag == Tag::kSession && !MUTANT("M425", "at a split the sessions go to one half only"))
-      holders.copies = SlotRange();
+    if (key.tag == Tag::kSession) holders.copies = SlotRange();
     if (holders.include(lower.slots)) keep(row.key(), row.value());
     if (holders.include(upper.slots)) given.put(row.key(), row.value());
   }

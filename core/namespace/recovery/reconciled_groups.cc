@@ -3,7 +3,6 @@
 #include <span>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/recovery/reconcile_blocks.h"
 #include "core/namespace/recovery/reconcile_names.h"
 #include "core/namespace/recovery/reconcile_snapshots.h"
@@ -50,18 +49,6 @@ void restore_own_part(Tables& tables, const Tables& before) {
   tables.put(row);
 }
 
-ReconciledGroups each_by_itself(const std::vector<const Tables*>& groups,
-                                const SettingsRow& settings) {
-  ReconciledGroups out;
-  for (const Tables* group : groups) {
-    Tables& tables = out.groups[group->local().slots().group()];
-    add_rows(tables, group->local().tree());
-    tables.store().finish_restore();
-    tables.put(settings);
-  }
-  return out;
-}
-
 }  // namespace
 
 // Splits by halves, so that each row is copied few times.
@@ -87,8 +74,6 @@ Result<ReconciledGroups> reconcile_groups(const std::map<GroupId, StateMachine>&
   for (const auto& [id, machine] : groups) before.push_back(&machine.tables());
   TRY(slots, slots_in_force(before));
   TRY(settings, next_settings(before));
-  if (MUTANT("M319", "forced recovery drops other groups' references"))
-    return each_by_itself(before, settings);
 
   ReconciledGroups out;
   UnreconciledRows rows = gather_rows(before, slots);

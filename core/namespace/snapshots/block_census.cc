@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/snapshots/pruning.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -160,9 +159,6 @@ SnapshotUse sum_snapshot_use(BlockId block, const BlockRow& row, BlockUsersAnswe
     for (const SnapshotNumber number : exports) users.ranges.push_back({number, 0, row.length});
   std::vector<std::tuple<uint64_t, SnapshotNumber, int>> edges;
   for (const UsedBlockRange& range : users.ranges) {
-    if (range.user == UsedBlockRange::kPresentFile &&
-        MUTANT("M7607", "a snapshot is charged for the bytes of present files"))
-      continue;
     edges.emplace_back(range.offset, range.user, 1);
     edges.emplace_back(range.offset + range.length, range.user, -1);
   }

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
@@ -117,8 +116,7 @@ class ChangeFinder {
     const FileRow b = *decode<FileRow>(after.value);
     const bool is_same = a.changes == b.changes && a.modified == b.modified &&
                          a.shown_length() == b.shown_length() && a.attributes == b.attributes;
-    if (a.state == FileState::kSpan || is_same || MUTANT("M4514", "a diff misses changes in place"))
-      return;
+    if (a.state == FileState::kSpan || is_same) return;
     if (b.posix.place && !had_name(file, after.directory, b.posix.place->name)) return;
     add(after.directory, b.posix.place ? b.posix.place->name : "",
         {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});

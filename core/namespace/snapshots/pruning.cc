@@ -4,7 +4,6 @@
 #include <iterator>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/holding_groups.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -138,8 +137,7 @@ bool UnneededRowFinder::is_exported_between(SnapshotNumber after, SnapshotNumber
 
 bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
   const auto found = root_.local().snapshots().records.find(snapshot);
-  if (found == root_.local().snapshots().records.end() || !found->second.directory)
-    return !MUTANT("M4507", "pruning ignores a snapshot that is being taken");
+  if (found == root_.local().snapshots().records.end() || !found->second.directory) return true;
   const TreeSnapshot& record = found->second;
   if (is_needed_everywhere(key.tag, row.exists())) return true;
   if (key.tag != Tag::kFile) {
@@ -150,13 +148,12 @@ bool UnneededRowFinder::needs(SnapshotNumber snapshot, const key::Parsed& key, c
   }
   // Below cluster version 19 other groups cannot be asked for the files of an extent-tree row.
   const bool may_have_any =
-      !has_snapshot_references(source_.own()) || record.directory == kRootDirectory ||
-      MUTANT("M7606", "a snapshot keeps the spans and hard links of other trees");
+      !has_snapshot_references(source_.own()) || record.directory == kRootDirectory;
   if (peek_file_state(row.value) == FileState::kSpan)
     return may_have_any || has_span(record, file_in(key));
   if (was_below(record, row.directory)) return true;
   const FileRow file = *decode<FileRow>(row.value);
-  if (!file.posix.is_linked() || MUTANT("M4506", "pruning ignores hard links")) return false;
+  if (!file.posix.is_linked()) return false;
   return may_have_any || has_hard_link(record, file);
 }
 
@@ -206,9 +203,7 @@ bool UnneededRowFinder::was_below(const TreeSnapshot& record, InodeId directory)
     const auto row = source_.try_row(record.number, key::directory(directory));
     const InodeId then =
         row && row->exists() ? decode<DirectoryRow>(row->value)->parent : InodeId();
-    directory = MUTANT("M4505", "pruning follows the current parents")
-                    ? source_.own().parent(directory)
-                    : then;
+    directory = then;
   }
   for (const InodeId passed : way) below_[{record.number, passed}] = is_below;
   return is_below;

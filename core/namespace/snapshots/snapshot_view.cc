@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
@@ -139,7 +138,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
         row.value = encode(file, true);
       }
     }
-    if (file.unsealed() && !MUTANT("M4512", "an open append block grows in a snapshot")) {
+    if (file.unsealed()) {
       file.extents.pop_back();
       row.value = encode(file, true);
     }

@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
@@ -21,8 +20,7 @@ SpaceCounts LocalRows::space() const {
   const Use all = usage().below(kRootDirectory);
   SpaceCounts counts = store_.indexes().space.counts();
   counts.part_bytes = usage().totals().part_bytes;
-  if (!MUTANT("M4204", "noncurrent versions count as live data"))
-    counts.version_bytes = all.version_bytes - trash.version_bytes;
+  counts.version_bytes = all.version_bytes - trash.version_bytes;
   counts.trash_bytes = trash.bytes;
   counts.dead_bytes = store_.own().indexes().rewrites.dead_bytes();
   counts.snapshot_bytes = counters().held_bytes;

@@ -45,7 +45,7 @@ class LocalRows {
   SpaceCounts space() const;
   // Extrapolates from this group the cluster's bytes in replicas of small-file blocks (packs).
   uint64_t estimated_pack_log_bytes() const;
-  // A bound for a walk towards the root, which only a mutant's cycle can reach.
+  // A bound for a walk towards the root, which only a loop of damaged rows can reach.
   uint64_t levels_max() const;
   // These three recompute the indexes' totals by a full scan, for invariant checks.
   Counters recount_counters() const { return SpaceIndex::recount_counters(tree(), groups()); }

@@ -4,7 +4,6 @@
 #include <initializer_list>
 #include <string>
 
-#include "core/base/mutation.h"
 #include "core/http/headers.h"
 
 // tests/gateway/with_service_model.py compares these names with botocore's model of S3.
@@ -45,7 +44,6 @@ bool bucket_read_ignores(std::string_view name) {
 
 // "?location" asks for an operation; "?location=footer" on an object is a page's own parameter.
 bool object_read_ignores(std::string_view name, std::string_view value) {
-  if (MUTANT("M330", "a read is refused for an application's own query parameter")) return false;
   if (is_parameter_of(name, {kObjectParameters}))
     return http::lower_case(name) == "part" && !value.empty();  // S3 has no such parameter
   return !value.empty() || !is_parameter_of(name, {kBucketChangeParameters, kBucketReadParameters});
@@ -53,9 +51,7 @@ bool object_read_ignores(std::string_view name, std::string_view value) {
 
 bool upload_ignores(std::string_view name, std::string_view value) {
   if (name.empty() || value.empty() || http::lower_case(name).starts_with("x-amz-")) return false;
-  return !is_parameter_of(name,
-                          {kObjectParameters, kBucketChangeParameters, kMisplacedConditions}) ||
-         MUTANT("M331", "an upload ignores a parameter of S3 that has a value");
+  return !is_parameter_of(name, {kObjectParameters, kBucketChangeParameters, kMisplacedConditions});
 }
 
 }  // namespace dogfs::s3

@@ -1,7 +1,6 @@
 #include "nodes/backup/restore/present_files.h"
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
@@ -86,13 +85,11 @@ Task<bool> PresentFiles::compare(PresentFile file, Record record) {
   const bool lacks_key = !file.is_locked && record.image.layout.encryption_key.value_or(
                                                 file.encryption_key) != file.encryption_key;
   if (file.form != digest_of_form(record.image) || (file.has_links && record.link_group == 0) ||
-      lacks_key || MUTANT("M6713", "the way back stores unchanged files again"))
+      lacks_key)
     co_return false;
   const std::pair comparison(FileState(file.contents, file.form), bytes_id_of(record));
   if (unequal_.contains(comparison)) co_return false;
-  if (reserved_.contains(comparison.first) ||
-      MUTANT("M6712", "a mirror adopts a file of equal length unread"))
-    co_return reserve(file, record);
+  if (reserved_.contains(comparison.first)) co_return reserve(file, record);
   const metadata::ImageFound found{
       .image = record.image, .file = file.file, .has_holes = file.has_holes};
   const auto same = co_await check_saved_bytes(repository_, client_, found, record);

@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "nodes/backup/store/reserve.h"
 
@@ -24,7 +23,7 @@ void PackSweep::plan(std::vector<bool> stays) {
   stays_ = std::move(stays);
   BlobIndex& index = repository_.index();
   for (Pack& pack : index.packs()) {
-    if (pack.spared || pack.held || (pack.missing && !MUTANT("M6701"))) continue;
+    if (pack.spared || pack.held || pack.missing) continue;
     uint64_t live = 0;
     uint64_t dead = 0;
     for (size_t number = pack.first; number < pack.end; ++number)

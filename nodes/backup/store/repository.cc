@@ -9,7 +9,6 @@
 
 #include "core/base/backoff.h"
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/event.h"
 #include "core/env/run_concurrently.h"
@@ -235,8 +234,7 @@ Task<Result<Buffer>> Repository::get_document(StoredObject object) {
 Task<Result<void>> Repository::add_cataloged(std::vector<StoredObject>& manifests) {
   const auto names = co_await get_document({kCatalogObject, kUnlistedSize});
   if (!names && !is_damage(names.error())) co_return fail(names.error());
-  for (Decoder in(names ? names->text() : "");
-       in.ok() && !in.at_end() && !MUTANT("M6704", "a prune trusts a listing that omits a backup");)
+  for (Decoder in(names ? names->text() : ""); in.ok() && !in.at_end();)
     if (const std::string_view name = in.text(); is_own_object(name))
       manifests.push_back({std::string(name), kUnlistedSize});
   sort_without_repeats(manifests);
@@ -312,9 +310,7 @@ Task<Result<void>> Repository::list_packs() {
   }
   CO_TRY(packs, co_await list("packs"));
   for (StoredObject& pack : packs) index_.packs().push_back({std::move(pack.name), pack.bytes});
-  for (Decoder in(doomed);
-       in.ok() && !in.at_end() &&
-       !MUTANT("M4702", "a backup relies on packs that a paused prune will delete");)
+  for (Decoder in(doomed); in.ok() && !in.at_end();)
     if (Pack* pack = find_pack(in.text())) pack->doomed = true;
   co_return Result<void>();
 }

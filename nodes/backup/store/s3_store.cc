@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "core/rpc/waits.h"
@@ -111,9 +110,7 @@ Task<Result<std::optional<uint64_t>>> S3Store::listed_size(std::string name) {
 // Checks that a put reached the store. The ETag may not prove it: with KMS it is not the MD5.
 Task<Result<void>> S3Store::check_put(const nodes::S3Answer* answer, StoredObject object,
                                       std::string md5) {
-  if (answer->headers.get("etag").contains(s3::to_hex(md5)) ||
-      MUTANT("M6702", "a proxy's 200 page counts as a stored object"))
-    co_return Result<void>();
+  if (answer->headers.get("etag").contains(s3::to_hex(md5))) co_return Result<void>();
   CO_TRY(size, co_await listed_size(object.name));
   co_return believe_if(size == object.bytes && !answer->body.contains('<'));
 }
@@ -139,9 +136,7 @@ Task<Result<void>> S3Store::check_get(const nodes::S3Answer* answer, std::string
     co_return believe_if(answer->body.size() == range.object_bytes);
   if (looks_like_object(*answer)) co_return Result<void>();
   CO_TRY(size, co_await listed_size(std::move(name)));
-  if (answer->status == 404 &&
-      (!size || MUTANT("M6701", "a repair deletes a pack for a proxy's 404 page")))
-    co_return fail(Code::kNotFound, "it lists no such object");
+  if (answer->status == 404 && !size) co_return fail(Code::kNotFound, "it lists no such object");
   co_return believe_if(answer->good() && size == answer->body.size());
 }
 

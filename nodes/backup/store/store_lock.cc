@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::backup {
@@ -119,9 +118,7 @@ Task<Result<void>> StoreLock::confirm() {
   CO_TRY(held, co_await held_locks());
   const auto mark = co_await repository_.store().get(mark_of_broken(name_), {});
   if (!mark && !mark.error().is(Code::kNotFound)) co_return fail(mark.error());
-  if ((std::ranges::count(held, name_) > 0 && !mark) ||
-      MUTANT("M4701", "a backup or prune continues without its lock"))
-    co_return Result<void>();
+  if (std::ranges::count(held, name_) > 0 && !mark) co_return Result<void>();
   co_return fail(Code::kPrecondition,
                  "another run has taken over the store while this run was held up; run it again");
 }

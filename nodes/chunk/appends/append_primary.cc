@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
@@ -119,7 +118,7 @@ struct AppendPrimary::Replica {
 AppendPrimary::AppendPrimary(const Parts& parts, Place place)
     : parts_(parts),
       place_(place),
-      activation_(MUTANT("M41") ? 1 : parts.env.random().next() | 1),
+      activation_(parts.env.random().next() | 1),
       last_record_(parts.env.now()),
       changed_(parts.env) {}
 
@@ -128,8 +127,7 @@ AppendPrimary::~AppendPrimary() = default;
 Task<> AppendPrimary::run(std::shared_ptr<AppendPrimary> self) {
   // The log may have lost the block, and nobody would ever read its further records.
   const KnownWorld::Watch watch(self->parts_.metadata.world(), [&self](WorldChange change) {
-    if (change == WorldChange::kHistory && !MUTANT("M8305", "a lost block goes on taking records"))
-      self->close("the metadata were recovered or imported");
+    if (change == WorldChange::kHistory) self->close("the metadata were recovered or imported");
   });
   co_await nursery(self->parts_.env, [&](Nursery& children) { return self->live(children); });
   self->close("it ended");
@@ -166,7 +164,6 @@ Task<Result<void>> AppendPrimary::activate() {
   push_entry(chunk::encode_requests({parts_.cluster, place_.block, place_.generation}, place_.epoch,
                                     requests_.encode()),
              0, {});
-  if (MUTANT("M41")) co_await resume();
   activated_ = true;
   changed_.notify();
   co_return Result<void>();
@@ -209,11 +206,8 @@ Task<> AppendPrimary::resume() {
 // first tried there, and about nothing else.
 Task<chunk::AppendRequests> AppendPrimary::requests_before(
     std::optional<metadata::AppendLog> previous) {
-  chunk::AppendRequests none(active_.first ||
-                                     MUTANT("M42", "a primary forgets the previous block's records")
-                                 ? 0
-                                 : active_.ordinal);
-  if (!previous || MUTANT("M42")) co_return none;
+  chunk::AppendRequests none(active_.first ? 0 : active_.ordinal);
+  if (!previous) co_return none;
   RequestsInquiry inquiry(parts_.env, parts_.rpc, *std::move(previous));
   co_await nursery(parts_.env, [&](Nursery& children) { return inquiry.ask_in_turn(children); });
   co_return std::move(inquiry.found).value_or(std::move(none));
@@ -273,8 +267,6 @@ void AppendPrimary::make_entry() {
     } else if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
-      if (MUTANT("M246", "a repeated record earns a receipt"))
-        next.receipt = receipt(next.record, *known);
     } else if (!requests_.is_new(head.writer, head.request, next.record.first_tried)) {
       for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kForgotten);
       next.responders.clear();
@@ -452,10 +444,7 @@ void AppendPrimary::advance() {
   std::vector<uint64_t> stored;
   for (const auto& replica : replicas_) stored.push_back(replica->stored);
   std::ranges::sort(stored, std::greater());
-  const bool alone = MUTANT("M36", "an append commits on its primary alone") ||
-                     (active_.first && MUTANT("M106", "a packed put commits on one server"));
-  const size_t quorum = alone ? 1 : metadata::append_quorum(stored.size());
-  if (alone || !is_pair()) commit(stored[quorum - 1]);
+  if (!is_pair()) commit(stored[metadata::append_quorum(stored.size()) - 1]);
   while (first_entry_ < std::min(stored.back(), committed_)) {
     entry_bytes_ -= entries_.front().bytes.size();
     entries_.pop_front();

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
@@ -138,8 +137,7 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
   const auto client = guard.client();
   uint64_t writer = request.writer();
   uint64_t alias = client ? capability::writer_of(*client, writer) : writer;
-  if (guard.checks() && !MUTANT("M290", "users share the names of records"))
-    std::swap(writer, alias);
+  if (guard.checks()) std::swap(writer, alias);
   leader->append({.head = {.writer = writer,
                            .request = request.request(),
                            .acknowledged_below = request.acknowledged_below(),

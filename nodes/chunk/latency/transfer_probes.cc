@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/placement/outliers.h"
 #include "core/proto/cluster_codec.h"
@@ -43,7 +42,6 @@ void TransferProbes::register_with(rpc::Server& server) {
   server.handle_one_way(rpc::Method::kShardLate, [this](const rpc::Call&) {
     // A long round trip already proves a slow link, so no test transfer is needed.
     if (links_.round_trip() >= placement::Outliers::kMargin) return;
-    if (MUTANT("M4402", "a chunk server ignores the reports of late shards")) return;
     called_late_ = env_.now();
     wanted_.set();
   });

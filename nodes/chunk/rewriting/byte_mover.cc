@@ -7,7 +7,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/rpc/waits.h"
 #include "nodes/transport/held_work.h"
 #include "nodes/transport/lost_group.h"
@@ -147,7 +146,6 @@ Task<Result<void>> ByteMover::add_ranges(metadata::LocatedBlock block, Ranges ra
     uint64_t end = end_of_range(*first);
     for (++last; last != ranges.end() && last->offset < end; ++last)
       end = std::max(end, end_of_range(*last));
-    if (last - first > 1 && MUTANT("M103", "shared bytes of a pack are never compacted")) continue;
     for (uint64_t from = first->offset; from < end; from += task_.target.length) {
       const uint64_t to = std::min(end, from + task_.target.length);
       CO_TRY_VOID(co_await reserve_space(to - from));

@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "nodes/client/directory_pages.h"
@@ -100,9 +99,7 @@ class ExistingFiles {
                                       Client* view = nullptr) {
     if (!file.encryption || file.encryption->key.by_customer() || file.length == 0) co_return false;
     if (is_outdated(file.encryption->key.ring_key, required)) co_return true;
-    if ((!has_rotations() && required.empty()) ||
-        MUTANT("M386", "an older key is sought only in the first segment"))
-      co_return false;
+    if (!has_rotations() && required.empty()) co_return false;
     for (uint64_t offset = 0; offset < file.length;) {
       CO_TRY(location, co_await (view != nullptr ? *view : client_).locate(file.handle, offset));
       const uint64_t asked = offset;

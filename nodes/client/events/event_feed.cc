@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/env/event.h"
 #include "core/env/run_concurrently.h"
 #include "core/namespace/api/objects/key_path.h"
@@ -123,9 +122,7 @@ Task<> EventFeed::ask_into(Pages& pages, uint32_t group, uint32_t limit) {
     positions_.erase(group);
     co_return;
   }
-  if (page && page->next_group < metadata::kSlots &&
-      (limit == 0 || !MUTANT("M7861", "a reader of events misses a new group")))
-    positions_.try_emplace(page->next_group);
+  if (page && page->next_group < metadata::kSlots) positions_.try_emplace(page->next_group);
   pages.emplace(group, std::move(page));
 }
 

@@ -1,6 +1,5 @@
 #include "nodes/client/lease/file_pin.h"
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/rpc/waits.h"
@@ -22,8 +21,7 @@ Task<Result<void>> FilePin::take(Duration limit) {
   if (!pinned && pinned.error().is(Code::kUnknown)) pinned.error().code = Code::kUnavailable;
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
-  if (!MUTANT("M476", "the pin of an open file is never renewed"))
-    lease_->keep([this] { outcome_unknown_.notify(); });
+  lease_->keep([this] { outcome_unknown_.notify(); });
   co_return Result<void>();
 }
 

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
@@ -201,8 +200,7 @@ Task<Result<void>> check_conversion_fits(nodes::Client& client, std::string path
   for (const metadata::ListedConversion& listed : running.conversions)
     if (listed.path == path && listed.policy == policy) co_return Result<void>();
   CO_TRY(plan, co_await plan_conversion(client, path, policy));
-  if (plan.fits() || MUTANT("M7645", "a conversion that cannot fit is accepted"))
-    co_return Result<void>();
+  if (plan.fits()) co_return Result<void>();
   co_return fail(Code::kNoSpace,
                  "converting {} to {} needs {} more, and the disks have room for {} until they are "
                  "{} % full; add disks, remove files, or convert a smaller directory",

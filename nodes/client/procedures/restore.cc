@@ -4,7 +4,6 @@
 #include <iterator>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/trash_order.h"
 #include "nodes/client/directory_pages.h"
@@ -94,8 +93,7 @@ Task<Result<std::optional<metadata::Attributes>>> find_in_trash(nodes::Client& c
 }
 
 Task<Result<void>> move_back(nodes::Client& client, TrashRestore what) {
-  CO_TRY_VOID(co_await client.rename(metadata::Rename{
-      what.from, what.to, !MUTANT("M3200", "a native restore from the trash replaces a file")}));
+  CO_TRY_VOID(co_await client.rename(metadata::Rename{what.from, what.to, true}));
   co_return Result<void>();
 }
 

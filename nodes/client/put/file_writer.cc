@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
 #include "nodes/client/read/block_check.h"
@@ -94,9 +93,6 @@ Task<Result<void>> FileWriter::store_all(Nursery& children) {
     if (batch.empty()) break;
     CO_TRY_VOID(co_await add(children, std::move(batch)));
   }
-  if (!options_.size && !blocks_.empty() && blocks_.back().ended &&
-      MUTANT("M114", "a streamed file loses a full last block"))
-    co_return Result<void>();
   if (!blocks_.empty() && !blocks_.back().ended) end_block(blocks_.back());
   co_return co_await settle_all(children);
 }
@@ -138,9 +134,7 @@ void FileWriter::keep(Block& block, Buffer batch) {
   block.batches.push_back(std::move(batch));
   // Until its servers accept the block, their queues hold these bytes anyway. Keeping them lets
   // even a large block wait for space.
-  if (block.writer && !block.writer->is_accepted() &&
-      !MUTANT("M7626", "a block that exceeds the writer's memory cannot wait for space"))
-    return;
+  if (block.writer && !block.writer->is_accepted()) return;
   if (kept_bytes_ > write_memory()) {
     kept_bytes_ -= block.length + block.batches.back().size();
     block.batches.clear();
@@ -270,7 +264,6 @@ Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
 Task<bool> FileWriter::await_space() {
   if (!options_.waits_for_space) co_return false;
   if (attempts_ == 1) co_return true;
-  if (MUTANT("M7627", "a put does not wait for space")) co_return true;
   WantedSpace wanted{.servers = static_cast<uint32_t>(blocks_.front().writer->required())};
   for (const Block& block : blocks_)
     wanted.bytes += block.writer->placed().length / block.writer->format().policy.data_shards();

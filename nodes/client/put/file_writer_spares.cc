@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "nodes/client/put/file_writer.h"
 #include "nodes/transport/server_health.h"
@@ -39,7 +38,6 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
     return std::ranges::count(late, shard.index) == 0;
   });
   std::vector<uint32_t> moved;
-  if (MUTANT("M450", "a late shard is recorded on the spare server")) co_return moved;
   for (const metadata::PlacedShard& shard : spares.shards) moved.push_back(shard.index);
   if (!moved.empty()) block->spares = std::move(spares);
   co_return moved;

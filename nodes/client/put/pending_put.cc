@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::nodes {
@@ -69,9 +68,7 @@ Task<Result<void>> PendingPut::begin_storing(PutTarget& target) {
   const bool empty = bytes_.small() && bytes_.small()->empty();
   // An empty file has nothing to hide, but S3 reports how an empty object is encrypted.
   if (!empty || target.object || names_key())
-    CO_TRY_VOID(co_await choose_key(
-        target,
-        empty || (packs && !MUTANT("M258", "a file is packed before the encryption check"))));
+    CO_TRY_VOID(co_await choose_key(target, empty || packs));
   co_await bytes_.choose_storage_method(key_);
   co_return Result<void>();
 }

@@ -33,10 +33,6 @@ class PendingPut {
   // Ends the put, and waits a short time for the cluster to release the blocks of its upload.
   Task<> abandon();
 
-  // Returns true if the bytes are in a pack, and the pack may have caused this PutPacked error. The
-  // next call then uploads the bytes instead.
-  bool leave_pack_after(const Error& error);
-
  private:
   // An empty result means that the bytes must be stored in another way before they are published.
   using Attempt = Task<Result<std::optional<PutResult>>>;
@@ -52,6 +48,9 @@ class PendingPut {
   Attempt publish_stage(Publication& publication);
   Attempt publish_inline(Publication& publication);
   Attempt publish_packed(Publication& publication);
+  // Returns true if the bytes are in a pack, and the pack may have caused this PutPacked error. The
+  // next call then uploads the bytes instead.
+  bool leave_pack_after(const Error& error);
   Attempt publish_upload(Publication& publication);
   template <class Operation>
   Task<Result<PutResult>> make_file(Operation operation, Publication& publication);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/encryption/key_names.h"
 #include "core/namespace/api/path.h"
 #include "nodes/transport/directory_layouts.h"
@@ -31,8 +30,7 @@ Task<Result<Changed>> change_key_ring(Session& session, RingChange change, std::
 }
 
 Task<Result<encryption::DataKey>> PutKeys::make(Session& session, PutEncryption wanted) {
-  const crypto::Key random =
-      MUTANT("M380", "all puts of a grant have the same key") ? crypto::Key() : env_.secret_key();
+  const crypto::Key random = env_.secret_key();
   const std::string salt(crypto::view(random).substr(0, encryption::kSaltBytes));
   if (wanted.customer_key.empty()) {
     CO_TRY(granted, co_await grant(session, std::move(wanted.key_name)));
@@ -48,8 +46,7 @@ Task<Result<encryption::DataKey>> PutKeys::make(Session& session, PutEncryption 
 Task<Result<metadata::KeyGrant>> PutKeys::grant(Session& session, std::string name) {
   const Instant now = env_.now();
   const auto known = grants_.find(name);
-  if (known != grants_.end() && (now - known->second.asked < kLayoutLifetime ||
-                                 MUTANT("M382", "a client keeps a key that was rotated away")))
+  if (known != grants_.end() && now - known->second.asked < kLayoutLifetime)
     co_return known->second.grant;
   CO_TRY_VOID(metadata::check_key_name(name));
   const metadata::KeyGrantQuery query{name};

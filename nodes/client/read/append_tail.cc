@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/proto/append.pb.h"
@@ -42,8 +41,7 @@ Error tail_out_of_reach(const metadata::LocatedBlock& tail) {
 
 ReachableBytes without_tail(ReachableBytes found, std::optional<Error> why = {}) {
   found.location.blocks.pop_back();
-  if (!why || !MUTANT("M7628", "a file seems to end before its unreachable open block"))
-    found.unknown_end = std::move(why);
+  found.unknown_end = std::move(why);
   return found;
 }
 
@@ -167,8 +165,7 @@ Task<Result<ReachableBytes>> locate_reachable(AppendSealer::Parts parts, Session
     metadata::FileLocation& location = found.location;
     if (location.blocks.empty() || !location.blocks.back().open_end()) co_return found;
     metadata::LocatedBlock& tail = location.blocks.back();
-    if (ends_within(query.offset, needed_bytes, tail.file_offset) &&
-        !MUTANT("M7629", "a read of sealed bytes waits for the open block"))
+    if (ends_within(query.offset, needed_bytes, tail.file_offset))
       co_return without_tail(std::move(found));
     if (tail.state == metadata::LocatedState::kAppending) {
       if (const auto length = co_await open_length(parts, location.file, tail)) {

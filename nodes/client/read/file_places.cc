@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/read/append_tail.h"
 #include "nodes/transport/metadata_calls.h"
@@ -51,7 +50,6 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
                                                            metadata::LocateQuery query,
                                                            std::optional<PlacesName> guessed_as,
                                                            TailWait wait) {
-  const metadata::WantedBytes wanted{query.offset, query.length};
   const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
   const Duration limit = path.options.operation_limit;
   const std::string name = query.path;
@@ -60,11 +58,6 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
   if (!first && guessed_as) path.last_places.forget(*guessed_as);
   if (!first) co_return fail(std::move(first).error());
   metadata::FileLocation& location = first->location;
-  if (guessed_as && !location.blocks.empty() &&
-      MUTANT("M521", "a speculative read is not validated"))
-    for (const auto& guessed : path.last_places.find(*guessed_as, wanted, path.env.now()))
-      if (guessed.extent->file_offset == location.blocks.front().file_offset)
-        location.blocks.front() = *guessed.extent;
   if (guessed_as) path.last_places.remember(*guessed_as, location, path.env.now());
   // By its handle, as through S3, a symbolic link reads as its target.
   if (location.type != metadata::FileType::kRegular && !name.empty())
@@ -264,8 +257,7 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
     co_return true;
   }
   if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
-  if ((contents_ == 0 || location->contents != contents_) &&
-      !MUTANT("M196", "an open file adopts the file's newer blocks")) {
+  if (contents_ == 0 || location->contents != contents_) {
     const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
     if (same == blocks.end() || !still_covers(*same, *failed))
       co_return fail(changed_meanwhile("changed"));

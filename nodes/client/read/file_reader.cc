@@ -4,7 +4,6 @@
 #include <deque>
 #include <span>
 
-#include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
 #include "core/env/nursery.h"
 #include "core/rpc/waits.h"
@@ -150,8 +149,6 @@ Result<CellCache::Wanted> FileReader::wanted(const Part& part) const {
   TRY(reader, path_.readers.of(extent));
   const uint64_t offset = extent.in_block(part.stored.offset);
   CellCache::Key key{extent.block, extent.generation, offset};
-  if (MUTANT("M197", "the cache is stale after a truncation"))
-    key = {BlockId(places_->file().file.value), {}, part.stored.offset};
   return CellCache::Wanted{key, std::move(reader), {offset, part.stored.length}, options_.trace};
 }
 
@@ -285,8 +282,7 @@ FilePlaces::FailedPosition FileReader::spot_of(const Part& part) const {
 Task<Result<void>> FileReader::find_elsewhere(Part failed) {
   const Error& error = failed.bytes.error();
   if (error.is(Code::kDenied)) {
-    if (++denials_ > kNewCapabilitiesMax || MUTANT("M248", "a read does not renew its capability"))
-      co_return fail(error);
+    if (++denials_ > kNewCapabilitiesMax) co_return fail(error);
     CO_TRY(renewed, co_await places_->relocate(spot_of(failed)));
     // The leader has no other capabilities, so it is the server that is at fault.
     if (!renewed) failed.reader->accept_refusals();

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 
 Result<Buffer> FrameDecrypter::add(Buffer stored) {
@@ -24,8 +22,7 @@ Result<Buffer> FrameDecrypter::add(Buffer stored) {
   const uint64_t length = std::min<uint64_t>(plain->size() - skipped, length_);
   rest_.start += length;
   length_ -= length;
-  return plain->slice(MUTANT("M257", "a read starts at its encrypted frame's start") ? 0 : skipped,
-                      length);
+  return plain->slice(skipped, length);
 }
 
 }  // namespace dogfs::nodes

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/rpc/waits.h"
 
@@ -76,9 +75,7 @@ Task<Result<void>> PacedReader::read_round() {
   const ec::ByteRange rest{options_.offset + result_.bytes, length_ - result_.bytes};
   CO_TRY(length, co_await sink_.next_round(rest));
   if (length < rest.length) CO_TRY_VOID(co_await pin_once());
-  GetOptions round{.offset = MUTANT("M342", "each round of a download restarts at byte 0")
-                                 ? options_.offset
-                                 : rest.offset,
+  GetOptions round{.offset = rest.offset,
                    .length = std::min(length, rest.length),
                    .trace = series_.reached ? 0 : options_.trace,
                    .customer_key = options_.customer_key};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/s3/checksums/digest.h"
 #include "nodes/access/decision.h"
@@ -89,9 +88,7 @@ Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
   const std::pair name(access_key,
                        temporary ? s3::Digest::of(s3::Algorithm::kSha256, session_token) : "");
   const auto known = keys_.find(name);
-  if (known != keys_.end() &&
-      (known->second.until > asked ||
-       (temporary && MUTANT("M274", "temporary credentials keep old policies")))) {
+  if (known != keys_.end() && known->second.until > asked) {
     const s3::Result<Holder>& holder = known->second.value;
     if (!holder || !temporary || env_.wall_now().seconds() < holder->caller.ends) co_return holder;
   }
@@ -111,14 +108,10 @@ Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_k
     // Bypass the cache, or a session could outlive the key that issued it by twice the cache's
     // lifetime.
     auto holder = co_await (roots_.contains(*parent) ? find_key(*parent, "") : read_key(*parent));
-    if (const auto known = keys_.find({*parent, ""});
-        MUTANT("M341", "temporary credentials outlive their access key") && known != keys_.end())
-      holder = known->second.value;
     co_return open_key_session(std::move(holder), access_key, session_token, env_.wall_now());
   }
   CO_TRY(key, temporary_keys_.open(access_key, session_token));
-  if (env_.wall_now().seconds() >= key.ends &&
-      !MUTANT("M271", "temporary credentials do not expire"))
+  if (env_.wall_now().seconds() >= key.ends)
     co_return s3::refuse(ErrorCode::kExpiredToken,
                          "The temporary credentials have expired. Get new ones, or log in again.");
   CO_TRY(caller, co_await temporary_keys_.caller_of(key));
@@ -133,8 +126,7 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
   if (!user && is_absent(user.error())) co_return unknown_key();
   CO_TRY_VOID(to_s3_error(user));
   if (user->disabled || user->id != key->user_id) co_return unknown_key();
-  if (has_expired(key->expires, env_.wall_now().seconds()) &&
-      !MUTANT("M393", "an expired key is accepted"))
+  if (has_expired(key->expires, env_.wall_now().seconds()))
     co_return s3::refuse(ErrorCode::kInvalidAccessKeyId,
                          "The access key has expired. Ask an administrator for a new key.");
   if (key->key.secret.empty()) {

@@ -1,6 +1,5 @@
 #include "nodes/gateway/auth/key_sessions.h"
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/oidc/encoding.h"
 #include "nodes/gateway/auth/users_secret.h"
@@ -59,7 +58,7 @@ s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
   // No policy binds the root key, so its sessions are ordinary admins.
   if (std::exchange(caller.root, false))
     caller.policies = {s3::Policy::load_user_policy(kRootSessionPolicy, "of the root key")};
-  if (!key->policy.empty() && !MUTANT("M340", "AssumeRole ignores its session policy"))
+  if (!key->policy.empty())
     caller.session_policy = s3::Policy::load_user_policy(key->policy, "of the session");
   return Access::Holder{std::move(caller), std::move(key->secret), std::move(key->session_name)};
 }

@@ -10,7 +10,6 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/status.hpp>
 
-#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/http/date.h"
 #include "core/rpc/waits.h"
@@ -75,9 +74,7 @@ class UnsentBytes {
       Buffer& piece = body_.front();
       const size_t sent = std::min(left, piece.size());
       left -= sent;
-      const bool again = sent > 0 && sent < piece.size() &&
-                         MUTANT("M5100", "a short write repeats part of a response");
-      piece = piece.slice(again ? 0 : sent, piece.size() - sent);
+      piece = piece.slice(sent, piece.size() - sent);
       if (piece.empty()) body_ = body_.subspan(1);
     }
     return of_body;

@@ -8,7 +8,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/gateway/import/import_record.h"
@@ -160,8 +159,7 @@ class KeyComparison {
   // A listing is no proof of absence: stores omit keys, or list them out of order.
   Task<Result<void>> settle_unlisted(metadata::ObjectVersion here) {
     const std::string name = name_of_version(key_, here.version);
-    if (!was_imported_from(run_.source, here) &&
-        !MUTANT("M7881", "an import removes versions that were written here")) {
+    if (!was_imported_from(run_.source, here)) {
       run_.add_difference(name, "it is only here, and no import from this address brought it");
       co_return Result<void>();
     }

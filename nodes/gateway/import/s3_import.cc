@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "nodes/gateway/import/key_import.h"
 #include "nodes/gateway/import/settings_import.h"
@@ -35,7 +34,6 @@ class ListingMerge {
       queue_.push_back({std::move(entry.key()), std::move(entry.mapped())});
     }
     CO_TRY_VOID(co_await import_queue());
-    if (MUTANT("M7882", "an import overlooks deleted keys")) co_return Result<void>();
     co_return co_await import_unlisted(std::move(imported), std::move(open_key));
   }
 

@@ -5,7 +5,6 @@
 #include <charconv>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/gateway/import/import_record.h"
@@ -352,8 +351,7 @@ Task<Result<void>> update_imported_version(ImportRun& run, s3::ListedObject ther
       CO_TRY(hidden, co_await is_lock_hidden(run, there, field));
       follows = !hidden;
     }
-    if (follows && !(field == kTagsField && MUTANT("M7880", "a second import misses new tags")))
-      add_field_changes(here, labels, field, side, changes);
+    if (follows) add_field_changes(here, labels, field, side, changes);
     if (follows || side == ChangedSide::kNeither)
       record.set_copied(field, values.there);
     else

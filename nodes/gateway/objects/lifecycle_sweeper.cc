@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/hold_up.h"
 #include "core/env/telemetry.h"
@@ -60,8 +59,7 @@ class BucketSweep {
                                      const metadata::ObjectVersion* examined) {
     if (request.bucket->label(metadata::kLifecycleLabel) != rules->label(metadata::kLifecycleLabel))
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
-    if (examined != nullptr && !MUTANT("M483", "a delayed sweeper deletes a newer object"))
-      request.seen = *examined;
+    if (examined != nullptr) request.seen = *examined;
     // A second authorisation means that the bucket or object changed. Leave it to the next sweep.
     if (std::exchange(decided_, true) && examined != nullptr)
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");

@@ -1,6 +1,5 @@
 #include "nodes/gateway/objects/object_encryption.h"
 
-#include "core/base/mutation.h"
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
 #include "core/encryption/data_keys.h"
@@ -81,9 +80,7 @@ void set_kms_label(Labels& labels, const s3::Encryption& encryption) {
 
 s3::Result<> check_customer_key(const StoredEncryption& stored, const s3::Encryption& offered) {
   const auto checked = encryption::check_customer_key(stored, offered.customer_key);
-  if (checked || (checked.error().is(Code::kDenied) &&
-                  MUTANT("M265", "any customer key passes for the key of an object")))
-    return {};
+  if (checked) return {};
   std::string_view why = "The customer key is not the key that the object was stored with.";
   if (offered.customer_key.empty())
     why = "The object was stored with a customer key (SSE-C). Send that key with the request.";
@@ -113,9 +110,7 @@ StoredEncryption upload_encryption(const metadata::BegunUpload& upload) {
 }
 
 std::string keyed_etag(std::string md5, const s3::Encryption& encryption, std::string_view salt) {
-  if (encryption.customer_key.empty() ||
-      MUTANT("M266", "an object with a customer key has its MD5 as its ETag"))
-    return md5;
+  if (encryption.customer_key.empty()) return md5;
   const crypto::Mac mac(crypto::derive(encryption.customer_key, "dogfs s3 etag", salt));
   return crypto::to_hex(crypto::view(mac.of(md5))).substr(0, md5.size());
 }

@@ -2,7 +2,6 @@
 // stronger storage policy.
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "nodes/client/encryption/existing_files.h"
 #include "nodes/client/encryption/stored_files.h"
@@ -153,8 +152,7 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
   CO_TRY(chosen, co_await admit_new_object(copy.to, copy.labels,
                                            how.keeps_key ? present : copy.to.encryption));
   const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
-  const bool other_key = !how.keeps_key && !have_same_key(present, chosen) &&
-                         !MUTANT("M267", "a copy ignores its requested key");
+  const bool other_key = !how.keeps_key && !have_same_key(present, chosen);
   if (other_key || copy.from.bucket->snapshot != 0 || (digests && !present.customer_key.empty()))
     co_return co_await rewrite(copy);
   if (!how.keeps_key && is_in_place(copy.from, copy.to)) {

@@ -2,7 +2,6 @@
 #include <memory>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "nodes/client/put/pending_put.h"
@@ -40,8 +39,7 @@ class ObjectStore::Put {
       const metadata::ObjectOutcome outcome = sent->object.outcome;
       if (outcome == metadata::ObjectOutcome::kDone) co_return result_of(*std::move(sent));
       const auto next = co_await reauthorise(outcome, attempt);
-      const bool same_key = next && (have_same_key(chosen_, *next) ||
-                                     MUTANT("M268", "a put keeps its bucket's former key"));
+      const bool same_key = next && have_same_key(chosen_, *next);
       if (next) chosen_ = *next;
       // Retry as is if the key is unchanged, or no bytes are stored yet, as on an old cluster.
       if (next && (same_key || !pending_)) continue;
@@ -88,9 +86,6 @@ class ObjectStore::Put {
 
   Task<> abandon() {
     if (!pending_) co_return;
-    if (MUTANT("M275", "a refused packed put continues as an upload") &&
-        pending_->leave_pack_after({Code::kDenied, {}}))
-      std::ignore = co_await send();
     co_await pending_->abandon();
     pending_.reset();
   }

@@ -3,7 +3,6 @@
 #include <charconv>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "nodes/gateway/objects/attempts.h"
 #include "nodes/gateway/objects/completion.h"
@@ -131,9 +130,6 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   CO_TRY_VOID(check_offered_key(*request.upload, request.encryption, true));
   s3::Encryption fixed =
       encryption_of(upload_encryption(*request.upload), request.upload->labels, request.encryption);
-  if (fixed.customer_key.empty() &&
-      MUTANT("M269", "a part is stored without the key of its upload"))
-    fixed = {};
   // Store each part in blocks of its own, so that the completion can join parts without copying.
   transfer.in_blocks = true;
   transfer.pack = false;

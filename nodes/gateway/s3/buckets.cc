@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/s3/object_lock.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/condition_keys.h"
@@ -79,9 +78,7 @@ Task<Done> create_or_find_bucket(S3Call& call, s3::Acl acl, Labels labels) {
   constexpr int kAttemptsMax = 4;
   for (int attempt = 1;; ++attempt) {
     Done created = co_await call.objects.create_bucket(call.bucket_name(), labels);
-    if (created || created.error().code != ErrorCode::kBucketAlreadyExists ||
-        MUTANT("M332", "the owner of a bucket is told that its name is taken"))
-      co_return created;
+    if (created || created.error().code != ErrorCode::kBucketAlreadyExists) co_return created;
     const auto there = co_await call.objects.bucket(call.bucket_name());
     if (!there && there.error().code != ErrorCode::kNoSuchBucket) CO_TRY_VOID(there);
     // The bucket was deleted meanwhile, or a file has the name.

@@ -2,7 +2,6 @@
 
 #include <fmt/ranges.h>
 
-#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/oidc/encoding.h"
 
@@ -89,8 +88,7 @@ Task<Result<oidc::SsoIdentity>> IdentityProvider::verify(std::string text,
                                .nonce = std::move(nonce)};
   // Claims first: another provider's token is refused with that reason, and causes no fetch.
   CO_TRY_VOID(oidc::check_claims(token, rules, env_.wall_now().seconds()));
-  if (!MUTANT("M273", "the signature of a provider's token is not checked"))
-    CO_TRY_VOID(co_await cache_.verify(token.signature));
+  CO_TRY_VOID(co_await cache_.verify(token.signature));
   co_return oidc::read_person(token.claims, options_.claims);
 }
 

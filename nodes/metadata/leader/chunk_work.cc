@@ -1,6 +1,5 @@
 #include "nodes/metadata/leader/chunk_work.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/damage.h"
 #include "core/proto/cluster_codec.h"
@@ -93,9 +92,7 @@ bool ChunkWork::wants_heartbeats() const {
 }
 
 bool ChunkWork::awaits(NodeId node) const {
-  return parts_.deletion.has_orders_for(node) ||
-         (!parts_.orphans.orders_for(node, 1).empty() &&
-          !MUTANT("M421", "a group's leader never has orphans deleted")) ||
+  return parts_.deletion.has_orders_for(node) || !parts_.orphans.orders_for(node, 1).empty() ||
          parts_.append_tasks.has_work_for(node) || parts_.rewrites.has_work_for(node) ||
          parts_.repair.has_work_for(node) || parts_.rollback.awaits(node);
 }
@@ -119,9 +116,7 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
   SeenLogPosition testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
   for (int budgets = 1;; ++budgets) {
     for (const auto& orphan : compare(state, page, parts_.group.budget(), reply)) {
-      if (!MUTANT("M420", "shards without a block row are not orphans") ||
-          state.tables().block(orphan.block))
-        parts_.orphans.suspect(node, orphan);
+      parts_.orphans.suspect(node, orphan);
       testimony.blocks.push_back(orphan.block);
     }
     if (!reply.checked || budgets == kBudgetsPerReportPage || !takes_more_doubts(reply)) break;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/adoption.h"
@@ -117,15 +116,9 @@ Task<> Deletion::take_removal_step() {
 }
 
 void Deletion::queue_new_garbage() {
-  if (!swept_ && !garbage().waiting().empty() &&
-      MUTANT("M4001", "waiting garbage is scanned repeatedly"))
-    swept_ = BlockId();
-  if (swept_ && !garbage().waiting().empty() &&
-      MUTANT("M4002", "a new leader knows only the garbage of its own term"))
-    swept_.reset();
   if (swept_ == BlockId()) changed_ = {};  // a whole pass begins
   for (auto budget = group_.budget(); swept_ || !changed_.empty(); budget.spend()) {
-    if (!budget.left() && !MUTANT("M4000", "one turn reads all new garbage")) {
+    if (!budget.left()) {
       has_more_ = true;
       rest_owed_ += kRestAfterGarbageBudget;
       return;
@@ -145,9 +138,6 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   const BlockId before(block.value - 1);
   if (!state.tables().local().work().formers().contains(block)) {
     for (metadata::GarbageBlock& found : state.garbage(before, 1)) {
-      if (found.waste == metadata::Waste::kMoved &&
-          MUTANT("M7620", "moved bytes keep their grace on full disks"))
-        found.shards.clear();
       Grace grace = Grace::kByRoom;
       if (found.waste == metadata::Waste::kUnread) grace = Grace::kNone;
       if (found.waste == metadata::Waste::kReserved) grace = Grace::kReservation;
@@ -158,8 +148,7 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   for (metadata::FormerBlock& former : state.formers(before, 1)) {
     if (former.ordered || awaits_adoption(state.tables(), block, former.name.generation)) continue;
     const bool is_pack_log =
-        former.name.generation == metadata::kLogGeneration && state.tables().block(block)->pack &&
-        !MUTANT("M7621", "the replicas of a converted pack keep the whole grace");
+        former.name.generation == metadata::kLogGeneration && state.tables().block(block)->pack;
     const Grace usual = is_pack_log ? Grace::kPackLog : Grace::kByRoom;
     // Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the
     // next attempt, which a log that lacks a replica may wait for.
@@ -194,8 +183,7 @@ Duration Deletion::grace_in(const QueueName& queue) const {
   const auto [node, kind] = queue;
   if (kind == Grace::kNone) return {};
   const SpacePressure& pressure = group_.space_pressure();
-  const bool is_awaited = pressure.wanted_bytes(node, env_.now()) > 0 &&
-                          !MUTANT("M7622", "a waiting writer shortens no grace");
+  const bool is_awaited = pressure.wanted_bytes(node, env_.now()) > 0;
   const int64_t free = is_awaited ? 0 : free_percent(node);
   if (kind == Grace::kReservation) {
     const Duration moving = env_.now() - pressure.oldest_move().value_or(env_.now());
@@ -288,8 +276,7 @@ std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
     for (const auto& shard : metadata::ordered_shards(*state.tables().block(block))) {
       if (shard.generation == metadata::kLogGeneration) continue;
       const placement::NodeState holder = state_of_holder(state.cluster_map(), shard.node);
-      if ((holder == placement::NodeState::kDead || holder == placement::NodeState::kDraining) &&
-          !MUTANT("M365", "a conversion waits for deletions on a dead server"))
+      if (holder == placement::NodeState::kDead || holder == placement::NodeState::kDraining)
         return metadata::AckDeleted{shard.node, {{block, shard.index, shard.generation}}};
     }
   }

@@ -1,6 +1,5 @@
 #include "nodes/metadata/leader/expiry.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/visit_kind.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 
@@ -39,11 +38,7 @@ std::optional<metadata::FileHandle> upload_of(const metadata::Operation& operati
 
 }  // namespace
 
-Instant Expiry::now() const {
-  if (MUTANT("M46", "leases and sessions expire by the wall clock"))
-    return Instant(Duration(env_.wall_now().nanoseconds));
-  return env_.now();
-}
+Instant Expiry::now() const { return env_.now(); }
 
 void Expiry::heard(const metadata::Command& command) {
   if (command.client) clients_.note(command.client, now()) = now();
@@ -119,8 +114,7 @@ MetadataGroup::Premise Expiry::still_silent(Term term, const Signs<Id>& signs, I
 }
 
 bool Expiry::judges(metadata::FileHandle upload) const {
-  return group_.state().tables().local().owns(upload.file) ||
-         MUTANT("M524", "a leader expires another group's lease");
+  return group_.state().tables().local().owns(upload.file);
 }
 
 Task<> Expiry::turn(Term term) {

@@ -1,7 +1,6 @@
 #include "nodes/metadata/leader/exports.h"
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::nodes {
@@ -73,8 +72,6 @@ Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
   }
   TRY_VOID(keep(id));
   const auto view = views_.find(id);
-  if (question.position.empty() && MUTANT("M317", "an export does not freeze the groups"))
-    view->second.snapshot = group_.freeze();
   proto::ExportPart part{.id = view->first,
                          .position = question.position,
                          .rows = {},

@@ -1,7 +1,5 @@
 #include "nodes/metadata/leader/leader_loop.h"
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 
 static constexpr Duration kRestBetweenBudgets = 5ms;
@@ -18,7 +16,7 @@ Task<> LeaderLoop::run() {
   for (;;) {
     co_await group_.leadership();
     term_ = group_.term();
-    if (!MUTANT("M3100", "a leader keeps the state of its last term")) renew_state();
+    renew_state();
     co_await begin_term();
     // A restarted server is elected with the state of its last Raft snapshot. The work in that
     // state may have ended long ago.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/repair.h"
@@ -25,8 +24,6 @@ Task<> Orphans::turn(Term) {
 void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
   auto& known = suspected_[node];
   const Name name{shard.block, shard.index, shard.generation};
-  if (MUTANT("M44", "an orphan is deleted without a log entry"))
-    ordered_[node][name] = kAnyPlacement;
   if (known.size() < kRememberedMax && !ordered_[node].contains(name))
     known.add(name, env_.now() + kGrace);
 }

@@ -1,6 +1,5 @@
 #include "nodes/metadata/leader/registration.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/proto/cluster_codec.h"
@@ -78,7 +77,7 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   CO_TRY_VOID(co_await wait_for_name(group, liveness, operation));
   // Nothing waits between this barrier and the proposal, so the checks see the latest state.
   CO_TRY_VOID(co_await group.host().read_barrier());
-  if (!request.replace_lost && !MUTANT("M107", "an empty directory replaces a known server"))
+  if (!request.replace_lost)
     CO_TRY_VOID(
         metadata::check_blank(group.state().cluster_map(), operation, directories_of(request)));
   CO_TRY_VOID(

@@ -6,7 +6,6 @@
 #include "core/base/backoff.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
@@ -40,7 +39,6 @@ constexpr uint64_t kBytesPerWeight = limits::kBlockBytesDefault / kLargeWeight;
 
 // The block's rank in the queue. Only urgent blocks get 0.
 int rank_of(const repair::RepairNeed& need) {
-  if (MUTANT("M112", "blocks are repaired by age, whatever their margin")) return 1;
   return need.urgent() || !need.salvage.empty() ? 0 : std::max(need.margin, 1);
 }
 
@@ -95,7 +93,6 @@ void Repair::row_changed(const metadata::key::Parsed& key, std::string_view valu
     if (sign < 0 || state == metadata::BlockState::kGarbage ||
         state == metadata::BlockState::kOrdered)
       return;
-    if (MUTANT("M4003", "repair ignores an intact block's changed row")) return;
   }
   changed_.insert(block);
 }
@@ -417,7 +414,7 @@ bool Repair::dispatch(size_t looks_max) {
 bool Repair::assign_repair(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
-  if (!row || (attempts(block) > 0 && MUTANT("M26", "a failed repair is never retried"))) {
+  if (!row) {
     found_.unqueue(block);
     return false;
   }

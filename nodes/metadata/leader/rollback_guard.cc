@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
 #include "core/rpc/waits.h"
@@ -90,8 +89,7 @@ std::optional<RollbackGuard::RollbackEvidence> RollbackGuard::rollback_evidence_
   const auto& state = group_.state();
   const placement::Node* witness = state.cluster_map().find(testimony.node);
   const metadata::SettingsRow& row = state.tables().settings();
-  if (row.importing || MUTANT("M166", "a rollback of the metadata goes unnoticed"))
-    return std::nullopt;
+  if (row.importing) return std::nullopt;
   const Incarnation at = row.settings.incarnation;
   if (witness == nullptr) {
     if (group_.id() != kRootGroup) return std::nullopt;  // its cluster map may lag the root group's

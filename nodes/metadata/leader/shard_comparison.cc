@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/mutation.h"
 #include "core/namespace/store/tables.h"
 #include "core/proto/cluster_messages.h"
 #include "core/repair/rows.h"
@@ -32,7 +31,7 @@ void add_doubtful(BlockId id, const BlockRow& row, uint32_t index, proto::ShardR
 
 // Older builds report no append logs. So the server is told of each that it must have.
 void ask_for_logs(BlockId id, const BlockRow& row, NodeId node, proto::ShardReportReply& reply) {
-  if (row.is_garbage() || MUTANT("M160", "shard reports leave append logs out")) return;
+  if (row.is_garbage()) return;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const ShardRow& copy = row.shards[i];
     const bool held = row.unsealed() ? row.append->begun && !copy.lost : copy.durable;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/placement/reserve.h"
 
 namespace dogfs::nodes {
@@ -29,8 +28,7 @@ proto::SpaceOutlookReply space_outlook(std::vector<ServerShortage> servers,
   if (servers_needed == 0 || servers.size() < servers_needed) return {.missing_bytes = UINT64_MAX};
   const auto hopeful = std::ranges::count_if(servers, [](const ServerShortage& server) {
     const uint64_t margin = server.coming_bytes > 0 ? kShardFileOverhead : 0;
-    return server.coming_bytes + margin >= server.missing_bytes ||
-           MUTANT("M7623", "a writer waits for space that will not come");
+    return server.coming_bytes + margin >= server.missing_bytes;
   });
   const auto last = servers.begin() + servers_needed - 1;
   std::ranges::nth_element(servers, last, {}, &ServerShortage::missing_bytes);

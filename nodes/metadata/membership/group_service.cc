@@ -4,7 +4,6 @@
 
 #include <fmt/ranges.h>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/proto/admin_messages.h"
@@ -318,8 +317,7 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
                    name(change.add));
   CO_TRY(wanted, raft::changed(raft::membership_of(core().configuration()), change));
   CO_TRY_VOID(check(wanted));
-  if (change.remove && core().configuration().is_voter(change.remove) &&
-      !MUTANT("M427", "the removal of a metadata server costs a group its majority"))
+  if (change.remove && core().configuration().is_voter(change.remove))
     CO_TRY_VOID(may_remove_(change.remove, true));
   proto::ChangeGroupReply reply;
   for (auto& line : plan(wanted)) reply.add_plan(std::move(line));
@@ -455,8 +453,7 @@ Task<Result<rpc::Reply>> GroupService::raise_version(rpc::Call call) {
     reply.add_plan(fmt::format("the cluster is at version {} already", now));
     co_return answer(group_.host().applied(), reply);
   }
-  if (!MUTANT("M491", "an upgrade ignores a server's older build"))
-    CO_TRY_VOID(check_builds(wanted));
+  CO_TRY_VOID(check_builds(wanted));
   reply.add_plan(fmt::format("version {} becomes {}: all servers understand it", now, wanted));
   reply.add_plan("from then on older builds cannot take part any more");
   if (!request.dry_run())

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
@@ -64,7 +63,7 @@ Task<> MemberGreetings::run() {
       raft_.peers().settle_claims(core().configuration());
     std::set<Address> elsewhere = std::exchange(hearsay_, {});
     elsewhere.insert(seeds_.begin(), seeds_.end());
-    if (core().leader() || MUTANT("M6609", "a leaderless member ignores --join")) elsewhere.clear();
+    if (core().leader()) elsewhere.clear();
     auto members = others();
     std::erase_if(members, [&](const raft::Member& member) { return !is_due(member); });
     if (!members.empty()) co_await greet(std::move(members), std::move(elsewhere));

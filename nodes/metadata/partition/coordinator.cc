@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/env/nursery.h"
 #include "core/namespace/execution.h"
@@ -56,9 +55,7 @@ bool have_common_want(const std::vector<WantedLock>& some, const std::vector<Wan
 // ignore the lock on the new quota, and outgrow it. Later cluster versions take these locks anyway.
 void hold_growth(const metadata::StateMachine& view, const metadata::Operation& operation) {
   const auto* set = std::get_if<metadata::SetQuota>(&operation);
-  if (set == nullptr || set->quota == metadata::Quota() ||
-      MUTANT("M527", "a group ignores the lock on a new quota"))
-    return;
+  if (set == nullptr || set->quota == metadata::Quota()) return;
   std::ignore = view.answer(metadata::UseQuery{.path = set->path}, nullptr);
 }
 
@@ -121,9 +118,7 @@ Task<> Coordinator::run(Nursery& children) {
 Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   // The id has the present term, so only its leader may use it. A deposed leader that tried again
   // would lock and unlock under the id of one of its successor's transactions.
-  if (!group_.leads(running.transaction.id.term) &&
-      !MUTANT("M322", "a deposed leader retries a transaction"))
-    co_return fail(not_leader_error());
+  if (!group_.leads(running.transaction.id.term)) co_return fail(not_leader_error());
   // After an upgrade a command may need fewer locks, and its earlier locks could stop all writes.
   const auto version = [this] { return group_.state().settings().cluster_version; };
   const auto is_outdated = [&] { return !plan.only_reads && plan.version != version(); };
@@ -406,8 +401,7 @@ Task<> Coordinator::forget(TransactionId transaction) {
 // After the barrier, every entry of an earlier term is applied or will never be.
 Task<Result<bool>> Coordinator::may_unlock(DecisionQuestion question) {
   if (running_.contains(question.transaction)) co_return false;
-  if (!MUTANT("M426", "a leader that has not applied its log denies a decision"))
-    CO_TRY_VOID(co_await group_.host().read_barrier());
+  CO_TRY_VOID(co_await group_.host().read_barrier());
   const auto decision = group_.state().tables().local().decision(question.transaction);
   co_return !decision || std::ranges::count(decision->outcomes, question.participant,
                                             &metadata::CommittedWrites::group) == 0;
@@ -440,8 +434,7 @@ Task<> Coordinator::finish(metadata::Command command, LogIndex tried_at,
   for (uint32_t most = kStepEntriesMax;; most /= 8) {
     if (limit != nullptr) *limit = std::min(*limit, most);
     const auto as_it_is = [&](const metadata::StateMachine& view) -> Result<metadata::Command> {
-      if (premise && !premise() &&
-          !MUTANT("M519", "a claim ends although it was renewed meanwhile"))
+      if (premise && !premise())
         return fail(Code::kPrecondition, "{} is not due any more",
                     metadata::operation_name(command.operation));
       metadata::read_ahead(view.tables(), command.operation);

@@ -3,7 +3,6 @@
 #include <array>
 #include <bit>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/tables.h"
@@ -45,8 +44,7 @@ void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
   else if (const auto older = metadata::unpack<metadata::Counters>(told.counters))
     add_list_to(status.counters, sums_as_list(*older));
   status.counters.sessions = sessions;
-  if (!MUTANT("M4203", "the ledger has only the root group's share"))
-    add_list_to(status.space, told.space);
+  add_list_to(status.space, told.space);
   status.file_bytes += told.file_bytes;
 }
 

@@ -1,6 +1,5 @@
 #include "nodes/metadata/partition/participant.h"
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
@@ -42,8 +41,7 @@ Task<> Participant::ask_coordinator(metadata::TransactionId transaction) {
   request.set_decision(metadata::pack(DecisionQuestion{transaction, group_.id()}));
   const auto answer =
       co_await directory_.ask(transaction.coordinator, std::move(request), kAskCoordinatorLimit);
-  if ((answer && metadata::unpack<bool>(answer->text()).value_or(false)) ||
-      MUTANT("M315", "a participant aborts by its own timeout"))
+  if (answer && metadata::unpack<bool>(answer->text()).value_or(false))
     (void)co_await take_step(metadata::UnlockRows{transaction});  // retried next round
   asking_.erase(transaction);
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/partition/own_view.h"
 #include "core/proto/namespace_codec.h"
 #include "core/raft/quorum.h"
@@ -84,8 +83,7 @@ Result<ReadReply> ReadServer::read_now(const ReadRequest& request) {
                   .applied = group_.state().applied(),
                   .clock = tables.settings().trash_clock};
   metadata::ReadPoint moment{.stale = request.stale};
-  if (!request.stale && !MUTANT("M401", "groups answer a read as of different moments"))
-    moment.since = request.since;
+  if (!request.stale) moment.since = request.since;
   Result<void> done;
   const auto conflict =
       metadata::catch_conflict([&] { done = read(request.wanted, moment, reply); });

@@ -7,8 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 namespace {
 
@@ -100,7 +98,6 @@ class CellPlan {
   std::vector<Servers> cells() const {
     Servers rest;
     for (size_t i = 0; i < servers_.size(); ++i) rest.push_back(i);
-    if (MUTANT("M418", "groups are placed on any three servers")) return {rest};
     std::multimap<std::pair<size_t, size_t>, Triple, std::greater<>> closest_first;
     for (const Triple& triple : spread_triples(rest))
       closest_first.emplace(shared_domain_counts(triple), triple);

@@ -6,7 +6,6 @@
 #include <span>
 
 #include "core/base/ids.h"
-#include "core/base/mutation.h"
 #include "core/base/time.h"
 #include "core/rpc/waits.h"
 
@@ -28,7 +27,7 @@ Duration commit_time(NodeId leader, std::span<const NodeId> voters, const Server
 // Whether the commit time `fast` justifies a leadership transfer. The relation has no cycles, so
 // two slow servers never pass a group back and forth.
 inline bool is_much_faster(Duration fast, Duration slow) {
-  return 4 * fast + kSlowLeaderMargin <= slow || MUTANT("M455", "a healthy leader hands over");
+  return 4 * fast + kSlowLeaderMargin <= slow;
 }
 
 }  // namespace dogfs::nodes

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <string_view>
 
-#include "core/base/mutation.h"
 #include "nodes/metadata/raft/small_file.h"
 
 namespace dogfs::nodes {
@@ -25,7 +24,7 @@ std::string printable_reason(std::string_view text) {
 Task<proto::DamageReport> read_damage_history(Env& env) {
   proto::DamageReport history;
   const auto text = co_await read_small_file(env, kDamageHistoryFile);
-  if (!text || MUTANT("M7666", "a restart forgets the damage that was found")) co_return history;
+  if (!text) co_return history;
   std::from_chars(text->data(), text->data() + text->size(), history.found);
   if (history.found > 0) history.reason = printable_reason(text->substr(text->find(' ') + 1));
   co_return history;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 
 namespace dogfs::nodes {
@@ -39,8 +38,7 @@ RaftHost& HostedGroups::add(GroupId group, raft::Recovered recovered) {
   if (group != kRootGroup) hosted.state = options_.make_state();
   RaftHostOptions options = options_.root;
   options.raft.group = group;
-  options.raft.votes_while_blank =
-      group != kRootGroup && !MUTANT("M295", "a member that missed a split never votes");
+  options.raft.votes_while_blank = group != kRootGroup;
   RaftHostParts parts{
       .wal = parts_.wal,
       .snapshots = parts_.snapshots,

@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 
 uint64_t bytes_of_logs(const HostedGroups& groups) {
@@ -17,9 +15,7 @@ uint64_t bytes_of_logs(const HostedGroups& groups) {
 
 void keep_logs_within(HostedGroups& groups, uint64_t budget_bytes) {
   uint64_t bytes = bytes_of_logs(groups);
-  if (bytes <= budget_bytes || !groups.root().started() ||
-      MUTANT("M7660", "Raft logs ignore the memory budget"))
-    return;
+  if (bytes <= budget_bytes || !groups.root().started()) return;
   std::vector<RaftHost*> hosts = groups.hosts();
   std::ranges::sort(hosts, std::greater(), [](const RaftHost* host) {
     return std::pair(host->core().log().bytes(), host->core().options().group);

@@ -4,7 +4,6 @@
 #include <deque>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/wal/scrub.h"
 #include "nodes/metadata/raft/damage_history.h"
 #include "nodes/server/data_directory.h"
@@ -68,7 +67,7 @@ Task<> LogScrubber::check_identity() {
 
 Task<> LogScrubber::check_snapshot(RaftHost& host) {
   const LogIndex index = host.core().log().snapshot().last.index;
-  if (!index || MUTANT("M7664", "Raft snapshots are not scrubbed")) co_return;
+  if (!index) co_return;
   const auto read = co_await wal::scrub_snapshot(env_, host.snapshot_place(), index);
   pass_.bytes += read.value_or(0);
   if (read || index != host.core().log().snapshot().last.index) co_return;
@@ -105,7 +104,7 @@ Task<> LogScrubber::check_log() {
 // Every group writes its live records into a new segment, and the older segments are deleted.
 // The reserve of a full disk is kept for votes and removals.
 Task<> LogScrubber::replace_log() {
-  if (log_.is_short_of_space() || MUTANT("M7663", "a damaged log is not rewritten")) co_return;
+  if (log_.is_short_of_space()) co_return;
   for (RaftHost* host : groups_.hosts()) {
     host->shorten_log(kRewrittenLogBytes);
     co_await await_snapshot(*host);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 #include "core/raft/record.h"
@@ -39,7 +38,6 @@ std::string describe(const raft::Core& core) {
 raft::PersistRequest image_of(const raft::Core& core) {
   raft::PersistRequest image = core.image();
   if (image.snapshot->configuration.empty()) image.snapshot.reset();  // the group began blank here
-  if (MUTANT("M294", "log records are released without a rewrite")) image.entries.clear();
   return image;
 }
 }  // namespace
@@ -80,7 +78,7 @@ void RaftHost::give_due_ticks(Instant now) {
   const bool leases = core_->options().lease_drift_percent.has_value();
   if (now - next_tick_ >= (leases ? kTicksLate : 0) * options_.tick) {
     next_tick_ = now;
-    if (leases && !MUTANT("M48", "Raft is not told of lost ticks")) advance(raft::TicksLost{});
+    if (leases) advance(raft::TicksLost{});
   }
   while (next_tick_ <= now) {
     next_tick_ += options_.tick;
@@ -152,7 +150,6 @@ Task<Result<void>> RaftHost::persist_waiting() {
     for (auto& record : raft::encode_records(core_->options().group, request))
       records.push_back(std::move(record));
   }
-  if (MUTANT("M5", "entries are acknowledged before their sync")) step(raft::Persisted{last});
   sync_began_ = env_.now();
   CO_TRY(first, co_await make_durable(std::move(records)));
   synced_at_ = env_.now();

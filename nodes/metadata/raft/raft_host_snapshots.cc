@@ -3,7 +3,6 @@
 // snapshot file holds the pieces of the state, each with its length in front; its head is the
 // SnapshotMeta.
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -145,8 +144,7 @@ Task<> RaftHost::snapshot_loop() {
 bool RaftHost::snapshot_is_due() const {
   if (hibernating()) return false;
   // Only the log can bring back the part that split off.
-  if (parts_.state.unconfirmed_split() && !MUTANT("M293", "an unconfirmed split is compacted away"))
-    return false;
+  if (parts_.state.unconfirmed_split()) return false;
   if (owes_snapshot()) return true;
   const uint64_t after = std::max(options_.snapshot_after_bytes, snapshot_bytes_ / kLogShare);
   return log_bytes_ >= after + after / kDelayUnit * snapshot_delay_;
@@ -174,12 +172,10 @@ Task<Result<void>> RaftHost::write_snapshot() {
 }
 
 void RaftHost::shorten_log(uint64_t kept_bytes) {
-  const uint64_t tail_bytes =
-      MUTANT("M7661", "a log keeps its tail beyond the budget") ? UINT64_MAX : kept_bytes;
-  step(raft::Compact{core_->log().snapshot(), tail_bytes});
+  step(raft::Compact{core_->log().snapshot(), kept_bytes});
   forgotten_.clear();
   if (uncovered_bytes_ <= kept_bytes || hibernating() || env_.now() < may_shorten_from_) return;
-  tail_bytes_wanted_ = tail_bytes;
+  tail_bytes_wanted_ = kept_bytes;
   snapshot_wanted_.notify();
 }
 
@@ -192,7 +188,7 @@ void RaftHost::replace_snapshot() {
 // A member that has dropped its state takes only a snapshot beyond `above`. It asks at every tick,
 // so a leader with a full disk pauses between its attempts.
 void RaftHost::outdate_snapshot(LogIndex above) {
-  if (!above || !leading() || MUTANT("M438", "a leader keeps an outdated snapshot")) return;
+  if (!above || !leading()) return;
   if (core_->log().snapshot().last.index > above || applied_ <= above ||
       env_.now() - snapshot_ended_at_ < kUntilWrittenAnew)
     return;
@@ -213,8 +209,7 @@ void RaftHost::hibernate(Duration quiet, LogIndex absent_at) {
 // A member that the group has taken back counts only once it holds the entry that took it back, and
 // that entry lies beyond `absent_at`. So news of any age is safe.
 void RaftHost::drop_state(LogIndex absent_at) {
-  if (core_->last().index > absent_at && !MUTANT("M437", "a stale report drops a member's state"))
-    return;
+  if (core_->last().index > absent_at) return;
   hibernation_ = Hibernation::kDropping;
   advance(raft::DropState{});
   snapshot_wanted_.notify();

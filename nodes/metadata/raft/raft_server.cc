@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/chunk/emptied_directory.h"
 #include "core/env/disk.h"
 #include "core/env/nursery.h"
@@ -62,8 +61,7 @@ std::string set_aside_for(const Error& damage) {
 }
 
 bool is_in_own_name(const trust::Principal& sender, const raft::Envelope& envelope) {
-  return !sender.pinned || sender.node == envelope.from.node ||
-         MUTANT("M211", "a Raft message may name another sender");
+  return !sender.pinned || sender.node == envelope.from.node;
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/raft.pb.h"
 
@@ -88,8 +87,8 @@ Task<> SlowLeaderDetector::watch_commits() {
     if (longest >= kNotableQuorumWait || env_.now() - due >= kNotableLag)
       co_await check_processor();
     std::vector<RaftHost*> hosts = raft_.groups().hosts();
-    const bool suspect = longest >= kSlowLeaderMargin || MUTANT("M455");
-    if (!suspect || MUTANT("M451", "a slow leader keeps leading") || MUTANT("M30")) continue;
+    const bool suspect = longest >= kSlowLeaderMargin;
+    if (!suspect) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
     // If no voter answers, look again soon: links that have just slowed are quiet for a round trip.
     if (std::ranges::none_of(hosts, has_voter_to_probe)) continue;
@@ -163,9 +162,7 @@ Task<std::map<GroupId, SlowLeaderDetector::Successor>> SlowLeaderDetector::find_
       if (!theirs.contains(voter)) continue;
       const Duration other = commit_time(voter, voters, theirs.at(voter).round_trips,
                                          completed_times(own.syncs, theirs.at(voter).syncs));
-      if (is_much_faster(std::max(other, own.syncs.at(voter)), time) ||
-          MUTANT("M452", "a slow leader hands over to a slow member"))
-        faster.push_back(voter);
+      if (is_much_faster(std::max(other, own.syncs.at(voter)), time)) faster.push_back(voter);
     }
     if (!faster.empty())
       heirs[group_id(*host)] = {faster[env_.random().below(faster.size())], time};

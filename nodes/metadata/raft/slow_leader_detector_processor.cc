@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "core/proto/raft.pb.h"
@@ -26,8 +25,7 @@ constexpr Duration kSlowTransferLasts = 1s;
 
 bool computes_much_faster(const ServerTimes& times, NodeId fast, NodeId slow) {
   if (!times.contains(fast) || !times.contains(slow)) return false;
-  return kSlowProcessorFactor * times.at(fast) <= times.at(slow) ||
-         MUTANT("M4404", "a leader hands over though all CPUs are slow");
+  return kSlowProcessorFactor * times.at(fast) <= times.at(slow);
 }
 
 }  // namespace
@@ -37,9 +35,7 @@ bool SlowLeaderDetector::was_slow() const {
 }
 
 Task<> SlowLeaderDetector::check_processor() {
-  if (env_.now() < next_processor_test_ ||
-      MUTANT("M4403", "a leader with a slow processor keeps leading"))
-    co_return;
+  if (env_.now() < next_processor_test_) co_return;
   std::vector<RaftHost*> hosts = raft_.groups().hosts();
   std::erase_if(hosts, [](const RaftHost* host) { return !host->started() || !host->leading(); });
   std::set<NodeId> peers;

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <variant>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/api/visit_kind.h"
@@ -36,8 +35,7 @@ bool adds_no_label(const metadata::LabelChange& label) {
 bool adds_rows(const metadata::Operation& operation) {
   namespace m = metadata;
   if (m::leader_operation(operation)) return false;
-  if (!m::needs_room(operation))
-    return MUTANT("M4321", "removals are refused while the memory is full");
+  if (!m::needs_room(operation)) return false;
   if (is_operation_among<m::HoldFile, m::Rename, m::MoveEntry, m::CommitBlocks, m::PlaceLateShards,
                          m::Publish, m::CompleteMultipart, m::ChangeBucket, m::SetQuota,
                          m::SetLayout, m::ChangeKeyRing, m::CreateTreeSnapshot>(operation) ||
@@ -98,7 +96,6 @@ class OldRowGrowth {
 bool saves_old_rows(const metadata::Tables& tables, const metadata::Operation& operation) {
   return tables.local().snapshots().any() &&
          !changes_users_records<metadata::SetAttributes>(operation) &&
-         !MUTANT("M8204", "the old rows of snapshots escape the memory budget") &&
          metadata::visit_kind(OldRowGrowth(tables), operation);
 }
 

@@ -1,6 +1,5 @@
 #include "nodes/metadata/requests/request_service.h"
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/read_ahead.h"
@@ -91,8 +90,7 @@ rpc::Reply RequestService::reply(const rpc::Peer& peer, LogIndex index, std::str
     parts_.directory.learn(parts_.group.state().tables().local().slots());
     parts_.directory.add_groups(head);
   }
-  head.set_avoid_inline(parts_.group.memory_pressure() != MemoryPressure::kNone &&
-                        !MUTANT("M4323", "clients make inline files while memory is short"));
+  head.set_avoid_inline(parts_.group.memory_pressure() != MemoryPressure::kNone);
   return leader_reply(head, body);
 }
 
@@ -126,7 +124,6 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
         fail(Code::kDenied, "only the leader itself proposes the bytes of joined files"));
   const Duration commit_time = parts_.group.host().stretched({}, 2);
   if (backlog_.is_full(parts_.env.now(), commit_time) && parts_.group.leading() &&
-      !MUTANT("M473", "proposals ignore the log's backlog") &&
       rpc::request_priority_of(call.method, call.peer) == rpc::RequestPriority::kRefusable)
     return respond(fail(rpc::overload_refusal()));
   ++served_;
@@ -183,8 +180,7 @@ void RequestService::execute(Pending pending) {
 bool RequestService::is_of_other_history(const metadata::Command& command) const {
   const metadata::StateMachine& state = parts_.group.state();
   return command.incarnation && command.incarnation != state.settings().incarnation &&
-         !state.tables().local().result(command.client, command.request) &&
-         !MUTANT("M8303", "a write from before a recovery is applied after it");
+         !state.tables().local().result(command.client, command.request);
 }
 
 void RequestService::execute_again(Pending pending) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/store/tables.h"
@@ -59,7 +58,6 @@ Result<void> CapabilityIssuer::check(const metadata::Operation& operation) const
   if (const auto* write = std::get_if<metadata::WriteInode>(&operation);
       write != nullptr && write->bytes && write->bytes->packed)
     return check_receipt(*write->bytes->packed);
-  if (MUTANT("M292", "users' digests are trusted")) return {};
   const auto* commit = std::get_if<metadata::CommitBlocks>(&operation);
   const auto vouches = [](const metadata::CommittedBlock& block) {
     return block.digest && !block.unproven;
@@ -73,7 +71,6 @@ Result<void> CapabilityIssuer::check(const metadata::Operation& operation) const
 }
 
 Result<void> CapabilityIssuer::check_receipt(const metadata::PackedPayload& put) const {
-  if (MUTANT("M245", "a packed file needs no receipt")) return {};
   const auto signer = signer_of(put.receipt);
   if (!signer) return fail(Code::kDenied, "the packed file has no receipt for its bytes");
   const crypto::Mac* key = trust_->capability_key_for(*signer);
@@ -197,8 +194,7 @@ void CapabilityIssuer::grant_block(metadata::FileHandle file, metadata::LocatedB
     capability = {.kind = Kind::kTail,
                   .range = {0, limits::kBlockBytesMax},
                   .terms = log_terms(file, block.epoch)};
-  } else if (block.length < block.block_length &&
-             !MUTANT("M244", "a range's capability covers the whole block")) {
+  } else if (block.length < block.block_length) {
     return grant_part(*layout, block);
   }
   for (metadata::LocatedShard& shard : block.shards) {

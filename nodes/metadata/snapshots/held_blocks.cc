@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/namespace/snapshots/block_census.h"
 #include "core/namespace/store/snapshots/row_history.h"
@@ -70,8 +69,7 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
 
 // Every group knows each complete snapshot, so without any here, no other group needs to be asked.
 Task<Result<void>> HeldBlocks::free_unreferenced(std::vector<metadata::HeldBlock> batch) {
-  if (group_.state().tables().local().snapshots().any() &&
-      !MUTANT("M4508", "only a held block's own group is asked for it")) {
+  if (group_.state().tables().local().snapshots().any()) {
     snapshot_call::NamedBlocks asked;
     for (const metadata::HeldBlock& held : batch) asked.blocks.push_back(held.block);
     CO_TRY(replies, co_await calls_.ask_all(std::move(asked)));

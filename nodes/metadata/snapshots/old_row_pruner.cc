@@ -5,7 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/snapshots/holds.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/snapshots/pruning.h"
@@ -68,9 +67,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   std::vector<metadata::SnapshotNumber> now;
   for (const auto& [number, record] : group_.state().tables().local().snapshots().records)
     now.push_back(number);
-  if (!std::ranges::includes(now, snapshots_) &&
-      !MUTANT("M4515", "old rows outlive their snapshots"))
-    needs_pass_ = true;
+  if (!std::ranges::includes(now, snapshots_)) needs_pass_ = true;
   snapshots_ = {now.begin(), now.end()};
   co_return Result<void>();
 }
@@ -78,8 +75,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
 // An incomplete snapshot needs every old row, so rows checked now would have to be checked again.
 bool OldRowPruner::are_all_complete() const {
   const auto& complete = root_.state().tables().local().snapshots().records;
-  return MUTANT("M4507") ||
-         std::ranges::all_of(group_.state().tables().local().snapshots().records,
+  return std::ranges::all_of(group_.state().tables().local().snapshots().records,
                              [&](const auto& own) {
                                const auto known = complete.find(own.first);
                                return known != complete.end() && known->second.directory;

@@ -5,7 +5,6 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/snapshots/block_census.h"
@@ -125,8 +124,6 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::SealAp
 }
 
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Hold call) {
-  // Mutants M4500 and M4501 need a hold that is lost, as it is with a change of the leader.
-  if (MUTANT("M4500") || MUTANT("M4501")) co_return reply();
   parts_.group.holds().place(call.hold, {});
   const Instant end = parts_.env.now() + parts_.group.host().stretched(
                                              kSnapshotWaitsForTransactions, round_trips::kCommit);
@@ -146,12 +143,11 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin 
 // began, their states form a consistent cut.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confirm call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
-  const bool is_settled =
-      MUTANT("M4501", "a snapshot ignores transactions' locks") || co_await outcomes_arrived();
+  const bool is_settled = co_await outcomes_arrived();
   const metadata::SnapshotIndex& own = tables().local().snapshots();
   Reply out = reply();
   out.confirmed = is_settled && own.highest == call.number && own.records.contains(call.number) &&
-                  (own.is_steady || MUTANT("M4500", "a snapshot ignores concurrent changes"));
+                  own.is_steady;
   if (!call.freeze) co_return out;
   // An export covers all rows, not only the snapshot's tree, so none may be changed or locked.
   parts_.exports.close(call.freeze->replaces);
@@ -171,8 +167,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Releas
 // Waits for pending transactions first: one may yet save a snapshot row that references the block.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedBlocks call) {
   if (tables().local().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
-  if (!MUTANT("M4509", "held blocks are reported before pending outcomes") &&
-      !co_await outcomes_arrived())
+  if (!co_await outcomes_arrived())
     co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
   Reply out = reply();
   for (const BlockId block : call.blocks)

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/coding.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/placement/failure_domains.h"
 #include "core/rpc/waits.h"
@@ -83,13 +82,12 @@ Task<> ClusterClock::check() {
 
 WallTime ClusterClock::stamp() const {
   if (!offsets_) return time_at(vote_.unconfirmed_stamp(own_offset()));
-  return MUTANT("M4310", "entries are dated by the leader's own clock") ? env_.wall_now()
-                                                                        : time_at(offsets_->stamp);
+  return time_at(offsets_->stamp);
 }
 
 std::optional<WallTime> ClusterClock::trusted() const {
   if (!knows_cluster(root_)) return std::nullopt;
-  if (!in_force() || MUTANT("M4311", "ages follow the leader's own clock")) return env_.wall_now();
+  if (!in_force()) return env_.wall_now();
   if (!is_checked() || !offsets_->trusted) return std::nullopt;
   return time_at(*offsets_->trusted);
 }
@@ -176,9 +174,7 @@ Task<> ClusterClock::vote() {
   const Duration error = std::max(std::chrono::abs(ahead), doubt);
   next_vote_ = env_.now() +
                (alone_among_ || error > kClockTolerance ? kUnclearClockVoteEvery : kClockVoteEvery);
-  if (is_undecided(poll) &&
-      !MUTANT("M8500", "a clock that won a vote by default rules for seconds"))
-    next_vote_ = env_.now();
+  if (is_undecided(poll)) next_vote_ = env_.now();
   if (error > kClockWarningFrom && !alone_among_)
     complaint_.say("this machine's clock {}; see: dogfs admin clock",
                    doubt > kClockWarningFrom

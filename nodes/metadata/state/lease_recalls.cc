@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/state/metadata_group.h"
 
@@ -50,7 +49,6 @@ Task<> LeaseRecalls::watch_terms() {
 LeaseRecalls::Holder& LeaseRecalls::holder(Epoch epoch) {
   follow_term();
   Instant until = elected_ + lease_silence(group_);
-  if (MUTANT("M7741", "a new leader does not wait for the holders of leases")) until = elected_;
   if (epoch.value > elected_at_index_.value) until = env_.now();
   return holders_.try_emplace(epoch, Holder{until}).first->second;
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/telemetry.h"
 #include "nodes/metadata/raft/log_budget.h"
 
@@ -63,9 +62,7 @@ void MemoryGauge::measure() {
   if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
     use.limit_bytes = limit_bytes_;
   const bool exhausted = is_memory_exhausted(use.bytes, use.limit_bytes);
-  const uint64_t reusable = exhausted || MUTANT("M4322", "removals give no memory back")
-                                ? 0
-                                : table_bytes_peak_ - table_bytes_;
+  const uint64_t reusable = exhausted ? 0 : table_bytes_peak_ - table_bytes_;
   own_ = {.resident_bytes = use.bytes,
           .needed_bytes = std::max(use.bytes - std::min(reusable, use.bytes), held_bytes),
           .limit_bytes = use.limit_bytes};
@@ -123,7 +120,6 @@ void MemoryGauge::hear(const raft::Member& member, MemoryReading reading) {
 
 MemoryPressure MemoryGauge::pressure(const raft::Configuration& group) {
   MemoryPressure most = pressure_of_reading(own());
-  if (MUTANT("M4320", "only the leader's own memory counts")) return most;
   for (const auto& [member, heard] : others_)
     if (group.is_voter(member) || std::ranges::count(group.learners, member) > 0)
       most = std::max(most, pressure_of_reading(of(member)));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
@@ -113,8 +112,7 @@ void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen the
 
 Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation,
                                                      Premise premise) {
-  if (waits_for_memory(operation) && memory_pressure() == MemoryPressure::kFull &&
-      !MUTANT("M7662", "the leader's own work ignores the memory budget"))
+  if (waits_for_memory(operation) && memory_pressure() == MemoryPressure::kFull)
     co_return fail(Code::kNoSpace, "{} waits, because the memory of a metadata server is full",
                    metadata::operation_name(operation));
   metadata::Command command;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/visit_kind.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "nodes/access/user_texts.h"
@@ -57,13 +56,8 @@ void UserDirectory::applied(const metadata::Operation& operation) {
 }
 
 void UserDirectory::changed(std::string_view path) {
-  if (!path.starts_with(kUsersHome) || MUTANT("M222", "cached users are never refreshed")) return;
+  if (!path.starts_with(kUsersHome)) return;
   ++version_;
-  if (path.contains(kPolicyKind) &&
-      MUTANT("M5305", "cached verdicts outlive the change of a policy"))
-    return;
-  if (path.contains(kGroupKind) && MUTANT("M5306", "cached verdicts outlive the change of a group"))
-    return;
   users_.clear();
   const std::string keys = fmt::format("{}/{}/", kUsersHome, kKeyKind);
   if (path.starts_with(keys)) changed_keys_.emplace(path.substr(keys.size()));
@@ -87,7 +81,7 @@ void UserDirectory::update_index() {
   // The rows of an unfinished import have not been checked.
   if (indexed_ || tables.settings().importing) return;
   forget();
-  indexed_ = MUTANT("M526", "a partly read key index counts as complete");
+  indexed_ = false;
   const auto home = entry_at(tables, fmt::format("{}/{}", kUsersHome, kKeyKind));
   if (home && home->kind == metadata::EntryKind::kDirectory)
     for (auto at = tables.next_entry(home->id, ""); at; at = tables.next_entry(home->id, at->name))
@@ -110,9 +104,7 @@ std::optional<KnownUser> UserDirectory::read_holder(const crypto::Key& key,
   const auto text = record(kUserKind, stored.user_name());
   if (!text) return std::nullopt;
   User user = read_user(stored.user_name(), *text);
-  if (user.id != stored.user_id ||
-      (user.disabled && !MUTANT("M223", "a disabled user's key is accepted")))
-    return std::nullopt;
+  if (user.id != stored.user_id || user.disabled) return std::nullopt;
 
   std::set<std::string> policies(user.policies.begin(), user.policies.end());
   for (const std::string& name : user.groups) {

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 
-#include "core/base/mutation.h"
 #include "nodes/mount/open_state.h"
 
 namespace dogfs::mount {
@@ -42,8 +41,7 @@ Task<> renew_files_in(MountParts& parts, ClusterCalls& calls, InodePointer direc
 
 Task<bool> may_reopen(MountParts& parts, ClusterCalls& calls, InodePointer inode) {
   const auto is_overdue = [&parts](Instant asked) {
-    return parts.env.now() - asked >= kRenewalsUnconfirmed * parts.options.renew_every &&
-           !MUTANT("M5404", "a cached open gets a file that may be gone");
+    return parts.env.now() - asked >= kRenewalsUnconfirmed * parts.options.renew_every;
   };
   if (!keeps_last_open(parts, *inode)) co_return false;
   if (is_overdue(parts.inodes.status_asked(*inode)) && inode->parent &&

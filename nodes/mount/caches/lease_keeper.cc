@@ -5,7 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/hold_up.h"
 #include "core/env/nursery.h"
 
@@ -112,9 +111,7 @@ LeaseKeeper::Group LeaseKeeper::take_answer(const SentQuery& sent,
   }
   group->term = answer.term;
   group->last_recall = answer.last_recall;
-  Duration lasts = metadata::kDirectoryLeaseTime;
-  if (MUTANT("M7740", "a lease counts from the answer to its renewal"))
-    lasts += now - sent.time.when;
+  const Duration lasts = metadata::kDirectoryLeaseTime;
   if (answer.renews && sent.time.when > group->paused &&
       sent.time.when + lasts > group->valid_until) {
     group->valid_until = sent.time.when + lasts;

@@ -1,6 +1,5 @@
 #include "nodes/mount/caches/leased_names.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 
 namespace dogfs::mount {
@@ -32,8 +31,7 @@ LeasedNames::LeasedNames(Env& env, InodeTable& inodes, size_t memory_bytes)
 bool LeasedNames::begin(const InodePointer& directory, std::shared_ptr<GroupLeases> group,
                         Instant asked) {
   if (directory->lease || directory->removed) return false;
-  if (asked <= group->recalled && !MUTANT("M7743", "a lease begins although its recall came first"))
-    return false;
+  if (asked <= group->recalled) return false;
   directory->lease = std::make_unique<DirectoryLease>(std::move(group), env_.now());
   oldest_first_.emplace(std::pair(directory->lease->since, directory->file.file), directory);
   return true;

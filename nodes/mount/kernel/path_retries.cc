@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/env/alarm.h"
 #include "core/env/cancel_scope.h"
 #include "nodes/mount/translation/escaped_names.h"
@@ -91,7 +90,7 @@ bool PathRetries::begin_retry(uint32_t thread, NodeNumber node) {
     if (!retry.is_over && (retry.ancestors.contains(node) || retry.found.contains(node)))
       return false;
   }
-  if (!MUTANT("M7720", "a retry after a stale directory gets a second ESTALE")) add(thread, node);
+  add(thread, node);
   return true;
 }
 
@@ -211,8 +210,7 @@ Task<MountResult<InodePointer>> PathRetries::refuse_lookup(Lookup lookup, MountF
   }
   if (failure == ESTALE) {
     const ThreadCall call = co_await parts_.kernel.call_of(lookup.thread);
-    const bool is_retried = call.kind != ThreadCall::kMakeName ||
-                            MUTANT("M7721", "mkdir in a replaced directory gives ESTALE");
+    const bool is_retried = call.kind != ThreadCall::kMakeName;
     if (is_retried && begin_retry(lookup.thread, lookup.name.first)) co_return refuse(ESTALE);
     failure = MountFailure(ENOENT);
   }
@@ -243,7 +241,7 @@ Task<bool> PathRetries::may_mislead_rename(Lookup lookup, InodePointer inode) {
   auto others = parts_.kernel_names.names_of(
       node, follows_crash ? Instant() : lookup.asked - kTargetFollowsWithin);
   others.erase(lookup.name);
-  if (others.empty() || MUTANT("M7722", "two mounts win one rename")) co_return false;
+  if (others.empty()) co_return false;
   if (lookup.thread == 0) {
     // The kernel caches no names of files here. An ESTALE from before the lookup of the other name
     // was not meant for this move.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/env/alarm.h"
 #include "core/env/cancel_scope.h"
 #include "nodes/mount/translation/escaped_names.h"
@@ -132,8 +131,7 @@ Task<> CacheBarrier::check_name(Name name, Cached cached) {
 // Spares later barriers the name, so that a run of locks costs one query for each name. The first
 // barrier asks instead, since the kernel may not have applied the lookup's reply yet.
 Task<> CacheBarrier::expire_name(Name name, Cached cached) {
-  if (!MUTANT("M7728", "a name outlasts the second of two locks"))
-    co_await parts_.kernel.expire_name(name.first, local_name(name.second));
+  co_await parts_.kernel.expire_name(name.first, local_name(name.second));
   if (const auto latest = cached_.find(name);
       latest != cached_.end() && latest->second.until == cached.until)
     cached_.erase(latest);

@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/visit_kind.h"
 
 namespace dogfs::mount {
@@ -56,8 +55,7 @@ void Fence::add_guards(const OpenFileLeases::Held& held, metadata::Operation& op
   for (const auto& [claim, inode] : held) {
     if (write != nullptr && write->inode.file == inode->file)
       write->claim = claim.file;
-    else if (guards.size() < guards_max() &&
-             !MUTANT("M3604", "a lock guards only the changes of its own file"))
+    else if (guards.size() < guards_max())
       guards.push_back(claim);
   }
   metadata::visit_kind(
@@ -71,7 +69,6 @@ Task<MountResult<metadata::InodeChanged>> Fence::change(UserIds users,
                                                         std::vector<InodePointer> named,
                                                         ClusterCalls::OperationFactory make,
                                                         bool persists) {
-  if (MUTANT("M501")) users.clear();
   const uint64_t losses = table_.losses(users);
   const Instant deadline = parts_.env.now() + (persists ? kEndlessWait : parts_.options.timeout);
   for (;;) {

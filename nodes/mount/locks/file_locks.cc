@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/base/backoff.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/posix/lock_ranges.h"
 #include "nodes/mount/errors.h"
@@ -119,8 +118,7 @@ Task<> FileLocks::run_unlock(Request request, std::shared_ptr<Unlock> unlock,
   const auto& [inode, holder, lock] = request;
   const uint64_t losses = table_.losses(holder->users());
   if (before) co_await before->wait();
-  for (bool is_committed = MUTANT("M516", "a lock is released before its bytes are committed");
-       !is_committed;)
+  for (bool is_committed = false; !is_committed;)
     is_committed = (co_await commit_guarded_changes(request)).has_value();
   if (!holder->granted.empty())
     unlock->outcome = co_await send(request);
@@ -153,9 +151,7 @@ Task<MountResult<>> FileLocks::try_lock(Request request) {
   CO_TRY_VOID(co_await send(request));
   const std::vector<FileLock> before = holder->believed;
   table_.record_lock_as_held(holder, lock);
-  if (const uint64_t uses = inode->foreign_lock_uses;
-      uses > inode->settled_lock_uses &&
-      !MUTANT("M3600", "the next holder of a lock sees a stale journal")) {
+  if (const uint64_t uses = inode->foreign_lock_uses; uses > inode->settled_lock_uses) {
     co_await barrier_.pass(inode);
     inode->settled_lock_uses = std::max(inode->settled_lock_uses, uses);
   }
@@ -166,8 +162,6 @@ Task<MountResult<>> FileLocks::try_lock(Request request) {
     parts_.inodes.outdate(*inode);
     ++inode->foreign_changes;
   }
-  if (MUTANT("M502", "the kernel keeps its pages when it gets a lock"))
-    inode->invalidated_changes = inode->foreign_changes;
   co_await calls_.settle_caches(inode);
   if (!holder->is_lost) co_return MountResult<>();
   if (!holder->believed.empty()) holder->believed = before;

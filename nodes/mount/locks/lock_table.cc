@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/posix/lock_ranges.h"
 
 namespace dogfs::mount {
@@ -13,8 +12,7 @@ LockTable::LockTable(Handover& handover) : handover_(handover) {
     const HolderPointer holder = holders_[key_of(record)] =
         std::make_shared<LockHolder>(record, slot);
     record.span.claim = {};
-    if (!MUTANT("M3601", "the holder of a lock is not fenced after a crash"))
-      holder->believed = metadata::with_lock({}, record.span);
+    holder->believed = metadata::with_lock({}, record.span);
     lose(holder);
   });
 }
@@ -83,10 +81,7 @@ void LockTable::lose(const HolderPointer& holder) {
 }
 
 bool LockTable::is_fenced(uint32_t user) const {
-  const auto stops = [user](const auto& lost) {
-    return lost.second.contains(user) ||
-           MUTANT("M3605", "a lost lock stops all users of its mount");
-  };
+  const auto stops = [user](const auto& lost) { return lost.second.contains(user); };
   return handover_.is_evicted || std::ranges::any_of(fenced_, stops);
 }
 

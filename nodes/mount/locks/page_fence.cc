@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::mount {
 
 bool PageFence::fences_off(InodeId file) const {
@@ -14,7 +12,7 @@ bool PageFence::fences_off(InodeId file) const {
 }
 
 void PageFence::note_unlock(const LockHolder& holder) {
-  if (!holder.is_lost || MUTANT("M3606", "stores into a mapping outlast the fence")) return;
+  if (!holder.is_lost) return;
   for (const InodeId file : parts_.records.mappable_by(holder.users()))
     suspects_[++last_suspect_] = {holder.record.file.file, file};
 }

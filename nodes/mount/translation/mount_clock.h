@@ -5,7 +5,6 @@
 
 #include <optional>
 
-#include "core/base/mutation.h"
 #include "core/base/time.h"
 #include "core/env/env.h"
 
@@ -24,7 +23,7 @@ class MountClock {
 
   WallTime now() const {
     const WallTime own = env_.wall_now();
-    if (!heard_ || MUTANT("M4312", "a mount trusts its own clock")) return own;
+    if (!heard_) return own;
     const Duration behind(cluster_now().nanoseconds - own.nanoseconds);
     const Duration drift = (env_.now() - *heard_) / 100;
     // A change must be dated later than the answer before it, even if no time has passed since.

@@ -4,7 +4,6 @@
 #include <functional>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
@@ -141,8 +140,7 @@ Result<uint64_t> KeyInventory::common_first_key() const {
                   "start every metadata server with a copy: --master-key-file FILE",
                   holder.name);
     if (first == nullptr) first = &holder;
-    if (holder.stored[0] != first->stored[0] &&
-        !MUTANT("M373", "the ring moves to a master key that a server lacks"))
+    if (holder.stored[0] != first->stored[0])
       return fail(Code::kPrecondition,
                   "{} has master key {:016x} first, and {} has {:016x}; give all metadata "
                   "servers the same keys",
@@ -153,9 +151,7 @@ Result<uint64_t> KeyInventory::common_first_key() const {
 }
 
 Result<void> KeyInventory::check_outlasts_stop(const std::set<NodeId>& stopping) const {
-  if (needed == 0 || !names(KeyHolding::kStored).empty() ||
-      MUTANT("M374", "ok-to-stop overlooks an unsaved master key"))
-    return {};
+  if (needed == 0 || !names(KeyHolding::kStored).empty()) return {};
   for (const KeyHolder& holder : holders)
     if (stopping.contains(holder.node) && !lacks(holder.node))
       return fail(Code::kPrecondition,
@@ -167,9 +163,7 @@ Result<void> KeyInventory::check_outlasts_stop(const std::set<NodeId>& stopping)
 
 Result<void> KeyInventory::check_is_lost() const {
   for (const KeyHolder& holder : holders) {
-    if (holds(holder.node) &&
-        (holding(holder.node) == KeyHolding::kStored ||
-         !MUTANT("M395", "a master key that is still in memory may be given up")))
+    if (holds(holder.node))
       return fail(Code::kPrecondition,
                   "master key {:016x} is not lost: {} holds it. To replace it without a loss: "
                   "dogfs admin key rotate-master",

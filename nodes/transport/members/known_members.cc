@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 
 namespace dogfs::nodes {
 
@@ -22,9 +21,7 @@ std::vector<Address> KnownMembers::all() const {
 void KnownMembers::learn(ClusterId cluster, std::vector<Address> members,
                          const std::optional<Address>& teller) {
   if (members.size() > kLearnedMax) members.resize(kLearnedMax);
-  if (members.empty() || members == learned_ ||
-      MUTANT("M6604", "callers do not learn of new metadata servers"))
-    return;
+  if (members.empty() || members == learned_) return;
   const auto is_alias = [&](const Address& server) {
     return std::ranges::count(given_, server) > 0 && std::ranges::count(members, server) == 0 &&
            std::ranges::count(learned_, server) == 0;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/rpc/overload.h"
 
 namespace dogfs::nodes {
@@ -69,7 +68,6 @@ void RetryBudget::Request::answered() {
 
 Task<bool> RetryBudget::Request::back_off() {
   Env& env = budget_.env_;
-  if (MUTANT("M472", "clients retry without a budget")) co_return env.now() < last_attempt_;
   // Requests that were sent together are refused together, and halve the window once.
   if (sent_ > budget_.halved_) {
     const bool limited = env.now() < budget_.limited_until_;

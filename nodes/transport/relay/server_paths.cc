@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/env/event.h"
 #include "core/rpc/client.h"
 #include "core/rpc/pending_call.h"
@@ -34,9 +33,7 @@ constexpr int kQuickPingsToReturn = 2;
 constexpr Duration kRaceEvery = 3s;
 static_assert(RelayRace::kSlow >= kPatienceMin, "a way that lost a race must not count as quick");
 
-bool can_take_detour(rpc::Method method) {
-  return rpc::may_be_relayed(method) && !MUTANT("M461", "no request goes through a relay");
-}
+bool can_take_detour(rpc::Method method) { return rpc::may_be_relayed(method); }
 
 // Whether only a leader can answer this method. A deposed leader may still answer the others.
 bool is_lost_with_leadership(rpc::Method method) {
@@ -271,8 +268,7 @@ std::optional<Address> ServerPaths::conclude(Attempt& attempt) {
     return request.to;
   }
   if (found.relay && found.relay != attempt.relay && !repairing &&
-      can_take_detour(request.method) &&
-      !(attempt.relay && MUTANT("M3301", "a caller keeps a relay that is unresponsive"))) {
+      can_take_detour(request.method)) {
     begin_detour(request.to, *found.relay);
     return request.to;
   }
@@ -288,9 +284,7 @@ ServerPaths::Outcome ServerPaths::finish(Attempt& attempt, Result<rpc::Reply> re
   const bool relayed = attempt.relay.has_value();
   if (relayed) {
     auto unwrapped = rpc::unwrap_outcome(std::move(reply));
-    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay &&
-        !MUTANT("M3300", "a caller keeps a relay that refuses connections"))
-      end_detour(attempt.request.to);
+    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay) end_detour(attempt.request.to);
     if (!unwrapped) return {.reply = fail(std::move(unwrapped).error()), .relayed = true};
     reply = *std::move(unwrapped);
   }

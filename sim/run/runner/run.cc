@@ -6,11 +6,11 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/stale_work.h"
 #include "sim/check/expectations.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/service/service_record.h"
+#include "sim/mutants/mutation.h"
 #include "sim/run/cluster/cabling.h"
 #include "sim/run/faults/fault_watch.h"
 #include "sim/run/faults/stalls.h"
@@ -218,8 +218,7 @@ class Run {
     lookout_.finish();
     cluster_.turns().find_violations(violations_);
     workloads_.find_violations({.verified = verified, .commands = &log.commands(), .log = &log});
-    if (MUTANT("CANARY", "an oracle fires in every run"))
-      violations_.add(Oracle::kCanary, "the canary sings");
+    if (MUTANT("CANARY")) violations_.add(Oracle::kCanary, "the canary sings");
   }
 
   // SlowWatch does the same for chunk servers.

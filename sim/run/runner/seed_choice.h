@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "sim/run/runner/run.h"
 
 namespace dogfs::sim {

@@ -14,7 +14,6 @@
 
 #include "core/base/random.h"
 #include "sim/check/floors.h"
-#include "sim/check/mutant.h"
 #include "sim/check/service/sample.h"
 #include "sim/check/violation.h"
 #include "sim/run/cluster/census_taker.h"
@@ -110,7 +109,6 @@ struct WorkloadKind {
   std::vector<std::string_view> figures = {};
   std::vector<Floor> floors = {};
   std::vector<FigureCeiling> ceilings = {};
-  std::vector<std::vector<Mutant>> mutants = {};
 };
 
 // The usual WorkloadKind::make: constructs a `Running` for the run.

@@ -2,8 +2,8 @@
 #include <set>
 #include <string>
 
-#include "core/base/mutation.h"
 #include "core/chunk/store.h"
+#include "sim/mutants/mutation.h"
 #include "sim/world/disk_image.h"
 
 #include "tests/core/chunk/store_world.h"

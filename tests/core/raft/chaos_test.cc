@@ -3,7 +3,7 @@
 
 #include "tests/core/raft/chaos.h"
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/doctest.h"
 

@@ -3,7 +3,7 @@
 #include <functional>
 #include <string>
 
-#include "core/base/mutation.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/core/raft/cluster.h"
 

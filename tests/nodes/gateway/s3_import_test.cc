@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/http/date.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/nodes/gateway/model_fixture.h"
 

@@ -6,10 +6,10 @@
 #include <tuple>
 #include <variant>
 
-#include "core/base/mutation.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
+#include "sim/mutants/mutation.h"
 #include "sim/run/workloads/mounts/kernel.h"
 
 #include "tests/nodes/local_cluster.h"

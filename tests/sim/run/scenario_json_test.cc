@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "sim/run/runner/swarm/swarm.h"
 #include "sim/run/scenario/fault_words.h"
 #include "sim/run/scenario/format/json_schema.h"

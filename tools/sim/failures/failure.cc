@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "sim/shrink/cause.h"
 #include "tools/sim/guarded_runs.h"
 

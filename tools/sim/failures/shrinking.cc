@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "core/base/words.h"
-#include "sim/run/runner/mutants.h"
+#include "sim/mutants/mutants.h"
 #include "sim/run/scenario/format/scenario_json.h"
 #include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::metadata {
@@ -111,7 +110,6 @@ bool grants_rights(const InodeAttributes& attributes, uint32_t mode, const Asker
   // Linux skips an ACL whose mask is empty, and kernel and cluster have to agree.
   if (attributes.protection.acl.empty() || mask == 0)
     return suffices(is_in(attributes.group) ? mask : mode);
-  if (MUTANT("M3700", "an ACL grants more than its mask")) mask = kAllAclRights;
   bool has_group = false;
   for (const AclEntry& entry : attributes.protection.acl.entries) {
     if (entry.tag == AclTag::kUser) {

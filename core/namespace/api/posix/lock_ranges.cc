@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::metadata {
 namespace {
 
@@ -23,8 +21,6 @@ bool has_same_owner(const FileLock& one, const FileLock& other) {
 
 bool locks_conflict(const FileLock& held, const FileLock& wanted) {
   if (wanted.type == LockType::kUnlocked || has_same_owner(held, wanted)) return false;
-  if (held.owner == wanted.owner && MUTANT("M510", "equal lock owners of two mounts are one owner"))
-    return false;
   return held.whole == wanted.whole && share_bytes(held, wanted) &&
          std::max(held.type, wanted.type) == LockType::kExclusive;
 }
@@ -49,8 +45,6 @@ std::vector<FileLock> with_lock(const std::vector<FileLock>& locks, FileLock wan
       joined.last = std::max(joined.last, lock.last);
     } else {
       if (lock.first < wanted.first) out.emplace_back(lock).last = wanted.first - 1;
-      if (lock.first < wanted.first && MUTANT("M3602", "a lock that is split loses its upper part"))
-        continue;
       if (lock.last > wanted.last) out.emplace_back(lock).first = wanted.last + 1;
     }
   }

@@ -7,7 +7,6 @@
 #include <ranges>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::metadata {
@@ -56,9 +55,7 @@ Result<KeepRules> parse_keep_rules(std::string_view text) {
 
 std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const WallTime> taken,
                                     WallTime trusted) {
-  std::vector<bool> stays(
-      taken.size(),
-      rules.empty() && !MUTANT("M4600", "a schedule without retention deletes snapshots"));
+  std::vector<bool> stays(taken.size(), rules.empty());
   for (const KeepRule& rule : rules) {
     std::set<int64_t> confirmed;
     std::set<int64_t> doubtful;
@@ -74,9 +71,7 @@ std::vector<size_t> expired_indexes(const KeepRules& rules, std::span<const Wall
   }
   std::vector<size_t> out;
   for (size_t i = 0; i + 1 < taken.size(); ++i)
-    if (!stays[i] &&
-        (taken[i] <= trusted || !MUTANT("M7688", "a snapshot with a future date is never deleted")))
-      out.push_back(i);
+    if (!stays[i]) out.push_back(i);
   return out;
 }
 

@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
@@ -182,9 +181,7 @@ void promise_to_appenders(const Tables& tables, Target& target, std::string_view
 // In a watched bucket, appends give their event when the leader finishes the file.
 void defer_append_event(const Tables& tables, const EntryContext& entry, Target& target,
                         std::string_view path) {
-  if (!KeyEvents(tables, entry, path).is_watched() ||
-      MUTANT("M7961", "appends give their event too early or never"))
-    return;
+  if (!KeyEvents(tables, entry, path).is_watched()) return;
   target.row.posix.writer = kAppendWriter;
   target.row.posix.place = {target.place.parent(), std::string(target.place.name)};
 }

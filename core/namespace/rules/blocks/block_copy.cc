@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -64,11 +63,8 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
 FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& copy) {
   if (outdated_) drop_file(tables_, entry_, slot_of(outdated_->home), *outdated_);
   const FileHandle file = upload_ ? *upload_ : allocate_file(tables_, home, name);
-  const size_t first = upload_ && MUTANT("M440", "a later step of a copy begins one block too far")
-                           ? begin_ + 1
-                           : begin_;
-  for (size_t i = first; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);
-  for (size_t i = first; i < end_; ++i) {
+  for (size_t i = begin_; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);
+  for (size_t i = begin_; i < end_; ++i) {
     note_packed(tables_, file, copy, row_.extents[i].block, true);
     note_copied(tables_, source_, row_.extents[i].block);
   }

@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
@@ -157,9 +156,7 @@ void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
        tree = tables.local().next_removal(*tree, true)) {
     const key::Parsed row = *key::parse(*tree);
     const InodeId directory(key::outbox_id_of(row.tail));
-    if (!has_no_names(tables, directory) &&
-        !MUTANT("M404", "a shared directory is erased before all sweeps"))
-      continue;
+    if (!has_no_names(tables, directory)) continue;
     tables.erase_directory(directory);
     // A tree that was removed before the first split has this row in its parent's slot.
     tables.erase(key::outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value));
@@ -224,7 +221,6 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
     tables.put(deleted.block, *block);
     return;
   }
-  if (MUTANT("M105", "deduplication reuses a block that is garbage")) forget_block(tables, *block);
   tables.erase(key::block(deleted.block));
   tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
@@ -257,8 +253,7 @@ void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const 
 // The writers of an open block must not go on, and its readers keep all acknowledged records.
 void keep_for_readers(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
                       Waste waste) {
-  const bool seals = has_cluster_version(tables, kNeededDataVersion) &&
-                     !MUTANT("M8401", "an open file loses its open block with its name");
+  const bool seals = has_cluster_version(tables, kNeededDataVersion);
   if (row.unsealed() && !seals) {
     release_extents(tables, entry, file.file, {row.extents.back()}, ReferredBlocks({}), waste);
     row.extents.pop_back();
@@ -275,10 +270,7 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
   if (block.shared) {
     tables.erase(key::referrer(id, file));
     // Looked at inside the entry: a copy of the file may have been made since anybody counted.
-    if (has_referrers(tables, id) &&
-        !MUTANT("M23", "a block is garbage though a copy refers to it"))
-      return;
-    if (block.is_garbage()) return;  // only by the planted bug
+    if (has_referrers(tables, id)) return;
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
   if (!hold_for_snapshots(tables, entry, id, block, waste))
@@ -290,7 +282,7 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
 void make_garbage(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block,
                   Waste waste) {
   block.state = BlockState::kGarbage;
-  if (!MUTANT("M105")) forget_block(tables, block);
+  forget_block(tables, block);
   if (block.append) give_up_next(tables, *block.append);
   forget_formers(block);
   tables.put(id, block);
@@ -325,14 +317,11 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   if (row->holds) return end_hold(tables, entry, file, *row);
   if (row->state == FileState::kPublished && tables.settings().serves_mounts) {
     if (survives_by_link(tables, entry, file, *row)) return;
-    row->posix.lingers =
-        !row->pack && !MUTANT("M511", "a newly opened file is dropped with its name");
+    row->posix.lingers = !row->pack;
     row->posix.place.reset();
     row->posix.changed = entry.wall;
   }
-  row->awaits_readers =
-      row->posix.lingers ||
-      (tables.is_pinned(file) && !MUTANT("M475", "a pinned file is dropped like any other"));
+  row->awaits_readers = row->posix.lingers || tables.is_pinned(file);
   if (row->awaits_readers) {
     row->state = FileState::kDropped;
     return keep_for_readers(tables, entry, file, *std::move(row), waste);
@@ -420,7 +409,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
     // refers to is never deleted.
     if (is_stale(StaleWork::kDeletionOrder, !block || block->state != BlockState::kGarbage))
       continue;
-    if (has_referrers(tables, id) && !MUTANT("M23")) continue;
+    if (has_referrers(tables, id)) continue;
     block->state = BlockState::kOrdered;
     tables.put(id, *block);
   }

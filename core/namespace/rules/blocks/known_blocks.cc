@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -16,7 +15,7 @@ namespace {
 
 // Whoever is told that a put is done may rely on its full width, so none of it may be in doubt.
 bool is_whole(const Tables& tables, const BlockRow& block) {
-  return (block.state == BlockState::kSealed || MUTANT("M105")) &&
+  return block.state == BlockState::kSealed &&
          std::ranges::all_of(block.shards, [&](const ShardRow& shard) {
            const auto* node = tables.map().find(shard.node);
            return shard.durable && node != nullptr && node->state == placement::NodeState::kLive;
@@ -63,7 +62,7 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
   const auto known = tables.known(volume, asked.digest);
   if (!known) return BlockId(0);
   const auto block = tables.block(known->block);
-  const bool in_use = block.has_value() && (!block->is_garbage() || MUTANT("M105"));
+  const bool in_use = block.has_value() && !block->is_garbage();
   CHECK(in_use, "block {} is known and gone", known->block);
   const bool same = block->length == asked.length;
   return same && serves(tables, *block, row.policy, row.cell_bytes) ? known->block : BlockId(0);
@@ -71,7 +70,7 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
 
 }  // namespace
 
-// The bound ends the walk when a planted bug has made a loop.
+// The bound ends the walk if damaged rows form a loop.
 InodeId volume_of(const Tables& tables, InodeId directory) {
   for (uint64_t steps = 0;
        directory && steps <= tables.unguarded().counters().directories +

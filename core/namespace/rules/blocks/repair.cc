@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/recoded_generation.h"
@@ -19,8 +18,7 @@ Result<BlockRow> repairable_block_row(const Tables& tables, const CommitRepair& 
   }
   const bool same = row->state == BlockState::kSealed && !row->has_log() &&
                     row->generation == operation.generation &&
-                    (row->placement_version == operation.placement ||
-                     MUTANT("M19", "a repair commits over a changed placement"));
+                    row->placement_version == operation.placement;
   if (!is_stale(StaleWork::kRepair, !same)) return *std::move(row);
   return fail(Code::kPrecondition,
               "block {} has changed since its repair began: it is at generation {}, placement {}",

@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/stand_ins.h"
 #include "core/namespace/rules/blocks/block_copy.h"
@@ -205,7 +204,7 @@ Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit)
     if (!shard.lost) shard.durable = true;  // its server says when it is sound again
     shard.checksum = durable.checksum;
   }
-  const uint32_t needed = MUTANT("M17") ? block.policy.data_shards() : block.policy.min_shards();
+  const uint32_t needed = block.policy.min_shards();
   if (block.durable_shards() + block.lost_shards() < needed) {
     return fail(Code::kPrecondition,
                 "only {1} shards of block {0} are stored safely; {2} needs {3}", commit.block,
@@ -293,8 +292,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
   TRY(to,
       Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, operation.object));
   if (auto refusal = to.refusal()) return *std::move(refusal);
-  if (!operation.encrypted && !to.layout().encryption_key.empty() &&
-      !MUTANT("M255", "a plain upload begins in an encrypted directory"))
+  if (!operation.encrypted && !to.layout().encryption_key.empty())
     return unencrypted_put_error(to.path());
   if (!can_add_lease(tables, LeaseKind::kUpload)) {
     return fail(Code::kUnavailable,

@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/cluster/cluster.h"
@@ -174,7 +173,7 @@ std::string sealing(const ImportedRow& row) {
   const auto key = key::parse(row.key);
   if (key->tag != Tag::kBlock || !peek_append(row.value)) return row.value;
   auto block = decode<BlockRow>(row.value);
-  if (!block->unsealed() || MUTANT("M479", "an import leaves append blocks open")) return row.value;
+  if (!block->unsealed()) return row.value;
   block->state = BlockState::kSealing;
   block->append->epoch = block->append->epoch.next();
   return encode(*block);
@@ -278,7 +277,6 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   row.former_inline_bytes =
       operation.former_inline_bytes > operation.inline_bytes ? operation.former_inline_bytes : 0;
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
-  if (MUTANT("M480", "an import turns the trash off")) settings.trash_seconds = 0;
   settings.strategy = operation.strategy;
   settings.refuses_stand_ins =
       operation.refuses_stand_ins && settings.cluster_version >= kAgingVersion;

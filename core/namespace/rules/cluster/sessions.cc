@@ -1,7 +1,6 @@
 #include "core/namespace/rules/cluster/sessions.h"
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/store/access/session_rows.h"
@@ -63,7 +62,7 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
 }  // namespace
 
 bool serves(const SessionRow& session, const Command& command) {
-  if (!command.clearance || MUTANT("M221", "a session serves any key")) return true;
+  if (!command.clearance) return true;
   if (session.holder == 0) return command.clearance->adopts;
   return session.holder == command.clearance->holder;
 }
@@ -80,9 +79,7 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
                            .results = 0,
                            .holder = entry.holder};
   tables.put(client, session);
-  const uint32_t inline_bytes = MUTANT("M301", "new clients get the old inline size")
-                                    ? settings.inline_bytes_accepted()
-                                    : settings.settings.inline_bytes;
+  const uint32_t inline_bytes = settings.settings.inline_bytes;
   return ClientRegistered{.client = client, .epoch = session.epoch, .inline_bytes = inline_bytes};
 }
 

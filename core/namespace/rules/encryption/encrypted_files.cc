@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/objects/key_place.h"
@@ -83,8 +82,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               std::string_view path) {
   if (!key) {
     const bool refused = stored_bytes > 0 && !layout.encryption_key.empty();
-    if (refused && !MUTANT("M251", "a plain put commits in an encrypted directory"))
-      return unencrypted_put_error(path);
+    if (refused) return unencrypted_put_error(path);
     return PutBytes{.length = stored_bytes, .segments = {}};
   }
   const auto length = plain_bytes_of(stored_bytes);
@@ -97,9 +95,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
 
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
-  if (layout.encryption_key.empty() || !row.has_plain_bytes() ||
-      MUTANT("M252", "a plain file enters an encrypted directory"))
-    return {};
+  if (layout.encryption_key.empty() || !row.has_plain_bytes()) return {};
   return unencrypted_file_error(path);
 }
 
@@ -113,9 +109,7 @@ Result<> check_encrypted_move(const Tables& tables, const Rename& operation, con
   const DentryRow& moved = *from.entry;
   if (moved.kind == EntryKind::kDirectory)
     TRY_VOID(check_tree_is_encrypted(tables, moved.id, operation.from));
-  if (!from.layout.encryption_key.empty() &&
-      (!strict || moved.kind == EntryKind::kDirectory ||
-       MUTANT("M387", "a plain file moves between encrypted directories")))
+  if (!from.layout.encryption_key.empty() && (!strict || moved.kind == EntryKind::kDirectory))
     return {};
   if (moved.removed && moved.removed->path == operation.to) return {};
   if (moved.kind == EntryKind::kFile)
@@ -129,9 +123,7 @@ Result<> check_encrypted_move(const Tables& tables, const Rename& operation, con
 
 Result<> check_plain_appends(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
-  if (row.pack || (layout.encryption_key.empty() && row.segments.empty()) ||
-      MUTANT("M253", "records are appended in an encrypted directory"))
-    return {};
+  if (row.pack || (layout.encryption_key.empty() && row.segments.empty())) return {};
   return fail(Code::kPrecondition,
               "records cannot be appended to {}: it is encrypted, or its directory is, and the "
               "place of a record is chosen too late for encryption. Use an unencrypted directory",
@@ -173,8 +165,6 @@ uint64_t truncate_segments(FileRow& row, uint64_t length) {
   while (kept == 0 || length > 0) {
     Segment& segment = row.segments[kept++];
     segment.length = std::min(segment.length, length);
-    if (MUTANT("M254", "a truncation cuts into an encrypted frame"))
-      segment.written = segment.length;
     length -= segment.length;
     stored += segment.stored_bytes();
   }

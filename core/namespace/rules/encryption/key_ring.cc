@@ -4,7 +4,6 @@
 #include <ranges>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/key_names.h"
 #include "core/namespace/api/path.h"
@@ -37,10 +36,6 @@ std::vector<RingKey> key_ring(const Tables& tables) {
 
 Result<RingKey> current_key(const Tables& tables, std::string_view name) {
   const auto ring = key_ring(tables);
-  const auto oldest = MUTANT("M383", "the leader grants the oldest version of a key")
-                          ? std::ranges::find(ring, name, &RingKey::name)
-                          : ring.end();
-  if (oldest != ring.end()) return *oldest;
   for (const RingKey& key : ring | std::views::reverse)
     if (key.name == name) return key;
   return no_such_key(name);
@@ -79,8 +74,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeKeyRing& o
   const bool keeps_all =
       keys.size() >= old.size() && std::equal(old.begin(), old.end(), keys.begin(), is_same_key);
   const uint64_t master = old.empty() ? 0 : old.front().master;
-  if ((!keeps_all && !MUTANT("M250", "a change of the key ring may replace a key")) ||
-      operation.from_master != master)
+  if (!keeps_all || operation.from_master != master)
     return fail(Code::kPrecondition, "the key ring was changed meanwhile; try again");
   for (const RingKey& key : keys) tables.store().write(key::ring_key(key.id), encode(key));
   return Done{};

@@ -1,6 +1,5 @@
 #include "core/namespace/rules/encryption/rewrites.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -42,15 +41,13 @@ Result<RewrittenFile> rewritten_version(const Tables& tables, const ObjectName& 
 Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& entry,
                                      const PlaceWanted& wanted,
                                      const std::optional<ObjectWrite>& object) {
-  if (entry.asker != nullptr && !MUTANT("M391", "a user may rewrite a file"))
+  if (entry.asker != nullptr)
     return fail(Code::kDenied, "user {} may not encrypt existing files; ask an administrator",
                 shown(entry.asker->user));
   TRY(found,
       object ? rewritten_version(tables, object->name) : rewritten_at(tables, entry, wanted.path));
   const Version& old = found.old;
-  if ((is_stale(StaleWork::kEncryption, old.file_version() != wanted.version) &&
-       !MUTANT("M384", "a rewrite replaces a file that was changed meanwhile")) ||
-      old.row.unsealed())
+  if (is_stale(StaleWork::kEncryption, old.file_version() != wanted.version) || old.row.unsealed())
     return changed_during_rewrite(wanted.path);
   TRY_VOID(check_ordinary_file(old.row, wanted.path, "encrypted in place"));
   if (old.row.posix.claims > 0)
@@ -69,8 +66,7 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
   row.modified = old.row.modified;
   row.attributes = old.row.attributes;
   // Store the old ETag explicitly: the default ETag derives from the file id, which changes.
-  if (row.attributes.labels.size() < limits::kObjectLabelsMax &&
-      !MUTANT("M385", "a rewrite changes the ETag"))
+  if (row.attributes.labels.size() < limits::kObjectLabelsMax)
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, old.etag());
   DentryRow dentry = old.dentry;
   dentry.id = file.file;

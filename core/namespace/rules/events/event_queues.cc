@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
@@ -130,8 +129,7 @@ bool has_taken_effect(const Response& response) {
   if (!response) return false;
   if (const auto* changed = std::get_if<InodeChanged>(&*response))
     return changed->obstacle == Obstacle::kNone;
-  if (std::holds_alternative<Unfinished>(*response))
-    return MUTANT("M7860", "an undone attempt keeps its event");
+  if (std::holds_alternative<Unfinished>(*response)) return false;
   return !std::holds_alternative<Elsewhere>(*response);
 }
 
@@ -272,8 +270,7 @@ Result<EventPage> read_events(const Tables& tables, const Asker* asker, const Ev
   const uint64_t after =
       std::max(continues ? query.after : 0, id.feed == 0 ? queue.head.delivered : 0);
   page.through = std::max(after, queue.head.erased);
-  if ((query.feed != 0 && !continues) ||
-      (after < page.through && !MUTANT("M7863", "an overflow of events is silent")))
+  if ((query.feed != 0 && !continues) || after < page.through)
     page.events.push_back({.number = page.through, .bucket = query.bucket, .key = query.prefix});
   const uint64_t end = std::min(page.last, page.through + std::min(query.limit, kEventsPerPage));
   size_t bytes = 0;

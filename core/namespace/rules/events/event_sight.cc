@@ -1,6 +1,5 @@
 #include "core/namespace/rules/events/event_sight.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/rules/tree/permissions.h"
 
@@ -89,8 +88,7 @@ bool EventSight::may_list_prefix() {
 }
 
 EventSight::Verdict EventSight::judge(std::string_view key, const std::optional<PathRights>& then) {
-  if (asker_ == nullptr || MUTANT("M8203", "a watcher sees names that a listing refuses"))
-    return Verdict::kShown;
+  if (asker_ == nullptr) return Verdict::kShown;
   if (then)
     for (const ClosedDirectory& closed : *then)
       if (!admits(closed.rights, closed.depth)) return Verdict::kHidden;

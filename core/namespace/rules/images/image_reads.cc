@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/labels.h"
@@ -92,8 +91,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
 
   Labels& labels = row.attributes.labels;
   erase_label(labels, LabelKind::kXattr, kRestoredLabel);
-  if (!version.is_marker() && !MUTANT("M4705", "a restored file gets another ETag"))
-    set_label(labels, LabelKind::kHeader, kEtagLabel, version.etag());
+  if (!version.is_marker()) set_label(labels, LabelKind::kHeader, kEtagLabel, version.etag());
   if (const auto retention = retention_of(labels))
     set_label(labels, LabelKind::kXattr, kRetentionLabel,
               RetentionLabel{.mode = retention->mode, .until = retention->until}.label().value);

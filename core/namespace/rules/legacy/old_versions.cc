@@ -1,6 +1,5 @@
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -112,10 +111,7 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
     // A successor that seems older was written outside S3 with a chosen mtime, so use the present.
     const bool known = successor.nanoseconds >= row.modified.nanoseconds;
     version->dentry.noncurrent_since = known ? successor : entry.wall;
-    const uint64_t at = MUTANT("M176", "the upgrade reverses the order of noncurrent versions")
-                            ? moved + 1
-                            : sequence;
-    link_noncurrent(tables, place, version->dentry, version->id(), at);
+    link_noncurrent(tables, place, version->dentry, version->id(), sequence);
     successor = row.modified;
   }
   OldVersionsPath way{.directories = {place.bucket()}, .names = {}};

@@ -1,6 +1,5 @@
 #include "core/namespace/rules/objects/buckets.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -79,8 +78,7 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteBucket& op
   uint64_t of_uploads = 0;
   for (const DentryRow& uploads : uploads_directories(tables, bucket.id))
     of_uploads += use_of(tables, uploads).keys;
-  const bool has_versions =
-      use.versions > 0 && !MUTANT("M180", "a bucket with only noncurrent versions can be deleted");
+  const bool has_versions = use.versions > 0;
   if (has_versions || use.keys > of_uploads) return refused(ObjectOutcome::kBucketNotEmpty);
   const std::string& name = operation.bucket.name;
   TRY_VOID(check_unlocked(tables, entry, tables.dentry(kRootDirectory, name), name));

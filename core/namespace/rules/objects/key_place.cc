@@ -1,6 +1,5 @@
 #include "core/namespace/rules/objects/key_place.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -38,7 +37,7 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
                             row.attributes.protection != inherited.protection ||
                             std::ranges::any_of(row.attributes.labels, of_user);
   if (has_admission(tables) && has_label(row.attributes.labels, kGivenLabel)) return false;
-  return !has_settings || MUTANT("M170", "a quota's directory is removed with its last key");
+  return !has_settings;
 }
 
 // Proves from local rows that a directory which spans metadata groups is not empty, to avoid asking
@@ -145,10 +144,6 @@ void make_parent_directories(Tables& tables, const EntryContext& entry, KeyPlace
     tables.put(id, row);
     tables.put(parent, name, name_of_directory(id));
     if (!file) continue;
-    if (MUTANT("M111", "a file is dropped when its name becomes a prefix")) {
-      drop_file(tables, entry, slot_of(parent), file->file());
-      continue;
-    }
     tables.put(id, kOwnObject, *file);
     note_own_object(tables, id, kOwnObject);
   }

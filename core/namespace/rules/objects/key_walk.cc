@@ -1,6 +1,5 @@
 #include "core/namespace/rules/objects/key_walk.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
@@ -69,9 +68,7 @@ void KeyWalk::enter(const Lookahead& directory) {
       Lookahead stream = directory;
       stream.sign = sign;
       stream.beginning = beginning;
-      if (beginning.empty() && sign != kVersionSign &&
-          !MUTANT("M186", "a listing misses directories with shorter names"))
-        add_shorter_names(stream);
+      if (beginning.empty() && sign != kVersionSign) add_shorter_names(stream);
       std::string from = first_wanted(stream);
       advance_stream(std::move(stream), std::move(from));
     }

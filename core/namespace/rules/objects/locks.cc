@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <tuple>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -129,10 +128,7 @@ Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
   }
   const auto retention = retention_of(labels);
   const int64_t left = seconds_retained(tables, entry, retention);
-  if (left == 0 ||
-      (bypass && (retention->mode == RetentionMode::kGovernance ||
-                  MUTANT("M187", "the bypass of governance lifts a compliance retention"))))
-    return {};
+  if (left == 0 || (bypass && retention->mode == RetentionMode::kGovernance)) return {};
   return fail(Code::kDenied, "{} is locked by a {} retention; wait {} seconds, until that ends",
               shown(path), retention_mode_name(retention->mode), left);
 }
@@ -211,7 +207,7 @@ std::optional<int64_t> corrected_retention_date(const Tables& tables, const File
   const auto label = retention_of(row.attributes.labels);
   // A date that a client has chosen is never corrected.
   if (!label || label->released || label->mode != given.mode || label->until != given.until ||
-      now.seconds() < 0 || MUTANT("M7682", "a default retention keeps the date of a wrong clock"))
+      now.seconds() < 0)
     return std::nullopt;
   const int64_t first_date = given.started + given.seconds;
   if (given.started <= now.seconds() + kRedatingStepSeconds)

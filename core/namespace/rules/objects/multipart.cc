@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
@@ -81,9 +80,7 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
       return fail(Code::kInvalid, "the parts are not in ascending order");
     const auto dentry = tables.dentry(upload, part_name(named.number));
     if (!dentry || dentry->kind != EntryKind::kFile) return std::nullopt;
-    if (dentry->id != named.file &&
-        !MUTANT("M183", "a completion accepts a part that was replaced"))
-      return std::nullopt;
+    if (dentry->id != named.file) return std::nullopt;
     TRY_VOID(check_unlocked(tables, entry, dentry, operation.to.name.key));
     FileRow part = *tables.file(dentry->file());
     if (!part.content.empty() || part.unsealed() || !part.pieces.empty() ||
@@ -104,7 +101,7 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
     out.parts.emplace_back(dentry->file(), std::move(part.extents));
   }
   TRY_VOID(check_segment_count(out.row));
-  if (out.row.length() != operation.length && !MUTANT("M183")) return std::nullopt;
+  if (out.row.length() != operation.length) return std::nullopt;
   return out;
 }
 
@@ -112,8 +109,7 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
 
 std::vector<DentryRow> uploads_directories(const Tables& tables, InodeId bucket) {
   std::vector<DentryRow> out;
-  if (!has_numbered_directories(tables) ||
-      MUTANT("M435", "a striped bucket's uploads are overlooked")) {
+  if (!has_numbered_directories(tables)) {
     if (const auto only = tables.dentry(bucket, kUploads)) out.push_back(*only);
     return out;
   }
@@ -195,8 +191,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
   }
   for (const Extent& extent : joined->row.extents)
     note_packed(tables, file, joined->row, extent.block);
-  if (!MUTANT("M184", "a completion leaves its multipart upload open"))
-    end_upload(tables, entry, bucket, write->upload);
+  end_upload(tables, entry, bucket, write->upload);
   return to.link(tables, entry, file, std::move(joined->row));
 }
 

@@ -1,6 +1,5 @@
 #include "core/namespace/rules/objects/native.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/events/key_events.h"
@@ -211,9 +210,7 @@ std::optional<Response> remove_versioned(Tables& tables, const EntryContext& ent
                                          const Remove& operation, const Resolved& target) {
   const bool directory = target.entry && target.entry->kind == EntryKind::kDirectory;
   auto place = versioned_place(tables, operation.path, directory);
-  if (!place || (directory && operation.keep) ||
-      (!directory && MUTANT("M185", "a native rm makes no delete marker")))
-    return std::nullopt;
+  if (!place || (directory && operation.keep)) return std::nullopt;
   return answered(directory ? remove_directory(tables, entry, operation, target, *place)
                             : remove_file(tables, entry, operation, target, *place));
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -114,8 +113,7 @@ bool forget_upload(std::string_view from, FileRow& row) {
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
   std::erase_if(row.attributes.labels, describes_content);
-  if (!MUTANT("M3702", "a file capability survives a write"))
-    row.attributes.protection.drop_capability();
+  row.attributes.protection.drop_capability();
 }
 
 }  // namespace dogfs::metadata

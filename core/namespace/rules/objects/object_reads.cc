@@ -1,6 +1,5 @@
 #include "core/namespace/rules/objects/object_reads.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/encryption/key_ring.h"

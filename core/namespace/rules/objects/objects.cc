@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -60,7 +59,7 @@ Response delete_version(Tables& tables, const EntryContext& entry, const DeleteO
                         NamedVersion& found) {
   if (!found.version) return ObjectChanged{.version = operation.name.version};
   const Version& version = *found.version;
-  if (!version.is_directory() && !MUTANT("M181", "a delete of a version ignores its lock"))
+  if (!version.is_directory())
     TRY_VOID(check_unlocked(tables, entry, version.dentry, operation.name.key,
                             operation.bypass_governance));
   TRY_VOID(check_not_awaiting_retention(tables, found.place.bucket(), version.row,
@@ -80,7 +79,7 @@ Result<bool> move_object_to_trash(Tables& tables, const EntryContext& entry, con
   if (current.name == kOwnObject) path.append("/").append(kOwnObject);
   TRY(target, resolve(tables, path));
   TRY(kept, goes_to_trash(tables, target));
-  if (!kept || MUTANT("M182", "a delete through S3 skips the trash")) return false;
+  if (!kept) return false;
   move_to_trash(tables, entry, target, path);
   return true;
 }

@@ -1,7 +1,6 @@
 #include "core/namespace/rules/objects/request_checks.h"
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/key_ring.h"
@@ -64,8 +63,7 @@ FoundBucket find_bucket(const Tables& tables, const BucketName& name) {
   const auto found = possible ? tables.dentry(kRootDirectory, name.name) : std::nullopt;
   if (!found || found->kind != EntryKind::kDirectory) return {ObjectOutcome::kNoSuchBucket};
   const bool stale = name.stamp != 0 && name.stamp != bucket_stamp(tables, found->id);
-  if (stale && !MUTANT("M177", "a request uses its bucket's old settings"))
-    return {ObjectOutcome::kStale};
+  if (stale) return {ObjectOutcome::kStale};
   return {ObjectOutcome::kDone, found->id};
 }
 
@@ -87,8 +85,7 @@ ObjectOutcome check_conditions(const VersionHistory& history, const ObjectCondit
   const std::string etag = version.etag();
   const bool hold =
       (conditions.match.empty() || names_etag(conditions.match, etag)) &&
-      (!names_etag(conditions.none_match, etag) ||
-       MUTANT("M110", "If-None-Match of a write is ignored")) &&
+      !names_etag(conditions.none_match, etag) &&
       conditions.length.value_or(version.row.shown_length()) == version.row.shown_length() &&
       conditions.modified.value_or(version.row.modified).seconds() ==
           version.row.modified.seconds() &&
@@ -102,8 +99,7 @@ ObjectOutcome check_write(const Tables& tables, const KeyPlace& place, const Obj
   const auto latest = history.latest();
   if (check_precondition(write.name, latest) != ObjectOutcome::kDone) return ObjectOutcome::kStale;
   if (latest && latest->is_current()) return check_conditions(history, write.conditions, *latest);
-  const bool needs_object = !write.conditions.match.empty() &&
-                            !(latest && MUTANT("M178", "If-Match passes on a delete marker"));
+  const bool needs_object = !write.conditions.match.empty();
   return needs_object ? ObjectOutcome::kNoSuchKey : ObjectOutcome::kDone;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/events/key_events.h"
@@ -40,8 +39,7 @@ uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
 }
 
 void promise_retention(const Tables& tables, InodeId directory, FileRow& row) {
-  if (!fixes_protection(tables) || row.posix.writer == 0 || retention_of(row.attributes.labels) ||
-      MUTANT("M7680", "an unfinished version loses its retention with the bucket's default"))
+  if (!fixes_protection(tables) || row.posix.writer == 0 || retention_of(row.attributes.labels))
     return;
   row.posix.default_retention = due_retention(bucket_above(tables, directory), row);
 }
@@ -50,18 +48,13 @@ bool changes_protected_date(const Tables& tables, const FileRow& row,
                             std::optional<WallTime> modified, uint64_t writer) {
   if (!fixes_protection(tables) || modified.value_or(row.modified) == row.modified) return false;
   const bool is_promised = row.posix.default_retention.is_promised() && row.posix.writer != writer;
-  return (is_promised || counts_as_locked(row.attributes.labels)) &&
-         !MUTANT("M7681", "a locked version gets another date");
+  return is_promised || counts_as_locked(row.attributes.labels);
 }
 
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
                     FileRow& row) {
   if (!has_admission(tables) || row.posix.writer == 0) return;
-  if (row.posix.writer == kAppendWriter ||
-      !MUTANT("M3002", "a mount's version escapes the default retention"))
-    add_default_retention(tables, entry, bucket_above(tables, directory), row);
-  else
-    row.posix.default_retention = {};
+  add_default_retention(tables, entry, bucket_above(tables, directory), row);
   row.posix.writer = 0;
   tables.resize(directory, file, row);
 }

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/key_page.h"
@@ -52,7 +51,6 @@ class UploadReader {
     for (const auto& [head, uploads] : heads_) {
       if (head != key) break;
       add_uploads(uploads, key, out);
-      if (MUTANT("M436", "a key's uploads are sought in one directory")) break;
     }
     return out;
   }

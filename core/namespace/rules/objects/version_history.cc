@@ -3,7 +3,6 @@
 #include <charconv>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/store/access/object_rows.h"
@@ -59,8 +58,6 @@ std::string Version::id() const {
 // Clients take 32 hex digits for an MD5, so a made-up ETag has a dash.
 std::string Version::etag() const {
   if (auto own = find_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel)) return *own;
-  if (row.appends == 0 && MUTANT("M3402", "the ETag of a written file ignores overwrites"))
-    return fmt::format("{:x}-{}", file_version().file.value, row.length() + 1);
   if (row.appends == 0) return fmt::format("{:x}-{}", file_version().file.value, row.changes + 1);
   // Sealing a block changes no byte, so `changes` must not count here.
   return etag_at_length(fmt::format("{:016x}{:08x}{:014}", dentry.id.value, row.cuts, 0),
@@ -173,7 +170,6 @@ std::optional<Version> VersionHistory::first_behind(std::string_view id) const {
     auto version = find(next);
     return version ? version : first_behind(last);
   }
-  if (MUTANT("M171", "a page skips the versions after a deleted version")) return std::nullopt;
   const uint64_t sequence = sequence_of_id(id);
   auto version = current();
   if (version && (sequence == 0 || sequence_of_id(version->id()) < sequence)) return version;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -43,9 +42,7 @@ void add_noncurrent(Tables& tables, const EntryContext& entry, const KeyPlace& p
   const uint64_t own = sequence_of_id(id);
   const bool fits = own > last && own <= sequence_of_entry(tables, entry);
   DentryRow dentry = name_of_file(version.dentry.file());
-  dentry.noncurrent_since = MUTANT("M172", "a noncurrent version ages from its creation")
-                                ? version.row.modified
-                                : entry.wall;
+  dentry.noncurrent_since = entry.wall;
   link_noncurrent(tables, place, std::move(dentry), id, fits ? own : last + 1);
 }
 
@@ -97,9 +94,7 @@ std::string unused_id(const Tables& tables, const EntryContext& entry,
 
 // Replaces a hard-linked version by a copy, so that the other links cannot modify the version.
 void separate_from_links(Tables& tables, const EntryContext& entry, Version& version) {
-  if (!has_admission(tables) || !version.row.posix.is_linked() ||
-      MUTANT("M3003", "a hard link changes a noncurrent version"))
-    return;
+  if (!has_admission(tables) || !version.row.posix.is_linked()) return;
   NewVersion copy =
       share_bytes(tables, version.resolve_hard_link(tables), version.directory, version.name);
   set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, version.etag());
@@ -161,9 +156,6 @@ bool gets_null_version_id(const KeyPlace& place, std::string_view id) {
 }
 
 bool stays_as_noncurrent(const KeyPlace& place, const Version& current, std::string_view id) {
-  if (place.versioning == Versioning::kSuspended &&
-      MUTANT("M173", "suspended versioning overwrites a version with an id"))
-    return false;
   return place.keeps_versions() &&
          !(gets_null_version_id(place, id) && current.id() == kNullVersion);
 }
@@ -191,7 +183,7 @@ ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& p
   Labels& labels = version.row.attributes.labels;
   erase_label(labels, LabelKind::kXattr, kMarkerLabel);
   set_version_id(labels, id);
-  if (version.lockable && !MUTANT("M174", "a new version gets no default retention"))
+  if (version.lockable)
     add_default_retention(tables, entry, tables.bucket(place.bucket()), version.row);
   promise_retention(tables, place.bucket(), version.row);
   tables.put(version.file, version.row);
@@ -226,9 +218,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
   destroy_version(tables, entry, place, version);
   const VersionHistory history(tables, place);
   const auto next = history.current() ? std::nullopt : history.newest_noncurrent();
-  if (!next || next->is_marker() ||
-      (version.is_marker() && MUTANT("M175", "removing a delete marker restores no version")))
-    return;
+  if (!next || next->is_marker()) return;
   unlink_name(tables, next->directory, next->name, next->dentry);
   make_parent_directories(tables, entry, place);
   link_current(tables, place, next->dentry.file());

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/rewriting/moves.h"
@@ -60,9 +59,6 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
       kept.extents += share.extents;
       is_split = is_split || share.bytes < row.length;
     }
-    if (is_split && !row.shared && !block.had.empty() &&
-        MUTANT("M500", "a block that a write has split is freed"))
-      kept = {};
     // A block that moves whole needs no back-reference, unless a snapshot copy must find its owner.
     if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split &&
         !tables.local().snapshots().any())
@@ -71,9 +67,7 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     for (const auto& [holder, share] : block.had)
       if (kept.extents == 0 || (row.shared && !block.has.contains(holder)))
         release_extents(tables, entry, holder.file, {{.block = id}}, ReferredBlocks({}), waste);
-    if (kept.extents == 0 || !is_split || row.pack ||
-        MUTANT("M3400", "a mostly overwritten block is never compacted"))
-      continue;
+    if (kept.extents == 0 || !is_split || row.pack) continue;
     if (row.append || !count_live_bytes(tables, id, {}))
       note_truncated_block(tables, id, block.has.begin()->first);
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
@@ -78,9 +77,8 @@ Result<InodeChanged> lock_file(Tables& tables, const EntryContext& entry,
   if (locks != row.posix.locks || keeps_lapsed_locks(tables)) {
     row.posix.locks = std::move(locks);
     if (keeps_lapsed_locks(tables)) ++row.posix.lock_changes;
-    if (!MUTANT("M3603", "a lock is regained although another owner had it"))
-      std::erase_if(row.posix.lapsed_locks,
-                    [&](const FileLock& lapsed) { return locks_conflict(lapsed, lock); });
+    std::erase_if(row.posix.lapsed_locks,
+                  [&](const FileLock& lapsed) { return locks_conflict(lapsed, lock); });
     tables.put(operation.file, row);
   }
   return InodeChanged{.status = status_of(operation.file, row), .copied = row.posix.lock_changes};

@@ -2,7 +2,6 @@
 
 #include <ranges>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/objects/key_place.h"
@@ -40,13 +39,10 @@ void follow_link(const Tables& tables, Resolved& place) {
 }
 
 bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  if (!row.posix.is_linked() ||
-      (!row.posix.link && MUTANT("M508", "a linked file is dropped with its first name")))
-    return false;
+  if (!row.posix.is_linked()) return false;
   const bool was_first = !row.posix.link;
   FileHandle link = was_first ? row.posix.links.back() : file;
-  if (was_first && !MUTANT("M7686", "a link in the trash inherits the bytes of a live file"))
-    link = newest_live_link(tables, row).value_or(link);
+  if (was_first) link = newest_live_link(tables, row).value_or(link);
   if (!was_first) {
     file = row.posix.link->file;
     row = *tables.file(file);
@@ -67,8 +63,7 @@ Response apply(Tables& tables, const EntryContext& /*entry*/, const ChargeLiveLi
     if (!row || row->posix.links.empty() || !is_in_removal(tables, row->posix.place->directory))
       continue;
     const auto link = newest_live_link(tables, *row);
-    if (!link || MUTANT("M7683", "a file with its first name in the trash counts nowhere"))
-      continue;
+    if (!link) continue;
     const NamePlace live = *tables.file(*link)->posix.place;
     point_name_at(tables, *row->posix.place, *link);
     point_name_at(tables, live, file);

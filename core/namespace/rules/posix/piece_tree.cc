@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/store/access/id_allocation.h"
 
@@ -65,8 +64,7 @@ PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
   if (item.opened) return *item.opened;
   const FileHandle span = item.data_range.piece.span;
   const FileRow row = *tables_.file(span);
-  const bool owned = parent.owned && (row.posix.sharers == 1 ||
-                                      MUTANT("M506", "a write changes a span that a copy shares"));
+  const bool owned = parent.owned && row.posix.sharers == 1;
   if (owned) taken_apart_.insert(span);
   item.opened = std::make_unique<Node>(read(span, row, owned));
   return *item.opened;
@@ -74,9 +72,7 @@ PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
 
 void PieceTree::keep_for_pins() {
   std::vector<HeldBytes>& held = row_.posix.held;
-  if (held.empty() || held.back().cuts != row_.cuts ||
-      MUTANT("M507", "a download loses its bytes to a write"))
-    return;
+  if (held.empty() || held.back().cuts != row_.cuts) return;
   const FileRow kept{.state = FileState::kSpan,
                      .policy = row_.policy,
                      .extents = row_.extents,

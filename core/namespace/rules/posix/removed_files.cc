@@ -2,7 +2,6 @@
 
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/store/access/features.h"
@@ -39,7 +38,7 @@ std::vector<InodeId> quotas_of_removed_file(const Tables& tables, const FileRow&
 
 Result<> admit_growth_after_removal(const Tables& tables, const FileRow& row, std::string_view path,
                                     uint64_t length) {
-  if (length <= row.length() || MUTANT("M7685", "a removed file grows beyond its quota")) return {};
+  if (length <= row.length()) return {};
   const bool is_charged = row.posix.claims > 0 && !row.posix.charged_quotas.empty();
   for (const InodeId directory : quotas_of_removed_file(tables, row, path)) {
     const bool is_counted =

@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/posix/claims.h"
 
@@ -48,7 +47,7 @@ bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const F
                  FileRow& row) {
   if (pin_row.lease() == LeaseKind::kClaim) {
     if (--row.posix.claims == 0) row.posix.charged_quotas.clear();
-    if (!MUTANT("M505", "the locks of a dead mount stay")) end_locks(tables, entry, pin, row.posix);
+    end_locks(tables, entry, pin, row.posix);
     return true;
   }
   const auto held = std::ranges::find(row.posix.held, pin_row.cuts - 1, &HeldBytes::cuts);

@@ -1,6 +1,5 @@
 #include "core/namespace/rules/posix/write_payload.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/blocks/uploads.h"
@@ -111,8 +110,7 @@ Result<> WritePayload::find_copied(const Tables& tables, const EntryContext& ent
                                              : needs_key && part.piece.has_bytes();
         // Refuse to share inline bytes, which would bloat the metadata of a large file.
         if (unfit || !part.content.empty()) obstacle_ = Obstacle::kCrossDevice;
-        if (weakest_policy(tables, layout.policy, part.extents) != layout.policy &&
-            !MUTANT("M3001", "a mount's range copy shares weaker blocks"))
+        if (weakest_policy(tables, layout.policy, part.extents) != layout.policy)
           obstacle_ = Obstacle::kCrossDevice;
         weight += part.weight();
         data_ranges_.push_back(std::move(part));

@@ -1,6 +1,5 @@
 #include "core/namespace/rules/posix/writes.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/set_id_bits.h"
@@ -106,8 +105,7 @@ class FileWrite {
     TRY(obstacle, check(out.layout));
     out.obstacle = obstacle;
     if (obstacle != Obstacle::kNone) return out;
-    const bool was_unfinished =
-        row_.posix.writer != 0 && !MUTANT("M7960", "the close of a mount's file gives no event");
+    const bool was_unfinished = row_.posix.writer != 0;
     const bool writes = operation_.bytes && !merges_;
     begin_version();
     if (!merges_) set_attributes();
@@ -137,8 +135,7 @@ class FileWrite {
   bool is_counted() const { return found_.standing != kNameless && !is_noncurrent(); }
 
   Result<Obstacle> check(const WriteLayout& layout) {
-    if (operation_.claim && !holds_claim(tables_, entry_, file_, operation_.claim) &&
-        !MUTANT("M501", "a mount writes after it has lost its claim"))
+    if (operation_.claim && !holds_claim(tables_, entry_, file_, operation_.claim))
       return Obstacle::kClaimLost;
     if (found_.is_stale()) return Obstacle::kStale;
     if (operation_.bytes && operation_.closes && operation_.writer == 0 &&
@@ -231,8 +228,7 @@ class FileWrite {
   // Defragmentation creates no object version, so it must not touch a finished version.
   bool may_merge(uint64_t length) const {
     const ContentChange& change = *operation_.bytes;
-    const bool same = change.merges == content_id_at(file_.file, row_.cuts) ||
-                      MUTANT("M509", "a merge brings back overwritten bytes");
+    const bool same = change.merges == content_id_at(file_.file, row_.cuts);
     return same && length == row_.length() && !change.length && !change.hole &&
            (!key_ || is_own_version_) && !is_noncurrent();
   }
@@ -279,16 +275,14 @@ class FileWrite {
     const bool only_closes = !operation_.bytes && operation_.change == AttributeChange();
     row_.attributes = std::move(attributes_);
     if (!only_closes) {
-      if (!operation_.bytes || !MUTANT("M3401", "a write in place keeps the modification time"))
-        row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
+      row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
       // Programs assume that a file is unchanged while its ctime is, so the ctime must differ.
       const bool repeats = now == before && now.nanoseconds < INT64_MAX;
       row_.posix.changed = WallTime{now.nanoseconds + (repeats ? 1 : 0)};
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
       count_change(tables_, file_, row_);
     }
-    if (operation_.bytes && !MUTANT("M3007", "a write in place keeps the ETag of a put"))
-      forget_content(tables_, row_);
+    if (operation_.bytes) forget_content(tables_, row_);
     if (operation_.bytes && !operation_.change.mode && row_.attributes.mode &&
         entry_.asker != nullptr && !entry_.asker->root)
       row_.attributes.mode = without_set_id_bits(*row_.attributes.mode);

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/rewriting/marks.h"
 #include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/tables.h"
@@ -42,8 +41,7 @@ Response apply(Tables& tables, const EntryContext&, const WithdrawMarks& operati
     auto block = tables.block(id);
     if (!block || block->is_garbage() || block->marked_by != operation.conversion) continue;
     block->marked_by = {};
-    if (!MUTANT("M7640", "the blocks of a cancelled conversion are still recoded"))
-      set_block_mark(tables, *block, block->unmarked_policy(), std::nullopt);
+    set_block_mark(tables, *block, block->unmarked_policy(), std::nullopt);
     tables.put(id, *block);
   }
   return Done{};

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/slots.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -23,9 +22,7 @@ namespace {
 
 // Below cluster version 19 nothing tells which snapshots have a shared block.
 bool snapshots_keep_shared_blocks(const Tables& tables) {
-  return tables.local().snapshots().any() &&
-         (!has_snapshot_references(tables) ||
-          MUTANT("M7605", "any snapshot keeps all packs from being weakened"));
+  return tables.local().snapshots().any() && !has_snapshot_references(tables);
 }
 
 class BlockMarker {
@@ -51,9 +48,7 @@ class BlockMarker {
                               !(block->shared && snapshots_keep_shared_blocks(tables_));
       if (present.is_weaker_than(policy_) ||
           ((alone || shared_too_ || is_late) && (!weakens || may_weaken))) {
-        const bool checks = block->shared && !alone &&
-                            !MUTANT("M4101", "a shared block is weakened for one of its files") &&
-                            (weakens || block->unchecked_from);
+        const bool checks = block->shared && !alone && (weakens || block->unchecked_from);
         set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt,
                        holder);
         if (block->snapshots.agreed && holder != converted_file)
@@ -167,8 +162,7 @@ void set_block_mark(const Tables& tables, BlockRow& block, const placement::Poli
   if (!unchecked_from && weakens && !agreed && weakenings_ask_again(tables))
     agreed = {.until = until, .holder = holder};
   // When the files have agreed to a weaker storage policy, the leader asks the snapshots.
-  if (!unchecked_from && weakens && redirects_snapshots(tables) &&
-      !MUTANT("M7604", "a conversion weakens a snapshot's block")) {
+  if (!unchecked_from && weakens && redirects_snapshots(tables)) {
     block.unchecked_from = InodeId();
     block.snapshots.wait = {.until = until, .holder = holder};
     ++block.snapshots.weakenings;

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/base/sha256.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
@@ -135,9 +134,7 @@ std::vector<Extent> extents_after_move(const FileRow& row, const RangesByBlock& 
       const uint64_t end = std::min(offset + range.length, rest.block_offset + rest.length);
       if (begin >= end) continue;
       take(begin - rest.block_offset, rest.block, rest.block_offset);
-      take(end - begin, to,
-           (MUTANT("M104", "moved bytes are sought at their block's start") ? 0 : range.to_offset) +
-               begin - offset);
+      take(end - begin, to, range.to_offset + begin - offset);
     }
     take(rest.length, rest.block, rest.block_offset);
   }
@@ -161,13 +158,12 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
       extents.size() > limits::kFileBlocksMax)
     return std::nullopt;
   row.extents = std::move(extents);
-  if (MUTANT("M4104", "a move changes the version of a file")) ++row.changes;
   return row;
 }
 
 void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, const FileRow& before,
                  const FileRow& after, const RangesByBlock& moved, BlockId to) {
-  if (has_snapshot_references(tables) && !MUTANT("M7600", "a move saves an old row"))
+  if (has_snapshot_references(tables))
     tables.store().relocate(key::file(file), encode(after, true));
   else
     tables.put(file, after);
@@ -194,8 +190,7 @@ void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, con
 
 // Points the file's old rows at the new block. Returns whether any old row had a moved byte.
 bool redirect_old_rows(Tables& tables, FileHandle file, const RangesByBlock& moved, BlockId to) {
-  if (!redirects_snapshots(tables) || MUTANT("M7602", "a move leaves old rows behind"))
-    return false;
+  if (!redirects_snapshots(tables)) return false;
   std::map<SnapshotNumber, std::vector<BlockId>> sources;
   for (const auto& [block, ranges] : moved)
     for (const SnapshotNumber number : old_rows_in_block(tables, file, block))
@@ -293,9 +288,7 @@ bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
 }
 
 void note_truncated_block(Tables& tables, BlockId block, FileHandle file) {
-  if (MUTANT("M4100", "bytes that a truncation cuts off are never freed") ||
-      tables.block(block)->pack)
-    return;
+  if (tables.block(block)->pack) return;
   if (tables.settings().settings.cluster_version < kAgingVersion ||
       !count_live_bytes(tables, block, file))
     tables.store().note_cut(block, file);

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/adoption.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/store/access/features.h"
@@ -55,8 +54,7 @@ std::pair<uint32_t, uint32_t> crowding_of(const placement::ClusterMap& map,
 
 bool grows_by_conversion(const BlockRow& block) {
   return block.marked_by && !block.stands_in_for &&
-         placement::takes_more_space(block.destined_policy(), block.policy) &&
-         !MUTANT("M7641", "a conversion grows on nearly full disks");
+         placement::takes_more_space(block.destined_policy(), block.policy);
 }
 
 Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards, uint32_t needed) {
@@ -67,7 +65,6 @@ Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards
 
 uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
                            const placement::Policy& policy) {
-  if (MUTANT("M4103", "a recoded block survives fewer losses")) return policy.min_shards();
   const uint32_t present = present_shards(tables, block.shards);
   const uint32_t margin = present - std::min(present, block.policy.data_shards());
   return std::clamp(policy.data_shards() + margin, policy.min_shards(), policy.width());

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/slots.h"
 #include "core/namespace/rules/rewriting/conversions.h"
@@ -91,7 +90,7 @@ void withdraw_weaker_mark(Tables& tables, BlockId id, BlockRow& block) {
 // Hands the block to the leader's census if a snapshot is newer than its last verdict.
 bool waits_for_later_snapshots(Tables& tables, BlockId id, BlockRow& block) {
   const AgreedWeakening& agreed = *block.snapshots.agreed;
-  if (tables.local().snapshots().newest() <= agreed.asked_until || MUTANT("M7604")) return false;
+  if (tables.local().snapshots().newest() <= agreed.asked_until) return false;
   block.unchecked_from = InodeId();
   block.snapshots.wait = {.until = agreed.until, .holder = agreed.holder};
   ++block.snapshots.weakenings;
@@ -102,8 +101,7 @@ bool waits_for_later_snapshots(Tables& tables, BlockId id, BlockRow& block) {
 }  // namespace
 
 bool weakenings_ask_again(const Tables& tables) {
-  return has_cluster_version(tables, kNeededDataVersion) &&
-         !MUTANT("M8101", "a postponed conversion is not checked again");
+  return has_cluster_version(tables, kNeededDataVersion);
 }
 
 placement::Policy policy_of_names(const Tables& tables, InodeId directory, const FileRow& row) {
@@ -117,7 +115,6 @@ placement::Policy policy_of_names(const Tables& tables, InodeId directory, const
 
 FileDemands ask_files(const Tables& tables, BlockId id, const BlockRow& block, InodeId from) {
   DemandOfFiles demand(tables, block);
-  if (block.shared && block.snapshots.agreed && MUTANT("M4101")) return {demand.policy(), {}};
   if (!block.shared && block.held_since == 0 && block.snapshots.agreed) demand.ask_holder(id);
   // Each file of another metadata group costs a round of the transaction.
   const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;

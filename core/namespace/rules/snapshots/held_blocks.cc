@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/stale_work.h"
 #include "core/namespace/store/tables.h"
@@ -29,9 +28,8 @@ Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& 
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
-    if (is_stale(StaleWork::kHeldBlock, block->held_since == 0 || block->held_since != since ||
-                                            has_referrers(tables, id)) &&
-        !MUTANT("M4510", "freeing ignores a copy out of a snapshot"))
+    if (is_stale(StaleWork::kHeldBlock,
+                 block->held_since == 0 || block->held_since != since || has_referrers(tables, id)))
       continue;
     block->held_since = 0;
     make_garbage(tables, entry, id, *std::move(block), Waste::kRemoved);

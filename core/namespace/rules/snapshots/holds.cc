@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/keep_rules.h"
 #include "core/namespace/rules/cluster/schedules.h"
@@ -57,9 +56,8 @@ void age_holds(Tables& root) {
     if (!record.holds.empty()) held.push_back(record);
   for (TreeSnapshot& record : held) {
     for (ReaderHold& hold : record.holds) ++hold.age;
-    std::erase_if(record.holds, [](const ReaderHold& hold) {
-      return hold.age > kHoldLapsesAfterMinutes && !MUTANT("M8103", "a hold never lapses");
-    });
+    std::erase_if(record.holds,
+                  [](const ReaderHold& hold) { return hold.age > kHoldLapsesAfterMinutes; });
     root.store().put_row(key::tree_snapshot(record.number), encode(record));
   }
 }
@@ -73,9 +71,7 @@ Result<> check_unneeded(const Tables& root, const TreeSnapshot& record, Deleter 
                 shown(record.name), shown(record.path), left);
   const std::vector<ReaderHold>& holds = record.holds;
   if (holds.empty() || deleter == Deleter::kClientByForce ||
-      (deleter == Deleter::kClient && holds.front().yields) ||
-      (deleter == Deleter::kCluster &&
-       MUTANT("M8100", "a schedule deletes the snapshot that a restore is reading")))
+      (deleter == Deleter::kClient && holds.front().yields))
     return {};
   return fail(Code::kPrecondition,
               "snapshot {} of {} is being read by {}; wait for the reader to end, or use: dogfs "
@@ -87,8 +83,7 @@ Result<> check_unneeded(const Tables& root, const TreeSnapshot& record, Deleter 
 std::map<std::string, ScheduledSeries> scheduled_series(const Tables& root) {
   std::map<std::string, ScheduledSeries> by_path;
   for (const auto& [number, record] : root.local().snapshots().records) {
-    const bool counts = record.origin == SnapshotOrigin::kSchedule ||
-                        MUTANT("M4605", "retention deletes manual snapshots");
+    const bool counts = record.origin == SnapshotOrigin::kSchedule;
     if (!counts || !record.directory) continue;
     ScheduledSeries& series = by_path[record.path];
     series.numbers.push_back(number);
@@ -154,8 +149,7 @@ Response apply(Tables& tables, const EntryContext& entry, const KeepTreeSnapshot
       tables.settings().trash_clock +
       static_cast<uint64_t>(std::max(seconds, kept_seconds_by_clock(tables, record)));
   record.keep_until = operation.until;
-  if (!MUTANT("M8102", "--keep-until is not stored for an existing snapshot"))
-    tables.store().put_row(key::tree_snapshot(record.number), encode(record));
+  tables.store().put_row(key::tree_snapshot(record.number), encode(record));
   return Done{};
 }
 

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/snapshots/holds.h"
@@ -76,9 +75,7 @@ void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
 Response delete_unneeded_snapshot(Tables& tables, const EntryContext& entry,
                                   const TreeSnapshot& record, Deleter deleter) {
   TRY_VOID(check_unneeded(tables, record, deleter, entry.wall));
-  if (record.origin != SnapshotOrigin::kExport &&
-      !MUTANT("M5703", "an export loses the blocks of a deleted snapshot"))
-    keep_for_exports(tables, record.number);
+  if (record.origin != SnapshotOrigin::kExport) keep_for_exports(tables, record.number);
   tables.store().put_row(key::tree_snapshot(record.number), std::nullopt);
   return Done{};
 }

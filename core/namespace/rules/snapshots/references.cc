@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/rewriting/marks.h"
 #include "core/namespace/store/access/features.h"
@@ -79,9 +78,7 @@ void keep_moved_block_for_exports(Tables& tables, BlockId block, FileHandle file
   const SnapshotNumber after =
       std::max(part.reserved_after,
                own.owns(file.file) ? previous_old_row(own, key::file(file), number) : 0);
-  if (after >= own.snapshots().newest() ||
-      MUTANT("M7603", "a move frees a block that an export names"))
-    return;
+  if (after >= own.snapshots().newest()) return;
   part.moved_after = part.moved_until == 0 ? after : std::min(part.moved_after, after);
   part.moved_until = std::max(part.moved_until, own.snapshots().newest());
   tables.put(block, row);

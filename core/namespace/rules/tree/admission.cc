@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/set_id_bits.h"
@@ -36,8 +35,7 @@ std::set<InodeId> directories_of_links(const Tables& tables, const FileRow& row)
 
 // The nearest directory above the name that has a quota of bytes; 0: none.
 InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
-  if (!has_admission(tables) || !any_quota(tables) || MUTANT("M3004", "a hard link passes a quota"))
-    return {};
+  if (!has_admission(tables) || !any_quota(tables)) return {};
   for (const InodeId above : directories_from(tables, place.parent()))
     if (tables.directory(above)->quota.bytes) return above;
   return {};
@@ -123,7 +121,7 @@ bool is_frozen_by_links(const Tables& tables, const FileRow& row) {
   const auto keeps_versions = [&](InodeId directory) {
     return bucket_above(tables, directory).versioning != Versioning::kNever;
   };
-  return std::ranges::any_of(directories, keeps_versions) && !MUTANT("M3003");
+  return std::ranges::any_of(directories, keeps_versions);
 }
 
 placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
@@ -141,9 +139,7 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path) {
   TRY_VOID(check_encrypted_for(layout, source, path));
-  if (!has_admission(tables) ||
-      MUTANT("M3000", "a copy shares blocks that are weaker than its directory"))
-    return {};
+  if (!has_admission(tables)) return {};
   const bool has_all = source.spans().empty() && extents.size() == source.extents.size();
   const placement::Policy stored =
       weakest_policy(tables, has_all ? layout.policy : source.policy, extents);

@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/block_copy.h"
@@ -211,9 +210,7 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
 Result<FileRow> joined_with_recall(const Tables& tables, InlineRecall& recall, Found& target,
                                    std::vector<Found>& sources) {
   auto as_stored = joined(tables, target, sources);
-  if (as_stored || tables.settings().settings.cluster_version < kAgingVersion ||
-      MUTANT("M5700", "concat refuses inline plus small block files"))
-    return as_stored;
+  if (as_stored || tables.settings().settings.cluster_version < kAgingVersion) return as_stored;
   // The last append block tells the next primary which records were stored.
   if (std::ranges::count(target.row.extents, target.row.last_append, &Extent::block) == 0)
     recall.make_inline(tables, target.row);
@@ -366,9 +363,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   InlineRecall recall(operation.recalled);
   TRY(row, joined_with_recall(tables, recall, target, sources));
   TRY_VOID(check_quota_of_join(tables, target, sources));
-  if (!recall.is_complete() &&
-      !MUTANT("M5701", "small files are joined before their bytes are read"))
-    return Unfinished{.unread = recall.ranges()};
+  if (!recall.is_complete()) return Unfinished{.unread = recall.ranges()};
 
   if (!recall.ranges().empty()) {
     store_recalled(tables, entry, target.file, target.row);

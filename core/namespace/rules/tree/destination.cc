@@ -1,6 +1,5 @@
 #include "core/namespace/rules/tree/destination.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
@@ -35,8 +34,7 @@ Result<Destination> Destination::find(const Tables& tables, const EntryContext& 
   }
   TRY(target, file_place(tables, entry, wanted));
   out.target_ = std::move(target);
-  if (!MUTANT("M179", "a native put makes no version"))
-    out.key_ = versioned_place(tables, wanted.path);
+  out.key_ = versioned_place(tables, wanted.path);
   return out;
 }
 
@@ -124,8 +122,7 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
   // S3 cannot name a mode, so a put of an object has one only from the source of a copy.
   const bool is_copy = of_other_file || (origin == Origin::kRequest && object_ && asked.mode);
   const bool keeps_rights = is_copy || (origin == Origin::kRequest && !asked.mode);
-  if (has_admission(tables) && keeps_rights &&
-      !(object_ && MUTANT("M3005", "PutObject resets the owner and the mode")))
+  if (has_admission(tables) && keeps_rights)
     if (const auto old = replaced_row(tables)) copy_permissions(entry.asker, *old, is_copy, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");
@@ -210,8 +207,7 @@ Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle fi
       inherit_acl(tables, home(), EntryKind::kFile, row.attributes);
   }
   drop_foreign_set_id_bits(tables, entry.asker, row.attributes);
-  const bool gives_event = !part_ && row.posix.writer == 0 &&
-                           (!rewritten_ || MUTANT("M7864", "a rewrite makes an event"));
+  const bool gives_event = !part_ && row.posix.writer == 0 && !rewritten_;
   ObjectChanged changed{.modified = row.modified};
   if (rewritten_) {
     // The writer of the plain file cannot finish it any more.

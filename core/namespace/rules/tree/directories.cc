@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
@@ -135,8 +134,7 @@ Result<> check_no_bucket_replaced(const Tables& tables, const Rename& operation,
 // The target's ancestors are walked here, inside the log entry: two renames that cross are applied
 // one after the other, and the second sees what the first did.
 Result<> check_no_loop(const Rename& operation, const DentryRow& from, const Resolved& to) {
-  if (from.kind != EntryKind::kDirectory || MUTANT("M39", "a directory is moved into itself"))
-    return {};
+  if (from.kind != EntryKind::kDirectory) return {};
   if (std::ranges::find(to.directories, from.id) == to.directories.end()) return {};
   return fail(Code::kInvalid, "cannot move {} into itself, to {}", shown(operation.from),
               shown(operation.to));

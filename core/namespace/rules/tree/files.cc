@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -142,9 +141,7 @@ void link_file(Tables& tables, const EntryContext& entry, const Resolved& target
 
 Response apply(Tables& tables, const EntryContext& entry, const PutInline& operation) {
   const SettingsRow& cluster = tables.settings();
-  const uint32_t most = MUTANT("M300", "a lowered inline size binds older sessions")
-                            ? cluster.settings.inline_bytes
-                            : cluster.inline_bytes_accepted();
+  const uint32_t most = cluster.inline_bytes_accepted();
   const uint64_t stored = operation.content.size();
   if ((operation.key ? plain_bytes_of(stored).value_or(0) : stored) > most) {
     return fail(Code::kTooLarge,

@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
@@ -163,9 +162,7 @@ Result<> check_access(const Asker* asker, const InodeAttributes& attributes, Ent
 }
 
 void hide_unreadable_labels(const Asker* asker, EntryKind kind, InodeAttributes& attributes) {
-  if (asker == nullptr || attributes.labels.empty() ||
-      may(*asker, attributes, kind, Access::kRead) ||
-      MUTANT("M7687", "stat shows the labels of an unreadable file"))
+  if (asker == nullptr || attributes.labels.empty() || may(*asker, attributes, kind, Access::kRead))
     return;
   std::erase_if(attributes.labels, [](const Label& label) {
     if (label.kind == LabelKind::kXattr) return !label.name.starts_with("s3.");
@@ -219,9 +216,7 @@ InodeAttributes made_by(const Asker* asker, InodeAttributes attributes) {
 }
 
 void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeAttributes& inode) {
-  if (!has_default_acl(tables, directory) || !inode.protection.acl.empty() ||
-      MUTANT("M3701", "a new file ignores its directory's default ACL"))
-    return;
+  if (!has_default_acl(tables, directory) || !inode.protection.acl.empty()) return;
   const InodeAttributes above = tables.directory(directory)->attributes;
   const bool is_directory = kind == EntryKind::kDirectory;
   const uint16_t asked = inode.mode.value_or(is_directory ? 0777 : 0666);

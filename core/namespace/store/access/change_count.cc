@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "core/base/ids.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 
 namespace dogfs::metadata {
@@ -14,7 +13,6 @@ void count_change(const ClusterSettings& settings, FileHandle file, FileRow& row
   ++row.changes;
   const Incarnation born = incarnation_of(row.identity(file).file);
   if (settings.cluster_version < kNeededDataVersion || born >= settings.incarnation) return;
-  if (MUTANT("M8304", "a file's version returns after a recovery")) return;
   const uint64_t recoveries = settings.incarnation.value - born.value;
   row.changes = std::max(row.changes, recoveries << kChangesPerIncarnationBits);
 }

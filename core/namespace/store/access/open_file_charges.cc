@@ -1,7 +1,6 @@
 #include "core/namespace/store/access/open_file_charges.h"
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
@@ -22,9 +21,7 @@ std::vector<InodeId> byte_quotas_from(const Tables& tables, InodeId directory) {
 void charge_if_open(Tables& tables, InodeId directory, FileHandle file) {
   if (!fixes_protection(tables) || !any_quota(tables)) return;
   auto row = tables.file(file);
-  if (!row || row->posix.claims == 0 || !row->posix.charged_quotas.empty() ||
-      MUTANT("M7684", "the removal of an open file frees its quota"))
-    return;
+  if (!row || row->posix.claims == 0 || !row->posix.charged_quotas.empty()) return;
   row->posix.charged_quotas = byte_quotas_from(tables, directory);
   if (!row->posix.charged_quotas.empty()) tables.put(file, *row);
 }

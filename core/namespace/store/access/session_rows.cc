@@ -5,7 +5,6 @@
 
 #include "core/base/digest.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/response_coding.h"
 
@@ -55,9 +54,7 @@ std::optional<SessionRow> session_for(Tables& tables, const Command& command) {
              .results = 0,
              .holder = holder};
   }
-  if (!found || (command.route->seen.value + 1 < found->epoch.value &&
-                 !MUTANT("M314", "a request that is older than its session is applied")))
-    return std::nullopt;
+  if (!found || command.route->seen.value + 1 < found->epoch.value) return std::nullopt;
   if (!leases.session(command.client)) tables.put(command.client, *found);
   return found;
 }

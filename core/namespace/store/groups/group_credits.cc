@@ -1,6 +1,5 @@
 #include "core/namespace/store/groups/group_credits.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/store/groups/packing.h"
 
 namespace dogfs::metadata {
@@ -36,8 +35,7 @@ bool spend_credit(Tables& tables, InodeId directory, const QuotaCredit& growth) 
   if (!has_credit(tables, directory, growth)) return false;
   const QuotaCredit spent =
       quota_limited_part(growth, tables.unguarded().usage().quotas().at(directory));
-  if (spent == QuotaCredit() || MUTANT("M403", "a group uses its credit again and again"))
-    return true;
+  if (spent == QuotaCredit()) return true;
   const QuotaCredit left = group_credit(tables, tables.local().slots().group(), directory);
   put_credit(tables, tables.local().slots().group(), directory,
              {left.bytes - spent.bytes, left.entries - spent.entries});

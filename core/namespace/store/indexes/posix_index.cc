@@ -1,6 +1,5 @@
 #include "core/namespace/store/indexes/posix_index.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/stored_rows.h"
 
@@ -35,9 +34,7 @@ void PosixIndex::account_name(const key::Parsed& parsed, std::string_view value,
 
 void PosixIndex::account_file(FileHandle file, std::string_view value, int sign) {
   if (peek_file_state(value) != FileState::kDropped) return;
-  if (sign < 0 || (must_decode<FileRow>(value).posix.lingers &&
-                   !MUTANT("M3403", "a removed file lingers for ever")))
-    keep_in(lingering_, sign, file);
+  if (sign < 0 || must_decode<FileRow>(value).posix.lingers) keep_in(lingering_, sign, file);
 }
 
 }  // namespace dogfs::metadata

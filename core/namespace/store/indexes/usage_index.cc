@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/lock_labels.h"
@@ -83,11 +82,8 @@ void UsageIndex::account(InodeId directory, const DirectoryRow& row, bool is_upl
   known.traits.layout = row.layout();
   known.traits.has_default_acl = !row.attributes.protection.default_acl.empty();
   constexpr uint16_t kAllEnter = 0111;
-  known.traits.lets_all_enter =
-      (row.attributes.protection.acl.empty() &&
-       (row.attributes.mode.value_or(kAllEnter) & kAllEnter) == kAllEnter) ||
-      (known.traits.lets_all_enter &&
-       MUTANT("M5307", "a directory stays open after its mode was changed"));
+  known.traits.lets_all_enter = row.attributes.protection.acl.empty() &&
+                                (row.attributes.mode.value_or(kAllEnter) & kAllEnter) == kAllEnter;
   known.traits.implied = has_label(row.attributes.labels, kImpliedLabel);
 }
 
@@ -115,7 +111,7 @@ void UsageIndex::account_charges(std::string_view file, int sign, LogIndex now) 
       known->second.use_changed_at = now;
 }
 
-// The bound ends the walk when a mutant has made a loop.
+// The bound ends the walk if damaged rows form a loop.
 void UsageIndex::count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now,
                                RowGuard* guard) {
   for (size_t steps = 0; directory && steps <= directories_.size(); ++steps) {

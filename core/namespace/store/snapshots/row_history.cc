@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/snapshots/shared_content.h"
@@ -59,7 +58,6 @@ void keep_old_row(RowStore& store, const std::string& key, std::optional<std::st
   Cursor at = store.tree().seek(old);
   if (!at.valid() || !key::is_same_old_key(old, at.key())) {
     const std::string value = encode(as_old_row(LocalRows(store), must_parse(key), before));
-    if (value.empty() && MUTANT("M4503", "a new name appears in older snapshots")) return;
     return store.write_old_row(old, value);
   }
   // A row that was created after the newest snapshot leaves no old row when erased.
@@ -108,13 +106,8 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
   }
   const bool stays = is_in_snapshots(parsed.tag, after);
   if (is_mark || (!stays && !is_in_snapshots(parsed.tag, before))) return false;
-  const auto is_locked = [&](const auto& lock) { return lock.second.claim.exclusive.around(key); };
-  if (std::ranges::any_of(rows.groups().locks(), is_locked) &&
-      MUTANT("M4502", "the outcome of a transaction saves no old row"))
-    return true;
   if (parsed.tag == Tag::kFile && before && after && follows_rewrites(store) &&
-      differs_only_in_storage(*before, *after) &&
-      !MUTANT("M7601", "a change of the storage policy saves an old row"))
+      differs_only_in_storage(*before, *after))
     return true;
   keep_old_row(store, key, before, !stays);
   if (parsed.tag != Tag::kFile || !stays || follows_rewrites(store)) return true;

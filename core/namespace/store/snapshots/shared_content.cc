@@ -1,7 +1,6 @@
 #include "core/namespace/store/snapshots/shared_content.h"
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/store/row_coding.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/stored_rows.h"
@@ -93,7 +92,6 @@ std::vector<std::pair<std::string, std::string>> ContentSharing::rewrites(
         rows.find(old) != value)
       out.emplace_back(old, std::move(value));
   };
-  if (MUTANT("M8205", "old rows never share their inline bytes")) return out;
   if (const auto own = key::tag_of(key_) == Tag::kOldRow ? rows.find(key_) : std::nullopt)
     settle(key_, must_decode<OldRow>(*own));
   if (previous_) settle(previous_key_, *previous_);

@@ -6,7 +6,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/content_mode_names.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/recoded_generation.h"
@@ -74,8 +73,7 @@ Protection protection_of(const Line& line) {
 void add_attributes(const InodeAttributes& from, json& line) {
   if (!from.owner.empty()) line["owner"] = bytes_to_json(from.owner);
   if (!from.group.empty()) line["group"] = bytes_to_json(from.group);
-  if (from.mode && !MUTANT("M3201", "the text of an export lacks the modes"))
-    line["mode"] = *from.mode;
+  if (from.mode) line["mode"] = *from.mode;
   if (from.accessed) line["accessed"] = from.accessed->nanoseconds;
   add_protection(from.protection, line);
   for (const Label& label : from.labels) {

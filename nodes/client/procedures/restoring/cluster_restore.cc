@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
@@ -133,7 +132,7 @@ class ClusterRestore {
              error.is(ErrorReason::kNoSnapshot) ||
              (pass_ == RestorePass::kCompare && !is_damage(error)))
       pool_.stop(error.in(fmt::format("{:?}", path)));
-    else if (!MUTANT("M4603", "a restore skips a failed name silently"))
+    else
       pool_.note_failure(path, error);
   }
 
@@ -210,7 +209,7 @@ class ClusterRestore {
     CO_TRY(found, co_await live_entry_if_any(client_, to_));
     const auto unfinished = found ? unfinished_mirror_of(*found) : std::nullopt;
     metadata::TreeSnapshot saved;
-    if (found && options_.saves_target && !MUTANT("M6714", "a restore takes no snapshot first")) {
+    if (found && options_.saves_target) {
       const std::string directory = found->image.is_directory ? to_ : parent_path(to_);
       CO_TRY(taken, co_await save_target(client_, directory, is_mirror_ && !discards_work_,
                                          is_mirror_ ? unfinished : std::nullopt, options_.report));
@@ -529,14 +528,10 @@ class ClusterRestore {
         version_id_of(pair.present->image), pair.path,
         has_legal_hold(pair.present->image.attributes.labels) ? "legal hold" : "retention");
     options_.report.note(text);
-    if (MUTANT("M6717", "a locked leftover fails every mirror"))
-      pool_.note_failure(pair.path, {Code::kDenied, text});
   }
 
   Task<> remove(NamePair pair) {
-    if (!may_remove_ || (pair.present->sequence != 0 &&
-                         MUTANT("M4707", "a mirror keeps versions that have expired")))
-      co_return;
+    if (!may_remove_) co_return;
     const auto removed =
         co_await writer_.take_step({.path = pair.path,
                                     .sequence = pair.present->sequence,

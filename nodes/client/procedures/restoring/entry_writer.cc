@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/put/pending_put.h"
 #include "nodes/transport/session.h"
@@ -107,8 +106,7 @@ void EntryWriter::note_written(const FileToWrite& file) {
 
 Task<Result<void>> EntryWriter::write_file(FileToWrite file) {
   const uint64_t group = file.pair.saved->link_group;
-  if (group == 0 || file.step.sequence != 0 || MUTANT("M4604", "a restore separates hard links"))
-    co_return co_await write_alone(file);
+  if (group == 0 || file.step.sequence != 0) co_return co_await write_alone(file);
   const auto unchanged = file.is_same ? file.pair.present->file : metadata::FileHandle();
   const auto [known, is_first] = first_names_.try_emplace(group, client_.put_parts().env);
   FirstName& first = known->second;

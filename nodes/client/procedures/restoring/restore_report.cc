@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -45,8 +44,7 @@ void add_directory_settings(const std::string& path, const metadata::EntryImage&
 void add_inode_rights(const metadata::InodeAttributes& inode, SettingTexts& out) {
   out["owner"] = inode.owner;
   out["group"] = inode.group;
-  if (inode.mode && !MUTANT("M6716", "a restore does not report a changed mode"))
-    out["mode"] = fmt::format("{:03o}", *inode.mode);
+  if (inode.mode) out["mode"] = fmt::format("{:03o}", *inode.mode);
   out["ACL"] = posix_acl_text(complete_acl(inode.protection.acl, inode.mode.value_or(0)));
   out["default ACL"] = posix_acl_text(inode.protection.default_acl);
   for (const metadata::SecurityAttribute& attribute : inode.protection.security)

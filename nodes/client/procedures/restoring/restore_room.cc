@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/placement/file_capacity.h"
@@ -138,7 +137,6 @@ Task<Result<void>> RestoreRoom::check_quotas() {
 
 Task<Result<bool>> RestoreRoom::check(bool saves_target,
                                       std::vector<metadata::TreeSnapshot> expiring) {
-  if (MUTANT("M8001", "a restore does not look at the room")) co_return false;
   CO_TRY_VOID(co_await check_quotas());
   Content sum;
   for (const auto& [key, one] : contents_)

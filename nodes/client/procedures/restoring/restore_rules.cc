@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/users_directory.h"
@@ -51,7 +50,7 @@ metadata::Labels labels_of_existing(const RestoreRules& rules, std::string_view 
     if (!is_s3_setting(path, label)) return is_s3_label(label);
     return !rules.settings || (keeps_versioning && enables_versions(label));
   };
-  if (!MUTANT("M6710", "a restore brings back a deleted setting")) std::erase_if(saved, stays);
+  std::erase_if(saved, stays);
   metadata::Labels labels;
   for (const metadata::Label& label : present)
     if (stays(label) || (!rules.removes && !is_s3_setting(path, label))) labels.push_back(label);
@@ -106,7 +105,6 @@ metadata::EntryImage RestoreRules::directory(std::string_view path, metadata::En
 metadata::InodeAttributes RestoreRules::file(std::string_view path,
                                              metadata::InodeAttributes saved) const {
   if (in_place()) return saved;
-  if (MUTANT("M4601", "a clone loses its owners")) saved.owner.clear();
   if (!settings && top_level_of(saved_path(path)) != top_level_of(path))
     erase_label(saved.labels, metadata::LabelKind::kXattr, metadata::kAclLabel);
   return saved;

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"
@@ -38,11 +37,7 @@ Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, Rest
       co_return fail(Code::kPrecondition, "{} is not a directory; move the file away",
                      metadata::shown(path));
     images.push_back(found ? found->image : rules.in_place() ? saved[depth] : plain);
-    parents.push_back({path,
-                       !found && MUTANT("M6711", "a missing parent returns without its mode")
-                           ? plain
-                           : images.back(),
-                       !found});
+    parents.push_back({path, images.back(), !found});
   }
   const metadata::EntryImage& saved_bucket = saved.size() > 1 ? saved[1] : top;
   if (parents.size() > 1) {
@@ -77,8 +72,6 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
   const metadata::CreateTreeSnapshot wanted{.path = directory,
                                             .name = is_routine ? "before-mirror" : "before-restore",
                                             .origin = metadata::SnapshotOrigin::kRestore};
-  if (unfinished && MUTANT("M8000", "a repeated mirror deletes the last whole state"))
-    unfinished.reset();
   std::optional<metadata::TreeSnapshot> whole;
   if (unfinished && !unfinished->empty()) {
     CO_TRY(named, co_await nodes::list_tree_snapshots(client, *unfinished));
@@ -87,7 +80,7 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
   }
   if (whole && is_routine) co_return *whole;
   // Delete the old snapshots first, so that the limit on snapshots cannot stop a standby's mirror.
-  if (is_routine && !unfinished && !MUTANT("M6715", "the snapshots of a standby pile up")) {
+  if (is_routine && !unfinished) {
     CO_TRY(all, co_await mirror_snapshots(client, directory));
     for (const metadata::TreeSnapshot& old : all) {
       // A snapshot that is held or protected stays until a later mirror.

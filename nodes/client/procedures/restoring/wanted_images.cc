@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/events/watch_settings.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
@@ -162,8 +161,6 @@ std::string version_id_of(const EntryImage& image) {
 }
 
 bool WantedImages::match(EntryImage one, EntryImage other) const {
-  if (is_snapshot && MUTANT("M4602", "a restore compares only lengths and times"))
-    one.attributes.labels = other.attributes.labels;
   if (is_snapshot) one.changed = other.changed = WallTime();
   if (is_snapshot && !one.is_directory) one.attributes.accessed = other.attributes.accessed;
   // An earlier restore has added the version under a new id, perhaps with the default retention.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -86,7 +85,7 @@ class SnapshotSource final : public RestoreSource {
       return find_label(image.attributes.labels, metadata::LabelKind::kHeader,
                         metadata::kEtagLabel);
     };
-    if (etag(file.saved->image) != etag(file.present->image) && !MUTANT("M4602")) co_return false;
+    if (etag(file.saved->image) != etag(file.present->image)) co_return false;
     // Two separate files of the snapshot must not stay hard links of one file.
     const uint64_t id = file.saved->file.file.value;
     co_return file.present->more_names == 0 ||
@@ -171,9 +170,7 @@ class SnapshotSource final : public RestoreSource {
           return fail(Code::kInvalid, "{} holds the cluster's own records, which are not restored",
                       metadata::shown(path));
     }
-    if (metadata::is_at_or_below(rules_.from, snapshot_.path) &&
-        !(!rules_.in_place() && MUTANT("M7700", "a restore to another path is refused")))
-      return {};
+    if (metadata::is_at_or_below(rules_.from, snapshot_.path)) return {};
     return fail(Code::kInvalid, "snapshot {} has only {}; name a path in that directory",
                 snapshot_.name, metadata::shown(snapshot_.path));
   }

@@ -1,7 +1,6 @@
 #include "nodes/gateway/auth/root_key/root_key_watch.h"
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -44,8 +43,7 @@ Task<Result<bool>> RootKeyWatch::check() {
   }
   if (withdraw_ && report->withdraw) withdraw_(*report->withdraw);
   if (report->keys().counts(key_)) co_return true;
-  if (report->refused ||
-      (report->recorded.current && !MUTANT("M353", "a gateway outlives its root key")))
+  if (report->refused || report->recorded.current)
     co_return fail(Code::kDenied,
                    "the root key {} is of another cluster, or was retired; start the gateway with "
                    "the cluster's current key as --root-key",

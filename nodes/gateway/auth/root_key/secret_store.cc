@@ -1,6 +1,5 @@
 #include "nodes/gateway/auth/root_key/secret_store.h"
 
-#include "core/base/mutation.h"
 #include "core/crypto/sealing.h"
 #include "core/env/env.h"
 #include "core/namespace/api/events/watch_settings.h"
@@ -41,7 +40,7 @@ Result<StoredKey> SecretStore::stored_for(const trust::RootKeys& keys, const Acc
                                           StoredKey stored) const {
   const std::string owner = owner_of_secret(key.id, stored);
   stored.wrapped_secret.clear();
-  if (!MUTANT("M352", "secrets stay sealed for a retired root key")) stored.sealed_secrets.clear();
+  stored.sealed_secrets.clear();
   for (const crypto::Key& root : keys.valid()) {
     if (has_root_key() && root == root_identity(root_)) {
       stored.wrapped_secret = wrap_secret(root_.secret, owner, key.secret);
@@ -84,7 +83,6 @@ Task<Result<void>> SecretStore::put(std::string kind, AccessKey key, StoredKey s
   const UsersRecord written{key.id, text_of_key(first), replaced.value_or(metadata::FileVersion())};
   auto write = replaced ? records_.replace(kind, written) : records_.add(kind, written);
   CO_TRY_VOID(co_await std::move(write));
-  if (MUTANT("M351", "a key made during a root key change is lost")) co_return Result<void>();
   CO_TRY(now, co_await root_keys());
   if (now == keys) co_return Result<void>();
   for (int attempt = 0; attempt < kSecretWritesMax; ++attempt) {

@@ -6,7 +6,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/trash_order.h"
@@ -197,9 +196,7 @@ Task<Result<void>> restore_object(RestCall& call, ListEntry entry, std::string t
     acl = std::move(kept);
   }
   CO_TRY_VOID(co_await make_implied_parents(call, to));
-  co_return co_await move_with_acl(
-      call, place_in_trash(entry), to, std::move(acl),
-      MUTANT("M482", "a restore from the trash over REST replaces an object"));
+  co_return co_await move_with_acl(call, place_in_trash(entry), to, std::move(acl), false);
 }
 
 Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to,

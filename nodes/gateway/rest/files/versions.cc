@@ -2,7 +2,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/gateway/rest/decisions.h"
@@ -97,7 +96,6 @@ Task<Result<void>> restore_version(RestCall& call) {
   CO_TRY(named, text_of(body, "version"));
   CO_TRY(version, required_version(std::move(named)));
   CO_TRY(object, required_object(call, path));
-  if (MUTANT("M481", "REST ignores the version to restore")) version.clear();
   CO_TRY_VOID(co_await copy_object(call, object, object, {.replace = true, .version = version}));
   co_return co_await call.answer({{"path", path}});
 }

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/store/tables.h"
 
@@ -12,8 +11,7 @@ namespace dogfs::nodes {
 
 std::optional<uint64_t> ConversionRates::rate_of(InodeId conversion) const {
   const metadata::Tables& tables = group_.state().tables();
-  if (!conversion || MUTANT("M7643", "the lowest rate holds for all conversions"))
-    return metadata::conversion_rate(tables);
+  if (!conversion) return metadata::conversion_rate(tables);
   if (tables.local().rewrites().conversions().contains(conversion))
     return metadata::share_of_rate(tables, conversion, *tables.directory(conversion)->conversion);
   const auto record = elsewhere_.find(conversion);

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/admission.h"
@@ -96,7 +95,7 @@ ConversionWalk::Found ConversionWalk::next_name(const metadata::Tables& tables) 
   const bool of_cluster =
       name.id == trash_ || name.id == tables.local().usage().packs() ||
       (directory == metadata::kRootDirectory && entry->name == metadata::kUsersDirectory.substr(1));
-  if (of_cluster || MUTANT("M4102", "a conversion leaves out subdirectories")) return {};
+  if (of_cluster) return {};
   if (removed_from) removed_from = tables.layout(name.id).policy.value_or(*removed_from);
   levels_.push_back({name.id, removed_from});
   return {};

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/rewriting/moves.h"
@@ -265,8 +264,7 @@ void RewritePlanner::consider(RewriteReason reason, uint64_t id,
         return busy_.contains(source_of(RewriteReason::kSparse, range.from.value));
       };
       if (auto join = planned_join(tables, candidate.file);
-          join && std::ranges::none_of(join->task.ranges, is_being_emptied) &&
-          !MUTANT("M4105", "the blocks of a slow log are never joined"))
+          join && std::ranges::none_of(join->task.ranges, is_being_emptied))
         hand_over(*std::move(join), plan);
       return;
     }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/growth_room.h"
@@ -108,7 +107,7 @@ uint64_t Rewrites::hurried_below_percent(const placement::Node& server) const {
       group_.space_pressure().wanted_bytes(server.id, env_.now()) * std::max(server.disks, 1U);
   const uint64_t spare = free - std::min(free, needed);
   const uint64_t plenty = server.capacity_bytes / 5;
-  if (spare >= plenty || MUTANT("M7624", "compaction keeps its delay on full disks")) return 0;
+  if (spare >= plenty) return 0;
   return limits::kScarceLivePercentMin -
          (limits::kScarceLivePercentMin - kFirstHurriedPercent) * spare / plenty;
 }

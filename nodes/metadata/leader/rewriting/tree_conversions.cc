@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/rules/posix/inodes.h"
@@ -70,8 +69,7 @@ Task<> TreeConversions::turn(Term) {
     if (!in_term()) co_return;
     if (!metadata::has_local_conversion(tables, top)) continue;
     const uint64_t serial = tables.directory(top)->conversion->serial;
-    if (metadata::is_removed_tree(tables, top) &&
-        !MUTANT("M7644", "the conversion of a tree in the trash goes on")) {
+    if (metadata::is_removed_tree(tables, top)) {
       std::ignore =
           co_await group_.propose(metadata::FinishConversion{top, serial, 0, metadata::kSlots - 1});
       continue;

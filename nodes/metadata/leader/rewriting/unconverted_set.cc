@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 
 bool UnconvertedSet::take(std::span<const uint64_t> ids) {
@@ -22,8 +20,7 @@ void UnconvertedSet::add(std::span<const uint64_t> ids) {
 UnconvertedSet::Next UnconvertedSet::end_pass() {
   const bool found_work = std::exchange(found_work_, false);
   if (!found_work && (is_full_pass_ || ++cycles_ >= kCyclesMax)) return Next::kEnd;
-  is_full_pass_ = std::exchange(overflowed_, false) || !found_work ||
-                  MUTANT("M7642", "new files keep a conversion running");
+  is_full_pass_ = std::exchange(overflowed_, false) || !found_work;
   if (is_full_pass_) ids_.clear();
   return found_work ? Next::kWait : Next::kPassNow;
 }

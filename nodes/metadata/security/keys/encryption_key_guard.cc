@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
 #include "core/encryption/given_up_keys.h"
 #include "core/namespace/api/cluster_version.h"
@@ -125,9 +124,7 @@ Result<void> EncryptionKeyGuard::admit_master(const metadata::ChangeKeyRing& cha
 
 // Refuses plain inline bytes for an encrypted directory early, so that they never enter the log.
 Result<void> EncryptionKeyGuard::admit_plain(View view, const metadata::PutInline& put) {
-  if (put.content.empty() || !view.state.tables().ring_key(1) ||
-      MUTANT("M259", "refused plain inline bytes reach the log"))
-    return {};
+  if (put.content.empty() || !view.state.tables().ring_key(1)) return {};
   if (!view.current) return fail(Code::kUnavailable, "the leader is new; try again in a moment");
   if (!metadata::is_for_encrypted_directory(view.state.tables(), put)) return {};
   return metadata::unencrypted_put_error(put.object ? put.object->name.key : put.path);
@@ -137,9 +134,7 @@ Result<void> EncryptionKeyGuard::admit_key(View view, const metadata::KeyReferen
                                            std::string_view user) {
   if (key.by_customer()) return {};
   TRY(ring_key, open(view, key.ring_key));
-  if (encryption::was_granted(ring_key, key, user) ||
-      MUTANT("M260", "a put may use another user's granted key"))
-    return {};
+  if (encryption::was_granted(ring_key, key, user)) return {};
   return fail(Code::kDenied, "the file's key was not granted to this writer; put the file again");
 }
 

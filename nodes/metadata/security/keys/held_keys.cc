@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/encryption/key_ring.h"
 
 namespace dogfs::nodes {
@@ -52,12 +51,10 @@ void HeldKeys::take(const Result<std::string>& text) {
     // knows.
     std::vector<uint64_t> kept = masters();
     if (kept.empty()) kept.push_back(0);
-    for (const uint64_t master : kept)
-      if (!MUTANT("M370", "a new key file drops the ring's master key from memory"))
-        keys->retain(keys_, master);
+    for (const uint64_t master : kept) keys->retain(keys_, master);
     keys_ = *std::move(keys);
     held_ = keys_.fingerprints();
-  } else if (!MUTANT("M371", "a lost key file still counts as holding its keys")) {
+  } else {
     stored_.clear();
   }
   if (was_stored && !stores_needed())

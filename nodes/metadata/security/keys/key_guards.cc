@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
-
 namespace dogfs::nodes {
 
 Result<void> check_has_key(const KeyInventory& census, NodeId node) {
@@ -24,9 +22,7 @@ Result<void> check_key_stays(const KeyInventory& census, const raft::MemberChang
     return census.holding(voter.node) == KeyHolding::kStored ||
            (holder != nullptr && holder->earlier_release);
   };
-  if (std::ranges::any_of(voters, keeps_key) ||
-      MUTANT("M375", "the master key's last holder may be removed"))
-    return {};
+  if (std::ranges::any_of(voters, keeps_key)) return {};
   return fail(Code::kPrecondition,
               "{} may have the last copy of master key {:016x}: no server that stays finds it in "
               "its file or command. Give them the key first; dogfs status says how",

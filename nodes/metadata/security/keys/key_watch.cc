@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/proto/admin_messages.h"
 #include "core/rpc/client.h"
 #include "nodes/metadata/security/rights/roles.h"
@@ -97,9 +96,7 @@ Result<KeyInventory> KeyWatch::inventory_for(const std::string& request) {
 }
 
 std::vector<raft::Member> KeyWatch::successors(MetadataGroup& group) const {
-  if (!held_.lacks_needed() &&
-      !MUTANT("M394", "a leader that holds the master key hands its group over"))
-    return {};
+  if (!held_.lacks_needed()) return {};
   KeyInventory known = inventory();
   const raft::Core& core = group.host().core();
   std::vector<raft::Member> voters = core.configuration().voters;

@@ -1,6 +1,5 @@
 #include "nodes/metadata/security/rights/authoriser.h"
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
@@ -62,8 +61,7 @@ Result<S3Resource> Authoriser::place(std::string_view path) {
     if (!metadata::parse_path(counted)) return no_key(path);
   }
   const std::string_view name = top_name(counted);
-  if (!metadata::may_be_bucket(name) && !MUTANT("M224", "a dot directory counts as a bucket"))
-    return origin ? no_such_entry(path) : no_key(path);
+  if (!metadata::may_be_bucket(name)) return origin ? no_such_entry(path) : no_key(path);
   const std::string_view home = std::string_view(counted).substr(0, 1 + name.size());
   const auto found =
       clearance_ != nullptr ? look(home) : tables().dentry(metadata::kRootDirectory, name);
@@ -81,8 +79,7 @@ Result<S3Resource> Authoriser::place(std::string_view path) {
 // In a tree snapshot the bucket's current settings apply. Returns null if the bucket is gone.
 BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
   std::optional<metadata::DirectoryRow> today;
-  if (const auto* shown = tables().store().shown_snapshot();
-      shown != nullptr && !MUTANT("M4513", "an old bucket policy grants access to a snapshot")) {
+  if (const auto* shown = tables().store().shown_snapshot(); shown != nullptr) {
     today = shown->todays_bucket(name, directory);
     if (!today) return nullptr;
   }
@@ -91,8 +88,7 @@ BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
                              : tables().bucket(directory).digest;
   const auto known = parts_.buckets.find(directory);
   if (known != parts_.buckets.end() && known->second->name == name &&
-      (known->second->info.stamp == stamp ||
-       MUTANT("M225", "a cached bucket policy is never refreshed")))
+      known->second->info.stamp == stamp)
     return known->second;
   if (parts_.buckets.size() >= kCachedBucketsMax) parts_.buckets.clear();
   metadata::BucketFound found{
@@ -159,10 +155,7 @@ Result<S3Resource> Authoriser::opened_file(metadata::FileHandle handle,
     return !opening.ticket.empty() &&
            crypto::same(opening.ticket, opening_of(handle, opening.path).ticket);
   };
-  const auto row =
-      there || opened_before() || MUTANT("M226", "a handle needs neither its path nor a ticket")
-          ? tables().file(handle)
-          : std::nullopt;
+  const auto row = there || opened_before() ? tables().file(handle) : std::nullopt;
   if (row) {
     subject.found(row->attributes);
     return subject;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/cluster/preconditions.h"
@@ -49,7 +48,6 @@ Result<void> require_deletions(Authoriser& authoriser, const S3Resource& top, In
                                const KeyVisitor& also) {
   const metadata::Tables& tables = authoriser.tables();
   TRY_VOID(authoriser.require_listing(top));
-  if (MUTANT("M227", "only a tree's top directory is authorised")) return {};
   if (tables.use(id).entries > metadata::kPreconditionTreeEntriesMax)
     return file_by_file(top.path, "it has too many entries to judge in one step");
   authoriser.look(top.path, true);
@@ -128,8 +126,7 @@ Result<void> require_creation(Authoriser& authoriser, S3Resource& target,
 Result<void> require_copy(Authoriser& authoriser, S3Resource& source, S3Resource& target,
                           bool if_absent) {
   authoriser.look_up(source);
-  if (!MUTANT("M228", "a copy needs no right to read its source"))
-    TRY_VOID(authoriser.require("s3:GetObject", source));
+  TRY_VOID(authoriser.require("s3:GetObject", source));
   metadata::Labels labels = source.attributes.labels;
   if (has_tags(labels)) TRY_VOID(authoriser.require("s3:GetObjectTagging", source));
   // Lock labels of the source would be taken as a request to lock the copy.

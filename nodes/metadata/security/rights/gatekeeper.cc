@@ -1,7 +1,6 @@
 #include "nodes/metadata/security/rights/gatekeeper.h"
 
 #include "core/base/digest.h"
-#include "core/base/mutation.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/visit_kind.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -84,9 +83,7 @@ Result<void> Gatekeeper::identify(Principal& principal) {
   if (trust == nullptr || trust->state().authorities.empty() || principal.pinned || server)
     return {};
   const KnownUser* user = principal.key ? users_.find(*principal.key) : nullptr;
-  if (principal.key && has_pending_rights(state_.tables(), user) &&
-      !MUTANT("M520", "a group authorises by locked user rows"))
-    return fail(rights_are_pending());
+  if (principal.key && has_pending_rights(state_.tables(), user)) return fail(rights_are_pending());
   // The root group's UserDirectory has already checked the list of disabled users.
   if (user != nullptr &&
       (&root_ == &state_ || !is_listed_as_disabled(root_.tables(), user->caller))) {
@@ -132,8 +129,7 @@ Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,
                          .now = env_.wall_now().seconds(),
                          .as_root = asker.root},
                         peer.address.host, clearance);
-  if (asker.root && !MUTANT("M512", "every user may share a mount"))
-    TRY_VOID(authoriser.require_by_user_policy("admin:SharedMount", ""));
+  if (asker.root) TRY_VOID(authoriser.require_by_user_policy("admin:SharedMount", ""));
   return authoriser;
 }
 
@@ -189,8 +185,7 @@ bool Gatekeeper::was_answered(const metadata::Command& command) const {
 
 Result<void> Gatekeeper::clear_session(const Principal& principal, metadata::Command& command) {
   if (principal.role == Role::kUnchecked) return {};
-  const bool has_role = roles_of(command.operation).has(principal.role) ||
-                        MUTANT("M234", "any role may run any operation");
+  const bool has_role = roles_of(command.operation).has(principal.role);
   if (!has_role ||
       (principal.role == Role::kChunk && !is_upkeep(state_.tables(), principal, command.operation)))
     return role_denied_error(principal, metadata::operation_name(command.operation));

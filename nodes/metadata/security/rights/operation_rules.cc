@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/pack_path.h"
@@ -36,8 +35,7 @@ std::unexpected<Error> protected_label_error(std::string_view name) {
 Result<void> make_users_own(const Authoriser& authoriser, metadata::InodeAttributes& attributes) {
   const auto lock = std::ranges::find_if(attributes.labels, metadata::is_lock_label);
   if (lock != attributes.labels.end()) return protected_label_error(lock->name);
-  if (!MUTANT("M229", "users write the labels of S3"))
-    std::erase_if(attributes.labels, is_closed_label);
+  std::erase_if(attributes.labels, is_closed_label);
   if (authoriser.as_root()) return {};
   attributes.owner.clear();
   if (std::ranges::count(authoriser.user().asker.groups, attributes.group) == 0)
@@ -50,11 +48,10 @@ Result<void> clear_new_file(Authoriser& authoriser, const std::string& path,
                             const std::optional<metadata::KeyReference>& key = {}) {
   TRY(target, authoriser.file(path));
   TRY_VOID(make_users_own(authoriser, attributes));
-  if (!MUTANT("M230", "a put needs no right"))
-    TRY_VOID(require_creation(authoriser, target,
-                              {.labels = attributes.labels,
-                               .if_absent = if_absent,
-                               .customer_key = key && key->by_customer()}));
+  TRY_VOID(require_creation(authoriser, target,
+                            {.labels = attributes.labels,
+                             .if_absent = if_absent,
+                             .customer_key = key && key->by_customer()}));
   if (std::string acl = authoriser.acl_of_new_object(*target.bucket); !acl.empty())
     set_label(attributes.labels, LabelKind::kXattr, metadata::kAclLabel, std::move(acl));
   return {};
@@ -70,8 +67,6 @@ Result<void> require_rewrite(Authoriser& authoriser, S3Resource& file) {
 Result<void> require_write(Authoriser& authoriser, const metadata::InodeName& name) {
   TRY(file, authoriser.opened_file(name.file, name.opening));
   authoriser.look(name.opening.path);
-  if (MUTANT("M513", "a user who may only read writes in place"))
-    return authoriser.require("s3:GetObject", file);
   return require_rewrite(authoriser, file);
 }
 
@@ -178,7 +173,7 @@ Result<void> clear(Authoriser& authoriser, metadata::Copy& operation) {
   const bool if_absent = operation.condition == metadata::PublishCondition::kIfAbsent;
   authoriser.give_owner(operation.to, authoriser.acl_of_new_object(*target.bucket));
   if (!operation.attributes) return require_copy(authoriser, source, target, if_absent);
-  if (!MUTANT("M228")) TRY_VOID(authoriser.require("s3:GetObject", source));
+  TRY_VOID(authoriser.require("s3:GetObject", source));
   authoriser.look_up(source);
   TRY_VOID(make_users_own(authoriser, *operation.attributes));
   return require_creation(authoriser, target, {operation.attributes->labels, if_absent, &source});
@@ -213,9 +208,7 @@ Result<void> clear(Authoriser& authoriser, metadata::Remove& operation) {
     file.version = find_label(file.attributes.labels, LabelKind::kXattr, metadata::kVersionLabel)
                        .value_or(std::string(metadata::kNullVersion));
   }
-  return MUTANT("M231", "the removal of a file needs no right")
-             ? Result<void>()
-             : authoriser.require("s3:DeleteObject", file);
+  return authoriser.require("s3:DeleteObject", file);
 }
 
 Result<void> clear(Authoriser& authoriser, metadata::Truncate& operation) {
@@ -251,8 +244,7 @@ Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
   bool tags = false;
   bool others = operation.modified || operation.accessed;
   for (const metadata::LabelChange& change : operation.labels) {
-    if (is_closed_label({change.kind, change.name, {}}) && !MUTANT("M229"))
-      return protected_label_error(change.name);
+    if (is_closed_label({change.kind, change.name, {}})) return protected_label_error(change.name);
     (change.kind == LabelKind::kTag ? tags : others) = true;
   }
   const bool modes = operation.owner || operation.group || operation.mode ||

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -75,8 +74,7 @@ Result<void> require_sight(Authoriser& authoriser, const std::string& path) {
 
 QueryResponse answer_to(Authoriser& authoriser, const metadata::StatQuery& query,
                         const Answerer& answer) {
-  if (!MUTANT("M232", "stat and list need no right"))
-    TRY_VOID(require_sight(authoriser, query.path));
+  TRY_VOID(require_sight(authoriser, query.path));
   auto found = answer();
   if (found) hide_labels(authoriser, query.path, std::get<metadata::Attributes>(*found));
   return found;
@@ -135,7 +133,7 @@ QueryResponse answer_to(Authoriser& authoriser, metadata::ListQuery query, const
   const bool root = query.path == "/";
   const bool trash = query.path == kTrashDirectory;
   if (root) TRY_VOID(authoriser.require_by_user_policy("s3:ListAllMyBuckets", ""));
-  if (!root && !trash && !MUTANT("M232")) {
+  if (!root && !trash) {
     TRY(directory, authoriser.directory(query.path));
     TRY_VOID(authoriser.require_listing(directory));
   }
@@ -167,8 +165,7 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& que
   TRY(file, query.path.empty() ? authoriser.opened_file(query.file, query.opening)
                                : authoriser.file(query.path));
   const bool assumes_file = authoriser.allows_if_present("s3:GetObject", file);
-  if (!assumes_file && !MUTANT("M233", "the location of a file needs no right"))
-    TRY_VOID(authoriser.require("s3:GetObject", file));
+  if (!assumes_file) TRY_VOID(authoriser.require("s3:GetObject", file));
   auto found = answer();
   // Only a user who may list the key learns that the file is missing.
   if (!found && assumes_file) TRY_VOID(authoriser.require("s3:GetObject", file));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/crypto/signing.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/changes.h"
@@ -60,15 +59,12 @@ std::vector<NodeId> Enrolment::removed_with_keys(const trust::State& state) cons
   std::vector<NodeId> removed;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kMetadata && !is_member(node) &&
-        state.key_of(id) != nullptr &&
-        (node.state == placement::NodeState::kDraining ||
-         !MUTANT("M363", "a forced recovery leaves the keys of lost servers valid")))
+        state.key_of(id) != nullptr)
       removed.push_back(id);
   return removed;
 }
 
 void Enrolment::revoke_removed(trust::State& state) const {
-  if (MUTANT("M215")) return;
   for (const NodeId node : removed_with_keys(state)) trust::revoke_node(state, node);
 }
 

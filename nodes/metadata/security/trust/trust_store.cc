@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/mutation.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
 #include "core/proto/cluster_messages.h"
 #include "core/trust/changes.h"
@@ -28,8 +27,7 @@ Result<void> check_said_node(const rpc::Peer& peer, NodeId node) {
 }
 
 bool is_held_to_its_key(const trust::Principal& server) {
-  return server.role == trust::Role::kChunk &&
-         !MUTANT("M212", "a chunk server reports for any node");
+  return server.role == trust::Role::kChunk;
 }
 
 // A server that has no certificate yet is sent the copy for chunk servers. A change that began from
@@ -139,8 +137,7 @@ Task<Result<void>> TrustStore::renew_after_lost_disk(proto::RegisterRequest requ
         request.starts, [&](const auto& start) { return start.directory == before.directory; });
   };
   if (!request.replace_lost || known == nullptr || state().key_of(node) == nullptr ||
-      std::ranges::none_of(known->starts, is_left_out) ||
-      MUTANT("M362", "a discarded disk's key stays valid"))
+      std::ranges::none_of(known->starts, is_left_out))
     co_return Result<void>();
   co_return co_await change([node](trust::State& next) {
     if (const auto* const key = next.key_of(node)) next.servers.at(key->first).renew = true;
@@ -149,8 +146,7 @@ Task<Result<void>> TrustStore::renew_after_lost_disk(proto::RegisterRequest requ
 }
 
 Task<Result<void>> TrustStore::revoke(NodeId node) {
-  if (state().authorities.empty() || MUTANT("M215", "a removed server's key stays valid"))
-    co_return Result<void>();
+  if (state().authorities.empty()) co_return Result<void>();
   co_return co_await change([node](trust::State& next) {
     trust::revoke_node(next, node);
     return Result<void>();

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"
@@ -49,23 +48,20 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
   if (group_.state().tables().settings().importing) co_return;
   // A server that has just started knows only its own clock, which may be wrong.
   const ClusterClock* clock = group_.gauges().clock;
-  if (clock != nullptr && !clock->is_checked() &&
-      !MUTANT("M7900", "a restarted leader schedules by its own clock"))
-    co_return;
+  if (clock != nullptr && !clock->is_checked()) co_return;
   // Other machines often confirm or outvote a doubtful date within seconds. A snapshot would keep
   // it.
   const auto trusted = group_.trusted_time();
   const bool is_in_doubt =
       trusted && group_.time().seconds() > trusted->seconds() + kScheduleSkewSeconds;
   turns_in_doubt_ = is_in_doubt ? turns_in_doubt_ + 1 : 0;
-  if (is_in_doubt && turns_in_doubt_ <= kTurnsInDoubtMax && !MUTANT("M7900")) co_return;
+  if (is_in_doubt && turns_in_doubt_ <= kTurnsInDoubtMax) co_return;
   read_schedules();
   std::erase_if(retry_at_, [this](const auto& retry) { return retry.second <= env_.now(); });
   for (const metadata::Schedule& schedule : schedules_) {
     if (retry_at_.contains(schedule.name) ||
         !is_snapshot_due(schedule, schedule.succeeded, group_.time()))
       continue;
-    if (!schedule.failure.empty() && MUTANT("M4606", "a schedule stops after a failure")) continue;
     co_await take(schedule);
     if (!in_term()) co_return;
   }

@@ -189,13 +189,4 @@ BackgroundCosts count_background_costs(uint64_t blocks) {
   return {drill.phases(), std::move(result.violations)};
 }
 
-std::vector<Mutant> backlog_mutants() {
-  return {
-      {"M4000", {Oracle::kBackground}, "drill_backlogs"},
-      {"M4001", {Oracle::kBackground}, "drill_backlogs"},
-      {"M4002", {Oracle::kSpace, Oracle::kLiveness}, "drill_backlogs"},
-      {"M4003", {Oracle::kRedundancy, Oracle::kStatus, Oracle::kRepairBound}, "blocks_repaired"},
-  };
-}
-
 }  // namespace dogfs::sim

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/check/mutant.h"
 #include "sim/check/violation.h"
 
 namespace dogfs::sim {
@@ -28,6 +27,5 @@ struct BackgroundCosts {
 };
 
 BackgroundCosts count_background_costs(uint64_t blocks);
-std::vector<Mutant> backlog_mutants();
 
 }  // namespace dogfs::sim

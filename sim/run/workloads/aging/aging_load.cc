@@ -283,22 +283,6 @@ class AgingLoad final : public WorkloadRun {
   bool verified_ = false;
 };
 
-std::vector<Mutant> aging_mutants() {
-  const std::vector<Oracle> space = {Oracle::kSpace};
-  return {
-      {"M4200", space, "aging_full_disks"},
-      {"M4201", space, "aging_full_disks"},
-      {"M4202", space, "aging_months"},
-      {"M4203", space, "aging_runs_with_groups"},
-      {"M7640", space, "conversion_trials"},
-      {"M7641", space, "conversion_trials"},
-      {"M7642", {Oracle::kRedundancy}, "conversion_trials"},
-      {"M7643", {Oracle::kRedundancy}, "conversion_trials"},
-      {"M7644", {Oracle::kRedundancy}, "conversion_trials"},
-      {"M7645", space, "conversion_trials"},
-  };
-}
-
 }  // namespace
 
 WorkloadKind aging_workload() {
@@ -316,8 +300,7 @@ WorkloadKind aging_workload() {
                      {"aging_snapshots", 4},
                      {"aging_overwrites", 4},
                      {"aging_backups", 4},
-                     {"conversion_trials", 6}},
-          .mutants = {aging_mutants()}};
+                     {"conversion_trials", 6}}};
 }
 
 }  // namespace dogfs::sim

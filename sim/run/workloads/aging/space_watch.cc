@@ -29,12 +29,10 @@ class SpaceWatch final : public WorkloadRun {
 }  // namespace
 
 WorkloadKind space_watch_workload() {
-  const std::vector<Mutant> mutants = {{"M4204", {Oracle::kSpace}, "ledgers_with_versions"}};
   return {.name = "the sums of space",
           .is_in = in_every_run,
           .make = make_workload<SpaceWatch>,
-          .floors = {{"ledgers_with_versions", 351}},
-          .mutants = {mutants}};
+          .floors = {{"ledgers_with_versions", 351}}};
 }
 
 }  // namespace dogfs::sim

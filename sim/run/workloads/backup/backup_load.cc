@@ -90,40 +90,6 @@ class BackupLoad final : public WorkloadRun {
 
 void draw_backups(Random, Scenario& scenario) { scenario.backup_every = 1s; }
 
-std::vector<Mutant> backup_mutants() {
-  const std::vector<Oracle> oracle = {Oracle::kBackup, Oracle::kErrors, Oracle::kDurability,
-                                      Oracle::kFileRules};
-  return {{"M4700", oracle, "backups"},
-          {"M4701", oracle, "backup_races"},
-          {"M4702", oracle, "backup_races"},
-          {"M4703", oracle, "backups_restored"},
-          {"M4705", oracle, "backups_restored"},
-          {"M4706", oracle, "backup_races"},
-          {"M4707", oracle, "backups_restored"},
-          {"M6701", oracle, "backup_repairs"},
-          {"M6702", oracle, "backup_store_faults"},
-          {"M6704", oracle, "backup_prunes"},
-          {"M6705", oracle, "backup_repairs"},
-          {"M6710", oracle, "backups_restored"},
-          {"M6711", oracle, "backups_restored"},
-          {"M6712", oracle, "backups_restored"},
-          {"M6713", oracle, "backups_restored"},
-          {"M6714", oracle, "backups_restored"},
-          {"M6715", oracle, "backups_restored"},
-          {"M6716", oracle, "backups_restored"},
-          {"M6717", oracle, "backups_restored"},
-          {"M8000", oracle, "backups_restored"},
-          {"M6720", oracle, "backups"},
-          {"M6721", oracle, "backups_restored"},
-          {"M6722", oracle, "backups"},
-          {"M6723", oracle, "backup_store_faults"},
-          {"M6724", oracle, "backups"},
-          {"M6725", oracle, "backups"},
-          {"M8200", oracle, "backups_incomplete"},
-          {"M8201", oracle, "prunes_amid_restores"},
-          {"M8202", oracle, "prunes_amid_restores"}};
-}
-
 }  // namespace
 
 WorkloadKind backups_workload() {
@@ -140,8 +106,7 @@ WorkloadKind backups_workload() {
       .floors = {{"backups_restored", 123, 3},
 
                  {"backup_races", 43},
-                 {"backup_store_faults", 127, 6}},
-      .mutants = {backup_mutants()}};
+                 {"backup_store_faults", 127, 6}}};
 }
 
 }  // namespace dogfs::sim

@@ -327,20 +327,6 @@ void draw_conversions(Random random, Scenario& scenario) {
   shape.cold_after = generate_duration(random, 1s, 5s);
 }
 
-std::vector<Mutant> rewriter_mutants() {
-  constexpr const char* kChecked = "conversions_judged";
-  return {
-      {"M4100", {Oracle::kSpace}, kChecked},
-      {"M4101", {Oracle::kDurability}, kChecked},
-      {"M4102", {Oracle::kRedundancy}, kChecked},
-      {"M4103", {Oracle::kDurability}, "blocks_recoded"},
-      {"M4104", {Oracle::kLinearizability}, "pack_moves"},
-      {"M4105", {Oracle::kRedundancy}, kChecked},
-      {"M5700", {Oracle::kLinearizability}, kChecked},
-      {"M5701", {Oracle::kWrongBytes}, kChecked},
-  };
-}
-
 }  // namespace
 
 WorkloadKind conversions_workload() {
@@ -352,10 +338,8 @@ WorkloadKind conversions_workload() {
       .weight = 4,
       .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
                   "aged_files_joined", "joins_with_recall", "conversions_cancelled"},
-      .floors = {{"conversions_judged", 64},
-                 {"blocks_recoded", 50, 10},
-                 {"inline_files_moved", 22, 6}},
-      .mutants = {rewriter_mutants()}};
+      .floors = {
+          {"conversions_judged", 64}, {"blocks_recoded", 50, 10}, {"inline_files_moved", 22, 6}}};
 }
 
 }  // namespace dogfs::sim

@@ -306,14 +306,7 @@ WorkloadKind events_workload() {
                      {"event_gaps", 89},
                      {"watched_rewrites", 74},
                      {"watched_mount_writes", 25},
-                     {"watched_appends", 15}},
-          .mutants = {{{"M7860", {Oracle::kEvents}, "events_read"},
-                       {"M7861", {Oracle::kEvents}, "events_read"},
-                       {"M7862", {Oracle::kEvents}, "event_receiver_crashes"},
-                       {"M7863", {Oracle::kEvents}, "events_read"},
-                       {"M7864", {Oracle::kEvents}, "watched_rewrites"},
-                       {"M7960", {Oracle::kEvents}, "watched_mount_writes"},
-                       {"M7961", {Oracle::kEvents}, "watched_appends"}}}};
+                     {"watched_appends", 15}}};
 }
 
 }  // namespace dogfs::sim

@@ -92,9 +92,7 @@ WorkloadKind stand_in_workload() {
           .make = make_workload<StandInWatch>,
           .verifies = "all stand-in replicas were converted",
           .draw = generate_degraded_reader,
-          .floors = {{"stand_in_blocks", 71}},
-          .mutants = {{{"M4400", {Oracle::kDurability}, "stand_in_blocks"},
-                       {"M4401", {Oracle::kService}, "operations.refused"}}}};
+          .floors = {{"stand_in_blocks", 71}}};
 }
 
 }  // namespace dogfs::sim

@@ -2,7 +2,6 @@
 
 #include "core/env/nursery.h"
 #include "sim/run/cluster/operator_clients.h"
-#include "sim/run/workloads/groups/group_mutants.h"
 #include "sim/run/workloads/groups/partition_operator.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -57,9 +56,7 @@ WorkloadKind partition_workload() {
           .floors = {{"risky_removals_refused", 3},
                      {"group_splits", 267},
                      {"group_moves", 25},
-                     {"group_upgrades", 13}},
-          .mutants = {lost_group_mutants(), group_mutants(), group_layout_mutants(),
-                      group_change_mutants(), local_work_mutants(), import_mutants()}};
+                     {"group_upgrades", 13}}};
 }
 
 }  // namespace dogfs::sim

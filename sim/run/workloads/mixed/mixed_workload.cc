@@ -1,4 +1,4 @@
-// The mixed workload's randomised runs, floors and mutants.
+// The mixed workload's randomised runs and floors.
 
 #include <vector>
 
@@ -21,22 +21,6 @@ void generate_mixed(Random random, Scenario& scenario) {
              .kind = kind,
              .victim = victim,
              .duration = generate_duration(random, 300ms, kind == FaultKind::kKill ? 2s : 8s)});
-}
-
-std::vector<Mutant> mixed_mutants() {
-  const std::vector<Oracle> rules = {Oracle::kFileRules};
-  return {
-      {"M3000", rules, "mixed_runs"},
-      {"M3001", rules, "mixed.mount_copy_range"},
-      {"M3002", rules, "mixed_judged.retention"},
-      {"M3003", rules, "mixed.mount_link"},
-      {"M3004", rules, "mixed.mount_link"},
-      {"M3005", rules, "mixed.s3_put"},
-      {"M3006", rules, "mixed_judged.stat"},
-      {"M3007", rules, "mixed_judged.etag"},
-      {"M3401", rules, "mixed.mount_write"},
-      {"M3402", rules, "mixed_judged.etag"},
-  };
 }
 
 std::vector<Floor> mixed_floors() {
@@ -82,8 +66,7 @@ WorkloadKind mixed_workload() {
           .draw = generate_mixed,
           .weight = 5,
           .floors = mixed_floors(),
-          .ceilings = {{"mixed_undecided", 10}},
-          .mutants = {mixed_mutants()}};
+          .ceilings = {{"mixed_undecided", 10}}};
 }
 
 }  // namespace dogfs::sim

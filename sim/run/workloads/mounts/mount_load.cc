@@ -17,7 +17,6 @@
 #include "sim/run/workloads/mounts/generated_programs.h"
 #include "sim/run/workloads/mounts/lease_race.h"
 #include "sim/run/workloads/mounts/lock_fault_case.h"
-#include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
 #include "sim/run/workloads/mounts/random_mounts.h"
 #include "sim/run/workloads/mounts/unmounted_client.h"
@@ -573,8 +572,7 @@ WorkloadKind mount_workload() {
           .draw = generate_mounts,
           .weight = 6,
           .floors = {std::begin(kMountFloors), std::end(kMountFloors)},
-          .ceilings = {{"mount_rooms_undecided", 10}},
-          .mutants = {mount_mutants(), claim_mutants()}};
+          .ceilings = {{"mount_rooms_undecided", 10}}};
 }
 
 }  // namespace dogfs::sim

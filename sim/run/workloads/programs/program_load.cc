@@ -40,16 +40,6 @@ void draw_program(Random random, Scenario& scenario) {
   scenario.restore_every = generate_duration(random, 3s, 7s);
 }
 
-std::vector<Mutant> program_mutants() {
-  using enum Oracle;
-  std::vector<Mutant> mutants;
-  for (const char* id : {"M4600", "M4601", "M4602", "M4603", "M4604", "M4605", "M4606",
-                         "M7600", "M7601", "M7602", "M7603", "M7604", "M7605", "M7606",
-                         "M7607", "M7900", "M8001", "M8100", "M8101", "M8102", "M8103"})
-    mutants.push_back({id, {kDurability, kTreeSnapshot, kFileRules, kExpiry, kSpace, kErrors}, ""});
-  return mutants;
-}
-
 }  // namespace
 
 WorkloadKind programs_workload() {
@@ -67,8 +57,7 @@ WorkloadKind programs_workload() {
                      {"program_hold_ups", 228},
                      {"restores_judged", 232, 4},
                      {"restores_cut_off", 85},
-                     {"scheduled_snapshots", 130}},
-          .mutants = {program_mutants()}};
+                     {"scheduled_snapshots", 130}}};
 }
 
 }  // namespace dogfs::sim

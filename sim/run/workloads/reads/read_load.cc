@@ -10,8 +10,6 @@
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/reads/pins.h"
 #include "sim/run/faults/random_faults.h"
-#include "sim/run/workloads/encryption/encryption_mutants.h"
-#include "sim/run/workloads/encryption/master_key_mutants.h"
 #include "sim/run/workloads/pause.h"
 
 namespace dogfs::sim {
@@ -149,8 +147,7 @@ WorkloadKind read_workload() {
           .draw = generate_reading,
           .weight = 6,
           .figures = {"open_reads"},
-          .floors = {std::begin(kReadFloors), std::end(kReadFloors)},
-          .mutants = {encryption_mutants(), rewrite_mutants(), master_key_mutants()}};
+          .floors = {std::begin(kReadFloors), std::end(kReadFloors)}};
 }
 
 }  // namespace dogfs::sim

@@ -102,18 +102,15 @@ void SlowWatch::count(Tally& tally) const {
 }
 
 WorkloadKind slow_servers_workload() {
-  return {.name = "the slow servers",
-          .is_in = in_every_run,
-          .make = make_workload<SlowWatch>,
-          .verifies = "no server was called slow",
-          .verified_within = 2 * SlowWatch::kReleasedWithin,
-          .draw = generate_slowness,
-          .floors = {{"servers_called_slow", 46},
-                     {"slow_servers_released", 46},
-                     {"all_chunk_links_slow", 4}},
-          .mutants = {{{"M4402", {Oracle::kService}, "operations.done"},
-                       {"M4403", {Oracle::kService}, "slow_processor"},
-                       {"M4404", {Oracle::kFalseAlarm}, "slow_leader_handovers"}}}};
+  return {
+      .name = "the slow servers",
+      .is_in = in_every_run,
+      .make = make_workload<SlowWatch>,
+      .verifies = "no server was called slow",
+      .verified_within = 2 * SlowWatch::kReleasedWithin,
+      .draw = generate_slowness,
+      .floors = {
+          {"servers_called_slow", 46}, {"slow_servers_released", 46}, {"all_chunk_links_slow", 4}}};
 }
 
 }  // namespace dogfs::sim

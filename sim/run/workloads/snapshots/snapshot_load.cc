@@ -369,33 +369,6 @@ void draw_tree_snapshots(Random random, Scenario& scenario) {
   scenario.cluster.compact_after = std::min<Duration>(scenario.cluster.compact_after, 1s);
 }
 
-std::vector<Mutant> tree_snapshot_mutants() {
-  const std::vector<Oracle> torn{Oracle::kTreeSnapshot};
-  const std::vector<Oracle> freed{Oracle::kDurability, Oracle::kInvariants, Oracle::kCrash};
-  constexpr const char* kAny = "tree_snapshots";
-  constexpr const char* kOfGroups = "tree_snapshots_of_groups";
-  return {
-      {"M4500", torn, kOfGroups},
-      {"M4501", torn, kOfGroups},
-      {"M4502", torn, kOfGroups},
-      {"M4503", torn, kAny},
-      {"M4504", {Oracle::kTreeSnapshot, Oracle::kInvariants}, kOfGroups},
-      {"M4505", torn, kAny},
-      {"M4506", {Oracle::kTreeSnapshot, Oracle::kDurability}, ""},
-      {"M4507", torn, kOfGroups},
-      {"M4508", freed, kOfGroups},
-      {"M4509", freed, kOfGroups},
-      {"M4510", freed, "late_snapshot_copies"},
-      {"M4511", {Oracle::kRedundancy, Oracle::kStatus, Oracle::kLiveness}, kAny},
-      {"M4512", torn, "tree_snapshots_of_appends"},
-      {"M4513", {Oracle::kRights}, "denied.right_of_then"},
-      {"M4514", torn, kAny},
-      {"M4515", {Oracle::kSpace}, kAny},
-      {"M7700", {Oracle::kErrors}, kAny},
-      {"M5703", {Oracle::kDurability}, kAny},
-  };
-}
-
 }  // namespace
 
 WorkloadKind tree_snapshot_workload() {
@@ -407,8 +380,7 @@ WorkloadKind tree_snapshot_workload() {
           .weight = 4,
           .floors = {{"tree_snapshots", 81, 3},
                      {"tree_snapshots_of_groups", 27, 3},
-                     {"snapshot_reads", 81, 6}},
-          .mutants = {tree_snapshot_mutants()}};
+                     {"snapshot_reads", 81, 6}}};
 }
 
 }  // namespace dogfs::sim

@@ -96,8 +96,7 @@ WorkloadKind paths_workload() {
               },
           .make = make_workload<PathWatch>,
           .figures = {"black_holes_named"},
-          .floors = {{"black_holes_named", 11}},
-          .mutants = {{{"M6607", {Oracle::kDataPath}, "mtu.effect"}}}};
+          .floors = {{"black_holes_named", 11}}};
 }
 
 }  // namespace dogfs::sim

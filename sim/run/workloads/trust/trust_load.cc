@@ -20,15 +20,6 @@ constexpr int kIntruders = 2;
 // The pace of an additional intruder, which only tests the revocation of rights.
 constexpr Duration kRevokeEvery = 1s;
 
-std::vector<Mutant> revocation_mutants() {
-  constexpr std::string_view kBugs[] = {"M5300", "M5301", "M5302", "M5303",
-                                        "M5304", "M5305", "M5306", "M5307"};
-  std::vector<Mutant> all;
-  for (const std::string_view id : kBugs)
-    all.push_back({id, {Oracle::kRights}, "admitted.revocable_right"});
-  return all;
-}
-
 }  // namespace
 
 TrustLoad::TrustLoad(World& world, Cluster& cluster, Violations& violations,
@@ -201,8 +192,7 @@ WorkloadKind trust_workload() {
   return {.name = "the users and intruders",
           .is_in = in_every_run,
           .make = make_workload<TrustLoad>,
-          .floors = {std::begin(kTrustFloors), std::end(kTrustFloors)},
-          .mutants = {revocation_mutants()}};
+          .floors = {std::begin(kTrustFloors), std::end(kTrustFloors)}};
 }
 
 }  // namespace dogfs::sim

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 #include "tests/core/namespace/groups/groups_fixture.h"
