@@ -1,6 +1,7 @@
 #include "sim/run/scenario/format/scenario_json.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -407,7 +408,8 @@ constexpr std::string_view kMixed = R"({
      "packet_loss": {"node": "meta-1", "peer": "chunk:all", "direction": "in", "share": "0.25%"}},
     {"at": "2s", "for": "1s",
      "bandwidth": {"node": "meta-1", "peer": "meta-2", "direction": "out", "per_second": "1KiB"}},
-    {"at": "3s", "for": "1s", "corruption": {"node": "meta-1", "share": "100%"}},
+    {"at": "3s", "for": "1s",
+     "corruption": {"node": "meta-1", "peer": "meta-2", "direction": "out", "share": "100%"}},
     {"at": "4s", "for": "1s",
      "clog": {"node": "meta-1", "peer": "meta-2", "direction": "in", "latency": "1s"}},
     {"at": "5s", "for": "1s", "clock": {"node": "meta-1", "jump": "-1m30s"}},
@@ -472,6 +474,14 @@ void check_each_member_counts(const json& whole) {
     const auto read = parse_scenario(without.dump(), "x.json");
     CHECK_MESSAGE((!read || *read != *meant), name << " says nothing");
   }
+}
+
+TEST_CASE("the schema in the tree is the one that the fields describe") {
+  const std::string path = "scenarios/schema.json";
+  const std::string printed = scenario_schema();
+  if (std::getenv("DOGFS_REWRITE") != nullptr) std::ofstream(path, std::ios::binary) << printed;
+  const bool is_current = contents(path) == printed;
+  CHECK_MESSAGE(is_current, path << " is out of date: DOGFS_REWRITE=1 rewrites it");
 }
 
 TEST_CASE("every kind of fault can repeat") {

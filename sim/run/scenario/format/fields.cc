@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <type_traits>
+#include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "sim/run/scenario/named_networks.h"
 #include "sim/run/scenario/node_sets.h"
@@ -13,7 +16,22 @@
 namespace dogfs::sim {
 namespace {
 
+using nlohmann::json;
+
 constexpr uint64_t kBillion = 1'000'000'000;
+
+constexpr TextForm kDurationForm{
+    R"(a duration such as "10s" or "200ms")",
+    R"(^(?=[0-9])([0-9]{1,4}(\.[0-9]{1,9})? ?(d|days?) ?)?)"
+    R"(([0-9]{1,5}(\.[0-9]{1,9})? ?(h|hours?) ?)?([0-9]{1,7}(\.[0-9]{1,9})? ?(m|min|minutes?) ?)?)"
+    R"(([0-9]{1,9}(\.[0-9]{1,9})? ?(s|sec|seconds?) ?)?)"
+    R"(([0-9]{1,9}(\.[0-9]{1,9})? ?ms ?)?([0-9]{1,9}(\.[0-9]{1,9})? ?us ?)?$)",
+    "duration"};
+constexpr TextForm kSizeForm{
+    R"(a size such as "1B", "64KiB" or "4MiB")",
+    R"(^([0-9]{1,18} ?B|[0-9]{1,14}(\.[0-9]{1,9})? ?[kK]i?B|[0-9]{1,11}(\.[0-9]{1,9})? ?Mi?B|)"
+    R"([0-9]{1,8}(\.[0-9]{1,9})? ?Gi?B|[0-9]{1,5}(\.[0-9]{1,9})? ?Ti?B)$)",
+    "size"};
 
 // Takes the characters of `set` off the front of the text.
 std::string_view take_character_run(std::string_view& text, std::string_view set) {
@@ -58,6 +76,13 @@ uint64_t bytes_in_unit(std::string_view unit) {
   return uint64_t{1} << (10 * power);
 }
 
+// "a, b and c"
+std::string listed(const auto& words, std::string_view conjunction) {
+  if (words.size() < 2) return fmt::format("{}", fmt::join(words, ""));
+  return fmt::format("{} {} {}", fmt::join(words.begin(), words.end() - 1, ", "), conjunction,
+                     words.back());
+}
+
 }  // namespace
 
 std::string duration_text(Duration duration) {
@@ -82,85 +107,219 @@ std::string size_text(uint64_t bytes) {
 
 uint64_t size_of(std::string_view text) { return take_quantity(text, bytes_in_unit); }
 
-bool Fields::has(const char* name) const { return from_ != nullptr && from_->contains(name); }
+struct ObjectSchema {
+  json* definitions = nullptr;
+  json properties = json::object();
+  std::vector<std::string> required;
+  std::vector<std::string> optional;
+  std::string expected;
+};
+
+MemberSchema::MemberSchema(ObjectSchema& object, std::string name)
+    : object_(&object), name_(std::move(name)) {
+  if (!object.properties.contains(name_)) object.optional.push_back(name_);
+  schema_ = &(object.properties[name_] = nullptr);
+}
+
+MemberSchema& MemberSchema::required(bool is_required) {
+  if (schema_ != nullptr && is_required && std::erase(object_->optional, name_) > 0)
+    object_->required.push_back(name_);
+  return *this;
+}
+
+void MemberSchema::refused_if(bool is_refused) {
+  if (schema_ != nullptr && is_refused) object_->properties.erase(name_);
+}
+
+MemberSchema& MemberSchema::with(const char* keyword, const json& value) {
+  if (schema_ != nullptr) (*schema_)[keyword] = value;
+  return *this;
+}
+
+MemberSchema& MemberSchema::is(const char* type, std::string_view expected) {
+  if (schema_ == nullptr) return *this;
+  schema_->clear();
+  return with("type", type).with("description", expected);
+}
+
+MemberSchema& MemberSchema::range(int64_t least, int64_t most, std::string_view expected) {
+  return is("integer", expected).with("minimum", least).with("maximum", most);
+}
+
+MemberSchema& MemberSchema::text(const TextForm& form) {
+  if (schema_ == nullptr) return *this;
+  is("string", form.expected);
+  if (form.pattern != nullptr) with("pattern", form.pattern);
+  return form.definition != nullptr ? named(form.definition) : *this;
+}
+
+MemberSchema& MemberSchema::one_of(std::vector<std::string_view> words, std::string_view expected) {
+  if (schema_ == nullptr) return *this;
+  std::erase(words, "");
+  return is("string", expected.empty() ? listed(words, "or") : expected).with("enum", words);
+}
+
+MemberSchema& MemberSchema::nodes() {
+  text(kNodeName).list(
+      1, 64, R"(a name like "chunk-3" or "metadata:leader", or a list like ["meta-1", "zone-2"])");
+  return with("type", {"string", "array"}).with("pattern", kNodeName.pattern);
+}
+
+MemberSchema& MemberSchema::object(const std::function<void(Fields)>& members) {
+  if (schema_ != nullptr) schema_->update(Fields::schema_of(members, *object_->definitions));
+  return *this;
+}
+
+MemberSchema& MemberSchema::alternative(const std::function<void(Fields)>& members) {
+  if (schema_ == nullptr) return *this;
+  json& alternatives = (*schema_)["oneOf"];
+  alternatives.emplace_back(Fields::schema_of(members, *object_->definitions)).erase("description");
+  return *this;
+}
+
+MemberSchema& MemberSchema::list(size_t least, size_t most, std::string_view expected) {
+  if (schema_ == nullptr) return *this;
+  const json item = *schema_;
+  is("array", expected).with("items", item).with("maxItems", most);
+  return least > 0 ? with("minItems", least) : *this;
+}
+
+MemberSchema& MemberSchema::named(const char* definition) {
+  if (schema_ == nullptr) return *this;
+  json& kept = (*object_->definitions)[definition];
+  CHECK(kept.is_null() || kept == *schema_, "two forms are named {}", definition);
+  kept = std::exchange(*schema_, nullptr);
+  return with("$ref", std::string("#/definitions/") + definition);
+}
+
+json Fields::schema_of(const std::function<void(Fields)>& members, json& definitions) {
+  ObjectSchema object;
+  object.definitions = &definitions;
+  members({nullptr, nullptr, &object});
+  std::string listing = "an object with " + listed(object.required, "and");
+  if (!object.optional.empty()) listing += ", and perhaps " + listed(object.optional, "and");
+  json schema = {{"type", "object"}, {"additionalProperties", false}};
+  schema["description"] = object.expected.empty() ? listing : object.expected;
+  schema["properties"] = std::move(object.properties);
+  if (!object.required.empty()) schema["required"] = object.required;
+  return schema;
+}
+
+void Fields::about(std::string_view expected) {
+  if (schema_ != nullptr) schema_->expected = expected;
+}
+
+const nlohmann::ordered_json* Fields::input(const char* name) const {
+  return from_ != nullptr && from_->contains(name) ? &from_->at(name) : nullptr;
+}
+
+nlohmann::ordered_json* Fields::output(const char* name) {
+  return into_ != nullptr ? &(*into_)[name] : nullptr;
+}
+
+MemberSchema Fields::describe(const char* name) {
+  return schema_ != nullptr ? MemberSchema(*schema_, name) : MemberSchema();
+}
 
 template <class T>
-void Fields::copy(const char* name, T& value) {
-  if (into_ != nullptr) (*into_)[name] = value;
-  if (has(name)) value = from_->at(name).get<T>();
+MemberSchema Fields::operator()(const char* name, T& value) {
+  if (auto* into = output(name)) *into = value;
+  if (const auto* from = input(name)) value = from->get<T>();
+  MemberSchema member = describe(name);
+  if constexpr (std::is_same_v<T, bool>)
+    member.is("boolean", "true or false").named("flag");
+  else if constexpr (std::is_integral_v<T>)
+    member.range(1, kBillion, "a whole number from 1 up").named("count");
+  else
+    member.is("string", "a text");
+  return member;
 }
 
-void Fields::operator()(const char* name, bool& value) { copy(name, value); }
-void Fields::operator()(const char* name, int32_t& value) { copy(name, value); }
-void Fields::operator()(const char* name, uint32_t& value) { copy(name, value); }
-void Fields::operator()(const char* name, uint64_t& value) { copy(name, value); }
-void Fields::operator()(const char* name, std::vector<uint32_t>& value) { copy(name, value); }
-void Fields::operator()(const char* name, std::string& value) { copy(name, value); }
-void Fields::operator()(const char* name, std::vector<std::string>& value) { copy(name, value); }
+template MemberSchema Fields::operator()(const char*, bool&);
+template MemberSchema Fields::operator()(const char*, int32_t&);
+template MemberSchema Fields::operator()(const char*, uint32_t&);
+template MemberSchema Fields::operator()(const char*, uint64_t&);
+template MemberSchema Fields::operator()(const char*, std::string&);
+template MemberSchema Fields::operator()(const char*, std::vector<uint32_t>&);
+template MemberSchema Fields::operator()(const char*, std::vector<std::string>&);
 
-void Fields::operator()(const char* name, Duration& value) {
+MemberSchema Fields::operator()(const char* name, Duration& value) {
   std::string text = duration_text(value);
-  copy(name, text);
+  MemberSchema member = (*this)(name, text);
   value = duration_of(text);
+  return member.text(kDurationForm);
 }
 
-void Fields::nodes(const char* name, std::string& list) {
+MemberSchema Fields::nodes(const char* name, std::string& list) {
   std::vector<std::string> names = names_in(list);
-  if (has(name) ? from_->at(name).is_string() : names.size() <= 1) {
-    copy(name, list);
+  if (input(name) != nullptr ? input(name)->is_string() : names.size() <= 1) {
+    (*this)(name, list);
   } else {
-    copy(name, names);
+    (*this)(name, names);
     list = list_of(names);
   }
   list = with_full_roles(list);
+  return describe(name).nodes().named("node");
 }
 
-void Fields::size(const char* name, uint64_t& bytes) {
+MemberSchema Fields::size(const char* name, uint64_t& bytes) {
   std::string text = size_text(bytes);
-  copy(name, text);
+  MemberSchema member = (*this)(name, text);
   bytes = size_of(text);
+  return member.text(kSizeForm);
 }
 
 // Saturates an oversized value, so that the scenario's validation still refuses it.
-void Fields::size(const char* name, uint32_t& bytes) {
+MemberSchema Fields::size(const char* name, uint32_t& bytes) {
   uint64_t wide = bytes;
-  size(name, wide);
+  MemberSchema member = size(name, wide);
   bytes = static_cast<uint32_t>(std::min<uint64_t>(wide, UINT32_MAX));
+  return member;
 }
 
-void Fields::sizes(const char* name, uint64_t& least, uint64_t& most) {
+MemberSchema Fields::sizes(const char* name, uint64_t& least, uint64_t& most,
+                           std::string_view example) {
   std::vector<std::string> texts = {size_text(least), size_text(most)};
-  copy(name, texts);
+  MemberSchema member = (*this)(name, texts);
   least = size_of(texts.at(0));
   most = size_of(texts.at(1));
+  return member.text(kSizeForm).list(
+      2, 2, fmt::format("the least and the greatest size, such as {}", example));
 }
 
-void Fields::bit_rate(const char* name, uint64_t& bits_per_second) {
+MemberSchema Fields::bit_rate(const char* name, uint64_t& bits_per_second) {
   std::string text = bit_rate_text(bits_per_second);
-  copy(name, text);
+  MemberSchema member = (*this)(name, text);
   bits_per_second = bit_rate_of(text);
+  return member.text({R"(bits per second, such as "500kbit", "10Mbit" or "1Gbit")",
+                      "^[1-9][0-9]{0,5}[kMG]bit$", "bit_rate"});
 }
 
-void Fields::milliseconds(const char* name, uint64_t& value) {
+MemberSchema Fields::milliseconds(const char* name, uint64_t& value) {
   Duration duration = std::chrono::milliseconds(value);
-  (*this)(name, duration);
+  MemberSchema member = (*this)(name, duration);
   value = static_cast<uint64_t>(to_ms(duration));
+  return member;
 }
 
-void Fields::milliseconds(const char* name, uint64_t& value, bool& negative) {
+MemberSchema Fields::milliseconds(const char* name, uint64_t& value, bool& negative) {
   std::string text = (negative ? "-" : "") + duration_text(std::chrono::milliseconds(value));
-  copy(name, text);
+  MemberSchema member = (*this)(name, text);
   negative = text.starts_with('-');
   value =
       static_cast<uint64_t>(to_ms(duration_of(std::string_view(text).substr(negative ? 1 : 0))));
+  const std::string pattern = std::string(kDurationForm.pattern).insert(1, "-?");
+  return member.text({R"(a duration such as "10s", or "-10s" for a step back)", pattern.c_str()});
 }
 
-void Fields::share(const char* name, uint64_t& per_million) {
+MemberSchema Fields::share(const char* name, uint64_t& per_million) {
   constexpr uint64_t kInOnePercent = 10'000;
   std::string text = fmt::format("{}%", static_cast<double>(per_million) / kInOnePercent);
-  copy(name, text);
+  MemberSchema member = (*this)(name, text);
   std::string_view rest = text;
   per_million = take_quantity(rest, [](std::string_view) { return kInOnePercent; });
+  return member.text({R"(a share of the packets, such as "5%" or "0.1%")",
+                      R"(^(100|[0-9]{1,2}(\.[0-9]{1,4})?) ?%$)"});
 }
 
 }  // namespace dogfs::sim

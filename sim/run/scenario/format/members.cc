@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "sim/check/appends.h"
@@ -18,33 +19,118 @@ using nlohmann::ordered_json;
 
 constexpr Duration kTimeAfterLastStep = 15s;
 constexpr Duration kLatestRepetition = Duration::max() / 4;  // keeps sums of times in range
+constexpr int64_t kNumberMax = 1'000'000'000;
+constexpr TextForm kPolicyForm{R"(a policy such as "rs-4-2" or "rep-3")",
+                               "^(rs-[0-9]+-[0-9]+|rep-[0-9]+)$"};
+constexpr TextForm kSiteName{
+    R"(the name of a site in small letters, digits and dashes, such as "us-east")",
+    "^[a-z][a-z0-9_-]{0,31}$", "site_name"};
+
+template <class T>
+using Members = void (*)(Fields, T&);
+
+// Converts `value` to JSON, with only the members that are `required` or differ from `usual`.
+template <class T>
+ordered_json written(Members<T> members, T value, std::initializer_list<std::string_view> required,
+                     T usual = {}) {
+  ordered_json all = ordered_json::object();
+  ordered_json defaults = all;
+  ordered_json kept = all;
+  members(Fields::writing(all), value);
+  members(Fields::writing(defaults), usual);
+  for (const auto& [name, member] : all.items())
+    if (std::ranges::count(required, name) > 0 || defaults[name] != member) kept[name] = member;
+  return kept;
+}
+
+template <class T>
+MemberSchema object_member(Fields field, const char* name, T& value, Members<T> members) {
+  if (const ordered_json* from = field.input(name)) members(Fields::reading(*from), value);
+  if (ordered_json* into = field.output(name)) *into = written(members, value, {});
+  return field.describe(name).object([&](Fields inner) { members(inner, value); });
+}
+
+// A list of objects, each of which is read over `usual`. Returns the schema of one item.
+template <class T>
+MemberSchema list_member(Fields field, const char* name, std::vector<T>& list, Members<T> members,
+                         T usual = {}) {
+  for (const T& item : list)
+    if (ordered_json* into = field.output(name)) into->push_back(written(members, item, {}));
+  if (const ordered_json* from = field.input(name))
+    for (const ordered_json& item : *from) members(Fields::reading(item), list.emplace_back(usual));
+  return field.describe(name).object([&](Fields inner) { members(inner, usual); });
+}
+
+void network_members(Fields field, NetworkShape& network) {
+  field.about(R"(a network such as "office" or "10Mbit/40ms", or an object that describes one)");
+  field.bit_rate("client_rate", network.client_bits_per_second);
+  field("client_round_trip", network.client_round_trip);
+  field.bit_rate("server_rate", network.server_bits_per_second);
+  field("sites", network.sites).range(1, 7, "1 to 7 sites");
+  field("site_round_trip", network.site_round_trip);
+  field("queue", network.queue);
+}
+
+// A network is given by its name, if it has one, and otherwise as an object.
+void network_member(Fields field, std::optional<NetworkShape>& network) {
+  std::string name;
+  for (const NamedNetwork& named : named_networks())
+    if (named.shape == network) name = named.name;
+  const ordered_json* given = field.input("network");
+  if (given != nullptr ? given->is_string() : !name.empty()) {
+    field("network", name);
+    network = parse_network(name).value();
+    return;
+  }
+  if (field.needs("network")) network.emplace();
+  if (!network) return;
+  object_member(field, "network", *network, network_members)
+      .with("type", {"string", "object"})
+      .with("pattern", "^.{1,40}$")
+      .named("network");
+}
+
+void site_members(Fields field, NetworkSite& site) {
+  field.about("an object with name and nodes");
+  field("name", site.name).text(kSiteName).required();
+  field("nodes", site.nodes)
+      .text(kNodeName)
+      .list(0, 128, R"(a list of nodes and zones, such as ["meta-1", "chunk-1"])");
+}
 
 void cluster_members(Fields field, ClusterShape& shape) {
-  field("metadata", shape.metadata);
-  field("chunk", shape.chunk);
-  field("policy", shape.policy);
-  field("newcomers", shape.newcomers);
+  field.about("an object with metadata, chunk and policy");
+  field("metadata", shape.metadata).range(1, 7, "1 to 7 metadata servers").required();
+  field("chunk", shape.chunk).range(1, 32, "1 to 32 chunk servers").required();
+  field("policy", shape.policy).text(kPolicyForm).required();
+  field("newcomers", shape.newcomers).range(0, 31, "0 to 31 of the chunk servers, that come later");
   field("newcomers_at", shape.newcomers_at);
-  field("successors", shape.successors);
+  field("successors", shape.successors).range(0, 7, "0 to 7 servers");
   field("numeric_addresses", shape.numeric_addresses);
-  field("disks", shape.disks);
+  field("disks", shape.disks).range(1, 4, "1 to 4 data directories of each chunk server");
   field("uneven_disks", shape.uneven_disks);
-  field("zones", shape.zones);
-  field("zone_sizes", shape.zone_sizes);
+  field("zones", shape.zones).range(1, 32, "1 to 32 zones");
+  field("zone_sizes", shape.zone_sizes)
+      .range(1, 32, "a number from 1 to 32")
+      .list(1, 32, "a list like [4, 1, 1]");
   if (shape.zones == 0) shape.zones = static_cast<uint32_t>(shape.zone_sizes.size());
   field("site_latency", shape.site_latency);
   field.size("block", shape.block_bytes);
   field.size("cell", shape.cell_bytes);
   field.size("inline", shape.inline_bytes);
   field.size("scrub", shape.scrub_bytes_per_second);
-  field("version", shape.version);
-  field("older_build", shape.older_build);
-  field("older_servers", shape.older_servers);
+  field("version", shape.version).range(1, 1000, "a cluster version");
+  field("older_build", shape.older_build)
+      .range(1, 1000, "the newest cluster version that the older build knows");
+  field("older_servers", shape.older_servers)
+      .text(kNodeName)
+      .list(1, 64, R"(a list of servers, such as ["meta-1", "chunk-2"])");
   field.size("snapshot_after", shape.snapshot_after_bytes);
-  field("log_tail", shape.log_tail);
+  field("log_tail", shape.log_tail).range(0, kNumberMax, "a whole number of entries");
   field("tick", shape.tick);
   field("latency_max", shape.latency_max);
-  field("processor_slowdown", shape.processor_slowdown);
+  field("processor_slowdown", shape.processor_slowdown)
+      .range(0, 1000, "modelled processors, 1 to 1000 times slower than assumed; 0: none");
   field("connection_timeout", shape.connection_timeout);
   field("session_silence", shape.session_silence);
   field("lease_silence", shape.lease_silence);
@@ -53,11 +139,14 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field("removal_step", shape.removal_step);
   field("deletion_grace", shape.deletion_grace);
   field("rebuild_after", shape.rebuild_after);
-  field("drift_ppm", shape.drift_ppm_max);
-  field("metadata_drift_ppm", shape.metadata_drift_ppm);
-  field("lease_drift_percent", shape.lease_drift_percent);
+  field("drift_ppm", shape.drift_ppm_max)
+      .range(0, 100'000, "clock drift in parts per million, 0 to 100000");
+  field("metadata_drift_ppm", shape.metadata_drift_ppm)
+      .range(0, 200'000, "drift of each metadata server's clock in parts per million, 0 to 200000");
+  field("lease_drift_percent", shape.lease_drift_percent)
+      .range(0, 1000, "the drift of two clocks that a leader lease allows for, 0 to 1000 percent");
   field("pack", shape.pack);
-  field("copy_step_blocks", shape.copy_step_blocks);
+  field("copy_step_blocks", shape.copy_step_blocks).range(0, 1000, "a whole number up to 1000");
   field("known_content", shape.known_content);
   field("stand_ins", shape.stand_ins);
   field("append_idle", shape.append_idle);
@@ -65,24 +154,17 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field.size("compaction", shape.compaction_bytes_per_second);
   field("compact_after", shape.compact_after);
   field("buggify", shape.buggify);
-}
-
-void network_members(Fields field, NetworkShape& network) {
-  field.bit_rate("client_rate", network.client_bits_per_second);
-  field("client_round_trip", network.client_round_trip);
-  field.bit_rate("server_rate", network.server_bits_per_second);
-  field("sites", network.sites);
-  field("site_round_trip", network.site_round_trip);
-  field("queue", network.queue);
-}
-
-void site_members(Fields field, NetworkSite& site) {
-  field("name", site.name);
-  field("nodes", site.nodes);
+  std::string settings = shape.scaled ? "scaled" : "product";  // scenario_from() acts on it first
+  field("settings", settings).one_of({"scaled", "product"});
+  network_member(field, shape.network);
+  list_member(field, "sites", shape.sites, site_members)
+      .named("site")
+      .list(0, 16, "a list of at most 16 sites, each with name and nodes");
 }
 
 void group_members(Fields field, Partitioning& groups) {
-  field("count", groups.count);
+  field.about("an object with count");
+  field("count", groups.count).range(2, 32, "2 to 32 metadata groups").required();
   field("early", groups.early);
   field("moves", groups.moves);
   field("auto", groups.automatic);
@@ -100,43 +182,54 @@ void group_members(Fields field, Partitioning& groups) {
 }
 
 void mix_members(Fields field, Mix& mix) {
-  field("put", mix.put);
-  field("get", mix.get);
-  field("stat", mix.stat);
-  field("list", mix.list);
-  field("mkdir", mix.mkdir);
-  field("rename", mix.rename);
-  field("remove", mix.remove);
-  field("copy", mix.copy);
-  field("truncate", mix.truncate);
-  field("concatenate", mix.concatenate);
-  field("quota", mix.quota);
-  field("use", mix.use);
-  field("attributes", mix.attributes);
-  field("replace", mix.replace);
+  field.about("weights of what clients ask, 0 where none is named");
+  const auto weight = [&](const char* name, uint32_t& value) {
+    field(name, value).range(0, 1000, "a weight from 0 to 1000").named("weight");
+  };
+  weight("put", mix.put);
+  weight("get", mix.get);
+  weight("stat", mix.stat);
+  weight("list", mix.list);
+  weight("mkdir", mix.mkdir);
+  weight("rename", mix.rename);
+  weight("remove", mix.remove);
+  weight("copy", mix.copy);
+  weight("truncate", mix.truncate);
+  weight("concatenate", mix.concatenate);
+  weight("quota", mix.quota);
+  weight("use", mix.use);
+  weight("attributes", mix.attributes);
+  weight("replace", mix.replace);
 }
 
 void workload_members(Fields field, Workload& load) {
-  field("clients", load.clients);
-  field("site", load.site);
-  field("at_once", load.at_once);
+  field.about("an object with clients and mix");
+  field("clients", load.clients).range(1, 32, "1 to 32 clients").required();
+  field("site", load.site).text(kSiteName);
+  field("at_once", load.at_once).range(1, 32, "1 to 32 operations of a client at a time");
   field("from", load.from);
   field("until", load.until);
   field("think", load.think);
-  field.sizes("size", load.size_min, load.size_max);
-  field("paths", load.paths);
-  field("depth", load.depth);
-  field("names", load.names);
+  field.sizes("size", load.size_min, load.size_max, R"(["1B", "64KiB"])");
+  field("paths", load.paths).range(1, 10'000, "1 to 10000 paths");
+  field("depth", load.depth).range(1, 16, "1 to 16 names below a top directory");
+  field("names", load.names).range(1, 100, "1 to 100 names that files and directories share");
   field("contents", load.contents);
-  field("rate", load.rate);
-  field("under_way_max", load.under_way_max);
+  field("rate", load.rate).range(1, 100'000, "1 to 100000 operations that arrive in a second");
+  field("under_way_max", load.under_way_max)
+      .range(1, 1024, "1 to 1024 operations of a client under way");
+  object_member(field, "mix", load.mix, mix_members)
+      .with("minProperties", 1)
+      .named("mix")
+      .required();
 }
 
 void load_members(Fields field, Appending& load) {
-  field("clients", load.clients);
-  field("site", load.site);
-  field("at_once", load.at_once);
-  field("files", load.files);
+  field.about("an object with clients that append to files");
+  field("clients", load.clients).range(1, 16, "1 to 16 clients that append").required();
+  field("site", load.site).text(kSiteName);
+  field("at_once", load.at_once).range(1, 16, "1 to 16 records of a client at a time");
+  field("files", load.files).range(1, 100, "1 to 100 files that are appended to");
   field.size("record", load.size_max);
   field("think", load.think);
   field("until", load.until);
@@ -144,8 +237,9 @@ void load_members(Fields field, Appending& load) {
 }
 
 void load_members(Fields field, Reading& load) {
-  field("clients", load.clients);
-  field("site", load.site);
+  field.about("an object with clients that read open files");
+  field("clients", load.clients).range(1, 16, "1 to 16 clients that read open files").required();
+  field("site", load.site).text(kSiteName);
   field("think", load.think);
   field("until", load.until);
   field("encrypted", load.encrypted);
@@ -153,12 +247,13 @@ void load_members(Fields field, Reading& load) {
 }
 
 void load_members(Fields field, Objects& load) {
-  field("clients", load.clients);
-  field("site", load.site);
-  field("gateways", load.gateways);
-  field("keys", load.keys);
+  field.about("an object with clients of the S3 API");
+  field("clients", load.clients).range(1, 16, "1 to 16 clients of the S3 API").required();
+  field("site", load.site).text(kSiteName);
+  field("gateways", load.gateways).range(1, 8, "1 to 8 gateways that they ask");
+  field("keys", load.keys).range(1, 100, "1 to 100 keys of objects");
   field.size("size", load.size_max);
-  field("parts", load.parts);
+  field("parts", load.parts).is("boolean", "true or false: whether some come in parts");
   field("expiring_key", load.expiring_key);
   field("steady", load.steady);
   field("think", load.think);
@@ -166,7 +261,8 @@ void load_members(Fields field, Objects& load) {
 }
 
 void load_members(Fields field, Mixed& load) {
-  field("clients", load.clients);
+  field.about("an object with native, S3 and mounted clients that share files");
+  field("clients", load.clients).range(1, 4, "1 to 4 clients of each kind").required();
   field("think", load.think);
   field("change_every", load.change_every);
   field("until", load.until);
@@ -175,8 +271,9 @@ void load_members(Fields field, Mixed& load) {
 }
 
 void load_members(Fields field, Mounts& load) {
-  field("clients", load.clients);
-  field("at_once", load.at_once);
+  field.about("an object with clients that mount the cluster");
+  field("clients", load.clients).range(1, 8, "1 to 8 mounts").required();
+  field("at_once", load.at_once).range(1, 8, "1 to 8 processes on each mount");
   field("think", load.think);
   field("until", load.until);
   field("timeout", load.timeout);
@@ -186,31 +283,73 @@ void load_members(Fields field, Mounts& load) {
 }
 
 void aging_members(Fields field, Aging& aging) {
-  field("files", aging.files);
-  field.sizes("size", aging.size_min, aging.size_max);
-  field("months", aging.months);
-  field("churn_percent", aging.churn_percent);
+  field.about("an object with files that change over months");
+  field("files", aging.files).range(1, 100'000, "1 to 100000 files").required();
+  field.sizes("size", aging.size_min, aging.size_max, R"(["8KiB", "64KiB"])");
+  field("months", aging.months).range(1, 120, "1 to 120 months");
+  field("churn_percent", aging.churn_percent).range(0, 100, "0 to 100 percent of the files");
   field("trash", aging.trash);
-  field("full_in", aging.full_in);
-  field("policy", aging.policy);
-  field("policy_in", aging.policy_in);
-  field("raw_percent_max", aging.raw_percent_max);
-  field("snapshots", aging.snapshots);
+  field("full_in", aging.full_in).range(1, 120, "a month, counted from 1");
+  field("policy", aging.policy).text({R"(a policy such as "rs-6-3")", kPolicyForm.pattern});
+  field("policy_in", aging.policy_in).range(1, 120, "a month, counted from 1");
+  field("raw_percent_max", aging.raw_percent_max).range(100, 10'000, "100 to 10000 percent");
+  field("snapshots", aging.snapshots).range(0, 30, "0 to 30 snapshots");
   field("services", aging.services);
 }
 
 void security_members(Fields field, Scenario& scenario) {
+  field.about("an object with the mode of security, the operator's changes and the intruders");
   constexpr std::string_view kModes[] = {"off", "required", "moved"};
-  field.choice("mode", scenario.cluster.security, kModes);
+  field.choice("mode", scenario.cluster.security, kModes).required();
   field("capability_period", scenario.cluster.capability_period);
   field("users", scenario.cluster.users);
   field("move_at", scenario.guarding.move_at);
   field("change_every", scenario.guarding.change_every);
   field("intrude_every", scenario.guarding.intrude_every);
-  field("key_makers", scenario.guarding.key_makers);
+  field("key_makers", scenario.guarding.key_makers).range(0, 100, "0 to 100 makers of access keys");
+}
+
+void service_members(Fields field, ServiceLimit& limit) {
+  field.about("an object with a window of time and limits for it");
+  constexpr std::string_view kWindows[] = {"run", "calm", "faults", "recovery"};
+  constexpr std::string_view kPercentage = "a whole percentage of the calm value, such as 80";
+  field.choice("during", limit.during, kWindows);
+  field("fault_at", limit.fault_at);
+  field("from", limit.from);
+  field("until", limit.until);
+  field("settle", limit.settle);
+  field("operation", limit.operation)
+      .one_of({"put",        "get",        "stat",           "list",       "mkdir",
+               "rename",     "remove",     "copy",           "truncate",   "concatenate",
+               "set_quota",  "use",        "set_attributes", "append",     "s3_put",
+               "s3_get",     "s3_other",   "append_other",   "open_read",  "open_other",
+               "mount_open", "mount_read", "mount_write",    "mount_other"},
+              R"(a kind of operation such as "put", "append" or "s3_get")");
+  field("each_client", limit.each_client);
+  field("rate_min", limit.rate_min);
+  field("rate_percent_min", limit.rate_percent_min).range(1, kNumberMax, kPercentage);
+  field("median_max", limit.median_max);
+  field("median_percent_max", limit.median_percent_max).range(1, kNumberMax, kPercentage);
+  field("p99_max", limit.p99_max);
+  field("p99_percent_max", limit.p99_percent_max).range(1, kNumberMax, kPercentage);
+  field("pause_max", limit.pause_max);
+  field("pause_beyond_election_max", limit.pause_beyond_election_max);
+  field("refused_max", limit.refused_max).range(0, kNumberMax, "a whole number from 0 up");
+  field("unknown_max", limit.unknown_max).range(0, kNumberMax, "a whole number from 0 up");
+  field("excuses_open_blocks", limit.excuses_open_blocks);
+}
+
+using LeastFigure = std::pair<std::string, uint64_t>;
+
+void figure_members(Fields field, LeastFigure& least) {
+  field("figure", least.first)
+      .text({R"(the name of a figure, such as "blocks_repaired")", "^[a-z_.]{1,64}$"})
+      .required();
+  field("min", least.second).required();
 }
 
 void expectation_members(Fields field, Expectation& expect) {
+  field.about("an object with what must hold");
   field("linearizable", expect.linearizable);
   field("durable", expect.durable);
   field("riskiest_first", expect.riskiest_first);
@@ -218,36 +357,29 @@ void expectation_members(Fields field, Expectation& expect) {
   field("write_gap_max", expect.write_gap_max);
   field("elections_max", expect.elections_max);
   field("heals_within", expect.heals_within);
-}
-
-void service_members(Fields field, ServiceLimit& limit) {
-  constexpr std::string_view kWindows[] = {"run", "calm", "faults", "recovery"};
-  field.choice("during", limit.during, kWindows);
-  field("fault_at", limit.fault_at);
-  field("from", limit.from);
-  field("until", limit.until);
-  field("settle", limit.settle);
-  field("operation", limit.operation);
-  field("each_client", limit.each_client);
-  field("rate_min", limit.rate_min);
-  field("rate_percent_min", limit.rate_percent_min);
-  field("median_max", limit.median_max);
-  field("median_percent_max", limit.median_percent_max);
-  field("p99_max", limit.p99_max);
-  field("p99_percent_max", limit.p99_percent_max);
-  field("pause_max", limit.pause_max);
-  field("pause_beyond_election_max", limit.pause_beyond_election_max);
-  field("refused_max", limit.refused_max);
-  field("unknown_max", limit.unknown_max);
-  field("excuses_open_blocks", limit.excuses_open_blocks);
+  list_member(field, "service", expect.service, service_members)
+      .named("service_limit")
+      .list(0, 32, "a list of at most 32 limits on what clients suffer");
+  std::vector<LeastFigure> figures(expect.situation.begin(), expect.situation.end());
+  list_member(field, "situation", figures, figure_members)
+      .named("least")
+      .list(0, 32, "a list of at most 32 figures, each with its minimum");
+  for (const auto& [figure, least] : figures) expect.situation[figure] = least;
 }
 
 void title_members(Fields field, Scenario& scenario) {
-  field("name", scenario.name);
-  field("description", scenario.description);
-  field("source", scenario.source);
-  field("catches", scenario.catches);
-  field("seed", scenario.seed);
+  const auto text = [&](const char* name, std::string& value, const char* expected) {
+    return field(name, value).text({expected}).with("minLength", 1);
+  };
+  text("name", scenario.name, "a name: the failure that is staged").required();
+  text("description", scenario.description, "what went wrong, and which bug this would find");
+  text("source", scenario.source, "the address or citation of the report that is staged");
+  field("catches", scenario.catches)
+      .text({R"(a planted bug such as "M5")", "^M[0-9]{1,4}$", "mutant"})
+      .list(0, 16, R"(the planted bugs that it finds, such as ["M5"])");
+  field("seed", scenario.seed)
+      .is("integer", "a whole number: the seed that commands take when they are given none")
+      .with("minimum", 0);
 }
 
 void course_members(Fields field, Scenario& scenario) {
@@ -270,6 +402,25 @@ void course_members(Fields field, Scenario& scenario) {
   field("until", scenario.until);
 }
 
+// Reads or describes the objects of a file. By default its workloads last `longer` than usual.
+void part_members(Fields field, Scenario& scenario, Duration longer) {
+  object_member(field, "cluster", scenario.cluster, cluster_members).named("cluster").required();
+  object_member(field, "groups", scenario.cluster.groups, group_members).named("groups");
+  object_member(field, "aging", scenario.aging, aging_members).named("aging");
+  object_member(field, "security", scenario, security_members).named("security");
+  object_member(field, "expect", scenario.expect, expectation_members).named("expect");
+  for_each_load([&](const char* name, auto member) {
+    auto& load = scenario.*member;
+    if (field.needs(name)) load.until = std::min(load.until + longer, scenario.until);
+    object_member(field, name, load, load_members).named(name);
+  });
+  Workload usual;
+  usual.until += longer;
+  list_member(field, "workload", scenario.workload, workload_members, usual)
+      .named("workload")
+      .list(0, 16, "a list of at most 16 workloads");
+}
+
 // How JSON spells a fault: as a member named `key`, plus `disk_fault` for a disk fault.
 struct FaultForm {
   FaultKind kind;
@@ -279,6 +430,7 @@ struct FaultForm {
   uint64_t usual_amount = 0;
 };
 
+// In the order in which messages list them.
 constexpr FaultForm kFaultForms[] = {
     {FaultKind::kKill, "kill"},
     {FaultKind::kPowerLoss, "power_loss"},
@@ -286,31 +438,33 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::kSlowProcessor, "slow_processor"},
     {FaultKind::kPartition, "partition"},
     {FaultKind::kClog, "slow_links"},
-    {FaultKind::kStop, "stop"},
-    {FaultKind::kFirewall, "firewall"},
     {FaultKind::kPacketLoss, "packet_loss"},
     {FaultKind::kBandwidth, "bandwidth"},
     {FaultKind::kCorruption, "corruption"},
     {FaultKind::kMtu, "mtu"},
     {FaultKind::kSlowNames, "slow_names"},
     {FaultKind::kNewAddress, "new_address"},
-    {FaultKind::kUpgrade, "upgrade"},
-    {FaultKind::kRollBack, "roll_back"},
-    {FaultKind::kAdminUpgrade, "admin"},
     {FaultKind::kReset, "reset"},
-    {FaultKind::kWallClock, "clock"},
     {FaultKind::kDiskErrors, "disk", "errors", "per_million", 100'000},
     {FaultKind::kDiskSlow, "disk", "slow", "factor", 20},
+    {FaultKind::kDiskStall, "disk", "stall"},
     {FaultKind::kFailedSync, "disk", "failed-sync", "count", 1},
     {FaultKind::kMisdirectedWrite, "disk", "misdirected-write", "count", 1},
-    {FaultKind::kDiskStall, "disk", "stall"},
     {FaultKind::kBitRot, "disk", "bit-rot", "sectors", 1},
     {FaultKind::kSectorErrors, "disk", "sector-errors", "sectors", 1},
     {FaultKind::kLostDisk, "disk", "lost"},
     {FaultKind::kDeadDisk, "disk", "dead"},
     {FaultKind::kDiskFull, "disk", "full"},
     {FaultKind::kMissingMount, "disk", "unmounted"},
+    {FaultKind::kWallClock, "clock"},
+    {FaultKind::kUpgrade, "upgrade"},
+    {FaultKind::kRollBack, "roll_back"},
+    {FaultKind::kAdminUpgrade, "admin"},
+    {FaultKind::kStop, "stop"},
+    {FaultKind::kFirewall, "firewall"},
 };
+
+constexpr const char* kOlderKeyOfSlowLinks = "clog";
 
 const FaultForm& form_of(FaultKind kind) {
   return *std::ranges::find(kFaultForms, kind, &FaultForm::kind);
@@ -323,32 +477,52 @@ bool has_details(FaultKind kind) {
          kind != FaultKind::kFirewall && !changes_build(kind);
 }
 
-// Reads or writes the members of the object under a fault's key.
-void detail_members(Fields field, Fault& fault) {
+void direction_member(Fields field, Direction& direction) {
   constexpr std::string_view kDirections[] = {"both", "in", "out"};
-  if (fault.kind == FaultKind::kPartition) {
-    field.nodes("isolate", fault.victim);
-    field.nodes("from", fault.peer);
-    return field.choice("direction", fault.direction, kDirections);
-  }
-  field.nodes("node", fault.victim);
-  if (fault.kind == FaultKind::kSlowProcessor) return field("factor", fault.amount);
-  if (fault.kind == FaultKind::kSlowNames) return field.milliseconds("delay", fault.amount);
-  if (degrades_links(fault.kind)) {
-    field.nodes("peer", fault.peer);
-    field.choice("direction", fault.direction, kDirections);
-    if (fault.kind == FaultKind::kClog) return field.milliseconds("latency", fault.amount);
-    if (fault.kind == FaultKind::kBandwidth) return field.size("per_second", fault.amount);
-    if (fault.kind == FaultKind::kMtu) return field("bytes", fault.amount);
-    return field.share("share", fault.amount);
-  }
-  if (fault.kind == FaultKind::kWallClock)
-    return field.milliseconds("jump", fault.amount, fault.backwards);
+  field.choice("direction", direction, kDirections)
+      .with("description", R"("both", "in" or "out")")
+      .named("direction");
+}
+
+void disk_members(Fields field, Fault& fault) {
+  field.about("an object with node and fault");
+  std::vector<std::string_view> words;
+  for (const FaultForm& each : kFaultForms)
+    if (*each.disk_fault != '\0') words.emplace_back(each.disk_fault);
   const FaultForm& form = form_of(fault.kind);
   std::string word(form.disk_fault);
-  field("fault", word);
+  field("fault", word).one_of(words, fmt::to_string(fmt::join(words, ", "))).required();
   if (fault.kind == FaultKind::kDiskFull) field.size("room", fault.amount);
   if (form.amount != nullptr) field(form.amount, fault.amount);
+}
+
+MemberSchema amount_member(Fields field, Fault& fault) {
+  switch (fault.kind) {
+    case FaultKind::kSlowProcessor:
+      return field("factor", fault.amount).range(2, 1000, "2 to 1000 times slower");
+    case FaultKind::kSlowNames: return field.milliseconds("delay", fault.amount);
+    case FaultKind::kClog: return field.milliseconds("latency", fault.amount);
+    case FaultKind::kBandwidth: return field.size("per_second", fault.amount);
+    case FaultKind::kMtu:
+      return field("bytes", fault.amount)
+          .range(576, 1499, "576 to 1499 bytes; a full packet has 1500");
+    case FaultKind::kWallClock: return field.milliseconds("jump", fault.amount, fault.backwards);
+    case FaultKind::kPacketLoss:
+    case FaultKind::kCorruption: return field.share("share", fault.amount);
+    default: return {};
+  }
+}
+
+// The members of the object under a fault's key.
+void detail_members(Fields field, Fault& fault) {
+  const bool partitions = fault.kind == FaultKind::kPartition;
+  field.nodes(partitions ? "isolate" : "node", fault.victim).required();
+  if (partitions || degrades_links(fault.kind)) {
+    field.nodes(partitions ? "from" : "peer", fault.peer);
+    direction_member(field, fault.direction);
+  }
+  amount_member(field, fault).required();
+  if (*form_of(fault.kind).disk_fault != '\0') disk_members(field, fault);
 }
 
 void step_members(Fields field, std::map<FaultStep, Duration>& after) {
@@ -361,73 +535,120 @@ void step_members(Fields field, std::map<FaultStep, Duration>& after) {
   }
 }
 
-void fault_members(Fields field, Fault& fault) {
-  if (fault.kind == FaultKind::kReset)
-    field("reset", fault.amount);
-  else if (std::string command = "upgrade"; fault.kind == FaultKind::kAdminUpgrade)
-    field("admin", command);
-  else if (!has_details(fault.kind))
-    field.nodes(form_of(fault.kind).key, fault.victim);
-  if (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss)
-    field("disk_operation", fault.amount);
-  field("for", fault.duration);
+// The member that names a fault without details.
+MemberSchema key_member(Fields field, Fault& fault) {
+  const char* key = form_of(fault.kind).key;
+  if (fault.kind == FaultKind::kReset) return field(key, fault.amount);
+  if (std::string command = "upgrade"; fault.kind == FaultKind::kAdminUpgrade)
+    return field(key, command).one_of({"upgrade"}, R"("upgrade")");
+  return field.nodes(key, fault.victim);
+}
+
+bool has_victim(FaultKind kind) {
+  return kind != FaultKind::kReset && kind != FaultKind::kAdminUpgrade;
+}
+
+void timing_members(Fields field, Fault& fault) {
+  field("for", fault.duration)
+      .required(changes_build(fault.kind))
+      .refused_if(!has_victim(fault.kind));
   field("every", fault.every);
   field("times", fault.times);
   field("until", fault.until);
+}
+
+void fault_members(Fields field, Fault& fault) {
+  if (!has_details(fault.kind)) key_member(field, fault);
+  if (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss)
+    field("disk_operation", fault.amount);
+  timing_members(field, fault);
   step_members(field, fault.after);
-  field("exempt", fault.exempt);
+  field("exempt", fault.exempt)
+      .refused_if(!has_victim(fault.kind) || fault.kind == FaultKind::kWallClock);
 }
 
-template <class T>
-using Members = void (*)(Fields, T&);
-
-template <class T>
-void read_member(const ordered_json& from, const char* name, Members<T> members, T& into) {
-  if (from.contains(name)) members(Fields::reading(from.at(name)), into);
+// The keys of all faults: those of the forms, the other words, and last the older key.
+std::vector<std::string> fault_keys() {
+  std::vector<std::string> keys;
+  const auto add = [&](std::string_view key) {
+    if (std::ranges::count(keys, key) == 0) keys.emplace_back(key);
+  };
+  for (const FaultForm& form : kFaultForms) add(form.key);
+  for (const FaultWord& each : kFaultWords) add(each.word);
+  add(kOlderKeyOfSlowLinks);
+  return keys;
 }
 
-// Converts `value` to JSON, with only the members that are `required` or differ from `usual`.
-template <class T>
-ordered_json written(Members<T> members, T value, std::initializer_list<std::string_view> required,
-                     T usual = {}) {
-  ordered_json all = ordered_json::object();
-  ordered_json defaults = all;
-  ordered_json kept = all;
-  members(Fields::writing(all), value);
-  members(Fields::writing(defaults), usual);
-  for (const auto& [name, member] : all.items())
-    if (std::ranges::count(required, name) > 0 || defaults[name] != member) kept[name] = member;
-  return kept;
+// Returns null for a key that is only a word (fault_words.h).
+const FaultForm* first_form_of(std::string_view key) {
+  if (key == kOlderKeyOfSlowLinks) return &form_of(FaultKind::kClog);
+  const FaultForm* form = std::ranges::find(kFaultForms, key, &FaultForm::key);
+  return form != std::end(kFaultForms) ? form : nullptr;
 }
 
-ClusterShape cluster_from(const ordered_json& from) {
-  ClusterShape shape = from.value("settings", "") == "product" ? product_shape() : ClusterShape();
-  cluster_members(Fields::reading(from), shape);
-  for (const ordered_json& site : from.value("sites", ordered_json::array()))
-    site_members(Fields::reading(site), shape.sites.emplace_back());
-  if (!from.contains("network")) return shape;
-  if (const ordered_json& network = from.at("network"); network.is_string())
-    shape.network = parse_network(network.get<std::string>()).value();
-  else
-    network_members(Fields::reading(network), shape.network.emplace());
-  return shape;
+// Describes the member that names a fault. All forms of a disk fault share one object.
+MemberSchema describe_fault_key(Fields field, const std::string& key) {
+  Fault fault;
+  const FaultForm* form = first_form_of(key);
+  if (form == nullptr) return field.nodes(key.c_str(), fault.victim);
+  fault.kind = form->kind;
+  if (!has_details(fault.kind)) return key_member(field, fault);
+  const bool is_word = std::ranges::count(kFaultWords, form->key, &FaultWord::word) > 0;
+  MemberSchema member = field.describe(key.c_str());
+  if (is_word) member.nodes();
+  member.object([&](Fields inner) {
+    for (const FaultForm& each : kFaultForms) {
+      fault.kind = each.kind;
+      if (std::string_view(each.key) == form->key) detail_members(inner, fault);
+    }
+  });
+  if (is_word) member.with("type", {"object", "string", "array"});
+  return member.named(form->key);
 }
 
-ordered_json network_json(const NetworkShape& network) {
-  for (const NamedNetwork& named : named_networks())
-    if (named.shape == network) return std::string(named.name);
-  return written(network_members, network, {});
+void describe_timed_fault(Fields field, const std::string& key) {
+  Fault fault;
+  field("at", fault.at).required();
+  describe_fault_key(field, key).required();
+  const FaultForm* form = first_form_of(key);
+  // These faults cannot wait for a step, and take no `exempt`.
+  if (form == nullptr || form->kind == FaultKind::kStop || form->kind == FaultKind::kFirewall)
+    return timing_members(field, fault);
+  fault.kind = form->kind;
+  fault_members(field, fault);
+}
+
+void describe_faults_and_steps(Fields field) {
+  const std::vector<std::string> keys = fault_keys();
+  MemberSchema faults = field.describe("faults");
+  for (const std::string& key : keys)
+    faults.alternative([&](Fields fault) { describe_timed_fault(fault, key); });
+  faults.with("description",
+              fmt::format("at, and one of {}", fmt::join(keys.begin(), keys.end() - 1, ", ")));
+  faults.named("fault").list(0, 1000, "a list of at most 1000 faults");
+
+  MemberSchema lasting = field.describe("lasting").object([](Fields fault) {
+    constexpr const char* kKeys[] = {"kill", "power_loss", "pause", "partition", "disk"};
+    fault.about(fmt::format("one of {}", fmt::join(kKeys, ", ")));
+    for (const char* key : kKeys) describe_fault_key(fault, key);
+  });
+  lasting.with("minProperties", 1).with("maxProperties", 1).named("lasting");
+  lasting.list(0, 32, "a list of at most 32 faults that stay to the end");
+
+  MemberSchema steps = field.describe("steps").object([&](Fields step) {
+    for (const std::string& key : keys) describe_fault_key(step, key);
+    describe_step(step);  // comes last, since its "admin" takes more commands than a fault's
+  });
+  steps.named("step").list(0, kStepsMax, fmt::format("a list of up to {} steps", kStepsMax));
+  field.describe("step_clients").range(1, 8, "a number from 1 to 8");
 }
 
 void write_cluster(const Scenario& scenario, ordered_json& file) {
   const ClusterShape& shape = scenario.cluster;
   Scenario usual;
   if (!shape.scaled) usual.cluster = product_shape();
+  usual.cluster.scaled = true;  // so that "settings" is written
   file["cluster"] = written(cluster_members, shape, {"metadata", "chunk", "policy"}, usual.cluster);
-  if (!shape.scaled) file["cluster"]["settings"] = "product";
-  if (shape.network) file["cluster"]["network"] = network_json(*shape.network);
-  for (const NetworkSite& site : shape.sites)
-    file["cluster"]["sites"].push_back(written(site_members, site, {}));
   if (shape.groups.count > 1) file["groups"] = written(group_members, shape.groups, {});
   if (!written(security_members, scenario, {}, usual).empty())
     file["security"] = written(security_members, scenario, {"mode"}, usual);
@@ -435,10 +656,8 @@ void write_cluster(const Scenario& scenario, ordered_json& file) {
 
 void write_clients(const Scenario& scenario, ordered_json& file) {
   file["workload"] = ordered_json::array();
-  for (const Workload& load : scenario.workload) {
-    ordered_json& out = file["workload"].emplace_back(written(workload_members, load, {"clients"}));
-    out["mix"] = written(mix_members, load.mix, {});
-  }
+  for (const Workload& load : scenario.workload)
+    file["workload"].push_back(written(workload_members, load, {"clients", "mix"}));
   for_each_load([&](const char* name, auto member) {
     if ((scenario.*member).clients > 0)
       file[name] = written(load_members, scenario.*member, {"until"});
@@ -481,10 +700,10 @@ Duration make_room_for_faults(const ordered_json& file, Scenario& scenario) {
 }  // namespace
 
 Fault fault_from(const ordered_json& from) {
-  if (from.contains("clog")) {  // the older name
+  if (from.contains(kOlderKeyOfSlowLinks)) {
     ordered_json renamed = from;
-    renamed["slow_links"] = from.at("clog");
-    renamed.erase("clog");
+    renamed["slow_links"] = from.at(kOlderKeyOfSlowLinks);
+    renamed.erase(kOlderKeyOfSlowLinks);
     return fault_from(renamed);
   }
   for (const FaultWord& each : kFaultWords) {
@@ -508,7 +727,7 @@ Fault fault_from(const ordered_json& from) {
   Fault fault{.kind = form.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};
   Fields::reading(from)("at", fault.at);
   fault_members(Fields::reading(from), fault);
-  if (has_details(form.kind)) read_member(from, form.key, detail_members, fault);
+  if (has_details(form.kind)) detail_members(Fields::reading(from.at(form.key)), fault);
   return fault;
 }
 
@@ -525,38 +744,18 @@ ordered_json fault_json(const Fault& fault, bool lasting) {
 }
 
 Scenario scenario_from(const ordered_json& file) {
-  const auto list = [](const ordered_json& from, const char* name) {
-    return from.value(name, ordered_json::array());
-  };
+  const auto list = [&](const char* name) { return file.value(name, ordered_json::array()); };
   Scenario scenario;
   title_members(Fields::reading(file), scenario);
   course_members(Fields::reading(file), scenario);
-  for (const auto& fault : list(file, "faults")) scenario.faults.push_back(fault_from(fault));
-  for (const auto& step : list(file, "steps")) scenario.steps.push_back(step_from(step));
+  for (const auto& fault : list("faults")) scenario.faults.push_back(fault_from(fault));
+  for (const auto& step : list("steps")) scenario.steps.push_back(step_from(step));
   scenario.step_clients =
       file.value("step_clients", file.contains("steps") ? kStepClientsDefault : 0);
   const Duration longer = make_room_for_faults(file, scenario);
-  scenario.cluster = cluster_from(file.at("cluster"));
-  read_member(file, "groups", group_members, scenario.cluster.groups);
-  read_member(file, "aging", aging_members, scenario.aging);
-  read_member(file, "security", security_members, scenario);
-  for_each_load([&](const char* name, auto member) {
-    auto& load = scenario.*member;
-    if (file.contains(name)) load.until = std::min(load.until + longer, scenario.until);
-    read_member(file, name, load_members, load);
-  });
-  read_member(file, "expect", expectation_members, scenario.expect);
-  for (const ordered_json& load : list(file, "workload")) {
-    scenario.workload.emplace_back().until += longer;
-    workload_members(Fields::reading(load), scenario.workload.back());
-    read_member(load, "mix", mix_members, scenario.workload.back().mix);
-  }
-  for (const auto& fault : list(file, "lasting")) scenario.lasting.push_back(fault_from(fault));
-  for (const auto& limit : list(file.value("expect", ordered_json::object()), "service"))
-    service_members(Fields::reading(limit), scenario.expect.service.emplace_back());
-  for (const auto& least : list(file.value("expect", ordered_json::object()), "situation"))
-    scenario.expect.situation[least.at("figure").get<std::string>()] =
-        least.at("min").get<uint64_t>();
+  if (file.at("cluster").value("settings", "") == "product") scenario.cluster = product_shape();
+  part_members(Fields::reading(file), scenario, longer);
+  for (const auto& fault : list("lasting")) scenario.lasting.push_back(fault_from(fault));
   return scenario;
 }
 
@@ -571,12 +770,26 @@ ordered_json json_of(const Scenario& scenario) {
   if (scenario.step_clients > 0) write_steps(scenario, file);
   file.update(written(course_members, scenario, {"faults_until", "until"}));
   ordered_json expect = written(expectation_members, scenario.expect, {});
-  for (const ServiceLimit& limit : scenario.expect.service)
-    expect["service"].push_back(written(service_members, limit, {}));
-  for (const auto& [figure, least] : scenario.expect.situation)
-    expect["situation"].push_back({{"figure", figure}, {"min", least}});
   if (!expect.empty()) file["expect"] = std::move(expect);
   return file;
+}
+
+nlohmann::json schema_of_scenarios() {
+  const auto members = [](Fields field) {
+    field.about("a scenario: an object with name, cluster, workload, faults and expect");
+    field.describe("$schema").text({"the path of schema.json"});
+    Scenario scenario;
+    title_members(field, scenario);
+    course_members(field, scenario);
+    part_members(field, scenario, 0s);
+    describe_faults_and_steps(field);
+  };
+  nlohmann::json definitions;
+  nlohmann::json schema = Fields::schema_of(members, definitions);
+  schema["$schema"] = "http://json-schema.org/draft-07/schema#";
+  schema["title"] = "DogFS scenario";
+  schema["definitions"] = std::move(definitions);
+  return schema;
 }
 
 }  // namespace dogfs::sim

@@ -1,6 +1,6 @@
 #pragma once
-// Converts a Scenario to and from JSON, with one list of member names for both directions. Pure.
-// scenarios/schema.json describes the same members, and a test checks that both agree.
+// Converts a Scenario to and from JSON, and describes that JSON. One list of members (fields.h)
+// serves all three. Pure.
 
 #include <string>
 
@@ -14,8 +14,10 @@ namespace dogfs::sim {
 Scenario scenario_from(const nlohmann::ordered_json& file);
 // Converts a scenario to JSON, omitting the members that have their default value.
 nlohmann::ordered_json json_of(const Scenario& scenario);
+// Describes the JSON as JSON Schema. scenarios/schema.json is printed from the result.
+nlohmann::json schema_of_scenarios();
 
-// The same for one fault. A `lasting` fault has no time.
+// Converts one fault. A `lasting` fault has no time.
 Fault fault_from(const nlohmann::ordered_json& from);
 nlohmann::ordered_json fault_json(const Fault& fault, bool lasting);
 

@@ -37,7 +37,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
     return fail(Code::kInvalid, "{}: {}: {}", name, position_in_json(text, mismatch.path),
                 mismatch.text());
   };
-  static const json kSchema = json::parse(scenario_schema());
+  static const json kSchema = schema_of_scenarios();
   if (const auto mismatch = find_mismatch(*parsed, kSchema)) return refuse(*mismatch);
   if (const auto mismatch = find_unknown_network(parsed->at("cluster"))) return refuse(*mismatch);
   const nlohmann::ordered_json file(*parsed);
@@ -52,5 +52,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
 }
 
 std::string format_scenario(const Scenario& scenario) { return lay_out(json_of(scenario)); }
+
+std::string scenario_schema() { return lay_out(schema_of_scenarios()); }
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
 // Scenarios as JSON: the files of scenarios/ and the capsules that failing runs leave. What is read
-// is checked against the schema (scenarios/schema.json, which the build puts into the program) and
-// then for sense: nodes that exist, a policy that the cluster can hold.
+// is checked against the schema that the members describe (members.h), and then for sense: nodes
+// that exist, a policy that the cluster can hold.
 
 #include <string>
 #include <string_view>
@@ -18,7 +18,7 @@ Result<Scenario> parse_scenario(std::string_view json, std::string_view name);
 // A file that parse_scenario() reads as an equal scenario. Members with their default are left out.
 std::string format_scenario(const Scenario& scenario);
 
-// The text of scenarios/schema.json.
-std::string_view scenario_schema();
+// Prints the schema. scenarios/schema.json keeps this text for editors.
+std::string scenario_schema();
 
 }  // namespace dogfs::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/ranges.h>
@@ -10,7 +11,6 @@
 
 #include "core/s3/checksums/digest.h"
 #include "sim/run/scenario/fault_words.h"
-#include "sim/run/scenario/format/fields.h"
 #include "sim/run/scenario/format/members.h"
 #include "sim/run/scenario/steps.h"
 
@@ -81,19 +81,46 @@ bool is_legible_text(const std::string& bytes) {
                                       dumped(ordered_json::error_handler_t::ignore);
 }
 
+constexpr TextForm kStepPath{R"(a path like "/photos/dog.jpg")", nullptr, "path"};
+
+void describe_snapshot(MemberSchema member) {
+  member.text({"the path of a directory; beside get, the name of a snapshot"}).with("minLength", 1);
+}
+
 void action_members(Fields field, ScenarioStep& step) {
   if (step.kind == StepKind::kHeal) {
     field.nodes("heal", step.nodes);
   } else if (step.kind != StepKind::kFault) {
-    field(std::string(step_key(step.kind)).c_str(), step.target);
+    MemberSchema target =
+        field(std::string(step_key(step.kind)).c_str(), step.target).text(kStepPath);
+    if (step.kind == StepKind::kSnapshot) describe_snapshot(target);
+    if (step.kind == StepKind::kAdmin)
+      target.one_of({"split", "drain", "undrain", "transfer", "upgrade"});
+    if (step.kind == StepKind::kWait) target.one_of({"answers", "repair"});
     field.nodes("node", step.nodes);
   }
-  field("to", step.to);
-  field(step.kind == StepKind::kSnapshot ? "name" : "snapshot", step.snapshot);
+  field("to", step.to).text(kStepPath);
+  if (step.kind == StepKind::kSnapshot)
+    field("name", step.snapshot)
+        .text({"a name of letters, digits, - and _", "^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$"});
+  else
+    describe_snapshot(field("snapshot", step.snapshot));
   if (step.kind == StepKind::kPut && !step.bytes) field.size("size", step.size);
-  field("client", step.client);
-  field("expect", step.expect);
+  field("client", step.client).text(kNodeName);
+  field("expect", step.expect)
+      .one_of(
+          {"ok", "fails", "invalid", "not_found", "exists", "precondition", "denied", "unavailable",
+           "deadline", "unknown", "corrupt", "no_space", "too_large", "unsupported"},
+          "ok, fails, or an error code such as not_found");
   field("within", step.within);
+}
+
+void bytes_members(Fields field, std::optional<std::string>& bytes) {
+  std::optional<std::string> base64;
+  if (bytes && !is_legible_text(*bytes)) base64 = s3::to_base64(*std::exchange(bytes, {}));
+  field("text", bytes);
+  field("base64", base64).text({"bytes in base64"});
+  if (base64) bytes = s3::from_base64(*base64);
 }
 
 }  // namespace
@@ -108,8 +135,7 @@ ScenarioStep step_from(const ordered_json& from) {
   ScenarioStep step{.kind = kind_of_step(from)};
   Fields::reading(from)("at", step.at);
   if (step.kind == StepKind::kFault) step.fault = fault_from(from);
-  Fields::reading(from)("text", step.bytes);
-  if (from.contains("base64")) step.bytes = s3::from_base64(from.value("base64", ""));
+  bytes_members(Fields::reading(from), step.bytes);
   action_members(Fields::reading(from), step);
   return step;
 }
@@ -129,11 +155,20 @@ ordered_json step_json(const ScenarioStep& step) {
   ordered_json kept = ordered_json::object();
   for (const auto& [name, member] : all.items())
     if (!member.is_string() || !member.get<std::string>().empty()) kept[name] = member;
-  if (step.bytes && is_legible_text(*step.bytes))
-    kept["text"] = *step.bytes;
-  else if (step.bytes)
-    kept["base64"] = s3::to_base64(*step.bytes);
+  bytes_members(Fields::writing(kept), copy.bytes);
   return kept;
+}
+
+void describe_step(Fields field) {
+  field.about("an object with at and one action");
+  ScenarioStep step;
+  field("at", step.at).required();
+  field("for", step.fault.duration);
+  for (size_t kind = 0; kind < std::size(kStepKeys); ++kind) {
+    step.kind = static_cast<StepKind>(kind);
+    action_members(field, step);
+  }
+  bytes_members(field, step.bytes);
 }
 
 }  // namespace dogfs::sim

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "sim/run/scenario/format/fields.h"
 #include "sim/run/scenario/format/json_schema.h"
 #include "sim/run/scenario/scenario.h"
 
@@ -16,5 +17,7 @@ std::optional<Mismatch> find_misplaced_member(const nlohmann::ordered_json& step
 // `from` has passed both checks.
 ScenarioStep step_from(const nlohmann::ordered_json& from);
 nlohmann::ordered_json step_json(const ScenarioStep& step);
+// Describes the members of all kinds of steps, apart from the keys of faults.
+void describe_step(Fields field);
 
 }  // namespace dogfs::sim
