@@ -2,6 +2,7 @@
 clusters it opens."""
 
 import hashlib
+import io
 import json
 import os
 import pathlib
@@ -71,19 +72,26 @@ class Cluster:
 
     def stored(self, path: str) -> Row:
         """Returns a path's attributes, with a file's SHA-256 or a directory's usage and quota."""
-        (stat,) = self.rows("stat", path)
-        if path == UNDER_CUSTOMER_KEY or "file_type" in stat:
-            return {"stored": path, "stat": stat}
-        if stat["type"] == "file":
-            stat["sha256"] = hashlib.sha256(self.dogfs("cat", path)).hexdigest()
-        else:
-            (use,) = self.rows("du", path)
-            stat |= {f"du_{name}": value for name, value in use.items()}
-        return {"stored": path, "stat": stat}
+        return {"stored": path, "stat": self.stats([path])[path]}
+
+    def stats(self, paths: list[str]) -> dict[str, Row]:
+        """The same for many paths, in three commands."""
+        stats = dict(zip(paths, self.rows("stat", *paths) if paths else [], strict=True))
+        plain = [path for path in paths
+                 if path != UNDER_CUSTOMER_KEY and "file_type" not in stats[path]]
+        files = [path for path in plain if stats[path]["type"] == "file"]
+        content = io.BytesIO(self.dogfs("cat", *files) if files else b"")
+        for path in files:
+            stats[path]["sha256"] = hashlib.sha256(content.read(stats[path]["bytes"])).hexdigest()
+        assert not content.read(1), f"{files} have more bytes than their sizes say"
+        folders = [path for path in plain if stats[path]["type"] != "file"]
+        for path, use in zip(folders, self.rows("du", *folders) if folders else [], strict=True):
+            stats[path] |= {f"du_{name}": value for name, value in use.items()}
+        return stats
 
     def all_stored(self, top: str = "/") -> typing.Iterator[Row]:
-        for entry in self.rows("ls", top):
-            path = f"{top.rstrip('/')}/{entry['name']}"
-            yield self.stored(path)
-            if entry["type"] == "directory":
+        types = {f"{top.rstrip('/')}/{row['name']}": row["type"] for row in self.rows("ls", top)}
+        for path, stat in self.stats(list(types)).items():
+            yield {"stored": path, "stat": stat}
+            if types[path] == "directory":
                 yield from self.all_stored(path)

@@ -89,8 +89,9 @@ def check(cluster: Cluster, requests: list[cluster_text.Row], stack: contextlib.
     for victim in ("chunk-1", "chunk-2", "chunk-3"):
         cluster.control("kill", victim)
     files = [row for row in before if "sha256" in row["stat"]]
+    after = cluster.stats([row["stored"] for row in files])
     for row in files:
-        then, now = row["stat"], cluster.stored(row["stored"])["stat"]
+        then, now = row["stat"], after[row["stored"]]
         kept = ("sha256",) if then.get("appending") else KEPT
         assert now["policy"] == "rs-6-3" and all(now[key] == then[key] for key in kept), (then, now)
     for request in requests:

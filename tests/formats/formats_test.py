@@ -62,8 +62,7 @@ class Formats(unittest.TestCase):
         cluster.control("up", *(("--gateway-port", 0) if has_gateway else ()))
         return cluster
 
-    def check_stat(self, cluster: Cluster, path: str, expected: cluster_text.Row) -> None:
-        now = cluster.stored(path)["stat"]
+    def check_stat(self, now: cluster_text.Row, path: str, expected: cluster_text.Row) -> None:
         self.assertEqual({name: now.get(name) for name in expected}, expected, path)
 
     def check_beside_turn(self, cluster: Cluster, path: str, expected: cluster_text.Row,
@@ -75,20 +74,22 @@ class Formats(unittest.TestCase):
             return []
 
         try:
-            self.check_stat(cluster, path, expected)
+            self.check_stat(cluster.stored(path)["stat"], path, expected)
         except AssertionError:
             if eventually(turn, f"{TURN} exists")[0]["modified"] < STARTED:
                 raise
             if not had_turn:  # the record and its directory are new
                 expected = expected | {"du_entries": expected["du_entries"] + 2}
             renewed = ("modified", "version") if path != "/.users" else ()
-            self.check_stat(cluster, path, {name: value for name, value in expected.items()
-                                            if name not in renewed})
+            self.check_stat(cluster.stored(path)["stat"], path,
+                            {name: held for name, held in expected.items() if name not in renewed})
 
     def check_stored(self, cluster: Cluster, text: cluster_text.Text) -> None:
         self.assertTrue(text.stored)
         migrated = cluster.version() >= objects.MIGRATED_SINCE
         paths = {row["stored"] for row in text.stored}
+        stats = cluster.stats([path for path in sorted(paths) if path != TURN and
+                               not (migrated and objects.OLD_VERSIONS in path)])
         for row in text.stored:
             path, names = row["stored"], row["stat"].keys() - PASSING
             if migrated and objects.OLD_VERSIONS in path:
@@ -101,7 +102,7 @@ class Formats(unittest.TestCase):
             if pathlib.PurePath(TURN).is_relative_to(path):
                 self.check_beside_turn(cluster, path, expected, TURN in paths)
             else:
-                self.check_stat(cluster, path, expected)
+                self.check_stat(stats[path], path, expected)
         self.assertEqual(bool(text.requests), text.about["version"] >= objects.OBJECTS_SINCE)
         for request in text.requests:
             now = objects.answer_to(cluster, request)
