@@ -23,7 +23,7 @@ from local_gateway import LocalGateway
 
 PROGRAM = sys.argv.pop(1)
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-LARGE = 200 << 20  # in parts, for every client that has parts
+LARGE = 70 << 20  # two blocks; in parts for every client that has parts, whose largest are 64 MiB
 
 
 def digest(file: pathlib.Path) -> str:

@@ -89,7 +89,7 @@ class Installed(OtherProject):
     def test_the_simulator_finds_the_mistake_of_an_application(self) -> None:
         packages = self.place / "packages"
         run("cpack", "-G", "DEB", "--config", BUILD / "CPackConfig.cmake", "-B", packages,
-            "-D", "CPACK_COMPONENTS_ALL=library;sim")
+            "-D", "CPACK_COMPONENTS_ALL=library;sim", "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")
         for name in ("libdogfs-dev", "libdogfs-sim-dev"):
             (package,) = packages.glob(f"{name}_*.deb")
             run("dpkg-deb", "--extract", package, self.place / "with-sim")

@@ -53,7 +53,7 @@ def as_version(package, version):
     run("dpkg-deb", "--raw-extract", package, folder)
     control = folder / "DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: .*", f"Version: {version}", control.read_text()))
-    return run("dpkg-deb", "--build", "-Zgzip", folder, package.parent).split("'")[-2]
+    return run("dpkg-deb", "--build", "-Znone", folder, package.parent).split("'")[-2]
 
 
 def mirror():

@@ -51,6 +51,12 @@ class Quickstart(unittest.TestCase):
             [self.place / "tools/quickstart", *arguments],
             env=self.environment(), text=True, capture_output=True)
 
+    def use_a_small_file(self):
+        script = self.place / "tools/quickstart"
+        text, count = re.subn(r"(?m)^FILE_MIB=\d+", "FILE_MIB=8", script.read_text())
+        self.assertEqual(count, 1)
+        script.write_text(text)
+
     def stop(self):
         for cluster in self.temporary.glob("*/cluster"):
             subprocess.run([PROGRAM, "cluster", "down", "--dir", cluster], check=False)
@@ -74,6 +80,7 @@ class Quickstart(unittest.TestCase):
         self.assertIn("tools/build release dogfs-bench", done.stderr)
 
     def test_gateway_is_started_for_the_cluster(self):
+        self.use_a_small_file()
         done = self.run_quickstart("--gateway")
         self.addCleanup(self.stop)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -81,6 +88,7 @@ class Quickstart(unittest.TestCase):
         self.assertIn(f"http://{address.read_text().strip()}", done.stdout)
 
     def test_keep_tells_how_to_go_on(self):
+        self.use_a_small_file()
         done = self.run_quickstart("--keep")
         self.addCleanup(self.stop)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
