@@ -313,7 +313,8 @@ dogfs_script_test(linters_test         tests/lint/linters_test.py       LABEL li
 # It compares a latency with a fixed timer of the gateway.
 set_tests_properties(fairness_test PROPERTIES RUN_SERIAL ON)
 # The longest first, so that none is left to run alone.
-set_tests_properties(install_test package_test gateway_clients_test manual_test hosts_test
+set_tests_properties(install_test package_test gateway_clients_test manual_test mount_test
                      process_test.staging process_test.bench chunk_test formats_test gateway_s3_test
-                     console_test chart_test wheels_test kills_test mount_kills_test
+                     console_test chart_test wheels_test compose_test kills_test mount_kills_test kill_test
+                     map_test mount_outages_test
                      PROPERTIES COST 1000)
