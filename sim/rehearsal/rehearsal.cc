@@ -33,7 +33,7 @@ class RehearsalRun {
   RehearsalRun(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options)
       : rehearsal_(rehearsal),
         scale_(rehearsal),
-        fixture_(seed, shape(), true, options, tuning()),
+        fixture_(seed, shape(), options, tuning()),
         injector_(fixture_.world(), fixture_.cluster(), fixture_.watch(), faults_),
         with_faults_(seed != 1) {
     for (Host* host : hosts())

@@ -34,7 +34,7 @@ Task<> overfill_name_cache(Env& env) {
 
 TEST_CASE("a cache of names keeps the newest answers that fit, and none that are contradicted") {
   const sim::RunOptions options;
-  sim::DrillFixture fixture(1, {}, true, options);
+  sim::DrillFixture fixture(1, {}, options);
   fixture.cluster().start();
   REQUIRE(fixture.perform(
       "names", [](sim::OperatorClients clients) { return overfill_name_cache(clients.env); }));

@@ -176,7 +176,7 @@ Task<> time_writer_beside(Env& env, nodes::Client& client, HolderState state) {
 
 void on_simulated_cluster(const std::function<Task<>(sim::OperatorClients)>& work) {
   const sim::RunOptions options;
-  sim::DrillFixture fixture(1, {}, true, options);
+  sim::DrillFixture fixture(1, {}, options);
   fixture.cluster().start();
   REQUIRE(fixture.perform("mount", work));
 }

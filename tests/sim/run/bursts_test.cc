@@ -85,7 +85,7 @@ Finished split_and_send(OperatorClients clients, Burst burst, const CostMeter& m
 void expect_served(const Burst& burst) {
   const RunOptions options;
   CostMeter meter;
-  DrillFixture fixture(1, {.chunk = 3, .policy = "rep-3"}, true, options);
+  DrillFixture fixture(1, {.chunk = 3, .policy = "rep-3"}, options);
   meter.attach(fixture.cluster(), fixture.watch());
   fixture.cluster().start();
   fixture.world().run_for(5s);

@@ -26,7 +26,7 @@ Task<> change_trust_state(OperatorClients clients, const Cluster& cluster) {
 
 TEST_CASE("a leader with a chunk server's copy of the trust state keeps the authority's key") {
   const RunOptions options;
-  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired}, true,
+  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired},
                        options);
   Cluster& cluster = fixture.cluster();
   cluster.start();

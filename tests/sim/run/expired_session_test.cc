@@ -36,7 +36,7 @@ TEST_CASE("a put that outlives its session fails with a code that invites anothe
   const RunOptions options;
   DrillFixture fixture(
       1, {.chunk = 1, .policy = "rep-1", .session_silence = 3s, .security = Security::kRequired},
-      true, options);
+      options);
   Cluster& cluster = fixture.cluster();
   cluster.start();
   fixture.world().run_for(5s);

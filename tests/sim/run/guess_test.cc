@@ -29,7 +29,7 @@ void on_even_links(std::optional<uint64_t> lease_drift_percent,
   ClusterShape shape;
   shape.lease_drift_percent = lease_drift_percent;
   const RunOptions options;
-  DrillFixture fixture(1, shape, true, options);
+  DrillFixture fixture(1, shape, options);
   NetworkOptions network;
   network.latency_min = network.latency_max = 1ms;
   fixture.world().fabric().set_options(network);

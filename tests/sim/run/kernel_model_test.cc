@@ -183,7 +183,7 @@ TEST_CASE("the model of the kernel gives the results that Linux gives") {
   SUBCASE("mounted from a container") { traits.hides_threads = true; }
   SUBCASE("without the right to trace callers") { traits.hides_calls = true; }
   const RunOptions options;
-  DrillFixture fixture(1, {}, true, options);
+  DrillFixture fixture(1, {}, options);
   fixture.cluster().start();
   fixture.world().run_for(5s);
   REQUIRE(fixture.perform(

@@ -48,8 +48,7 @@ Task<> prepare_linkable_file(OperatorClients clients) {
 TEST_CASE("a user's mount reaches a file by an older name when its newest name is removed") {
   const RunOptions options;
   DrillFixture fixture(
-      1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired, .users = true}, true,
-      options);
+      1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired, .users = true}, options);
   Cluster& cluster = fixture.cluster();
   cluster.start();
   fixture.world().run_for(5s);

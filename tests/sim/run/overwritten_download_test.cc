@@ -102,7 +102,7 @@ TEST_CASE("a download has the bytes of its ETag while a mount writes") {
   for (const std::string directory : {"/bucket", "/.plain", "/.removed"}) {
     CAPTURE(directory);
     const RunOptions options;
-    DrillFixture fixture(1, {}, true, options);
+    DrillFixture fixture(1, {}, options);
     OverwrittenDownloads trial{fixture.cluster(), directory, directory == "/.removed", {}};
     start_for_overwrites(fixture);
     REQUIRE(fixture.perform(
@@ -261,7 +261,7 @@ struct OverwrittenSources {
 
   static void run(Check check) {
     const RunOptions options;
-    DrillFixture fixture(1, {}, true, options);
+    DrillFixture fixture(1, {}, options);
     start_for_overwrites(fixture);
     REQUIRE(fixture.perform("reads", [&](OperatorClients clients) {
       return mount_and_check(clients, fixture.cluster().gateway_address("gateway"), check);

@@ -25,7 +25,7 @@ Task<> get_replaced_file(OperatorClients clients, std::string& outcome) {
 
 TEST_CASE("a get that has delivered no byte reads the file that has replaced its own") {
   const RunOptions options;
-  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .inline_bytes = 100}, true, options);
+  DrillFixture fixture(1, {.chunk = 1, .policy = "rep-1", .inline_bytes = 100}, options);
   Cluster& cluster = fixture.cluster();
   REQUIRE(fixture.start(5s));
   REQUIRE(fixture.perform("puts", [](OperatorClients clients) {

@@ -65,7 +65,7 @@ TEST_CASE("a revoked chunk server does not deny a user a file that was written i
                         .inline_bytes = 0,
                         .security = Security::kRequired,
                         .users = true},
-                       true, options);
+                       options);
   Cluster& cluster = fixture.cluster();
   cluster.start();
   fixture.world().run_for(5s);

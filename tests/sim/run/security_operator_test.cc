@@ -13,8 +13,7 @@ namespace {
 TEST_CASE("only a server whose join token expired unused gets another token") {
   const RunOptions options;
   DrillFixture fixture(
-      1, {.metadata = 1, .chunk = 2, .policy = "rep-1", .security = Security::kRequired}, true,
-      options);
+      1, {.metadata = 1, .chunk = 2, .policy = "rep-1", .security = Security::kRequired}, options);
   Cluster& cluster = fixture.cluster();
   Host& late = *cluster.chunk().front();
   const auto token_of = [&](const Host& host) {

@@ -32,7 +32,7 @@ using SnapshotStep = Task<Result<void>>;
 
 class SnapshotStage {
  public:
-  SnapshotStage() : fixture_(1, shape(), true, options_) {
+  SnapshotStage() : fixture_(1, shape(), options_) {
     meter_.attach(fixture_.cluster(), fixture_.watch());
     fixture_.cluster().start();
     fixture_.world().run_for(5s);

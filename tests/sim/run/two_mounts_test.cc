@@ -141,7 +141,7 @@ Task<> mount_twice(OperatorClients clients, TwoMountTestCase& trial) {
 
 void stage_mounts(const auto& work) {
   const RunOptions options;
-  DrillFixture fixture(1, {}, true, options);
+  DrillFixture fixture(1, {}, options);
   fixture.cluster().start();
   fixture.world().run_for(5s);
   REQUIRE(fixture.perform("mounts", work));
@@ -185,7 +185,7 @@ SystemCall<std::string> change_with_late_replies(mount::FileSystem& files) {
 
 TEST_CASE("the time that a reply was under way counts against the kernel's caches") {
   const RunOptions options;
-  DrillFixture fixture(1, {}, true, options);
+  DrillFixture fixture(1, {}, options);
   fixture.cluster().start();
   fixture.world().run_for(5s);
   for (const Host* server : fixture.cluster().metadata())

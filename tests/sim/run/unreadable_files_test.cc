@@ -49,7 +49,7 @@ TEST_CASE("the status names an unreadable file whose blocks are in another group
   shape.policy = "rep-1";
   shape.inline_bytes = 0;
   const RunOptions options;
-  DrillFixture fixture(1, shape, false, options);
+  DrillFixture fixture(1, shape, options);
   fixture.cluster().start();
   fixture.world().run_for(5s);
   Result<void> stored;

@@ -53,8 +53,7 @@ Costs work_between(const WorkCounts& from, const WorkCounts& to) {
 class CostRun {
  public:
   explicit CostRun(const CostShape& shape)
-      : shape_(shape),
-        fixture_(kCostSeed, cost_cluster(shape), true, options_, cost_tuning(meter_)) {
+      : shape_(shape), fixture_(kCostSeed, cost_cluster(shape), options_, cost_tuning(meter_)) {
     meter_.attach(fixture_.cluster(), fixture_.watch());
   }
 

@@ -54,7 +54,7 @@ Cluster::Tuning without_block_scans() {
 class RequestRun {
  public:
   explicit RequestRun(bool as_user)
-      : fixture_(kRequestSeed, request_cluster(as_user), true, options_, without_block_scans()) {
+      : fixture_(kRequestSeed, request_cluster(as_user), options_, without_block_scans()) {
     for (const Host* host : fixture_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
     for (Host* host : fixture_.cluster().chunk()) {
       parts_[host->id()] = kChunkPart;

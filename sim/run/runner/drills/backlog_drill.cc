@@ -48,7 +48,7 @@ class BacklogDrill {
  public:
   BacklogDrill(uint64_t seed, const BacklogShape& shape, const RunOptions& options)
       : shape_(shape),
-        fixture_(seed, with_long_waits(shape.cluster), true, options,
+        fixture_(seed, with_long_waits(shape.cluster), options,
                  backlog_tuning(shape.rows_per_turn)) {}
 
   RunResult run() {

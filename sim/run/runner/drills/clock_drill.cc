@@ -37,7 +37,7 @@ class ClockDrill {
  public:
   ClockDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("clock drill")),
-        fixture_(seed, generate_drill_shape(random_, secure), false, options),
+        fixture_(seed, generate_drill_shape(random_, secure), options),
         gateway_(fixture_.cluster().add_gateway()) {
     gateway_.set_main([this](Env& env) { return serve_gateway(env); });
   }

@@ -35,7 +35,7 @@ class ClockRounds {
   ClockRounds(uint64_t seed, uint32_t machines, const RunOptions& options)
       : random_(Random(seed).fork("clock rounds", machines)),
         machines_(machines),
-        fixture_(seed, generate_clock_rounds_shape(random_, machines), true, options,
+        fixture_(seed, generate_clock_rounds_shape(random_, machines), options,
                  {.chunk = std::bind_front(&ClockRounds::place, this)}) {
     for (const auto& [from, to] : published_) fixture_.world().fabric().forward(from, to);
   }

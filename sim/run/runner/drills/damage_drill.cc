@@ -42,8 +42,7 @@ class DamageDrill {
  public:
   DamageDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("damage drill")),
-        fixture_(seed, generate_damage_shape(random_, secure), false, options,
-                 {.metadata = scrub_often}),
+        fixture_(seed, generate_damage_shape(random_, secure), options, {.metadata = scrub_often}),
         servers_(fixture_.cluster().metadata()) {}
 
   RunResult run() {

@@ -1,6 +1,7 @@
 #include "sim/run/runner/drills/drill_fixture.h"
 
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "core/base/digest.h"
@@ -26,6 +27,12 @@ constexpr std::string_view kInDrill = "in the drill after the run, ";
 
 Task<> keep_step_outcome(Task<Result<void>> work, Result<void>& outcome) {
   outcome = co_await std::move(work);
+}
+
+template <class RaftOracle>
+void begin_anew(RaftOracle& oracle, Violations& violations) {
+  std::destroy_at(&oracle);
+  std::construct_at(&oracle, violations);
 }
 
 }  // namespace
@@ -90,16 +97,16 @@ void add_drill(RunResult& run, RunResult drill) {
   for (const Violation& violation : drill.violations) run.violations.push_back(of_drill(violation));
 }
 
-DrillFixture::DrillFixture(uint64_t seed, const ClusterShape& shape, bool checks_raft,
-                           const RunOptions& options, const Cluster::Tuning& tuning)
+DrillFixture::DrillFixture(uint64_t seed, const ClusterShape& shape, const RunOptions& options,
+                           const Cluster::Tuning& tuning)
     : violations_([this] { return world_.now(); }),
       world_(seed),
-      watch_(world_, checks_raft ? violations_ : unheard_),
+      watch_(world_, violations_),
       cluster_(world_, shape, watch_, tuning),
       shadow_(
           watch_.safety(),
           [](const raft::Entry& entry) { return proto::decode_command(entry.payload.text()); },
-          checks_raft ? violations_ : unheard_),
+          of_shadow_),
       status_(
           cluster_, [this]() -> const metadata::StateMachine& { return state(); }, violations_),
       operator_(world_.add_host("operator", {})),
@@ -117,9 +124,30 @@ DrillFixture::~DrillFixture() {
   for (const auto& host : world_.hosts()) host->destroy();
 }
 
-const metadata::StateMachine& DrillFixture::state() {
+void DrillFixture::follow_log() {
   shadow_.follow();
+  if (!has_first_history_ || of_shadow_.empty()) return;
+  for (const Violation& violation : of_shadow_.kept())
+    violations_.add(violation, "{}", violation.text);
+  of_shadow_ = {};
+}
+
+const metadata::StateMachine& DrillFixture::state() {
+  follow_log();
   return shadow_.state();
+}
+
+void DrillFixture::history_is_rewritten() {
+  follow_log();
+  has_first_history_ = false;
+  count_committed_requests(watch_, tally_);
+  for (const auto& known : watch_.groups()) {
+    RaftWatch::Group& group = watch_.group(known.first);
+    begin_anew(group.safety, violations_);
+    begin_anew(group.persistence, violations_);
+    begin_anew(group.membership, violations_);
+    begin_anew(group.leadership, violations_);
+  }
 }
 
 bool DrillFixture::perform(std::string_view what, OperatorWork work) {
@@ -247,6 +275,7 @@ Task<> DrillFixture::read_files(OperatorClients clients) {
 
 RunResult DrillFixture::result() {
   witness_.finish();
+  follow_log();
   cluster_.turns().find_violations(violations_);
   RunResult result;
   result.trace_hash = world_.trace_hash();

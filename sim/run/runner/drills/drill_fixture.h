@@ -23,9 +23,8 @@ ClusterShape generate_drill_shape(Random& random, bool secure);
 
 class DrillFixture {
  public:
-  // If `checks_raft` is false, Raft violations are ignored, since a rollback causes them.
-  DrillFixture(uint64_t seed, const ClusterShape& shape, bool checks_raft,
-               const RunOptions& options, const Cluster::Tuning& tuning = {});
+  DrillFixture(uint64_t seed, const ClusterShape& shape, const RunOptions& options,
+               const Cluster::Tuning& tuning = {});
   ~DrillFixture();
   DrillFixture(const DrillFixture&) = delete;
   DrillFixture& operator=(const DrillFixture&) = delete;
@@ -39,11 +38,16 @@ class DrillFixture {
   // The metadata as far as they were committed, before any rollback.
   const metadata::StateMachine& state();
   const std::vector<CommittedCommand>& commands() {
-    shadow_.follow();
+    follow_log();
     return shadow_.commands();
   }
   // The contents of all acknowledged files, by path.
   std::map<std::string, std::string>& files() { return files_; }
+
+  // Call this when the metadata servers are down, and will start with other logs than they have
+  // committed. The oracles of Raft begin anew. The shadow replica is not judged any more, since it
+  // needs one log from the first entry on.
+  void history_is_rewritten();
 
   bool perform(std::string_view what, OperatorWork work);
   // Like perform(), but reports an error from `work` as a violation of `oracle`.
@@ -65,6 +69,7 @@ class DrillFixture {
   RunResult result();
 
  private:
+  void follow_log();
   Task<> poll_until_fully_redundant(OperatorClients clients);
   Task<> store_files(OperatorClients clients, uint32_t large_files, bool logs);
   Task<> put_file(OperatorClients clients, size_t size);
@@ -72,7 +77,7 @@ class DrillFixture {
   Task<> read_files(OperatorClients clients);
 
   Violations violations_;
-  Violations unheard_;
+  Violations of_shadow_;
   World world_;
   RaftWatch watch_;
   Cluster cluster_;
@@ -83,6 +88,7 @@ class DrillFixture {
   RunObserver witness_;
   std::map<std::string, std::string> files_;
   uint32_t puts_ = 0;
+  bool has_first_history_ = true;
   Tally tally_;
 };
 

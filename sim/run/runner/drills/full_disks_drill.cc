@@ -37,7 +37,7 @@ class FullDisksDrill {
  public:
   FullDisksDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("full disks drill")),
-        fixture_(seed, generate_full_disks_shape(random_, secure), false, options,
+        fixture_(seed, generate_full_disks_shape(random_, secure), options,
                  {.chunk = use_fillable_disk}) {}
 
   RunResult run() {

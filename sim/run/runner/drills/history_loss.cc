@@ -51,6 +51,7 @@ bool HistoryLoss::resume() {
   } else {
     server().lose_disk();
     fixture_.cluster().found_anew();
+    fixture_.history_is_rewritten();
     server().boot();
     // Mounts may meet the cluster while it is empty.
     fixture_.world().run_for(std::chrono::milliseconds(random_.between(500, 6000)));

@@ -34,7 +34,7 @@ class ImportDrill {
   RunResult run() {
     RunResult lost = run_lost_cluster();
     if (!lost.ok()) return lost;
-    DrillFixture fixture(random_.next(), shape_, true, options_);
+    DrillFixture fixture(random_.next(), shape_, options_);
     for (size_t i = 0; i < disks_.size(); ++i) disks_[i].restore_to(*fixture.cluster().chunk()[i]);
     fixture.files() = files_;
     fixture.cluster().start();
@@ -55,7 +55,7 @@ class ImportDrill {
   }
 
   RunResult run_lost_cluster() {
-    DrillFixture fixture(random_.next(), shape_, true,
+    DrillFixture fixture(random_.next(), shape_,
                          {.trace = options_.trace, .trace_level = options_.trace_level});
     servers_ = fixture.cluster().chunk();
     if (fixture.start(5s) && fixture.store(3, true) &&

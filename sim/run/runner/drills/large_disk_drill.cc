@@ -36,7 +36,7 @@ class LargeDiskDrill {
  public:
   LargeDiskDrill(uint64_t seed, const RunOptions& options)
       : random_(Random(seed).fork("large disk drill")),
-        fixture_(seed, large_disk_shape(), true, options, {.chunk = use_small_batches}),
+        fixture_(seed, large_disk_shape(), options, {.chunk = use_small_batches}),
         host_(*fixture_.cluster().chunk().front()) {}
 
   RunResult run() {

@@ -41,7 +41,7 @@ class LayoutDrill {
   LayoutDrill(uint64_t seed, const RunOptions& options)
       : random_(seed ^ 0x51735),
         shape_(generate_layout_shape(random_.fork("shape"))),
-        fixture_(seed, shape_, true, options) {}
+        fixture_(seed, shape_, options) {}
 
   RunResult run() {
     fixture_.cluster().start();

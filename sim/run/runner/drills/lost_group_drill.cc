@@ -62,7 +62,7 @@ class LostGroupDrill {
  public:
   LostGroupDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("lost group drill")),
-        fixture_(seed, generate_lost_group_shape(random_, secure), false, options),
+        fixture_(seed, generate_lost_group_shape(random_, secure), options),
         servers_(fixture_.cluster().metadata()) {
     for (size_t i = servers_.size(); i > 1; --i)
       std::swap(servers_[i - 1], servers_[random_.below(i)]);

@@ -43,7 +43,7 @@ class MaintenanceDrill {
   MaintenanceDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("maintenance drill")),
         shape_(generate_maintenance_shape(random_, secure)),
-        fixture_(seed, shape_.cluster, true, options),
+        fixture_(seed, shape_.cluster, options),
         servers_(fixture_.cluster().chunk()) {}
 
   RunResult run() {

@@ -45,7 +45,7 @@ class MemoryDrill {
  public:
   MemoryDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("memory drill")),
-        fixture_(seed, generate_memory_shape(random_, secure), false, options,
+        fixture_(seed, generate_memory_shape(random_, secure), options,
                  one_small_server(Random(seed).fork("small server").between(1, 3))),
         census_(fixture_.cluster(), fixture_.watch(), fixture_.violations()) {}
 

@@ -28,7 +28,7 @@ class OpenBlockDrill {
  public:
   OpenBlockDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("open block drill")),
-        fixture_(seed, generate_open_block_shape(random_, secure), true, options),
+        fixture_(seed, generate_open_block_shape(random_, secure), options),
         sealed_(make_bytes(random_.between(2, 200'000), seed).text()) {}
 
   RunResult run() {

@@ -36,7 +36,7 @@ class OrphanDrill {
  public:
   OrphanDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("orphan drill")),
-        fixture_(seed, generate_orphan_shape(random_, secure), false, options),
+        fixture_(seed, generate_orphan_shape(random_, secure), options),
         census_(fixture_.cluster(), fixture_.watch(), fixture_.violations()) {
     for (Host* host : fixture_.cluster().chunk())
       disks_.push_back(&images_.emplace_back(host->name(), host->disk_image()));

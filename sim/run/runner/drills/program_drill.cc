@@ -58,7 +58,7 @@ RunResult run_program_drill(uint64_t seed, const RunOptions& options) {
       server.advertise = shared;
       published[shared] = server.listen;
     };
-  DrillFixture fixture(seed, scenario.cluster, false, options, tuning);
+  DrillFixture fixture(seed, scenario.cluster, options, tuning);
   for (const auto& [from, to] : published) fixture.world().fabric().forward(from, to);
   CensusTaker census(fixture.cluster(), fixture.watch(), fixture.violations());
   ErrorJudge errors(scenario, fixture.cluster(), fixture.violations());

@@ -25,7 +25,7 @@ class ProtectionDrill {
  public:
   ProtectionDrill(uint64_t seed, const RunOptions& options)
       : random_(Random(seed).fork("protection drill")),
-        fixture_(seed, generate_drill_shape(random_, false), true, options),
+        fixture_(seed, generate_drill_shape(random_, false), options),
         days_(static_cast<int64_t>(random_.between(2, 400))),
         size_(random_.between(100, 9000)) {}
 

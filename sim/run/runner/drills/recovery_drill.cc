@@ -37,7 +37,7 @@ class RecoveryDrill {
  public:
   RecoveryDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("recovery drill")),
-        fixture_(seed, generate_recovery_shape(random_, secure), false, options),
+        fixture_(seed, generate_recovery_shape(random_, secure), options),
         servers_(fixture_.cluster().metadata()) {
     for (size_t i = servers_.size(); i > 1; --i)
       std::swap(servers_[i - 1], servers_[random_.below(i)]);

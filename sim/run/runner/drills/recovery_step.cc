@@ -27,6 +27,7 @@ Result<void> work_until_power_fails(Host& host, const nodes::DirectoryWork& work
 }  // namespace
 
 bool recover_by_force(DrillFixture& fixture, const std::vector<Host*>& survivors, uint64_t events) {
+  fixture.history_is_rewritten();
   std::vector<nodes::SurvivingDirectory> directories;
   directories.reserve(survivors.size());
   for (Host* host : survivors)

@@ -1,9 +1,6 @@
-#include <set>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "core/proto/namespace_codec.h"
 #include "nodes/client/memory_stream.h"
 #include "sim/check/storage/shard_place.h"
 #include "sim/run/runner/drills/disk_copy.h"
@@ -31,7 +28,7 @@ class RollbackDrill {
  public:
   RollbackDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("rollback drill")),
-        fixture_(seed, generate_rollback_shape(random_, secure), false, options) {}
+        fixture_(seed, generate_rollback_shape(random_, secure), options) {}
 
   RunResult run() {
     const bool accepts = random_.chance(1, 3);
@@ -49,6 +46,7 @@ class RollbackDrill {
   void start_metadata_from(const std::vector<DiskCopy>& copies) {
     const auto& hosts = fixture_.cluster().metadata();
     for (size_t i = 0; i < hosts.size(); ++i) copies.at(i).restore_to(*hosts[i]);
+    fixture_.history_is_rewritten();
     for (Host* host : hosts) host->boot();
   }
 
@@ -66,12 +64,6 @@ class RollbackDrill {
     const bool power_fails = random_.chance(1, 2);
     for (Host* host : fixture_.cluster().chunk())
       if (power_fails) host->power_off();
-    fixture_.watch().on_append([this](GroupId, const raft::Entry& entry) {
-      if (entry.kind != raft::EntryKind::kNormal || entry.index > fixture_.watch().committed())
-        return;
-      if (const auto command = proto::decode_command(entry.payload.text()))
-        appended_.insert(operation_name(command->operation));
-    });
     start_metadata_from(copies);
     fixture_.world().run_for(std::chrono::milliseconds(random_.below(2) * random_.below(5000)));
     for (Host* host : fixture_.cluster().chunk())
@@ -144,10 +136,6 @@ class RollbackDrill {
     if (!fixture_.perform("accepts the rollback",
                           [this](OperatorClients clients) { return accept_at(clients); }))
       return;
-    // The acceptance has committed these entries. The watch counts only the first entry at each
-    // index.
-    for (const std::string_view name : appended_)
-      ++fixture_.tally()[fmt::format("committed.{}", name)];
     if (!fixture_.store(3, true) || !fixture_.read_everything()) return;
     fixture_.world().run_for(kOldMetadataServeFor);
     shard_files_are_kept();
@@ -160,7 +148,6 @@ class RollbackDrill {
                                 accepted.error());
   }
 
-  std::set<std::string_view> appended_;  // operations at indexes that the lost log had used
   Random random_;
   DrillFixture fixture_;
   std::map<std::string, std::string> old_files_;

@@ -54,7 +54,7 @@ class RunningMountsDrill {
  public:
   RunningMountsDrill(uint64_t seed, const RunOptions& options)
       : random_(Random(seed).fork("running mounts drill")),
-        fixture_(seed, generate_office_shape(random_), false, options),
+        fixture_(seed, generate_office_shape(random_), options),
         loss_(fixture_, random_.fork("losses")) {}
 
   RunResult run() {

@@ -45,7 +45,7 @@ std::string describe_transfer(const WirePlace& place, const WireTransfer& transf
 }  // namespace
 
 WireFixture::WireFixture(uint64_t seed, const WireCluster& cluster, const RunOptions& options)
-    : drill_(seed, wire_shape(cluster), true, options) {
+    : drill_(seed, wire_shape(cluster), options) {
   // Disables cache misses: a reply whose pages were evicted would legitimately be sent twice.
   for (Host* host : drill_.cluster().chunk()) host->disk_model().set_cache_misses(0);
 }

@@ -37,7 +37,7 @@ bool leaders_are_spread(const nodes::GroupsView& view) {
 class ScaleRun {
  public:
   explicit ScaleRun(const ScaleShape& shape)
-      : shape_(shape), fixture_(shape.seed, cluster_of(shape), true, options_) {}
+      : shape_(shape), fixture_(shape.seed, cluster_of(shape), options_) {}
 
   Result<ScaleMeasurements> run() {
     fixture_.cluster().start();

@@ -52,7 +52,7 @@ class TrafficRun {
  public:
   explicit TrafficRun(const TrafficShape& shape)
       : shape_(shape),
-        fixture_(shape.seed, shape_of_traffic(shape), true, options_,
+        fixture_(shape.seed, shape_of_traffic(shape), options_,
                  {.metadata = tune_for_traffic, .chunk = {}}) {}
 
   Result<TrafficMeasurements> run() {
