@@ -192,6 +192,9 @@ Task<> Expiry::end_lingering(Term term) {
     } else if (const auto file = lingering_.ends.take_due(now())) {
       if (!tables.local().posix().lingering().contains(*file)) continue;
       lingering_.ends.set(*file, now() + pause());
+      // Waiting writers keep their hope while the census and the rewriter notice the dead bytes.
+      if (const auto row = tables.file(*file); row && !row->extents.empty())
+        group_.space_pressure().note_compaction(now());
       due.push_back(*file);
     } else {
       break;

@@ -85,6 +85,24 @@ TEST_CASE("a removed file lingers for 30 seconds, and a claim lasts as long afte
   play(removed_open_files);
 }
 
+Task<> lingering_ends(Leader& leader) {
+  const ClientId client = co_await with_servers(leader, 1);
+  co_await leader.must(EnableMounts{}, client);
+  const auto block = co_await leader.begin_append(client, "/log");
+  co_await leader.must(RemoveEntry{.path = "/log"}, client);
+  const auto& lingering = leader.group->state().tables().local().posix().lingering();
+  const SpacePressure& pressure = leader.group->space_pressure();
+  REQUIRE(lingering.contains(block.file));
+  CHECK_FALSE(pressure.is_compacting(leader.env.now()));
+  while (lingering.contains(block.file)) co_await leader.hear_for(NodeId(11), 200ms);
+  CHECK(pressure.is_compacting(leader.env.now() + 4s));
+  CHECK_FALSE(pressure.is_compacting(leader.env.now() + 6s));
+}
+
+TEST_CASE("writers expect a compaction for some seconds after a file has stopped lingering") {
+  play(lingering_ends);
+}
+
 Task<> many_wait(Leader& leader) {
   const ClientId client = co_await with_servers(leader, 1);
   co_await leader.must(EnableMounts{}, client);
