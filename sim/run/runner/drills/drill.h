@@ -29,8 +29,6 @@ RunResult run_damage_drill(uint64_t seed, bool secure, const RunOptions& options
 RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Destroys the quorum of one of four groups, and checks that the other groups are unaffected.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
-// Sets each clock in turn wrong by years, while lifecycle rules, locks and a trash are in use.
-RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Tries to weaken retentions, dates, quotas and privacy after writes were acknowledged.
 RunResult run_protection_drill(uint64_t seed, const RunOptions& options);
 // Fills the memory of one metadata server, and frees it again.
@@ -48,8 +46,9 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
 // Reads replicated files in a cluster of several sites, and counts the bytes between the sites.
 RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options);
 
-// Runs a generated program, which also draws crashes, wrong clocks and full disks.
-RunResult run_program_drill(uint64_t seed, const RunOptions& options);
+// Runs a generated program, which also draws crashes, wrong clocks and full disks. Any other
+// `drill` than kProgram runs a shorter program that favours the steps of that drill.
+RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOptions& options);
 // Recovers, imports and changes a user's rights under running mounts, amid generated calls.
 RunResult run_running_mounts_drill(uint64_t seed, const RunOptions& options);
 

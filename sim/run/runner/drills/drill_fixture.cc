@@ -70,7 +70,6 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
     case Drill::kLayout: return run_layout_drill(seed, options);
     case Drill::kBacklog: return run_backlog_drill(seed, options);
-    case Drill::kClock: return run_clock_drill(seed, secure, options);
     case Drill::kProtection: return run_protection_drill(seed, options);
     case Drill::kMemory: return run_memory_drill(seed, secure, options);
     case Drill::kFullDisks: return run_full_disks_drill(seed, secure, options);
@@ -80,7 +79,8 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kSites: return run_sites_drill(seed, secure, options);
     case Drill::kDamage: return run_damage_drill(seed, secure, options);
     case Drill::kImport: return run_import_drill(seed, options);
-    case Drill::kProgram: return run_program_drill(seed, options);
+    case Drill::kClock: return run_program_drill(seed, scenario.drill, secure, options);
+    case Drill::kProgram: return run_program_drill(seed, scenario.drill, false, options);
     case Drill::kRunningMounts: return run_running_mounts_drill(seed, options);
     case Drill::kNone: break;
   }

@@ -11,12 +11,14 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint64_t kDrilledProgramSteps = 350;
+constexpr uint64_t kFavouringProgramSteps = 120;
 constexpr Duration kProgramEndsWithin = 1500s;
 
-Scenario generate_program_scenario(Random& random) {
+Scenario generate_program_scenario(Random& random, Drill drill, bool secure) {
   Scenario scenario;
+  scenario.drill = drill;
   scenario.faults_until = scenario.until = {};
-  if (random.chance(2, 3)) scenario.backup_every = 1s;
+  if (drill == Drill::kProgram && random.chance(2, 3)) scenario.backup_every = 1s;
   ClusterShape& shape = scenario.cluster;
   shape.metadata = random.chance(1, 5) ? 3 : 1;
   shape.chunk = random.chance(1, 3) ? 4 : 3;
@@ -32,32 +34,56 @@ Scenario generate_program_scenario(Random& random) {
   if (random.chance(1, 2)) shape.cold_after = 1s;
   if (random.chance(1, 2)) shape.snapshot_after_bytes = 32 << 10;
   if (random.chance(1, 3)) shape.removal_step = 2;
+  if (secure) shape.security = Security::kRequired;
   return scenario;
 }
 
+// The machine of each chunk server. The first machines also have a metadata server each. Empty:
+// each server has a machine to itself.
+std::vector<size_t> generate_machines(Random& random, const Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  if (scenario.drill != Drill::kClock)
+    return std::vector<size_t>(shape.metadata == 1 && random.chance(1, 4) ? shape.chunk : 0);
+  if (random.chance(1, 4)) return {};
+  const size_t count = random.between(shape.metadata, shape.chunk);
+  std::vector<size_t> machines(shape.chunk, random.below(count));
+  for (size_t i = 0; i < count; ++i) machines[i] = i;
+  return machines;
+}
+
 Task<> perform_drilled_program(OperatorClients clients, RunContext run, Tally& tally,
-                               bool has_one_machine) {
+                               std::vector<size_t> machines) {
   Program program(clients, run, tally);
-  program.has_one_machine = has_one_machine;
-  co_await program.perform(20ms, [&] { return tally["program_steps"] >= kDrilledProgramSteps; });
+  auto& shared = program.shared_machines;
+  for (size_t i = 0; i < machines.size(); ++i) {
+    shared.resize(std::max(shared.size(), machines[i] + 1));
+    shared[machines[i]].push_back(program.cluster.chunk()[i]);
+    if (i < program.cluster.metadata().size()) shared[i].push_back(program.cluster.metadata()[i]);
+  }
+  program.has_one_machine = shared.size() == 1;
+  const uint64_t steps =
+      program.drill == Drill::kProgram ? kDrilledProgramSteps : kFavouringProgramSteps;
+  co_await program.perform(20ms, [&] { return tally["program_steps"] >= steps; });
 }
 
 }  // namespace
 
-RunResult run_program_drill(uint64_t seed, const RunOptions& options) {
+RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOptions& options) {
   Random random = Random(seed).fork("program drill");
-  const Scenario scenario = generate_program_scenario(random);
+  const Scenario scenario = generate_program_scenario(random, drill, secure);
   Cluster::Tuning tuning;
   if (random.chance(1, 4))
     tuning.metadata = [](auto& server) { server.memory_limit_bytes = 256 * limits::kKiB; };
   std::map<Address, Address> published;
-  if (scenario.cluster.metadata == 1 && random.chance(1, 4))
-    tuning.chunk = [&](uint32_t number, nodes::ChunkNodeOptions& server, HostOptions&) {
-      const Address shared{server.metadata[0].host,
-                           static_cast<uint16_t>(server.listen.port + number)};
-      server.advertise = shared;
-      published[shared] = server.listen;
-    };
+  const std::vector<size_t> machines = generate_machines(random, scenario);
+  tuning.chunk = [&](uint32_t number, nodes::ChunkNodeOptions& server, HostOptions&) {
+    if (machines.empty()) return;
+    const size_t machine = machines[number - 1];
+    server.advertise = {machine < server.metadata.size() ? server.metadata[machine].host
+                                                         : fmt::format("chunk-{}", machine + 1),
+                        static_cast<uint16_t>(server.listen.port + number)};
+    published[server.advertise] = server.listen;
+  };
   DrillFixture fixture(seed, scenario.cluster, options, tuning);
   for (const auto& [from, to] : published) fixture.world().fabric().forward(from, to);
   CensusTaker census(fixture.cluster(), fixture.watch(), fixture.violations());
@@ -67,7 +93,7 @@ RunResult run_program_drill(uint64_t seed, const RunOptions& options) {
   fixture.cluster().start();
   if (!fixture.await_whole()) return fixture.result();
   boot_operator(fixture.cluster(), "program", [&](OperatorClients clients) {
-    return perform_drilled_program(clients, run, fixture.tally(), !published.empty());
+    return perform_drilled_program(clients, run, fixture.tally(), machines);
   });
   while (fixture.violations().empty() && !fixture.tally().contains("programs_alone")) {
     fixture.world().run_for(2s);

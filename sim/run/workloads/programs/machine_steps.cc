@@ -7,9 +7,11 @@
 
 #include "core/placement/reserve.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/health/examination.h"
 #include "sim/check/content.h"
 #include "sim/run/workloads/programs/program.h"
 #include "sim/world/disk_image.h"
+#include "sim/world/fabric.h"
 
 namespace dogfs::sim {
 namespace {
@@ -18,15 +20,21 @@ class MachineSteps final : public StepFamily {
  public:
   explicit MachineSteps(Program& program) : program_(program) {
     program.add_step(2, [this] { return pass_time(); });
-    program.add_step(3, [this] { return set_one_clock(); });
+    if (machines_ < 2) program.add_step(3, [this] { return set_one_clock(); });
     if (sets_all_clocks_)
       program.add_step(1, [this] { return set_all_clocks(generate_clock_error(), 3); });
-    if (cluster_.metadata().size() == 1 && !program.has_one_machine && random_.chance(1, 2))
+    if (cluster_.metadata().size() == 1 && machines_ == 0 && random_.chance(1, 2))
       program.add_step(1, [this] { return lose_witnesses(); });
     if (cluster_.shape().deletion_grace > 1min)
       program.add_step(4, [this] { return fill_disks(); });
     program.add_step(6, [this] { return read_in_outage(); });
     if (cluster_.shape().groups.count > 1) program.add_step(6, [this] { return split(); });
+    program.favour(Drill::kClock, 25, [this] { return pass_time(); });
+    program.favour(Drill::kClock, 60, [this] { return set_own_clock(); });
+    program.favour(Drill::kClock, 30,
+                   [this] { return machines_ > 0 ? shift_machine() : set_one_clock(); });
+    if (machines_ == 0 || machines_ > 2)
+      program.favour(Drill::kClock, 20, [this] { return cut_leader_off(); });
   }
 
   // The protections that are left must hold when all clocks are past their dates.
@@ -38,6 +46,13 @@ class MachineSteps final : public StepFamily {
   }
 
  private:
+  // Offsets from the true time, in seconds.
+  struct PromisedTime {
+    int64_t of_ages = 0;
+    int64_t of_dates = 0;
+    int64_t slack = 3;
+  };
+
   Task<> try_early_deletions() {
     for (const auto& attempt : program_.early_deletions) co_await attempt();
   }
@@ -76,7 +91,7 @@ class MachineSteps final : public StepFamily {
   }
 
   void restart_leader() {
-    cluster_.world().after({}, [this] { cluster_.restart(*cluster_.metadata()[0]); });
+    cluster_.world().after({}, [this] { cluster_.restart(*cluster_.leader()); });
   }
 
   Task<> set_clocks(Duration error) {
@@ -136,6 +151,112 @@ class MachineSteps final : public StepFamily {
     co_await try_early_deletions();
     co_await set_clocks({});
     program_.clocks_are_wrong = false;
+  }
+
+  // The program's machine also has its mounts and gateways.
+  Task<> set_own_clock() {
+    const Duration error = random_.chance(1, 4) ? 0s : generate_clock_error();
+    cluster_.world().host("program").set_wall_offset(-error);
+    program_.env.log().info("the program's clock is {} minutes behind", error / 1min);
+    ++program_.tally["drill_wrong_clocks"];
+    return program_.make_changes();
+  }
+
+  // The promises of tools/manual/concepts/clocks.md, some time after one machine's clock has
+  // jumped.
+  PromisedTime promised_time(int64_t error, Duration passed, bool restarts) const {
+    if (machines_ > 2) return {};
+    if (machines_ == 2) return {std::min<int64_t>(error, 0), std::max<int64_t>(error, 0)};
+    if (std::abs(error) <= 900) return {error, error};
+    const int64_t followed = (error > 0 ? passed : -passed) / 2s;
+    // A restarted server counts on from the time that it has saved last.
+    return {std::min(error, followed), std::max(error, followed), restarts ? 600 : 6};
+  }
+
+  ProgramCall compare_time(PromisedTime promised) {
+    nodes::MemorySource nothing{std::string()};
+    CO_TRY_VOID(co_await client_.put("/dated", nothing, {}));
+    CO_TRY(file, co_await client_.attributes("/dated"));
+    CO_TRY(time, co_await client_.cluster_time());
+    const int64_t ages = time.trusted.seconds() - program_.now();
+    const int64_t dates = file.modified.seconds() - program_.now();
+    if (std::max(std::abs(ages - promised.of_ages), std::abs(dates - promised.of_dates)) >
+        promised.slack)
+      program_.report(Oracle::kTrustedTime,
+                      fmt::format("ages are off by {} s and dates by {} s, not by {} s and {} s",
+                                  ages, dates, promised.of_ages, promised.of_dates));
+    co_return Result<void>();
+  }
+  Task<bool> check_time(PromisedTime promised) {
+    return program_.insist([this, promised] { return compare_time(promised); });
+  }
+
+  ProgramCall check_findings(bool is_in_doubt) {
+    CO_TRY(health, co_await nodes::examine_health(program_.env, client_, program_.clients.admin));
+    std::string said;
+    for (const nodes::Finding& finding : health.findings) said += fmt::format(" {}", finding.code);
+    if (said.contains("CLOCK_SKEW") != (machines_ > 1) ||
+        said.contains("CLOCK_IN_DOUBT") != is_in_doubt)
+      program_.report(Oracle::kTrustedTime, "with one wrong clock, the findings are:" + said);
+    co_return Result<void>();
+  }
+
+  Task<> begin_exact_check() {
+    co_await program_.await_calm();
+    co_await set_clocks({});
+    program_.clocks_were_wrong = true;
+    ++program_.wrong_clock_periods;
+    ++program_.tally["drill_wrong_clocks"];
+  }
+
+  // All servers of one machine get a wrong clock. The leader may restart at that moment.
+  Task<> shift_machine() {
+    co_await begin_exact_check();
+    const size_t machine = random_.chance(1, 3) ? 0 : random_.below(machines_);
+    const int64_t error = (random_.chance(2, 3) ? 90 : -90) *
+                          (int64_t{1} << random_.below(random_.chance(1, 2) ? 6 : 22));
+    const bool restarts = random_.chance(1, 2) && (machines_ > 1 || std::abs(error) > 1800);
+    const PromisedTime at_first = promised_time(error, {}, restarts);
+    const Instant began = cluster_.now();
+    program_.env.log().info("clock {} of {} is off by {} s", machine + 1, machines_, error);
+    for (Host* host : program_.shared_machines[machine]) host->set_wall_offset(1s * error);
+    if (restarts) restart_leader();
+    // The leader notices a step of its own clock at once, and of another clock at its next poll.
+    co_await program_.env.sleep(machines_ == 2 && machine > 0 && !restarts ? 65s : 1ms);
+    co_await check_time(at_first);
+    co_await program_.env.sleep(machines_ == 1 ? 40s : 12s);
+    co_await check_time(promised_time(error, cluster_.now() - began, restarts));
+    co_await program_.insist([&] { return check_findings(at_first.of_ages != at_first.of_dates); });
+    // An administrator's word counts only where no other machine contradicts it.
+    const bool accepts = random_.chance(1, 3);
+    if (accepts && co_await accept_clocks())
+      co_await check_time(machines_ == 1 ? PromisedTime{error, error} : at_first);
+    if (machines_ > 3) co_await program_.make_changes();  // a power loss still leaves three
+    co_await try_early_deletions();
+    for (Host* host : program_.shared_machines[machine]) host->set_wall_offset({});
+    if (accepts) co_await accept_clocks();
+    co_await program_.env.sleep(7s);  // a leader in doubt polls every five seconds
+    co_await check_time({});
+  }
+
+  // The leader reaches at most one other machine, which cannot outvote its clock. The other
+  // machines must do so as soon as the partition ends.
+  Task<> cut_leader_off() {
+    co_await begin_exact_check();
+    Host& leader = *cluster_.leader();
+    std::vector<Host*> away = cluster_.chunk();
+    if (const auto& voters = cluster_.metadata(); voters.size() > 1)
+      away.push_back(voters[voters.front() == &leader ? 1 : 0]);
+    const auto end_fault = program_.run.errors.note_fault(FaultKind::kPartition);
+    program_.env.log().info("{} is cut off, and its clock jumps ahead", leader.name());
+    for (const Host* host : away) cluster_.world().fabric().block(*host, leader);
+    leader.set_wall_offset(std::chrono::days(random_.between(1, 400)));
+    co_await program_.env.sleep(2500ms);
+    for (const Host* host : away) cluster_.world().fabric().unblock(*host, leader);
+    co_await program_.env.sleep(2500ms);
+    end_fault();
+    co_await check_time({});
+    leader.set_wall_offset({});
   }
 
   Task<> split() {
@@ -230,6 +351,7 @@ class MachineSteps final : public StepFamily {
   nodes::Client& client_ = program_.client;
   Cluster& cluster_ = program_.cluster;
   Random& random_ = program_.random;
+  const size_t machines_ = program_.shared_machines.size();  // 0: one for each server
   const bool sets_all_clocks_ = program_.has_one_machine || random_.chance(1, 2);
   bool has_filled_ = false;
   int outages_ = 0;

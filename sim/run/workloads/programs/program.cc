@@ -91,6 +91,7 @@ Task<> Program::perform(Duration pause, std::function<bool()> is_over) {
   }
   has_inodes =
       is_alone ? random.chance(3, 4) : run.scenario.mounts.clients + run.scenario.mixed.clients > 0;
+  has_inodes |= drill == Drill::kClock;
   tree.entries[top].settings.policy = any_policy();
   // Other workloads convert the root at any time.
   if (run.scenario.convert_every > 0s)
@@ -113,7 +114,8 @@ Task<> Program::take_steps(Nursery& servers, Duration pause, std::function<bool(
     servers.spawn(neighbour->run());
     for (const auto make : {machine_steps, neighbour_steps}) families_.push_back(make(*this));
   }
-  if (is_alone && random.chance(1, 2)) families_.push_back(retention_steps(*this));
+  if (drill == Drill::kClock || (is_alone && random.chance(1, 2)))
+    families_.push_back(retention_steps(*this));
 
   for (const auto make : {file_steps, name_steps, schedule_steps, rewriter_steps})
     families_.push_back(make(*this));
@@ -133,6 +135,10 @@ Task<> Program::take_steps(Nursery& servers, Duration pause, std::function<bool(
 // Each program favours other steps, so that some programs repeat a rare combination often.
 void Program::add_step(uint64_t weight, std::function<Task<>()> step, StepKind kind) {
   steps_.push_back({weight * any_of(std::array<uint64_t, 4>{1, 2, 3, 9}), std::move(step), kind});
+}
+
+void Program::favour(Drill in, uint64_t weight, std::function<Task<>()> step, StepKind kind) {
+  if (in == drill) steps_.push_back({weight, std::move(step), kind});
 }
 
 Task<> Program::take_step(bool only_changes) {

@@ -67,6 +67,9 @@ class Program {
   // kChange: a short change of the tree, which may also come in the middle of another step.
   enum class StepKind : uint8_t { kChange, kOther };
   void add_step(uint64_t weight, std::function<Task<>()> step, StepKind kind = StepKind::kOther);
+  // Adds a step, or more weight for a step, only if the program runs as that drill.
+  void favour(Drill in, uint64_t weight, std::function<Task<>()> step,
+              StepKind kind = StepKind::kOther);
   Task<> make_changes();
 
   template <class Range>
@@ -129,6 +132,7 @@ class Program {
   Tally& tally;
   Random random = run.machines.random("program", 0);
   const bool is_alone = run.simulation == nullptr;
+  const Drill drill = is_alone ? run.scenario.drill : Drill::kNone;
   const std::string top;
   ProgramTree tree;
   std::vector<std::string> recent;  // the paths that steps prefer
@@ -136,7 +140,8 @@ class Program {
   bool has_inodes = false;  // links and writes in place are enabled
   const bool has_acls = is_alone && random.chance(1, 2);
   const bool has_encryption = is_alone && random.chance(1, 3);
-  bool has_one_machine = false;  // all servers have one host in their addresses
+  bool has_one_machine = false;                     // all servers have one host in their addresses
+  std::vector<std::vector<Host*>> shared_machines;  // their servers; empty: no machine is shared
   bool clocks_are_wrong = false;
   bool clocks_were_wrong = false;
   int wrong_clock_periods = 0;  // times that the cluster has trusted wrong clocks

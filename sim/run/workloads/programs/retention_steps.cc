@@ -14,12 +14,14 @@
 #include "sim/run/workloads/backup/backup_site.h"
 #include "sim/run/workloads/objects/object_client.h"
 #include "sim/run/workloads/programs/program.h"
+#include "sim/run/workloads/programs/program_mount.h"
 
 namespace dogfs::sim {
 namespace {
 
 constexpr const char* kLockedBucket = "locked";
 constexpr int64_t kRetentionSlackSeconds = 300;
+constexpr int64_t kLifecycleDaySeconds = 40;  // so short that the gateway sweeps each second
 
 class RetentionSteps final : public StepFamily {
  public:
@@ -33,6 +35,9 @@ class RetentionSteps final : public StepFamily {
     program.add_step(1, [this] { return promised_.empty() ? set_default() : expire(); });
     if (program.run.scenario.backup_every > 0s)
       program.add_step(3, [this] { return promised_.empty() ? set_default() : use_backup(); });
+    program.favour(Drill::kClock, 50, [this] { return write_on_mount(); }, kChange);
+    program.favour(Drill::kClock, 25, [this] { return begin_upload(); }, kChange);
+    program.favour(Drill::kClock, 40, [this] { return has_bucket_ ? expire() : set_default(); });
   }
 
   Task<> finish() override {
@@ -67,6 +72,13 @@ class RetentionSteps final : public StepFamily {
     co_await program_.insist([&] { return program_.execute(change); });
   }
 
+  Task<Result<metadata::ObjectVersion>> find_version(std::string key) {
+    const metadata::ObjectQuery query{{{kLockedBucket}, key}};
+    CO_TRY(found, co_await client_.ask_objects<metadata::ObjectFound>(query));
+    if (!found.object) co_return fail(Code::kNotFound, "the version of {} is missing", key);
+    co_return *std::move(found.object);
+  }
+
   ProgramCall send_version(std::string key, bool appends) {
     int64_t until = now() + promised_seconds_;
     if (appends) {
@@ -81,15 +93,16 @@ class RetentionSteps final : public StepFamily {
             {.name = std::string(metadata::kLegalHoldLabel), .value = "ON"}};
       } else if (!program_.clocks_are_wrong && random_.chance(1, 4)) {
         until = now() + (900 << random_.below(9));
+        // A clock that is behind would rightly get a longer retention.
+        const int64_t asked_at = std::max(now(), program_.env.wall_now().seconds());
         options.attributes.labels = {
-            metadata::RetentionRequest{metadata::RetentionMode::kCompliance, until, now()}.label()};
+            metadata::RetentionRequest{metadata::RetentionMode::kCompliance, until, asked_at}
+                .label()};
       }
       CO_TRY_VOID(co_await client_.put(path_of(key), source, options));
     }
-    const metadata::ObjectQuery query{{{kLockedBucket}, key}};
-    CO_TRY(found, co_await client_.ask_objects<metadata::ObjectFound>(query));
-    if (!found.object) co_return fail(Code::kNotFound, "the new version is missing");
-    promised_.push_back({*found.object, until});
+    CO_TRY(version, co_await find_version(key));
+    promised_.push_back({version, until});
     co_return Result<void>();
   }
 
@@ -99,6 +112,31 @@ class RetentionSteps final : public StepFamily {
     const Prediction prediction{"write of " + path_of(key)};
     co_await program_.attempt(prediction, send_version(key, appends));
     if (!promised_.empty() && random_.chance(1, 3)) co_await extend();
+  }
+
+  // A mount's clock may make a file younger, but never older.
+  ProgramCall send_through_mount(posix::Kernel& kernel) {
+    const std::string key = std::to_string(++keys_);
+    const int64_t began = now();
+    CO_TRY(file, co_await create_and_sync(kernel, key, random_.between(1, 9000)));
+    CO_TRY_VOID(co_await as_result(kernel.close(file)));
+    CO_TRY(version, co_await find_version(key));
+    promised_.push_back({version, began + promised_seconds_});
+    if (!program_.clocks_are_wrong && version.modified.seconds() < began - 3)
+      program_.report(Oracle::kTrustedTime, path_of(key) + " is dated by a clock that is behind");
+    co_return Result<void>();
+  }
+
+  Task<> write_on_mount() {
+    if (!has_bucket_) return set_default();
+    return with_mount(program_, std::string("/") + kLockedBucket,
+                      [this](posix::Kernel& kernel) { return send_through_mount(kernel); });
+  }
+
+  Task<> begin_upload() {
+    if (!has_bucket_) co_return;
+    const metadata::BeginMultipart begin{{{kLockedBucket}, "upload"}, {}, random_.next()};
+    has_uploads_ = co_await program_.insist([&] { return program_.execute(begin); });
   }
 
   ProgramCall send_retention(PromisedVersion& promise, int64_t until) {
@@ -168,10 +206,50 @@ class RetentionSteps final : public StepFamily {
         metadata::ObjectsQuery{.bucket = {std::move(bucket)}, .versions = true});
   }
 
+  // Lists each multipart upload like a current version.
+  Task<Result<metadata::KeyListing>> list_expiring() {
+    CO_TRY(listing, co_await list_versions());
+    if (!has_uploads_) co_return listing;
+    const metadata::UploadsQuery query{{kLockedBucket}, {}};
+    CO_TRY(begun, co_await client_.ask_objects<metadata::KeyListing>(query));
+    for (const metadata::BegunUpload& upload : begun.uploads)
+      listing.objects.push_back(
+          {.key = upload.key, .version = upload.id, .latest = true, .modified = upload.begun});
+    co_return listing;
+  }
+
+  Task<> run_gateway() {
+    nodes::GatewayOptions options;
+    options.listen = program_.cluster.gateway_address("program");
+    options.client = program_.cluster.client_options();
+    options.s3.keys = {access_key_of(model::Requester::kRoot)};
+    options.lifecycle_day_seconds = kLifecycleDaySeconds;
+    nodes::Gateway gateway(program_.env, std::move(options));
+    const auto served = co_await within(program_.env, 1700ms, gateway.run());
+    if (!served && !served.error().is(Code::kDeadline))
+      program_.report(Oracle::kErrors, served.error().message);
+  }
+
+  Task<Result<std::string>> find_unexpired(int64_t days) {
+    CO_TRY(listing, co_await list_expiring());
+    for (const metadata::ObjectVersion& version : listing.objects) {
+      if (!version.latest || version.delete_marker ||
+          now() - version.modified.seconds() < (days + 2) * kLifecycleDaySeconds)
+        continue;
+      co_await run_gateway();
+      co_return path_of(version.key) + " does not expire";
+    }
+    co_return std::string();
+  }
+
   // A gateway on the program's machine applies a drawn lifecycle rule. Nothing may expire early.
+  // Only a gateway whose clock is behind may be late.
   Task<> expire() {
-    constexpr int64_t kDaySeconds = 40;  // so short that the gateway sweeps each second
     const int64_t days = 10 << random_.below(10), noncurrent_days = 10 << random_.below(10);
+    const std::string of_uploads = fmt::format(
+        "<AbortIncompleteMultipartUpload><DaysAfterInitiation>{}</DaysAfterInitiation>"
+        "</AbortIncompleteMultipartUpload>",
+        days);
     const metadata::ChangeBucket change{
         {kLockedBucket},
         {{.name = std::string(metadata::kLifecycleLabel),
@@ -179,20 +257,14 @@ class RetentionSteps final : public StepFamily {
               "<LifecycleConfiguration><Rule><ID>all</ID><Status>Enabled</Status><Filter/"
               "><Expiration><Days>{}</Days></"
               "Expiration><NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays></"
-              "NoncurrentVersionExpiration></Rule></LifecycleConfiguration>",
-              days, noncurrent_days)}}};
+              "NoncurrentVersionExpiration>{}</Rule></LifecycleConfiguration>",
+              days, noncurrent_days, has_uploads_ ? of_uploads : "")}}};
     co_await program_.insist([&] { return program_.execute(change); });
-    nodes::GatewayOptions options;
-    options.listen = program_.cluster.gateway_address("program");
-    options.client = program_.cluster.client_options();
-    options.s3.keys = {access_key_of(model::Requester::kRoot)};
-    options.lifecycle_day_seconds = kDaySeconds;
-    nodes::Gateway gateway(program_.env, std::move(options));
-    const auto before = co_await list_versions();
-    const auto served = co_await within(program_.env, 1700ms, gateway.run());
-    if (!served && !served.error().is(Code::kDeadline))
-      program_.report(Oracle::kErrors, served.error().message);
-    const auto after = co_await list_versions();
+    const auto before = co_await list_expiring();
+    co_await run_gateway();
+    if (program_.drill == Drill::kClock && program_.env.wall_now().seconds() >= now() - 1)
+      co_await program_.demand(Oracle::kTrustedTime, 10s, [&] { return find_unexpired(days); });
+    const auto after = co_await list_expiring();
     if (!before || !after) co_return;
     for (const metadata::ObjectVersion& old : before->objects) {
       const auto stays = [&](const auto& found) {
@@ -202,7 +274,7 @@ class RetentionSteps final : public StepFamily {
       if (old.delete_marker || std::ranges::any_of(after->objects, stays)) continue;
       ++program_.tally["program_expiries"];
       if (now() + 3 - old.noncurrent_since.value_or(old.modified).seconds() <
-          (old.latest ? days : noncurrent_days) * kDaySeconds)
+          (old.latest ? days : noncurrent_days) * kLifecycleDaySeconds)
         program_.report(Oracle::kTrustedTime, path_of(old.key) + " has expired early");
     }
     co_await program_.insist([this] { return check(); });
@@ -299,6 +371,7 @@ class RetentionSteps final : public StepFamily {
   nodes::Client& client_ = program_.client;
   Random& random_ = program_.random;
   bool has_bucket_ = false;
+  bool has_uploads_ = false;
   int64_t latest_saved_date_ = 0;  // of the retentions that backups have read
   int64_t promised_seconds_ = 0;
   uint64_t keys_ = 0;
