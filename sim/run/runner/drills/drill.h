@@ -33,10 +33,6 @@ RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& opt
 RunResult run_protection_drill(uint64_t seed, const RunOptions& options);
 // Fills the memory of one metadata server, and frees it again.
 RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
-// Writes to full disks, with and without garbage on them.
-RunResult run_full_disks_drill(uint64_t seed, bool secure, const RunOptions& options);
-// Reads a file whose open append block has lost two servers.
-RunResult run_open_block_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Interrupts a chunk server's migration from a flat shard directory, and counts its startup reads.
 RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options);
 // Transfers files over a low-bandwidth link, and counts the bytes on the wire. Without `network` it

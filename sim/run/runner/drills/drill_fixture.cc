@@ -72,13 +72,13 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kBacklog: return run_backlog_drill(seed, options);
     case Drill::kProtection: return run_protection_drill(seed, options);
     case Drill::kMemory: return run_memory_drill(seed, secure, options);
-    case Drill::kFullDisks: return run_full_disks_drill(seed, secure, options);
-    case Drill::kOpenBlock: return run_open_block_drill(seed, secure, options);
     case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
     case Drill::kWire: return run_wire_drill(seed, secure, scenario.cluster.network, options);
     case Drill::kSites: return run_sites_drill(seed, secure, options);
     case Drill::kDamage: return run_damage_drill(seed, secure, options);
     case Drill::kImport: return run_import_drill(seed, options);
+    case Drill::kFullDisks:
+    case Drill::kOpenBlock:
     case Drill::kClock: return run_program_drill(seed, scenario.drill, secure, options);
     case Drill::kProgram: return run_program_drill(seed, scenario.drill, false, options);
     case Drill::kRunningMounts: return run_running_mounts_drill(seed, options);

@@ -35,6 +35,15 @@ Scenario generate_program_scenario(Random& random, Drill drill, bool secure) {
   if (random.chance(1, 2)) shape.snapshot_after_bytes = 32 << 10;
   if (random.chance(1, 3)) shape.removal_step = 2;
   if (secure) shape.security = Security::kRequired;
+  if (drill == Drill::kFullDisks) {
+    shape.chunk = 3;
+    shape.policy = "rs-2-1";
+    shape.deletion_grace = shape.compact_after = 600s;  // as the product has them
+  } else if (drill == Drill::kOpenBlock) {
+    shape.chunk = 6;
+    shape.policy = "rs-4-2";
+    shape.pack = false;
+  }
   return scenario;
 }
 
@@ -76,7 +85,8 @@ RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOp
     tuning.metadata = [](auto& server) { server.memory_limit_bytes = 256 * limits::kKiB; };
   std::map<Address, Address> published;
   const std::vector<size_t> machines = generate_machines(random, scenario);
-  tuning.chunk = [&](uint32_t number, nodes::ChunkNodeOptions& server, HostOptions&) {
+  tuning.chunk = [&](uint32_t number, nodes::ChunkNodeOptions& server, HostOptions& host) {
+    if (drill == Drill::kFullDisks) host.disk_bytes = 8 * limits::kMiB;
     if (machines.empty()) return;
     const size_t machine = machines[number - 1];
     server.advertise = {machine < server.metadata.size() ? server.metadata[machine].host

@@ -22,6 +22,7 @@ class FileSteps final : public StepFamily {
     program.add_step(7, [this] { return truncate(); }, kChange);
     program.add_step(3, [this] { return concatenate(); }, kChange);
     if (program.has_inodes) program.add_step(9, [this] { return overwrite(); }, kChange);
+    program.favour(Drill::kOpenBlock, 300, [this] { return append(); }, kChange);
   }
 
  private:

@@ -3,11 +3,14 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 
 #include "core/placement/reserve.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/open_file.h"
 #include "nodes/health/examination.h"
+#include "nodes/transport/appender.h"
 #include "sim/check/content.h"
 #include "sim/run/workloads/programs/program.h"
 #include "sim/world/disk_image.h"
@@ -29,6 +32,8 @@ class MachineSteps final : public StepFamily {
       program.add_step(4, [this] { return fill_disks(); });
     program.add_step(6, [this] { return read_in_outage(); });
     if (cluster_.shape().groups.count > 1) program.add_step(6, [this] { return split(); });
+    program.favour(Drill::kFullDisks, 80, [this] { return write_to_full_disks(); });
+    program.favour(Drill::kOpenBlock, 150, [this] { return read_in_outage(); });
     program.favour(Drill::kClock, 25, [this] { return pass_time(); });
     program.favour(Drill::kClock, 60, [this] { return set_own_clock(); });
     program.favour(Drill::kClock, 30,
@@ -46,6 +51,8 @@ class MachineSteps final : public StepFamily {
   }
 
  private:
+  enum class FullDiskWrite : uint8_t { kIntoDeadBytes, kStream, kAppend, kInVain };
+  using Files = std::map<std::string, std::string>;  // bytes by path
   // Offsets from the true time, in seconds.
   struct PromisedTime {
     int64_t of_ages = 0;
@@ -279,20 +286,25 @@ class MachineSteps final : public StepFamily {
     co_return std::string(status.counters.garbage_bytes > 0 ? "garbage stays on full disks" : "");
   }
 
-  // Other programs take all free space. If a put is refused beside garbage, then mere waiting must
-  // not make room for a larger put: garbage yields to writers.
+  // Other programs take all of each disk but `left_bytes` and the reserve.
+  void take_space(uint64_t left_bytes) {
+    for (Host* host : cluster_.chunk()) {
+      DiskImage& disk = host->disk_image();
+      const uint64_t left = left_bytes + placement::reserved_bytes_for(
+                                             placement::SpaceUse::kNewData, disk.capacity());
+      disk.add_foreign_bytes(std::max(disk.space().free_bytes, left) - left);
+    }
+  }
+
+  // If a put is refused beside garbage, then mere waiting must not make room for a larger put:
+  // garbage yields to writers.
   Task<> fill_disks() {
     if (program_.tally["program_steps"] < 100 || std::exchange(has_filled_, true)) co_return;
     co_await program_.await_calm();
     // Idle append logs give their space back, too, but are no garbage until they are converted.
     co_await program_.env.sleep(8s);
     const auto end_fault = program_.run.errors.note_fault(FaultKind::kDiskFull);
-    for (Host* host : cluster_.chunk()) {
-      DiskImage& disk = host->disk_image();
-      disk.add_foreign_bytes(
-          disk.space().free_bytes -
-          placement::reserved_bytes_for(placement::SpaceUse::kNewData, disk.capacity()));
-    }
+    take_space(0);
     const uint64_t size = random_.between(1000, 4000);
     if (random_.chance(1, 2)) {
       co_await program_.demand(Oracle::kSpace, 60s, [this] { return find_garbage(); });
@@ -307,10 +319,104 @@ class MachineSteps final : public StepFamily {
     end_fault();
   }
 
+  int64_t free_bytes() const {
+    uint64_t sum = 0;
+    for (Host* host : cluster_.chunk()) sum += host->disk_image().space().free_bytes;
+    return static_cast<int64_t>(sum);
+  }
+
+  ProgramCall put_into(Files& files, uint64_t size, nodes::PutOptions options) {
+    const std::string path = fmt::format("/full/{}", random_.next());
+    const std::string bytes(make_bytes(size, random_.next()).text());
+    nodes::MemorySource source(bytes);
+    options.size = size;
+    CO_TRY_VOID(co_await client_.put(path, source, options));
+    files[path] = bytes;
+    co_return Result<void>();
+  }
+
+  // Stores one large file, or small files that share a pack.
+  ProgramCall store_victims(Files& files, bool are_small) {
+    constexpr int64_t kCount = 10, kSize = 60'000;
+    if (!are_small) co_return co_await put_into(files, limits::kMiB, {.pack = false});
+    const int64_t before = free_bytes();
+    while (files.size() < kCount) CO_TRY_VOID(co_await put_into(files, kSize, {}));
+    co_await program_.env.sleep(9s);  // the pack is sealed and converted
+    co_await program_.skip_time(30s);
+    if (const int64_t held = before - free_bytes(); held > 3 * kCount * kSize)
+      co_return fail(Code::kTooLarge, "after 42 s, ten small files still hold {} bytes", held);
+    co_return Result<void>();
+  }
+
+  ProgramCall write_beside_garbage(Files& files, FullDiskWrite kind) {
+    if (kind == FullDiskWrite::kIntoDeadBytes)
+      co_return co_await put_into(files, random_.between(50'000, 150'000), {});
+    // Like a gateway, the writer has less memory than a block needs.
+    if (kind == FullDiskWrite::kStream)
+      co_return co_await put_into(files, random_.between(300'000, 800'000),
+                                  {.pack = false, .write_memory = 64 * limits::kKiB});
+    if (kind == FullDiskWrite::kAppend) {
+      CO_TRY(file, co_await client_.open_append("/full/log", {}));
+      files["/full/log"] = program_.any_bytes() + '\n';
+      co_return co_await ignore_answer(file->append(Buffer::copy(files["/full/log"])));
+    }
+    const Instant began = cluster_.now();
+    const auto put = co_await put_into(files, random_.between(400'000, 800'000), {});
+    if (put) co_return fail(Code::kInvalid, "full disks took a file");
+    if (!put.error().is(Code::kNoSpace) || cluster_.now() > began + 10s)
+      co_return fail(Code::kInvalid, "after {} ms: {}", to_ms(cluster_.now() - began), put.error());
+    co_return Result<void>();
+  }
+
+  ProgramCall remove_and_write(FullDiskWrite kind) {
+    CO_TRY_VOID(co_await client_.make_directory("/full", false, std::nullopt));
+    Files files;
+    if (kind != FullDiskWrite::kInVain)
+      CO_TRY_VOID(co_await store_victims(files, kind == FullDiskWrite::kIntoDeadBytes));
+    // A tenth of a disk leaves minutes of grace, but no space for an append block.
+    take_space(kind == FullDiskWrite::kAppend ? 900 * limits::kKiB : 0);
+    co_await program_.env.sleep(2s);
+    // Some small files stay, so their pack gives space back only by compaction.
+    for (size_t left = files.size() - files.size() * 2 / 5; left > 0; --left) {
+      const std::string path = files.extract(files.begin()).key();
+      CO_TRY_VOID(co_await client_.remove(path, false, true));
+    }
+    CO_TRY_VOID(co_await write_beside_garbage(files, kind));
+    for (const auto& [path, bytes] : files) {
+      nodes::MemorySink sink;
+      CO_TRY_VOID(co_await client_.get(path, sink, {}));
+      if (sink.bytes != bytes) co_return fail(Code::kCorrupt, "{} has other bytes", path);
+    }
+    co_return co_await ignore_answer(client_.remove("/full", true, true));
+  }
+
+  Task<Result<std::string>> find_old_garbage() {
+    co_await program_.skip_time(21min);
+    CO_TRY(status, co_await client_.cluster_status());
+    const bool stays = status.counters.garbage_bytes + status.counters.append_blocks > 0;
+    co_return std::string(stays ? "garbage or append logs stay for hours" : "");
+  }
+
+  // Older garbage goes first. Then a write must get the space of files that were just removed, and
+  // be refused promptly if there are none.
+  Task<> write_to_full_disks() {
+    if (full_disk_writes_.empty()) co_return;
+    const FullDiskWrite kind = program_.any_of(full_disk_writes_);
+    full_disk_writes_.erase(kind);
+    co_await program_.demand(Oracle::kSpace, 60s, [this] { return find_old_garbage(); });
+    ++program_.tally["drill_disks_filled"];
+    program_.env.log().info("write of kind {} to full disks", std::to_underlying(kind));
+    if (const auto done = co_await remove_and_write(kind); !done)
+      program_.report(Oracle::kSpace, "on full disks: " + done.error().message);
+    for (Host* host : cluster_.chunk()) host->disk_image().remove_foreign_bytes();
+    co_await program_.env.sleep(2s);
+  }
+
   // Switches off as many servers as a file was promised to survive. Only a read of an open append
   // block may fail then, and no read may be short.
   Task<> read_in_outage() {
-    if (outages_ == 3) co_return;
+    const bool aims = program_.drill == Drill::kOpenBlock;
+    if (outages_ == (aims ? 5 : 3)) co_return;
     co_await program_.await_calm();
     co_await program_.make_changes();
     std::string path = random_.chance(1, 20) ? program_.any_file() : "";
@@ -324,12 +430,39 @@ class MachineSteps final : public StepFamily {
     const ProgramEntry file = *program_.tree.find(path);
     const auto is_log = [](const auto& block) { return block.log && !block.open_end(); };
     if (std::ranges::any_of(file.stored.blocks, is_log)) co_return;
+    if (aims && file.unsealed_bytes == 0) co_return;
     ++outages_;
     // Inline bytes need no server at all.
     const bool is_inline =
         std::ranges::all_of(file.stored.blocks, &metadata::LocatedBlock::open_end) &&
         !file.modified;
-    co_await program_.without_servers(is_inline ? SIZE_MAX : file.losses, read_range(path, file));
+    if (!aims)
+      co_return co_await program_.without_servers(is_inline ? SIZE_MAX : file.losses,
+                                                  read_range(path, file));
+    // The primary is the first replica.
+    std::vector<Host*> replicas;
+    for (const metadata::LocatedShard& shard : file.stored.blocks.back().shards)
+      replicas.push_back(cluster_.find(shard.name));
+    while (replicas.size() > std::max(file.losses, 1U))
+      replicas.erase(replicas.end() - static_cast<int>(random_.between(1, replicas.size() - 1)));
+    ++program_.tally["drill_open_blocks_lost"];
+    co_await program_.without_servers(file.losses, read_all_ways(path, file), replicas);
+  }
+
+  // A read to the end gives the sealed bytes, and then the records or an error.
+  Task<> read_all_ways(std::string path, ProgramEntry file) {
+    co_await read_range(path, file);
+    nodes::MemorySink sink;
+    bool has_ended = false;
+    const nodes::OpenOptions options{.hold = random_.chance(1, 2), .accepts_unknown_end = true};
+    if (random_.chance(1, 2))
+      has_ended = (co_await client_.get(path, sink, {})).has_value();
+    else if (const auto opened = co_await client_.open(path, options))
+      has_ended = (co_await (*opened)->read(0, (*opened)->length(), sink)).has_value();
+    if (!file.bytes.starts_with(sink.bytes) ||
+        sink.bytes.size() < file.bytes.size() - (has_ended ? 0 : file.unsealed_bytes))
+      program_.report(Oracle::kDurability, fmt::format("in an outage, {} gives {} of its {} bytes",
+                                                       path, sink.bytes.size(), file.bytes.size()));
   }
 
   Task<> read_range(std::string path, ProgramEntry file) {
@@ -354,6 +487,9 @@ class MachineSteps final : public StepFamily {
   const size_t machines_ = program_.shared_machines.size();  // 0: one for each server
   const bool sets_all_clocks_ = program_.has_one_machine || random_.chance(1, 2);
   bool has_filled_ = false;
+  std::set<FullDiskWrite> full_disk_writes_{FullDiskWrite::kIntoDeadBytes, FullDiskWrite::kStream,
+                                            FullDiskWrite::kAppend,
+                                            FullDiskWrite::kInVain};  // still to come
   int outages_ = 0;
   Duration common_error_{};
   Host* const wrong_machine_ = program_.any_of(std::array{cluster_.leader(), cluster_.leader(),

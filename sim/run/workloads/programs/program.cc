@@ -36,7 +36,7 @@ ProgramCall read_stored_form(nodes::Client& client, std::string path, ProgramEnt
     stored.has_inline_bytes |= !part.content.empty();
     for (metadata::LocatedBlock block : part.blocks) {
       query.offset = block.file_offset + block.length;
-      block.shards.clear();
+      if (!block.open_end()) block.shards.clear();
       stored.blocks.push_back(std::move(block));
     }
     for (const metadata::LocatedPiece& piece : part.pieces) {
@@ -368,10 +368,10 @@ Task<> Program::skip_time(Duration time) {
   co_await env.sleep(2500ms);
 }
 
-Task<> Program::without_servers(size_t count, Task<> work) {
+Task<> Program::without_servers(size_t count, Task<> work, std::vector<Host*> victims) {
   co_await await_calm();
   const auto end_fault = run.errors.note_fault(FaultKind::kKill);
-  std::vector<Host*> victims = cluster.chunk();
+  if (victims.empty()) victims = cluster.chunk();
   while (victims.size() > count) std::erase(victims, any_of(victims));
   for (Host* host : victims) cluster.world().after({}, [host] { host->crash(); });
   env.log().info("{} chunk servers are switched off", victims.size());

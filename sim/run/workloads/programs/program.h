@@ -111,8 +111,9 @@ class Program {
   void cut_power(const std::vector<Host*>& victims, Duration delay, Duration time);
   // Moves all clocks on. Only for a program that is alone.
   Task<> skip_time(Duration time);
-  // Does the work while so many chunk servers are switched off. Only for a program that is alone.
-  Task<> without_servers(size_t count, Task<> work);
+  // Does the work while so many chunk servers are switched off: drawn from `victims`, or else from
+  // all. Only for a program that is alone.
+  Task<> without_servers(size_t count, Task<> work, std::vector<Host*> victims = {});
 
   ProgramCall read(std::string path, metadata::SnapshotNumber snapshot, ProgramTree& found,
                    bool with_bytes = true);
