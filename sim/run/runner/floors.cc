@@ -31,7 +31,7 @@ constexpr Floor kFloors[] = {
     {"restarts_judged", 312, 4},
     {"drill_disks_replaced", 25},
     {"drill_servers_stopped", 11},
-    {"drill_protections", 1},
+    {"drill_protections", 9},
     {"drill_wrong_clocks", 9},
     {"drill_disks_filled", 6},
     {"drill_open_blocks_lost", 4},

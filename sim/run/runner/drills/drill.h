@@ -29,8 +29,6 @@ RunResult run_damage_drill(uint64_t seed, bool secure, const RunOptions& options
 RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Destroys the quorum of one of four groups, and checks that the other groups are unaffected.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
-// Tries to weaken retentions, dates, quotas and privacy after writes were acknowledged.
-RunResult run_protection_drill(uint64_t seed, const RunOptions& options);
 // Fills the memory of one metadata server, and frees it again.
 RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Interrupts a chunk server's migration from a flat shard directory, and counts its startup reads.

@@ -70,7 +70,6 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
     case Drill::kLayout: return run_layout_drill(seed, options);
     case Drill::kBacklog: return run_backlog_drill(seed, options);
-    case Drill::kProtection: return run_protection_drill(seed, options);
     case Drill::kMemory: return run_memory_drill(seed, secure, options);
     case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
     case Drill::kWire: return run_wire_drill(seed, secure, scenario.cluster.network, options);
@@ -80,6 +79,7 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kFullDisks:
     case Drill::kOpenBlock:
     case Drill::kClock: return run_program_drill(seed, scenario.drill, secure, options);
+    case Drill::kProtection:
     case Drill::kProgram: return run_program_drill(seed, scenario.drill, false, options);
     case Drill::kRunningMounts: return run_running_mounts_drill(seed, options);
     case Drill::kNone: break;

@@ -32,6 +32,8 @@ class MachineSteps final : public StepFamily {
       program.add_step(4, [this] { return fill_disks(); });
     program.add_step(6, [this] { return read_in_outage(); });
     if (cluster_.shape().groups.count > 1) program.add_step(6, [this] { return split(); });
+    program.favour(Drill::kProtection, 30,
+                   [this] { return set_all_clocks(generate_clock_error(), 2); });
     program.favour(Drill::kFullDisks, 80, [this] { return write_to_full_disks(); });
     program.favour(Drill::kOpenBlock, 150, [this] { return read_in_outage(); });
     program.favour(Drill::kClock, 25, [this] { return pass_time(); });

@@ -6,8 +6,10 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/posix/acl.h"
+#include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/restore.h"
 #include "sim/run/workloads/programs/program.h"
+#include "sim/run/workloads/programs/program_mount.h"
 
 namespace dogfs::sim {
 namespace {
@@ -20,11 +22,19 @@ class NameSteps final : public StepFamily {
     constexpr auto kChange = Program::StepKind::kChange;
     program.add_step(10, [this] { return make_directory(); }, kChange);
     program.add_step(9, [this] { return rename(program_.any_entry()); }, kChange);
-    program.add_step(8, [this] { return remove(); }, kChange);
+    program.add_step(
+        8,
+        [this] {
+          return remove({program_.any_entry(), random_.chance(3, 4), random_.chance(1, 3)});
+        },
+        kChange);
     program.add_step(10, [this] { return set_attributes(); }, kChange);
     program.add_step(7, [this] { return change_settings(); }, kChange);
     if (program.has_inodes) program.add_step(7, [this] { return link(); }, kChange);
     if (has_trash_) program.add_step(4, [this] { return use_trash(); });
+    program.favour(Drill::kProtection, 80, [this] { return remove_linked(); });
+    program.favour(Drill::kProtection, 40, [this] { return read_labels(); });
+    program.favour(Drill::kProtection, 50, [this] { return remove_open_files(); });
   }
 
   Task<> finish() override { return check_use(program_.top); }
@@ -80,11 +90,10 @@ class NameSteps final : public StepFamily {
     co_await program_.change(prediction, std::move(after), rename.to, program_.execute(rename));
   }
 
-  Task<> remove() {
+  Task<> remove(metadata::Remove remove) {
     if (has_trash_ && removed_at_.empty())
       co_await program_.insist(
           [this] { return program_.execute(metadata::SetTrash{kProgramTrashSeconds}); });
-    const metadata::Remove remove{program_.any_entry(), random_.chance(3, 4), random_.chance(1, 3)};
     const std::string path = remove.path;
     Prediction prediction{"removal of " + path};
     const size_t count = tree_.below(path).size();
@@ -105,6 +114,108 @@ class NameSteps final : public StepFamily {
     before.move(path, kept);
     tree_ = std::move(before);
     tree_.follow_conversions();
+  }
+
+  // A file gets a name in each of three new directories. It must count once until its last name
+  // goes, and again when a directory comes back from the trash.
+  Task<> remove_linked() {
+    const std::string from = program_.any_file();
+    std::vector<std::string> victims;
+    while (victims.size() < 3 && tree_.has_file(from)) {
+      const metadata::MakeDirectory make{
+          fmt::format("{}/{:x}", program_.top, random_.next()), true, {}};
+      ProgramTree after = tree_;
+      after.entries[make.path] = {};
+      if (!co_await program_.change({"creation of " + make.path}, after, make.path,
+                                    program_.execute(make)))
+        co_return;
+      const metadata::LinkEntry link{
+          make.path + "/a", {}, {tree_.find(from)->stored.file, {}, {from}}};
+      after = tree_;
+      after.entries[link.path] = *tree_.find(from);
+      if (!co_await program_.change({"link to " + from, Code::kPrecondition}, after, link.path,
+                                    program_.execute(link)))
+        co_return;
+      victims.insert(victims.begin(), make.path);
+    }
+    victims.insert(victims.begin() + static_cast<int>(random_.below(victims.size() + 1)), from);
+    for (const std::string& path : victims) co_await remove({path, true, random_.chance(1, 6)});
+    co_await use_trash();
+    co_await check_use(program_.top);
+  }
+
+  // A user sees the labels of a file only with the right to read it.
+  Task<> read_labels() {
+    const std::string path = program_.any_file();
+    if (!tree_.has_file(path)) co_return;
+    const auto found = co_await program_.run.errors.watch(
+        "the neighbour's stat", program_.neighbour->attributes(path), Code::kDenied);
+    const metadata::InodeAttributes& own = tree_.find(path)->attributes;
+    const bool may_read = grants_rights(own, own.mode.value_or(0777), program_neighbour(), 4);
+    for (const metadata::Label& label : own.labels)
+      if (found && std::ranges::count(found->inode.labels, label) != (may_read ? 1 : 0))
+        program_.report(Oracle::kFileRules,
+                        fmt::format("stat {} a label of {}", may_read ? "hides" : "shows", path));
+  }
+
+  Task<Result<std::string>> find_wrong_charge(std::string directory, uint64_t bytes) {
+    CO_TRY(found, co_await program_.client.use(directory));
+    if (found.use.use.bytes == bytes) co_return std::string();
+    co_return fmt::format("removed files of {} bytes are charged {}", bytes, found.use.use.bytes);
+  }
+
+  // Creates and removes files, lets them grow, closes them, and puts other files, all of `size`.
+  // The quota has room for two of these.
+  ProgramCall use_removed_files(posix::Kernel& kernel, std::string directory, uint64_t size) {
+    std::vector<std::pair<posix::Descriptor, uint64_t>> files;  // with their lengths
+    uint64_t used = 0;
+    for (int left = 10; (left > 0 || !files.empty()) && !program_.has_ended(); --left) {
+      const bool fits = used < 2 * size;
+      if (left > 0 && fits && (files.empty() || random_.chance(1, 2))) {
+        const std::string name = std::to_string(random_.next());
+        CO_TRY(file, co_await create_and_sync(kernel, name, size));
+        CO_TRY_VOID(co_await as_result(kernel.remove(kernel.root(), name, false)));
+        files.emplace_back(file, size);
+        used += size;
+      } else {
+        auto& [file, length] = files.back();
+        nodes::MemorySource source{std::string(size, 'p')};
+        const bool grows = random_.chance(1, 2);
+        const auto done =
+            co_await (grows ? write_and_sync(kernel, file, length, size)
+                            : ignore_answer(program_.client.put(directory + "/put", source, {})));
+        if (!done && !done.error().is(Code::kNoSpace)) co_return done;
+        if (done.has_value() != fits)
+          program_.report(Oracle::kFileRules,
+                          fmt::format("a quota with {} removed files {} a write", used / size,
+                                      fits ? "refuses" : "admits"));
+        if (done && !grows)
+          CO_TRY_VOID(co_await program_.client.remove(directory + "/put", false, true));
+        for (uint64_t* sum : {&length, &used}) *sum += done && grows ? size : 0;
+        if (left <= 0 || (grows && !done)) {
+          (void)co_await kernel.close(file);  // may report the refused write again
+          used -= length;
+          files.pop_back();
+        }
+      }
+      co_await program_.demand(Oracle::kFileRules, 2s,
+                               [&] { return find_wrong_charge(directory, used); });
+    }
+    co_return Result<void>();
+  }
+
+  // A removed file counts against its quota until it is closed.
+  Task<> remove_open_files() {
+    const std::string directory = fmt::format("/scratch-{}", random_.next());
+    const uint64_t size = random_.between(100, 9000);
+    const metadata::SetQuota quota{directory, {.bytes = 2 * size + random_.below(size)}};
+    co_await program_.insist(
+        [&] { return program_.execute(metadata::MakeDirectory{directory, true, {}}); });
+    co_await program_.insist([&] { return program_.execute(quota); });
+    co_await with_mount(program_, directory, [&](posix::Kernel& kernel) {
+      return use_removed_files(kernel, directory, size);
+    });
+    ++program_.tally["drill_protections"];
   }
 
   ProgramCall read_trash() {
@@ -275,7 +386,8 @@ class NameSteps final : public StepFamily {
   Program& program_;
   ProgramTree& tree_ = program_.tree;
   Random& random_ = program_.random;
-  const bool has_trash_ = program_.is_alone && random_.chance(2, 3);
+  const bool has_trash_ =
+      program_.drill == Drill::kProtection || (program_.is_alone && random_.chance(2, 3));
   std::map<InodeId, std::string> listed_;      // the paths in the trash
   std::map<std::string, int64_t> removed_at_;  // the true time, by the path in the trash
 };

@@ -19,6 +19,10 @@ namespace {
 
 constexpr size_t kRecentPaths = 3;
 
+bool mounts_locked_bucket(Drill drill) {
+  return drill == Drill::kClock || drill == Drill::kProtection;
+}
+
 // From a fraction of a request to a whole restore.
 Duration generate_crash_delay(Random& random) {
   return 1us * static_cast<int64_t>(random.below(uint64_t{1000} << random.below(9)));
@@ -91,7 +95,7 @@ Task<> Program::perform(Duration pause, std::function<bool()> is_over) {
   }
   has_inodes =
       is_alone ? random.chance(3, 4) : run.scenario.mounts.clients + run.scenario.mixed.clients > 0;
-  has_inodes |= drill == Drill::kClock;
+  has_inodes |= mounts_locked_bucket(drill);
   tree.entries[top].settings.policy = any_policy();
   // Other workloads convert the root at any time.
   if (run.scenario.convert_every > 0s)
@@ -114,7 +118,7 @@ Task<> Program::take_steps(Nursery& servers, Duration pause, std::function<bool(
     servers.spawn(neighbour->run());
     for (const auto make : {machine_steps, neighbour_steps}) families_.push_back(make(*this));
   }
-  if (drill == Drill::kClock || (is_alone && random.chance(1, 2)))
+  if (mounts_locked_bucket(drill) || (is_alone && random.chance(1, 2)))
     families_.push_back(retention_steps(*this));
 
   for (const auto make : {file_steps, name_steps, schedule_steps, rewriter_steps})

@@ -38,6 +38,11 @@ class RetentionSteps final : public StepFamily {
     program.favour(Drill::kClock, 50, [this] { return write_on_mount(); }, kChange);
     program.favour(Drill::kClock, 25, [this] { return begin_upload(); }, kChange);
     program.favour(Drill::kClock, 40, [this] { return has_bucket_ ? expire() : set_default(); });
+    program.favour(Drill::kProtection, 70, [this] { return write_on_mount(); }, kChange);
+    program.favour(Drill::kProtection, 25, [this] { return append_across_defaults(); }, kChange);
+    program.favour(Drill::kProtection, 40, [this] {
+      return program_.demand(Oracle::kTrustedTime, 10s, [this] { return find_misdated(); });
+    });
   }
 
   Task<> finish() override {
@@ -50,6 +55,8 @@ class RetentionSteps final : public StepFamily {
   struct PromisedVersion {
     metadata::ObjectVersion version;
     int64_t until = 0;
+    bool is_by_default = false;  // a default has set the date, and no step has extended it
+    bool has_true_date = false;  // the clocks were right when the retention began
   };
 
   int64_t now() const { return program_.now(); }
@@ -72,8 +79,8 @@ class RetentionSteps final : public StepFamily {
     co_await program_.insist([&] { return program_.execute(change); });
   }
 
-  Task<Result<metadata::ObjectVersion>> find_version(std::string key) {
-    const metadata::ObjectQuery query{{{kLockedBucket}, key}};
+  Task<Result<metadata::ObjectVersion>> find_version(std::string key, std::string id = "") {
+    const metadata::ObjectQuery query{{{kLockedBucket}, key, id}};
     CO_TRY(found, co_await client_.ask_objects<metadata::ObjectFound>(query));
     if (!found.object) co_return fail(Code::kNotFound, "the version of {} is missing", key);
     co_return *std::move(found.object);
@@ -81,6 +88,7 @@ class RetentionSteps final : public StepFamily {
 
   ProgramCall send_version(std::string key, bool appends) {
     int64_t until = now() + promised_seconds_;
+    bool is_by_default = true;
     if (appends) {
       CO_TRY(file, co_await client_.open_append(path_of(key), {}));
       CO_TRY_VOID(co_await file->append(Buffer::copy("paid")));
@@ -99,10 +107,11 @@ class RetentionSteps final : public StepFamily {
             metadata::RetentionRequest{metadata::RetentionMode::kCompliance, until, asked_at}
                 .label()};
       }
+      is_by_default = options.attributes.labels.empty();
       CO_TRY_VOID(co_await client_.put(path_of(key), source, options));
     }
     CO_TRY(version, co_await find_version(key));
-    promised_.push_back({version, until});
+    promised_.push_back({version, until, is_by_default, !appends && !program_.clocks_are_wrong});
     co_return Result<void>();
   }
 
@@ -114,17 +123,65 @@ class RetentionSteps final : public StepFamily {
     if (!promised_.empty() && random_.chance(1, 3)) co_await extend();
   }
 
+  // The version's writer is still at work, and the default has changed. Others try to delete the
+  // version, and may end it by replacing or removing its name.
+  ProgramCall disturb(metadata::ObjectVersion open) {
+    const metadata::DeleteObject deletion{.name = {{kLockedBucket}, open.key, open.version},
+                                          .bypass_governance = true};
+    if (co_await client_.remove(std::string("/") + kLockedBucket, true, true) ||
+        (co_await program_.execute(deletion) && !co_await find_version(open.key, open.version)))
+      program_.report(Oracle::kFileRules, "the unfinished " + path_of(open.key) + " is deleted");
+    if (random_.chance(1, 3)) co_return co_await send_version(open.key, false);
+    if (random_.chance(1, 2)) CO_TRY_VOID(co_await client_.remove(path_of(open.key), false));
+    co_return Result<void>();
+  }
+
+  Task<> append_across_defaults() {
+    if (promised_seconds_ == 0) co_return co_await set_default();
+    const std::string key = std::to_string(++keys_);
+    if (co_await program_.attempt({"append to " + path_of(key)}, send_version(key, true)) !=
+        CallEnd::kDone)
+      co_return;
+    const metadata::ObjectVersion open = promised_.back().version;
+    co_await set_default();
+    co_await program_.attempt({"disturbance of " + path_of(key), Code::kUnavailable},
+                              disturb(open));
+    co_await delete_protected();
+  }
+
+  // The new date of a locked file goes into a new version.
+  ProgramCall backdate(posix::Kernel& kernel, posix::Node file, std::string key) {
+    const WallTime date{static_cast<int64_t>(random_.below(uint64_t{1} << 60))};
+    if (random_.chance(1, 2))
+      CO_TRY_VOID(co_await as_result(kernel.set_stat(file, {.modified = date})));
+    else
+      CO_TRY_VOID(co_await client_.set_attributes({.path = path_of(key), .modified = date}));
+    CO_TRY(current, co_await find_version(key));
+    if (current.modified != date)
+      program_.report(Oracle::kFileRules, path_of(key) + " did not get its new date");
+    promised_.push_back({current, now() + promised_seconds_, true, !program_.clocks_are_wrong});
+    co_return co_await check();
+  }
+
   // A mount's clock may make a file younger, but never older.
   ProgramCall send_through_mount(posix::Kernel& kernel) {
     const std::string key = std::to_string(++keys_);
-    const int64_t began = now();
-    CO_TRY(file, co_await create_and_sync(kernel, key, random_.between(1, 9000)));
+    const int64_t began = now(), seconds = promised_seconds_;
+    const uint64_t size = random_.between(1, 9000);
+    CO_TRY(file, co_await create_and_sync(kernel, key, size));
+    const bool is_disturbed = seconds > 0 && random_.chance(1, 2);
+    if (is_disturbed) co_await set_default();
+    if (random_.chance(1, 2)) CO_TRY_VOID(co_await write_and_sync(kernel, file, size, size));
+    CO_TRY(open, co_await find_version(key));
+    if (is_disturbed) CO_TRY_VOID(co_await disturb(open));
     CO_TRY_VOID(co_await as_result(kernel.close(file)));
-    CO_TRY(version, co_await find_version(key));
-    promised_.push_back({version, began + promised_seconds_});
+    CO_TRY(version, co_await find_version(key, open.version));
+    promised_.push_back({version, began + seconds, true, !program_.clocks_are_wrong});
     if (!program_.clocks_are_wrong && version.modified.seconds() < began - 3)
       program_.report(Oracle::kTrustedTime, path_of(key) + " is dated by a clock that is behind");
-    co_return Result<void>();
+    if (is_disturbed) co_await delete_protected();
+    if (is_disturbed || seconds == 0) co_return Result<void>();
+    co_return co_await backdate(kernel, file.node, key);
   }
 
   Task<> write_on_mount() {
@@ -160,6 +217,7 @@ class RetentionSteps final : public StepFamily {
     PromisedVersion& promise =
         promised_[promised_.size() - 1 - random_.below(std::min<size_t>(promised_.size(), 3))];
     if (program_.clocks_are_wrong || promise.version.appending) co_return;
+    promise.is_by_default = false;
     Prediction prediction{"new retention of " + path_of(promise.version.key), kPathConflicts};
     prediction.refusals.add(Code::kDenied);
     const auto hours = static_cast<int64_t>(random_.between(1, 288));
@@ -167,10 +225,11 @@ class RetentionSteps final : public StepFamily {
   }
 
   Task<> delete_protected() {
-    for (const auto& [version, until] : promised_) {
+    for (const PromisedVersion& promise : promised_) {
+      const metadata::ObjectVersion& version = promise.version;
       const metadata::DeleteObject deletion{.name = {{kLockedBucket}, version.key, version.version},
                                             .bypass_governance = true};
-      if (now() < until) (void)co_await program_.execute(deletion);
+      if (now() < promise.until) (void)co_await program_.execute(deletion);
     }
     if (has_bucket_) co_await program_.insist([this] { return check(); });
   }
@@ -347,6 +406,28 @@ class RetentionSteps final : public StepFamily {
                                     path_of(old.key), promise.until - now()));
     }
     co_return Result<void>();
+  }
+
+  // Once the clocks are right, a default retention shows its promised date. The leader does not
+  // correct an error of 15 minutes, and looks at a retention once a minute.
+  Task<Result<std::string>> find_misdated() {
+    for (const PromisedVersion& promise : promised_) {
+      if (!promise.is_by_default || now() >= promise.until - kRetentionSlackSeconds) continue;
+      CO_TRY(found, co_await find_version(promise.version.key, promise.version.version));
+      const auto lock = retention_of(found.labels).value_or(metadata::RetentionLabel());
+      const int64_t earliest = promise.has_true_date ? promise.until - kRetentionSlackSeconds : 0;
+      // The retention of an appended version begins only after a long pause.
+      if ((promise.version.appending && lock.mode == metadata::RetentionMode::kNone) ||
+          (lock.mode == metadata::RetentionMode::kCompliance && lock.until >= earliest &&
+           lock.until <= now() + 3 * 86'400 + 1200))
+        continue;
+      const std::string flaw =
+          fmt::format("{} has {} s of {}, and was promised {} s", path_of(found.key),
+                      lock.until - now(), retention_mode_name(lock.mode), promise.until - now());
+      co_await program_.skip_time(1min);
+      co_return flaw;
+    }
+    co_return std::string();
   }
 
   Task<Result<std::string>> find_overdue() {
