@@ -91,6 +91,30 @@ class Rebuilds(unittest.TestCase):
         self.edit("base/a.cc", "5", "6")
         self.assertEqual(self.build("1 66"), {UNIT, "a.cc"})
 
+    def add_sources(self, count):
+        for number in range(count):
+            (self.checkout / f"upper/n{number:02}.cc").write_text(
+                f"int n{number}() {{ return 100; }}\n")
+        self.commit()
+
+    def test_the_first_edit_cuts_a_large_unit_for_good(self):
+        self.add_sources(73)
+        first, second, third = (f"dogfs_upper_main_0_{number}.cc" for number in (1, 2, 3))
+        self.assertEqual(self.build("1 32"), {UNIT, MAIN})
+        self.edit("base/a.cc", "2", "4")
+        self.assertEqual(self.build("1 34"), {first, second, third, "a.cc"})
+        self.commit()
+        self.assertEqual(self.build("1 34"), set())
+        self.edit("upper/n72.cc", "100", "200")
+        self.assertEqual(self.build("1 34"), {third, "n72.cc"})
+
+    def test_an_edit_compiles_only_its_own_unit_of_a_batch_with_several(self):
+        self.edit("tools/cmake/unit_exceptions.cmake", "\n", "\nset(DOGFS_UNITS_OF_dogfs_upper 2)")
+        self.add_sources(5)
+        self.assertEqual(self.build("1 32"), {UNIT, "dogfs_upper_main_1.cc", MAIN})
+        self.edit("upper/b.cc", "30", "60")
+        self.assertEqual(self.build("1 62"), {UNIT, "b.cc"})
+
     def move_to_clone(self, name):
         self.run_command("git", "clone", ".", self.place / name)
         self.checkout = self.place / name

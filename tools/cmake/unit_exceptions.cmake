@@ -1,5 +1,8 @@
 # Exceptions to the rule that the sources of a batch are compiled as one unit (units.cmake).
 
+# An edit of a rule gets its verdict within seconds, because this batch has several units from the start.
+set(DOGFS_UNITS_OF_dogfs_namespace 5)
+
 # Loops over every byte, the checks after every simulated step of Raft, and the baselines of the
 # benchmarks. Each is compiled alone and fully optimised, whatever the level of its batch.
 set(DOGFS_HOT

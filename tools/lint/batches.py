@@ -1,6 +1,7 @@
 """Which sources the build compiles as one file. The rules are those of tools/cmake/units.cmake, and
 the lists are in batches.cmake and unit_exceptions.cmake beside it. The folders of DOGFS_COLD count
-with their batch, so that they can return to it."""
+with their batch, so that they can return to it. A batch that the build cuts into pieces counts as
+whole, because a new source moves the cuts."""
 
 import collections
 import functools
