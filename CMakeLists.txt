@@ -8,6 +8,7 @@ option(DOGFS_PROGRAMS "build dogfs itself, not only the client library" ${PROJEC
 option(DOGFS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(DOGFS_C_INTERFACE "build libdogfs.so, for C and Python, also without the programs" OFF)
 option(DOGFS_MUTANTS "compile the planted bugs in, for dogfs sim mutants" OFF)
+option(DOGFS_OPTIMISE_ALL "optimise all code fully, however long that takes (preset server)" OFF)
 option(DOGFS_COMPANIONS "install dogfs-sim and dogfs-bench with dogfs, and build them for its tests" ON)
 option(DOGFS_GATEWAY "build the gateway (S3, REST, console) into dogfs" ON)
 option(DOGFS_MOUNT "build the mount into dogfs" ON)

@@ -1,6 +1,7 @@
 # The levels of optimisation in a release build; batches.cmake gives each library its level. The optimiser
 # takes half of the compiler's time, so only code that runs for each request or each byte gets all of it.
-# After a change, compare `dogfs bench` and the speed of the simulator with the build before.
+# The preset `server` ignores the levels, except in tests. After a change, compare `dogfs bench` and the speed
+# of the simulator with the build before.
 
 set(DOGFS_LEVEL_FULL "")
 # Buffers, codecs, sockets and the client, which every request passes several times.
@@ -36,13 +37,18 @@ set(DOGFS_HOT_OPTIONS -O2 -mllvm=-inline-threshold=225 -mllvm=-inlinehint-thresh
                       -mllvm=-fast-isel=false -mllvm=-enable-misched=true)
 # For the unit of DOGFS_COLD: the level NONE, in the form that the options of a source take.
 set(DOGFS_COLD_OPTIONS -O0 -Xclang -fno-validate-pch)
+if(DOGFS_OPTIMISE_ALL)
+  set(DOGFS_COLD_OPTIONS "")
+endif()
 
 function(dogfs_optimise target level)
   if(NOT DEFINED DOGFS_LEVEL_${level})
     message(FATAL_ERROR "${target} has the unknown level ${level}; see tools/cmake/optimisation.cmake")
   endif()
   set_target_properties(${target} PROPERTIES DOGFS_LEVEL ${level})
-  if(NOT DOGFS_SANITIZE)
+  if(DOGFS_OPTIMISE_ALL AND NOT target MATCHES "(^|_)test(_|$)")
+    return()  # the lower levels only shorten the build, and a server runs for years
+  elseif(NOT DOGFS_SANITIZE)
     target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${DOGFS_LEVEL_${level}}>")
   endif()
 endfunction()
