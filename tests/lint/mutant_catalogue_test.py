@@ -96,12 +96,25 @@ class CatalogueTest(unittest.TestCase):
             (entry(keys='oracles = "votes"'), "must be a list"),
             (entry(keys='oracle = ["votes"]'), "'oracle' is unknown"),
             (entry(keys='test = "nodes/b.h"'), "does not plant it"),
+            (entry(keys='oracles = ["votes"]\nstaged = true'), "no scenario hunts"),
             (entry("M1") + entry(find="return false;"), "overlaps an edit of M1"),
         ]:
             with self.subTest(cause=cause, catalogue=catalogue):
                 self.assertRegex(self.errors(catalogue, copies=self.copies),
                                  rf"sim/mutants/raft.toml:\d+: \[mutant\] M2: .*{cause}")
                 self.assertFalse(self.copies.exists())
+
+    def test_files_of_editors_do_no_harm(self):
+        self.write("core/raft/a.cc", "\ufeff" + SOURCE.replace("\n", "\r\n"))
+        self.write("sim/mutants/log.toml", "\ufeff# Nothing yet.\r\n")
+        (self.root / "sim/mutants/.#raft.toml").symlink_to("an editor's lock")
+        self.assertEqual(self.errors(entry(), copies=self.copies), "")
+        self.assertNotIn("\ufeff", (self.copies / "core/raft/a.cc").read_text())
+
+    def test_copies_never_replace_a_checkout(self):
+        self.write("CMakeLists.txt", "")
+        self.assertIn("is a checkout", self.errors(entry(), copies=self.root))
+        self.assertEqual((self.root / "core/raft/a.cc").read_text(), SOURCE)
 
     def test_an_id_is_used_once(self):
         self.write("sim/mutants/log.toml", entry())

@@ -4,7 +4,7 @@
 
 function(dogfs_run_catalogue)
   set(script ${PROJECT_SOURCE_DIR}/tools/lint/mutant_catalogue.py)
-  file(GLOB areas CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/mutants/*.toml)
+  file(GLOB areas CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/mutants/[a-zA-Z]*.toml)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${areas} ${script})
   if(NOT DOGFS_PYTHON)
     message(FATAL_ERROR "The simulator's build needs Python 3.11; run tools/install_packages --build")
@@ -36,6 +36,7 @@ endfunction()
 if(DOGFS_MUTANTS)
   file(GLOB_RECURSE originals CONFIGURE_DEPENDS core/*.h core/*.cc core/*.def nodes/*.h nodes/*.cc
        nodes/*.def net/*.h net/*.cc net/*.def)
+  list(FILTER originals EXCLUDE REGEX "/[.][^/]*$")  # an editor's lock is a link to nothing
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${originals})
   dogfs_run_catalogue(--copies ${PROJECT_BINARY_DIR}/edited)
   include_directories(BEFORE ${PROJECT_BINARY_DIR}/edited)

@@ -106,8 +106,8 @@ def _check_keys(entry: Entry, given: object, known: dict[str, Any], needed: list
 
 
 def _check_form(entry: Entry) -> None:
-    if not re.fullmatch(r"M[0-9]+", entry.id):
-        raise entry.error("the id is malformed; write M and an unused number")
+    if not re.fullmatch(r"M[0-9]{1,4}", entry.id):
+        raise entry.error("the id is malformed; write M and an unused number below 10000")
     _check_keys(entry, entry.keys, _ENTRY_KEYS, ["bug"])
     if not entry.keys.get("oracles") and "test" not in entry.keys:
         raise entry.error("nothing hunts this mutant; give its oracles, or the test that plants it")
@@ -118,7 +118,7 @@ def _check_form(entry: Entry) -> None:
 def read_entries(root: pathlib.Path) -> list[Entry]:
     """The entries of all areas, in the order of their numbers."""
     entries: dict[str, Entry] = {}
-    for area in sorted(root.glob("sim/mutants/*.toml")):
+    for area in sorted(root.glob("sim/mutants/[!.]*.toml")):
         try:
             tables = tomllib.loads(area.read_text(encoding="utf-8-sig"))
         except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
@@ -139,7 +139,7 @@ def read_entries(root: pathlib.Path) -> list[Entry]:
 
 
 def _text_of(path: pathlib.Path) -> str:
-    return path.read_text(encoding="utf-8", errors="surrogateescape") if path.is_file() else ""
+    return path.read_text(encoding="utf-8-sig", errors="surrogateescape") if path.is_file() else ""
 
 
 def _check_switches(root: pathlib.Path, entries: list[Entry]) -> Iterator[CatalogueError]:
@@ -150,7 +150,10 @@ def _check_switches(root: pathlib.Path, entries: list[Entry]) -> Iterator[Catalo
             switched |= named
             for unknown in sorted(named - ids):
                 yield entry.error(f"an edit has a switch of {unknown}, which has no entry; add one")
+    scenarios = "".join(map(_text_of, root.glob("scenarios/**/*.json")))
     for entry in entries:
+        if entry.keys.get("staged") and f'"{entry.id}"' not in scenarios:
+            yield entry.error("no scenario hunts this staged mutant; add it to some `catches`")
         if entry.id not in switched:
             yield entry.error(f'no edit has its switch; write MUTANT("{entry.id}") in `replace`')
         test = entry.keys.get("test")
@@ -231,6 +234,12 @@ def report(root: str, copies: pathlib.Path | None = None,
            table: pathlib.Path | None = None) -> bool:
     """Checks the catalogue, and writes what is asked for. Prints the errors, and is false then."""
     tree = pathlib.Path(root)
+    if not tree.is_dir():
+        print(f"{tree} is no directory; name the root of a checkout")
+        return False
+    if copies and (copies / "CMakeLists.txt").exists():
+        print(f"{copies} is a checkout, whose sources the copies would replace; name a new folder")
+        return False
     try:
         entries = read_entries(tree)
     except CatalogueError as error:
