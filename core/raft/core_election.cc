@@ -130,8 +130,7 @@ void Core::campaign(bool transfer) {
   hard_state_ = {term().next(), options_.self};
   hard_state_changed_ = true;
   held_.clear();
-  Candidate candidate{.own_vote = persist_issued_.next()};
-  role_ = std::move(candidate);
+  role_ = Candidate{.own_vote = persist_issued_.next()};
   // A request that was sent before the own vote and the log behind it are durable could be granted
   // to this candidate's next life, which has forgotten both.
   for (const Member& voter : configuration().members()) {

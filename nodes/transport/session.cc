@@ -21,14 +21,10 @@ constexpr int kTriesInGroup = 8;
 }  // namespace
 
 bool Session::Registered::has_room(const Lane& lane) const {
-  size_t under_way = lane.window.size();
-  return under_way < limits::kClientRequestsMax;
+  return lane.window.size() < limits::kClientRequestsMax;
 }
 
-RequestId Session::Registered::mark(const Lane& lane) const {
-  RequestId oldest = lane.window.oldest();
-  return oldest;
-}
+RequestId Session::Registered::mark(const Lane& lane) const { return lane.window.oldest(); }
 
 // A change under way: its number, until its outcome is known or given up. What was given up counts
 // as answered, so a copy that is still on its way will not be applied after a later request.

@@ -201,9 +201,7 @@ bool UnneededRowFinder::was_below(const TreeSnapshot& record, InodeId directory)
     }
     if (!way.insert(directory).second) break;
     const auto row = source_.try_row(record.number, key::directory(directory));
-    const InodeId then =
-        row && row->exists() ? decode<DirectoryRow>(row->value)->parent : InodeId();
-    directory = then;
+    directory = row && row->exists() ? decode<DirectoryRow>(row->value)->parent : InodeId();
   }
   for (const InodeId passed : way) below_[{record.number, passed}] = is_below;
   return is_below;

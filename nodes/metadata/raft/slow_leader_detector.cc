@@ -86,9 +86,8 @@ Task<> SlowLeaderDetector::watch_commits() {
     }
     if (longest >= kNotableQuorumWait || env_.now() - due >= kNotableLag)
       co_await check_processor();
+    if (longest < kSlowLeaderMargin) continue;
     std::vector<RaftHost*> hosts = raft_.groups().hosts();
-    const bool suspect = longest >= kSlowLeaderMargin;
-    if (!suspect) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
     // If no voter answers, look again soon: links that have just slowed are quiet for a round trip.
     if (std::ranges::none_of(hosts, has_voter_to_probe)) continue;

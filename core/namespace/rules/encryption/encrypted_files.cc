@@ -81,8 +81,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               const std::optional<KeyReference>& key, uint64_t stored_bytes,
                               std::string_view path) {
   if (!key) {
-    const bool refused = stored_bytes > 0 && !layout.encryption_key.empty();
-    if (refused) return unencrypted_put_error(path);
+    if (stored_bytes > 0 && !layout.encryption_key.empty()) return unencrypted_put_error(path);
     return PutBytes{.length = stored_bytes, .segments = {}};
   }
   const auto length = plain_bytes_of(stored_bytes);

@@ -83,8 +83,7 @@ Result<> check_unneeded(const Tables& root, const TreeSnapshot& record, Deleter 
 std::map<std::string, ScheduledSeries> scheduled_series(const Tables& root) {
   std::map<std::string, ScheduledSeries> by_path;
   for (const auto& [number, record] : root.local().snapshots().records) {
-    const bool counts = record.origin == SnapshotOrigin::kSchedule;
-    if (!counts || !record.directory) continue;
+    if (record.origin != SnapshotOrigin::kSchedule || !record.directory) continue;
     ScheduledSeries& series = by_path[record.path];
     series.numbers.push_back(number);
     series.dates.push_back(record.created);
