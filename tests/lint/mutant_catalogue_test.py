@@ -85,6 +85,9 @@ class CatalogueTest(unittest.TestCase):
             (entry(find="return maybe;"), "matches 0 times"),
             (entry(find="index = 1;"), "matches 0 times"),  # a part of last_index
             (entry(find="// an older entry"), "matches 0 times"),
+            (entry(find='log("http:// a");'), "matches 0 times"),
+            (entry(find="return false;").replace("{}'", "{} return false;'"), "without braces"),
+            (entry().replace("replace = '", "replace = '// "), "no edit has its switch"),
             (entry(find="return"), "matches 2 times"),
             (entry(file="core/raft/gone.cc"), "is no source"),
             (entry(file="core/raft/../raft/a.cc"), "is no source"),

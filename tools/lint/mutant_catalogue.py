@@ -56,16 +56,25 @@ class Edit:
     replacement: str
 
 
-def _without_comments(text: str) -> str:
-    """Has the same length as the text."""
-    return _COMMENT_OR_LITERAL.sub(lambda m: " " * len(m[0]) if m[0][0] == "/" else m[0], text)
+def _code_of(text: str) -> str:
+    """The text at the same length, with comments blanked. A literal's spaces become significant."""
+    return _COMMENT_OR_LITERAL.sub(
+        lambda m: " " * len(m[0]) if m[0][0] == "/" else m[0].replace(" ", "\0"), text)
+
+
+def _statements_in(piece: str) -> int:
+    depth = count = 0
+    for mark in re.findall(r"[(){};]", _COMMENT_OR_LITERAL.sub("", piece)):
+        depth += (mark in "({") - (mark in ")}")
+        count += depth == 0 and mark in ";}"
+    return count
 
 
 class SearchedText:
     """A source in which pieces are found whatever their white space and comments."""
 
     def __init__(self, text: str) -> None:
-        self._code = _without_comments(text)
+        self._code = _code_of(text)
         lines = self._code.split("\n")
         squeezed = ["".join(line.split()) for line in lines]
         self._squeezed = "".join(squeezed)
@@ -74,13 +83,17 @@ class SearchedText:
 
     def places_of(self, piece: str) -> Iterator[tuple[int, int]]:
         """The offsets at which the piece begins and ends. It never matches a part of a word."""
-        wanted = "".join(_without_comments(piece).split())
+        wanted = "".join(_code_of(piece).split())
         at = self._squeezed.find(wanted) if wanted else -1
         while at >= 0:
             begin, end = self._offset(at), self._offset(at + len(wanted) - 1) + 1
             if not self._is_inside_word(begin) and not self._is_inside_word(end):
                 yield begin, end
             at = self._squeezed.find(wanted, at + 1)
+
+    def is_lone_body(self, offset: int) -> bool:
+        """Whether the statement there belongs to an `if`, `else` or loop without braces."""
+        return re.search(r"(\)|\belse)\Z", self._code[:offset].rstrip()[-5:]) is not None
 
     def _offset(self, squeezed_offset: int) -> int:
         line = bisect.bisect_right(self._squeezed_starts, squeezed_offset) - 1
@@ -146,7 +159,7 @@ def _check_switches(root: pathlib.Path, entries: list[Entry]) -> Iterator[Catalo
     ids, switched = {entry.id for entry in entries}, set()
     for entry in entries:
         for edit in entry.keys.get("edits", []):
-            named = set(_SWITCH.findall(edit["replace"]))
+            named = set(_SWITCH.findall(_code_of(edit["replace"])))
             switched |= named
             for unknown in sorted(named - ids):
                 yield entry.error(f"an edit has a switch of {unknown}, which has no entry; add one")
@@ -176,12 +189,17 @@ def locate(root: pathlib.Path,
         if file not in texts:
             texts[file] = SearchedText(_text_of(root / file))
         places = list(texts[file].places_of(edit["find"]))
-        if len(places) == 1:
-            edits.setdefault(file, []).append(Edit(entry, *places[0], edit["replace"]))
-            continue
-        step = "lengthen `find`" if places else "repeat the change in `find` and `replace`"
         beginning = " ".join(edit["find"].split())[:60]
-        errors.append(entry.error(f"{beginning!r} matches {len(places)} times in {file}; {step}"))
+        if len(places) != 1:
+            step = "lengthen `find`" if places else "repeat the change in `find` and `replace`"
+            errors.append(
+                entry.error(f"{beginning!r} matches {len(places)} times in {file}; {step}"))
+        elif (texts[file].is_lone_body(places[0][0])
+              and _statements_in(edit["replace"]) > max(1, _statements_in(edit["find"]))):
+            errors.append(entry.error(f"{beginning!r} is a body without braces in {file}, and the "
+                                      "edit adds a statement; put braces around `replace`"))
+        else:
+            edits.setdefault(file, []).append(Edit(entry, *places[0], edit["replace"]))
     for file, found in edits.items():
         found.sort(key=lambda edit: edit.begin)
         errors += [later.entry.error(f"an edit overlaps an edit of {earlier.entry.id} in {file}; "
