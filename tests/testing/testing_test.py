@@ -79,7 +79,8 @@ class Changed(unittest.TestCase):
         return list(self.distances(*files))
 
     def near(self, *files):
-        return [name for name, distance in self.distances(*files).items() if distance == "near"]
+        return [name for name, distance in self.distances(*files).items()
+                if distance == "near" and name != "catalogue"]
 
     def test_each_file_has_one_nearest_test(self):
         self.assertEqual(self.near("core/namespace/rules/invariants.cc"), ["namespace_test"])
@@ -99,7 +100,15 @@ class Changed(unittest.TestCase):
 
     def test_a_test_picks_itself(self):
         self.assertEqual(self.picked("tests/core/ec/codec_test.cc"), ["ec_test", "lint"])
-        self.assertEqual(self.picked("tests/process/tree_test.cc"), ["programs", "lint"])
+        self.assertEqual(self.picked("tests/process/tree_test.cc"),
+                         ["process_test", "programs", "lint"])
+
+    def test_no_changed_file_goes_unchecked(self):
+        self.assertEqual(self.distances("tools/mount/worker.cc")["dogfs"], "built")
+        self.assertEqual(self.distances("tests/gateway/console_test.py")["console_test"], "outside")
+        for file in ("core/raft/log.cc", "sim/mutants/raft.toml"):
+            self.assertEqual(self.distances(file)["catalogue"], "near")
+        self.assertIn("sim_test", self.picked("tools/manual/reference/scenarios.md"))
 
     def test_files_that_are_no_sources(self):
         self.assertEqual(self.picked(), [])
@@ -155,6 +164,15 @@ class Counts(unittest.TestCase):
         self.assertRegex(said, r"(?s)\n== unit_test passed, .*\nskipped by --quick: .*long_test\n")
         said = self.check("tools/test --changed", 1, "1 passed, 1 failed")
         self.assertIn("\n== unit_test FAILED, ", said)
+
+    def test_a_changed_program_is_built_and_a_changed_outside_test_runs(self):
+        self.write("tools/testing/changed_tests.py", 'print("no-such-target built")')
+        self.check("tools/test --changed --quick", 1, "0 passed, 1 failed")
+        self.write("CMakeLists.txt", PROJECT + "add_custom_target(dogfs_manual)\n"
+                   "add_custom_target(libdogfs-sim)\n")
+        self.write("tools/testing/changed_tests.py", 'print("console_test outside")')
+        self.assertIn("failed in changed: console_test",
+                      self.check("tools/test --changed", 1, "0 passed, 1 failed"))
 
     def test_both_halves_of_a_long_test_run_in_the_second_tier(self):
         self.write("broken", "")

@@ -2,12 +2,19 @@
 
     python3 tools/testing/changed_tests.py REVISION
 
-For each file that differs from REVISION it prints the nearest unit test, as "NAME near". Lines of
-"NAME far" follow: the other unit tests that link such a file, those with the fewest libraries
-first; `programs` if the tests of the real programs are concerned; and `lint`.
+It takes the files that have changed since this branch left REVISION, and prints in this order:
+
+    NAME near        each file's nearest unit test
+    NAME built       a program that has a changed source which no unit test links
+    catalogue near   if the edits of mutants may no longer match
+    NAME far         the other unit tests that link a file, those with the fewest libraries first;
+                     `programs` if the tests of the real programs are concerned
+    NAME outside     a test of the part `outside` whose script has changed
+    lint far
 """
 
 import pathlib
+import re
 import runpy
 import subprocess
 import sys
@@ -18,6 +25,11 @@ Table = runpy.run_path(str(ROOT / "tools/lint/layers.py"))["Table"]
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", "tools/cmake/")
 LINT_FILES = ("tools/lint/", "tests/lint/")
 PROCESS_TEST = "process_test"
+CATALOGUE_FILES = ("core/", "nodes/", "net/", "sim/mutants/", "tools/lint/mutant_catalogue.py")
+# The simulator is built from these files, or its tests read them.
+SIMULATOR_FILES = ("scenarios/", "tools/manual/reference/scenarios.md",
+                   "tests/mount/kernel_calls.txt", "tools/lint/mutant_catalogue.py")
+OUTSIDE_TEST = re.compile(r"^dogfs_script_test\((\w+) +(\S+) .*LABEL outside", re.M)
 
 
 def git(*words: str) -> list[str]:
@@ -34,8 +46,8 @@ def rows_of(file: str, table: Any) -> set[str]:
     owner = table.owner(file)
     if file.startswith(BUILD_FILES) or file.rpartition("/")[0] == "tests":
         return set(table.rows)
-    if file.startswith("scenarios/"):
-        return {"sim_run"}  # sim_run has the scenarios' schema and tests
+    if file.startswith(SIMULATOR_FILES):
+        return {"sim_run"}
     if not owner or file.endswith(".md"):
         return set()
     return {owner, f"{owner}_generated"} if file.endswith(".proto") else {owner}
@@ -64,13 +76,19 @@ def tests_of(files: list[str], cmake: str) -> dict[str, str]:
     real = any(not rows_of(file, table) and not file.startswith(LINT_FILES) for file in files)
     if real or any(rows & table.reach(name) for name in programs):
         far.append("programs")
-    if files:
-        far.append("lint")
-    return {name: "near" for name in units if name in near} | dict.fromkeys(far, "far")
+    chosen = {name: "near" for name in units if name in near}
+    for row in sorted(row for row in rows if not nearest(row, units, table)):
+        chosen |= dict.fromkeys(nearest(row, programs, table), "built")
+    if any(file.startswith(CATALOGUE_FILES) for file in files):
+        chosen["catalogue"] = "near"
+    chosen |= dict.fromkeys(far, "far")
+    chosen |= {name: "outside" for name, script in OUTSIDE_TEST.findall(cmake) if script in files}
+    return (chosen | {"lint": "far"}) if files else {}
 
 
 if __name__ == "__main__":
     changed = git("ls-files", "-z", "--others", "--exclude-standard")
-    changed += git("diff", "-z", "--name-only", "--no-renames", "--relative", sys.argv[1], "--")
+    changed += git("diff", "-z", "--name-only", "--no-renames", "--relative", "--merge-base",
+                   sys.argv[1], "--")
     for chosen in tests_of(changed, (ROOT / "CMakeLists.txt").read_text()).items():
         print(*chosen)
