@@ -229,6 +229,11 @@ class Timed(unittest.TestCase):
         self.assertEqual(name, "a name\n")
         self.assertGreaterEqual(float(cpu), 0.6)
 
+    def test_a_hang_up_reaches_the_test(self):
+        hang_up = "import os, time; time.sleep(0.1); os.kill(os.getppid(), 1); time.sleep(600)"
+        done = subprocess.run([*self.COMMAND, hang_up], capture_output=True, check=False)
+        self.assertEqual(done.returncode, -signal.SIGHUP)
+
     def test_it_ends_as_the_test_does(self):
         self.assertEqual(subprocess.call([*self.COMMAND, "exit(7)"]), 7)
         for ending in (signal.SIGTERM, signal.SIGKILL):

@@ -14,6 +14,7 @@ import sys
 import time
 
 PR_SET_CHILD_SUBREAPER = 36
+FORWARDED = (signal.SIGTERM, signal.SIGHUP)
 
 
 def start(command: list[str]) -> int:
@@ -29,18 +30,22 @@ def reap_until_end_of(child: int) -> int:
             return os.waitstatus_to_exitcode(status)
 
 
-def seconds_of_unreaped_children() -> float:
+def seconds_of_unreaped_descendants() -> float:
     """A test may end before the servers that it has killed."""
-    ticks = 0
+    children: dict[int, list[tuple[int, int]]] = {}
     for process in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{process}/stat", "rb") as stat:
                 fields = stat.read().rpartition(b")")[2].split()
         except OSError:
             continue
-        if fields and int(fields[1]) == os.getpid():
-            ticks += sum(map(int, fields[11:15]))  # utime, stime, cutime and cstime
-    return ticks / os.sysconf("SC_CLK_TCK")
+        if fields:
+            own = sum(map(int, fields[11:15]))  # utime, stime, cutime and cstime
+            children.setdefault(int(fields[1]), []).append((int(process), own))
+    found = children.pop(os.getpid(), [])
+    for descendant, _ in found:
+        found += children.pop(descendant, [])
+    return sum(ticks for _, ticks in found) / os.sysconf("SC_CLK_TCK")
 
 
 def end_as(code: int) -> None:
@@ -56,18 +61,21 @@ def end_as(code: int) -> None:
 def main(name: str, *command: str) -> None:
     record = os.environ.pop("DOGFS_TIMES", None)
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    signal.signal(signal.SIGCHLD, signal.SIG_DFL)  # if it is ignored, the kernel keeps no status
     begin = time.monotonic()
     try:
         child = start(list(command))
     except OSError as error:
         sys.exit(f"{command[0]}: {error.strerror}")
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the terminal sends it to the command too
-    signal.signal(signal.SIGTERM, lambda number, _: os.kill(child, number))
+    for ending in FORWARDED:
+        signal.signal(ending, lambda number, _: os.kill(child, number))
     code = reap_until_end_of(child)
-    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    for ending in FORWARDED:
+        signal.signal(ending, signal.SIG_IGN)
     if record:
         reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
-        cpu = reaped.ru_utime + reaped.ru_stime + seconds_of_unreaped_children()
+        cpu = reaped.ru_utime + reaped.ru_stime + seconds_of_unreaped_descendants()
         with open(record, "a", encoding="utf-8") as lines:
             lines.write(f"{cpu:.1f} {time.monotonic() - begin:.1f} {name}\n")
     end_as(code)
