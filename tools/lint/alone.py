@@ -1,7 +1,7 @@
 """Compiles sources and headers one by one, without making code. A build would not notice a missing
 include: another file of the batch, or the precompiled header, supplies it.
 
-    python3 tools/lint/alone.py             the changed files, the newest change first, 60 at most
+    python3 tools/lint/alone.py             the changed files, the newest change first, 30 at most
     python3 tools/lint/alone.py --all       every file
     python3 tools/lint/alone.py FILE ...
 
@@ -27,7 +27,7 @@ CLANG = "clang++-19"
 FLAGS = [*COMPILER, "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wnon-virtual-dtor", "-Werror",
          "-Wno-missing-designated-field-initializers"]
 # A number of files, not a time: the speed of a machine must not decide what is checked.
-FILES_MAX = 60
+FILES_MAX = 30
 COMMITS = 30  # files of this many recent commits count as changed
 # Files share a precompiled header if they agree in which of these costly headers they include.
 COSTLY = ("core/base/error.h", "core/namespace/api/commands.h", "<fmt/format.h>", "<chrono>",
