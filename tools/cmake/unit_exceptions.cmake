@@ -1,7 +1,9 @@
 # Exceptions to the rule that the sources of a batch are compiled as one unit (units.cmake).
 
 # An edit of a rule gets its verdict within seconds, because this batch has several units from the start.
-set(DOGFS_UNITS_OF_dogfs_namespace 5)
+if(NOT DOGFS_OPTIMISE_ALL)  # a single unit inlines more
+  set(DOGFS_UNITS_OF_dogfs_namespace 5)
+endif()
 
 # Loops over every byte, the checks after every simulated step of Raft, and the baselines of the
 # benchmarks. Each is compiled alone and fully optimised, whatever the level of its batch.
