@@ -14,7 +14,6 @@
 #include "sim/run/workloads/aging/aged_files.h"
 #include "sim/run/workloads/aging/aged_services.h"
 #include "sim/run/workloads/aging/aged_snapshots.h"
-#include "sim/run/workloads/conversions/conversion_trials.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -80,7 +79,6 @@ class AgingLoad final : public WorkloadRun {
     }
     while (!verifying_) co_await clients.env.sleep(100ms);
     co_await demand(clients.env, [&] { return check_space_ledger(clients.client); });
-    co_await try_conversions(clients);
     co_await demand(clients.env, [&] { return check_with_snapshots(snapshots); }, aging_.trash);
     co_await services.read_all();
     co_await snapshots.end();
@@ -89,23 +87,6 @@ class AgingLoad final : public WorkloadRun {
     co_await files.read_all();
     figures_["aging_runs_with_groups"] = cluster_.partitioned() ? 1 : 0;
     verified_ = true;
-  }
-
-  // The trials need the trash, the disks and the conversions for themselves, as only these runs
-  // have.
-  Task<> try_conversions(OperatorClients clients) {
-    using enum ConversionTrials::Trial;
-    const auto usual = *placement::Policy::parse(cluster_.shape().policy);
-    const auto large = placement::Policy::parse(fmt::format("rep-{}", usual.parity_shards() + 2));
-    if (!large || !run_.scenario.lasting.empty() || !run_.scenario.expect.durable ||
-        run_.scenario.convert_every > 0s || run_.scenario.tree_snapshot_every > 0s)
-      co_return;
-    std::vector chosen{aging_.services ? kOwnRateAndCancel : kBusyClients};
-    if (!cluster_.partitioned()) chosen.push_back(kLowSpace);
-    if (aging_.trash > 0s) chosen.push_back(kRemovedTree);
-    ConversionTrials trials(run_, clients, usual, *large);
-    for (const ConversionTrials::Trial trial : chosen)
-      if (run_.violations.empty() && co_await trials.run(trial)) ++figures_["conversion_trials"];
   }
 
   // Advances the clocks by `time`, but not while the run waits for all replicas to catch up.
@@ -286,21 +267,20 @@ class AgingLoad final : public WorkloadRun {
 }  // namespace
 
 WorkloadKind aging_workload() {
-  return {.name = "the aging files",
-          .is_in = [](const Scenario& scenario) { return scenario.aging.files > 0; },
-          .make = make_workload<AgingLoad>,
-          .verifies = "the months had passed, and the aged files were read",
-          .verified_within = 3600s,
-          .figures = {"aging_months", "aging_full_disks", "aging_conversions",
-                      "aging_runs_with_groups", "aging_snapshots", "aging_objects",
-                      "aging_overwrites", "aging_backups", "conversion_trials"},
-          .floors = {{"aging_months", 6},
-                     {"aging_full_disks", 6},
-                     {"aging_conversions", 3},
-                     {"aging_snapshots", 4},
-                     {"aging_overwrites", 4},
-                     {"aging_backups", 4},
-                     {"conversion_trials", 6}}};
+  return {
+      .name = "the aging files",
+      .is_in = [](const Scenario& scenario) { return scenario.aging.files > 0; },
+      .make = make_workload<AgingLoad>,
+      .verifies = "the months had passed, and the aged files were read",
+      .verified_within = 3600s,
+      .figures = {"aging_months", "aging_full_disks", "aging_conversions", "aging_runs_with_groups",
+                  "aging_snapshots", "aging_objects", "aging_overwrites", "aging_backups"},
+      .floors = {{"aging_months", 6},
+                 {"aging_full_disks", 6},
+                 {"aging_conversions", 3},
+                 {"aging_snapshots", 4},
+                 {"aging_overwrites", 4},
+                 {"aging_backups", 4}}};
 }
 
 }  // namespace dogfs::sim

@@ -330,16 +330,18 @@ void draw_conversions(Random random, Scenario& scenario) {
 }  // namespace
 
 WorkloadKind conversions_workload() {
-  return {
-      .name = "the conversions",
-      .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
-      .make = make_workload<ConversionLoad>,
-      .draw = draw_conversions,
-      .weight = 4,
-      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
-                  "aged_files_joined", "joins_with_recall", "conversions_cancelled"},
-      .floors = {
-          {"conversions_judged", 64}, {"blocks_recoded", 50, 10}, {"inline_files_moved", 22, 6}}};
+  return {.name = "the conversions",
+          .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
+          .make = make_workload<ConversionLoad>,
+          .draw = draw_conversions,
+          .weight = 4,
+          .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved",
+                      "demands_checked", "aged_files_joined", "joins_with_recall",
+                      "conversions_cancelled", "conversion_trials"},
+          .floors = {{"conversions_judged", 64},
+                     {"conversion_trials", 31},
+                     {"blocks_recoded", 50, 10},
+                     {"inline_files_moved", 22, 6}}};
 }
 
 }  // namespace dogfs::sim

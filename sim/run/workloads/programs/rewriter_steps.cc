@@ -5,9 +5,12 @@
 #include <array>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/env/hold_up.h"
+#include "core/env/nursery.h"
+#include "core/placement/growth_room.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
 #include "nodes/client/procedures/restore.h"
@@ -16,9 +19,14 @@
 #include "sim/check/content.h"
 #include "sim/check/programs/needed_space.h"
 #include "sim/run/workloads/programs/program.h"
+#include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
 namespace {
+
+constexpr uint64_t kHinderedFiles = 3;
+// Neither inline nor small enough for the rewriter to pack.
+constexpr uint64_t kHinderedFileBytes = limits::kInlineBytesMax + 1;
 
 class RewriterSteps final : public StepFamily {
  public:
@@ -44,6 +52,7 @@ class RewriterSteps final : public StepFamily {
     if (!program_.is_alone) co_return;
     co_await audit();
     co_await program_.insist([this] { return convert_new_sharers(); });
+    if (random_.chance(1, 2)) co_await program_.insist([this] { return hinder_conversions(); });
   }
 
  private:
@@ -209,6 +218,93 @@ class RewriterSteps final : public StepFamily {
                                     before.text(), after.text(), place));
     }
     co_return co_await ignore_answer(client_.remove(top, true, true));
+  }
+
+  struct Growth {
+    std::string directory;
+    placement::Policy from;
+    placement::Policy to;  // takes more space
+
+    std::string file(uint64_t number) const { return fmt::format("{}/{}", directory, number); }
+  };
+
+  ProgramCall add_file(Growth growth, uint64_t number) {
+    nodes::MemorySource source(make_bytes(kHinderedFileBytes, random_.next()));
+    const nodes::PutOptions options{.policy = growth.from, .pack = false};
+    co_return co_await ignore_answer(client_.put(growth.file(number), source, options));
+  }
+
+  Task<> keep_replacing_files(Growth growth) {
+    for (uint64_t i = 0;; ++i) {
+      co_await program_.env.sleep(150ms);
+      if (co_await add_file(growth, i + kHinderedFiles))
+        (void)co_await client_.remove(growth.file(i), false, true);
+    }
+  }
+
+  Task<Result<std::string>> find_running(std::string path) {
+    CO_TRY(all, co_await procedures::list_conversions(client_));
+    if (std::ranges::count(all.conversions, path, &metadata::ListedConversion::path) == 0)
+      co_return std::string();
+    co_return "the conversion of " + path + " does not end beside a paused conversion";
+  }
+
+  ProgramCall check_unconverted(Growth growth, uint64_t files, std::string occasion) {
+    CO_TRY(plan, co_await procedures::plan_conversion(client_, growth.directory, growth.to));
+    if (plan.raw_bytes_after != files * placement::bytes_on_disks(kHinderedFileBytes, growth.to))
+      program_.report(Oracle::kSpace,
+                      fmt::format("{}, {} files of {} should be unconverted; {} bytes on disks are",
+                                  occasion, files, growth.directory, plan.raw_bytes_before));
+    co_return Result<void>();
+  }
+
+  // Other programs fill the disks to just above SPACE_LOW. Growth is refused, and waits if forced.
+  ProgramCall start_without_room(Growth growth) {
+    for (Host* host : program_.cluster.chunk()) {
+      DiskImage& disk = host->disk_image();
+      disk.add_foreign_bytes(disk.space().free_bytes - disk.capacity() / 100 * 9);
+    }
+    co_await program_.env.sleep(4s);
+    auto fits = co_await procedures::check_conversion_fits(client_, growth.directory, growth.to);
+    if (fits) program_.report(Oracle::kSpace, "a conversion is accepted without room to grow");
+    if (fits || !fits.error().is(Code::kNoSpace)) co_return fits;
+    CO_TRY_VOID(co_await procedures::convert_tree(client_, growth.directory));
+    co_await program_.env.sleep(4s);
+    co_return co_await check_unconverted(growth, kHinderedFiles, "on nearly full disks");
+  }
+
+  // Two directories of new files grow. One conversion stays paused until it is cancelled, or goes
+  // to the trash. The other must end, also after a lack of space and beside a busy writer.
+  ProgramCall hinder_conversions() {
+    placement::Policy from, to;
+    while (!placement::takes_more_space(to, from) || to.is_weaker_than(from))
+      std::tie(from, to) = std::pair{program_.any_policy(), program_.any_policy()};
+    const Growth paused{"/hindered/paused", from, to}, running{"/hindered/running", from, to};
+    (void)co_await client_.remove("/hindered", true, true);  // of a failed attempt
+    CO_TRY_VOID(co_await client_.set_trash(86'400));
+    for (const Growth& growth : {paused, running}) {
+      CO_TRY_VOID(co_await client_.make_directory(growth.directory, true, to));
+      for (uint64_t i = 0; i < kHinderedFiles; ++i) CO_TRY_VOID(co_await add_file(growth, i));
+    }
+    CO_TRY_VOID(co_await procedures::convert_tree(client_, paused.directory, 0));
+    const auto started = co_await (!program_.cluster.partitioned() && random_.chance(1, 2)
+                                       ? start_without_room(running)
+                                       : procedures::convert_tree(client_, running.directory));
+    for (Host* host : program_.cluster.chunk()) host->disk_image().remove_foreign_bytes();
+    CO_TRY_VOID(started);
+    const bool is_busy = random_.chance(1, 2), cancels = random_.chance(1, 2);
+    co_await nursery(program_.env, [&](Nursery& beside) {
+      if (is_busy) beside.spawn(keep_replacing_files(running));
+      return program_.demand(Oracle::kRedundancy, 90s,
+                             [&] { return find_running(running.directory); });
+    });
+    if (!is_busy) CO_TRY_VOID(co_await check_unconverted(running, 0, "after a conversion"));
+    if (cancels) CO_TRY_VOID(co_await procedures::cancel_conversion(client_, paused.directory));
+    if (!cancels) CO_TRY_VOID(co_await client_.remove(paused.directory, true, false));
+    co_await end_conversions();
+    if (cancels) CO_TRY_VOID(co_await check_unconverted(paused, kHinderedFiles, "once cancelled"));
+    ++program_.tally["conversion_trials"];
+    co_return co_await ignore_answer(client_.remove("/hindered", true, true));
   }
 
   // No rewrite changes or weakens a removed file. Its time in the trash may be over.
