@@ -1,7 +1,7 @@
 #pragma once
 // BackupSite: a simulated S3 backup store behind a faulty proxy, and the backup commands on it. It
 // remembers each acknowledged backup, and reports a violation when such a backup is lost or
-// damaged. Owned by the administrator's process.
+// damaged. Owned by an operator's process.
 
 #include <cstdint>
 #include <functional>
@@ -71,19 +71,6 @@ class BackupSite {
   // The fewest and most backups that prunes since check_store() may leave, by path ("": all paths).
   std::map<std::string, uint32_t> kept_min_;
   std::map<std::string, uint32_t> kept_max_;
-};
-
-// A backup workload, which runs and checks its commands in rounds. An error ends a round early.
-class BackupRounds {
- public:
-  virtual ~BackupRounds() = default;
-  // Runs one round. If `in_doubt`, a change of the previous, failed round may still take effect.
-  virtual Task<Result<void>> play(bool in_doubt) = 0;
-
-  // Restores a backup to the new path `to`, and compares it. Leaves the source as it is.
-  virtual Task<Result<void>> restore_elsewhere(uint64_t number, std::string to) = 0;
-  // Runs the last round, which also restores over existing trees. Call after all faults have ended.
-  virtual Task<Result<void>> finish() = 0;
 };
 
 }  // namespace dogfs::sim

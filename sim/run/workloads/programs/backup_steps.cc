@@ -5,6 +5,7 @@
 #include <array>
 #include <set>
 
+#include "core/env/run_concurrently.h"
 #include "nodes/backup/browser.h"
 #include "nodes/backup/store/backup_hold.h"
 #include "nodes/client/put/put_parts.h"
@@ -22,17 +23,24 @@ class BackupSteps final : public StepFamily {
       : program_(program), site_(program.clients, "program", program.run, program.tally) {
     servers.spawn(site_.proxy.serve(servers));
     program.backups = &site_;
-    program.add_step(9, [this] { return back_up(); });
-    program.add_step(9, [this] { return saved_.empty() ? back_up() : restore(); });
+    // Beside other workloads a program has few steps, so `backup_every` raises these weights.
+    const auto favour = static_cast<uint64_t>(
+        program.is_alone ? 1 : std::clamp<int64_t>(2s / program.run.scenario.backup_every, 1, 3));
+    program.add_step(9 * favour, [this] { return back_up(); });
+    program.add_step(9 * favour, [this] { return saved_.empty() ? back_up() : restore(); });
+    program.add_step(program.is_alone ? 3 : 9 * favour, [this] { return race(); });
     if (program.is_alone) program.add_step(2, [this] { return back_up_unreadable_files(); });
-    for (const auto step :
-         {&BackupSteps::prune, &BackupSteps::prune, &BackupSteps::repair, &BackupSteps::search})
-      program.add_step(2, [this, step] { return saved_.empty() ? back_up() : (this->*step)(); });
+    for (const auto step : {&BackupSteps::prune, &BackupSteps::prune, &BackupSteps::repair,
+                            &BackupSteps::search, &BackupSteps::keep_standby})
+      program.add_step(2 * favour,
+                       [this, step] { return saved_.empty() ? back_up() : (this->*step)(); });
+    if (!program.is_alone) bucket_ = bucket_steps(program, 9 * favour);
   }
 
   Task<> finish() override {
     co_await check_store();
     for (const auto& [number, source] : saved_) co_await restore_whole(program_, source);
+    if (bucket_) co_await bucket_->finish();
     co_await check_holds_lapse();
   }
 
@@ -50,9 +58,9 @@ class BackupSteps final : public StepFamily {
     return {static_cast<ProxyFault::Kind>(kind), at, random_.below(2), random_.between(2, 3)};
   }
 
-  CommandFaults generate_faults(Prediction& prediction) {
+  CommandFaults generate_faults(Prediction& prediction, bool may_free_space = false) {
     CommandFaults faults;
-    const uint64_t kind = random_.below(8);
+    const uint64_t kind = may_free_space && random_.chance(1, 2) ? 2 : random_.below(8);
     if (kind == 0) faults.interruption = {.at = "", .passes = random_.below(16)};
     prediction.may_fail_if(kind == 0, Code::kUnavailable);
     if (kind == 1)
@@ -78,9 +86,22 @@ class BackupSteps final : public StepFamily {
     if (std::exchange(has_pruned_unchecked_, false)) co_await check_store();
   }
 
+  Task<> keep_standby() {
+    co_await race();
+    if (saved_.size() < 2) co_return;
+    const RestoreSource oldest = saved_.begin()->second, newest = saved_.rbegin()->second;
+    co_await mirror_in_turn(program_, {oldest, newest, oldest});
+  }
+
   ProgramCall send_restore(uint64_t number, DrawnRestore drawn) {
     CommandFaults faults;
-    if (may_prune_amid_restore_ && !has_pruned_unchecked_)
+    procedures::ProgressObserver observer;
+    if (drawn.loses_store)
+      observer.expects = [this](uint64_t) {
+        site_.proxy.inject(
+            {ProxyFault::Kind::kDenied, "RANGE packs/data", random_.below(2), UINT64_MAX});
+      };
+    if (may_prune_amid_restore_ && !drawn.loses_store && !has_pruned_unchecked_)
       faults = {
           .interruption = {.at = "get packs/",
                            .passes = random_.below(2),
@@ -94,6 +115,7 @@ class BackupSteps final : public StepFamily {
                                         .settings = drawn.settings,
                                         .allow_public = drawn.allow_public,
                                         .saves_target = drawn.saves_target,
+                                        .observer = observer,
                                         .report = drawn.report},
                                        drawn.from, faults));
   }
@@ -130,7 +152,7 @@ class BackupSteps final : public StepFamily {
     co_await program_.without_servers(
         SIZE_MAX, attempt_backup_of_top(static_cast<uint32_t>(random_.below(3))));
     co_await program_.env.sleep(4s);
-    if (site_.newest() > previous) remember_newest(program_.top, tree);
+    if (site_.newest() > previous) remember(site_.newest(), program_.top, tree);
     co_await check_store();
   }
 
@@ -149,7 +171,11 @@ class BackupSteps final : public StepFamily {
     Prediction prediction{fmt::format("backup of {} that keeps {}", path, keep)};
     prediction.fails_if(!program_.tree.has_directory(path),
                         {Code::kNotFound, Code::kPrecondition, Code::kInvalid});
-    CommandFaults faults = in_outage ? CommandFaults() : generate_faults(prediction);
+    const auto is_of_series = [&](const auto& old) { return old.second.path == path; };
+    const auto has_expired = [&] {
+      return keep > 0 && std::ranges::count_if(saved_, is_of_series) > keep;
+    };
+    CommandFaults faults = in_outage ? CommandFaults() : generate_faults(prediction, has_expired());
     faults.read_all = in_outage || random_.chance(1, 8);
     // The first pack follows the backup's snapshot, so these changes must not show in the backup.
     // A run that finds the store full takes a second snapshot.
@@ -175,13 +201,12 @@ class BackupSteps final : public StepFamily {
         co_await program_.attempt(prediction, ignore_answer(site_.back_up(path, keep, faults)));
     if (in_outage) co_await program_.await_calm();
     if (in_outage) co_await program_.env.sleep(4s);
-    if (site_.newest() > previous) remember_newest(path, tree);
+    if (site_.newest() > previous) remember(site_.newest(), path, tree);
     co_await check_store();
     if (end == CallEnd::kDone && !program_.has_ended())
       program_.check_date("a backup", (co_await complete_backups()).back().taken, began);
-    const auto is_of_series = [&](const auto& old) { return old.second.path == path; };
     if (end == CallEnd::kRefused && prediction.refusals.has(Code::kNoSpace) && !had_holds &&
-        !prediction.must_fail && keep > 0 && std::ranges::count_if(saved_, is_of_series) > keep)
+        !prediction.must_fail && has_expired())
       program_.report(Oracle::kBackup, "a store is full of backups that have expired");
     if (end == CallEnd::kDone && keep == 0 && !prediction.has_inner_steps && random_.chance(1, 2))
       co_await damage_new_object(path, older);
@@ -191,6 +216,46 @@ class BackupSteps final : public StepFamily {
     if (end == CallEnd::kDone || saved_.empty()) co_return;
     if (in_outage) co_await search();
     if (in_outage || random_.chance(1, 3)) co_await prune();
+  }
+
+  // A racing command may lose its lock, its snapshot and its data.
+  Task<> send_racer(bool prunes, StoreInterruption interruption = {}) {
+    ExpectedCodes expected{Code::kUnavailable, Code::kPrecondition, Code::kCorrupt,
+                           Code::kNotFound};
+    if (interruption.is_full) expected = Code::kNoSpace;
+    const auto keep = static_cast<uint32_t>(random_.between(1, 3));
+    (void)co_await site_.errors.watch(
+        "a racing backup or prune",
+        prunes ? site_.prune(keep, {interruption})
+               : ignore_answer(site_.back_up(program_.top, 0, {interruption})),
+        expected);
+  }
+
+  // A backup or a prune is paused before its intent or before its act, while the other runs. Or
+  // three commands start at once.
+  Task<> race() {
+    co_await program_.make_changes();
+    const ProgramTree tree = program_.saved_tree();
+    const uint64_t previous = site_.newest();
+    const uint64_t kind = random_.below(5);
+    const bool pauses_prune = kind < 2, is_early = random_.chance(1, 3);
+    StoreInterruption pause{.at = is_early ? "put pending/" : "put backups/", .meanwhile = [&] {
+                              ++program_.tally["backup_races"];
+                              return send_racer(!pauses_prune);
+                            }};
+    if (pauses_prune) {
+      // A failed backup leaves data that a second backup could reuse while a prune deletes it.
+      co_await send_racer(false, {.at = "put pending/", .is_full = true});
+      pause.at = is_early ? "put doomed/" : "remove packs/";
+    }
+    if (kind < 4)
+      co_await send_racer(pauses_prune, pause);
+    else
+      co_await run_concurrently(program_.env, 3, 3,
+                                [this](size_t i) { return send_racer(i == 0); });
+    for (const auto& [number, path] : site_.acknowledged())
+      if (number > previous) remember(number, path, tree);
+    co_await check_store();
   }
 
   // The cluster remembers the interval, the last failure and the last success.
@@ -260,13 +325,12 @@ class BackupSteps final : public StepFamily {
     if (found && found->is_intact())
       program_.report(Oracle::kBackup, "a repair overlooks a flipped bit");
     co_await program_.insist([&] { return ignore_answer(site_.back_up(path)); });
-    remember_newest(path, program_.saved_tree());
+    remember(site_.newest(), path, program_.saved_tree());
     co_await check_store();
   }
 
-  void remember_newest(const std::string& path, ProgramTree tree) {
+  void remember(uint64_t number, const std::string& path, ProgramTree tree) {
     if (tree.encrypts(path + '/')) tree.entries[path].settings.encryption_key = kProgramKeyName;
-    const uint64_t number = site_.newest();
     saved_[number] = {
         fmt::format("backup {}", number), path, tree, true,
         [this, number](DrawnRestore drawn) { return send_restore(number, std::move(drawn)); }};
@@ -385,7 +449,8 @@ class BackupSteps final : public StepFamily {
 
   // No fault of the proxy is damage.
   Task<> repair() {
-    const CommandFaults faults{.proxy = generate_proxy_fault("GET packs/")};
+    CommandFaults faults{.proxy = generate_proxy_fault("GET packs/")};
+    if (random_.chance(1, 3)) faults.proxy = {ProxyFault::Kind::kNotFoundPage, "GET packs/", 0, 3};
     const auto found = co_await site_.errors.watch("a repair", site_.repair(faults));
     if (found && !found->is_intact())
       program_.report(Oracle::kBackup, "a repair takes a proxy's fault for damage");
@@ -438,6 +503,7 @@ class BackupSteps final : public StepFamily {
   Program& program_;
   Random& random_ = program_.random;
   BackupSite site_;
+  std::unique_ptr<StepFamily> bucket_;
   metadata::Schedule record_{metadata::ScheduleKind::kBackup, "program"};
   int outages_left_ = program_.is_alone ? 2 : 0;
   int blackouts_left_ = 2;

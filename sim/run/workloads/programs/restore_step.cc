@@ -1,6 +1,7 @@
 #include "sim/run/workloads/programs/restore_step.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <set>
 
@@ -70,9 +71,17 @@ class RestoreCheck {
     reported_.clear();
     request_.dry_run = false;
     int attempts = 1;
+    const bool is_denied =
+        request_.loses_store || (source_.is_backup && program_.random.chance(1, 5));
+    int denials = is_denied ? program_.any_of(std::array{1, 2}) : 0;
     for (; !program_.has_ended(); ++attempts) {
       prediction_.is_long = attempts == 1;
-      const CallEnd end = co_await program_.attempt(prediction_, send());
+      request_.loses_store = denials-- > 0;
+      Prediction prediction = prediction_;
+      prediction.may_fail_if(request_.loses_store, Code::kDenied);
+      const CallEnd end = co_await program_.attempt(prediction, send());
+      request_.loses_store = false;
+      if (std::exchange(was_denied_, false)) continue;
       if (end == CallEnd::kDone || end == CallEnd::kRefused) break;
       co_await program_.await_calm();
       co_await program_.env.sleep(1s);
@@ -86,14 +95,8 @@ class RestoreCheck {
       co_return;
     }
     if (!co_await check_tree()) co_return;
-    if (const auto left = co_await nodes::list_tree_snapshots(program_.client);
-        older && left && program_.is_alone)
-      for (const metadata::TreeSnapshot& old : *older)
-        if (old.origin == metadata::SnapshotOrigin::kRestore &&
-            std::ranges::count(*left, old.number, &metadata::TreeSnapshot::number) == 0 &&
-            (old.name.starts_with("before-restore") ||
-             (old.path != request_.to && old.path != directory_above(request_.to))))
-          complain("deletes the snapshot " + old.name);
+    if (const auto left = co_await nodes::list_tree_snapshots(program_.client); older && left)
+      check_older_snapshots(*older, *left);
     ++program_.tally[source_.is_backup ? "backups_restored" : "restores_judged"];
     program_.tally["restores_cut_off"] += attempts > 1 ? 1 : 0;
     if (!prediction_.must_fail) co_await check_undo();
@@ -118,6 +121,8 @@ class RestoreCheck {
   ProgramCall send() {
     const auto done = co_await source_.restore(request_);
     lacks_room_ = !done && done.error().is(Code::kNoSpace);
+    was_denied_ = !done && done.error().is(Code::kDenied);
+    if (was_denied_ && request_.removes) ++program_.tally["mirrors_failed"];
     co_return done;
   }
 
@@ -210,6 +215,25 @@ class RestoreCheck {
     co_return !program_.has_ended();
   }
 
+  // A routine mirror replaces the snapshots that earlier mirrors took of its target, and no others.
+  void check_older_snapshots(const std::vector<metadata::TreeSnapshot>& older,
+                             const std::vector<metadata::TreeSnapshot>& left) {
+    const auto is_routine = [this](const metadata::TreeSnapshot& snapshot) {
+      return snapshot.name.starts_with("before-mirror") && snapshot.path == request_.to;
+    };
+    for (const metadata::TreeSnapshot& old : older) {
+      if (old.origin != metadata::SnapshotOrigin::kRestore) continue;
+      const bool stays = std::ranges::count(left, old.number, &metadata::TreeSnapshot::number) > 0;
+      if (!stays && program_.is_alone &&
+          (old.name.starts_with("before-restore") ||
+           (old.path != request_.to && old.path != directory_above(request_.to))))
+        complain("deletes the snapshot " + old.name);
+      if (stays && is_routine(old) && before_.has_directory(request_.to) && !undos_.empty() &&
+          is_routine(undos_[0]))
+        complain("keeps the snapshot " + old.name);
+    }
+  }
+
   void check_reports() {
     for (const std::string& path : before_.below(request_.to))
       if (before_.has_directory(path) && after_.has_directory(path) &&
@@ -246,6 +270,7 @@ class RestoreCheck {
   ProgramTree undone_ = program_.saved_tree();
   std::vector<metadata::TreeSnapshot> undos_;
   bool lacks_room_ = false;
+  bool was_denied_ = false;
   bool discards_work_ = false;
   std::set<std::string> reported_;
 };
@@ -269,6 +294,15 @@ Task<> tighten_quota(Program& program, std::string path) {
   after.entries[path].settings.quota = quota;
   co_await program.change({"quota of " + path}, std::move(after), path,
                           program.execute(metadata::SetQuota{path, quota}));
+}
+
+Task<> remove_restored_copy(Program& program, std::string path) {
+  const Prediction removal{"removal of " + path};
+  const metadata::Remove remove{path, true, true};
+  ProgramTree after = program.tree;
+  after.remove(path);
+  if (!program.has_ended())
+    co_await program.change(removal, std::move(after), path, program.execute(remove));
 }
 
 }  // namespace
@@ -320,12 +354,18 @@ Task<> restore_whole(Program& program, RestoreSource source) {
   }
   RestoreCheck check(program, source, request);
   co_await check.run();
-  const Prediction removal{"removal of " + to};
-  const metadata::Remove remove{to, true, true};
-  ProgramTree after = program.tree;
-  after.remove(to);
-  if (!program.has_ended())
-    co_await program.change(removal, std::move(after), to, program.execute(remove));
+  co_await remove_restored_copy(program, to);
+}
+
+Task<> mirror_in_turn(Program& program, std::vector<RestoreSource> backups) {
+  const std::string to = fmt::format("{}/standby-{:x}", program.top, program.random.next());
+  for (const RestoreSource& source : backups) {
+    DrawnRestore request{{source.path, to, true, true, true}};
+    request.saves_target = request.loses_store = true;
+    RestoreCheck check(program, source, request);
+    if (!check.may_exceed_quota()) co_await check.run();
+  }
+  if (program.tree.has_directory(to)) co_await remove_restored_copy(program, to);
 }
 
 }  // namespace dogfs::sim

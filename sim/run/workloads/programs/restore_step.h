@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "nodes/client/procedures/restoring/restore_report.h"
 #include "sim/run/workloads/programs/program.h"
@@ -15,6 +16,7 @@ struct DrawnRestore : RestoreRequest {
   bool force = true;
   bool allow_public = true;
   bool saves_target = false;
+  bool loses_store = false;  // a backup's store denies access once the comparison has ended
   procedures::RestoreReport report = {};
 };
 
@@ -33,5 +35,10 @@ ProgramCall restore_snapshot(nodes::Client& client, metadata::TreeSnapshot snaps
 Task<> restore_anywhere(Program& program, RestoreSource source);
 // Restores all of the source to a new path, and removes the copy.
 Task<> restore_whole(Program& program, RestoreSource source);
+// Mirrors each backup to the same new path, as a standby is kept, and removes the copy.
+Task<> mirror_in_turn(Program& program, std::vector<RestoreSource> backups);
+
+// Needs Program::backups. Not for a program that is alone, whose count of space knows no versions.
+std::unique_ptr<StepFamily> bucket_steps(Program& program, uint64_t weight);
 
 }  // namespace dogfs::sim
