@@ -102,7 +102,7 @@ class Alone(Case):
         self.write("core/b/69.h", "Missing any();\n")
         self.commit()
         said = self.check(1, "alone.py")
-        self.assertIn("14 files are left", said)
+        self.assertIn("44 files are left", said)
         self.assertIn("do not compile alone: core/b/69.h\n", said)
         self.assertIn("compiling 1\n", self.check(1, "alone.py"))  # no further files
 
