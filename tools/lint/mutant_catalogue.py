@@ -180,7 +180,7 @@ def locate(root: pathlib.Path,
     errors = list(_check_switches(root, entries))
     texts: dict[str, SearchedText] = {}
     edits: dict[str, list[Edit]] = {}
-    for entry, edit in ((entry, edit) for entry in entries for edit in entry.keys.get("edits", [])):
+    for entry, edit in ((owner, one) for owner in entries for one in owner.keys.get("edits", [])):
         file = edit["file"]
         is_copied = file.startswith(PRODUCT) and file.endswith(COPIED) and "./" not in file
         if not is_copied or "//" in file or not (root / file).is_file():

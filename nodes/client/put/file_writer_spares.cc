@@ -38,6 +38,7 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
     return std::ranges::count(late, shard.index) == 0;
   });
   std::vector<uint32_t> moved;
+  moved.reserve(spares.shards.size());
   for (const metadata::PlacedShard& shard : spares.shards) moved.push_back(shard.index);
   if (!moved.empty()) block->spares = std::move(spares);
   co_return moved;

@@ -419,7 +419,7 @@ class RetentionSteps final : public StepFamily {
       // The retention of an appended version begins only after a long pause.
       if ((promise.version.appending && lock.mode == metadata::RetentionMode::kNone) ||
           (lock.mode == metadata::RetentionMode::kCompliance && lock.until >= earliest &&
-           lock.until <= now() + 3 * 86'400 + 1200))
+           lock.until <= now() + 3 * int64_t{86'400} + 1200))
         continue;
       const std::string flaw =
           fmt::format("{} has {} s of {}, and was promised {} s", path_of(found.key),
