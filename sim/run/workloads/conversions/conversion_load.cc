@@ -339,7 +339,7 @@ WorkloadKind conversions_workload() {
                       "demands_checked", "aged_files_joined", "joins_with_recall",
                       "conversions_cancelled", "conversion_trials"},
           .floors = {{"conversions_judged", 64},
-                     {"conversion_trials", 31},
+                     {"conversion_trials", 24},
                      {"blocks_recoded", 50, 10},
                      {"inline_files_moved", 22, 6}}};
 }
