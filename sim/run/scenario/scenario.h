@@ -453,7 +453,7 @@ struct Scenario {
   Duration drain_every{};          // likewise, has a chunk server emptied, or thinks better of it
   Duration status_every{};         // likewise, asks the status or ok-to-stop, and is judged
   Duration inline_every{};         // likewise, changes the inline size
-  Duration backup_every{};         // the pause between two backups of a tree; 0: there are none
+  Duration backup_every{};         // the program makes backups, more if it is short; 0: none
   Duration event_every{};          // likewise, changes a watched bucket
   Duration convert_every{};        // likewise, converts a tree to another storage policy
   Duration tree_snapshot_every{};  // likewise, takes and reads tree snapshots
