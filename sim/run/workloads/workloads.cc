@@ -85,7 +85,10 @@ std::vector<Workloads::Step> Workloads::stopping() {
   };
   // On full disks a writer waits anew whenever a part of its space comes back.
   const Duration for_space = context_.scenario.aging.full_in > 0 ? 2 * waits::kSpaceSilence : 0s;
-  return {{"the last operations ended", kWorkloadEndsWithin + for_space, stop, ended}};
+  // A program ends with mirrors of its bucket, which take minutes on a slow network.
+  const Duration for_mirrors = context_.scenario.backup_every > 0s ? 600s : 0s;
+  return {
+      {"the last operations ended", kWorkloadEndsWithin + for_space + for_mirrors, stop, ended}};
 }
 
 std::optional<Violation> Workloads::unsettled() const {

@@ -29,12 +29,12 @@ class BucketSteps final : public StepFamily {
   Task<> finish() override {
     co_await program_.await_calm();
     for (const auto& saved : saved_)
-      if (is_stored(saved.first) && has_time())
+      if (is_stored(saved.first))
         co_await program_.insist([&] { return mirror(saved.first, new_path()); });
     for (const auto step :
          {&BucketSteps::change, &BucketSteps::go_there_and_back, &BucketSteps::clone,
           &BucketSteps::mirror_over_legal_hold, &BucketSteps::mirror_deep_tree})
-      if (has_time()) co_await program_.insist([&] { return (this->*step)(); });
+      co_await program_.insist([&] { return (this->*step)(); });
     co_await program_.insist([this] { return remove_all(); });
   }
 
@@ -54,10 +54,6 @@ class BucketSteps final : public StepFamily {
                               mirror(number, standby_));
   }
 
-  // On a slow network, the last steps would outlast the time in which a run's workloads must end.
-  bool has_time() const {
-    return program_.cluster.now() < Instant(program_.run.scenario.until + kWorkloadEndsWithin / 2);
-  }
   bool is_stored(uint64_t number) const {
     return site_.acknowledged().contains(number) && site_.acknowledged().at(number) == top_;
   }
