@@ -6,7 +6,6 @@
 
 namespace dogfs::backup {
 
-using procedures::is_transient;
 using procedures::JobPool;
 using procedures::ProgressObserver;
 

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "core/base/digest.h"
+#include "core/base/outcome.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/procedures/deep_directories.h"

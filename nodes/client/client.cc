@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/base/backoff.h"
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
@@ -512,9 +513,9 @@ Task<Result<ExportResult>> Client::export_namespace(RowSink& sink, std::string s
     auto answer = co_await p.calls.ask(rpc::Method::kMetadataExport,
                                        Buffer::take(proto::encode_export(question)),
                                        p.options.operation_limit);
-    if (!answer && (answer.error().is(Code::kNotFound) || answer.error().is(Code::kUnknown)))
+    if (!answer && answer.error().is(Code::kNotFound))
       co_return fail(answer.error().as(Code::kUnavailable));
-    if (!answer) co_return fail(std::move(answer).error());
+    if (!answer) co_return fail(without_doubt(std::move(answer).error()));
     CO_TRY(part, proto::decode_export_part(answer->body.text()));
     more = part.more;
     question = {.id = part.id, .position = std::move(part.position)};
@@ -548,8 +549,7 @@ Task<Result<ClusterTime>> Client::cluster_time() {
   const auto answer = co_await parts_->calls.ask(rpc::Method::kClusterTime, Buffer(),
                                                  parts_->options.operation_limit);
   if (answer) co_return decode_cluster_time(answer->body.text());
-  const Error& error = answer.error();
-  co_return fail(error.is(Code::kUnknown) ? error.as(Code::kUnavailable) : error);
+  co_return fail(without_doubt(answer.error()));
 }
 
 Task<Result<ClusterTime>> Client::accept_time() {
@@ -595,7 +595,7 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
                                                 options.copy_step_blocks);
     if (done) co_return Changed{done->position};
     Result<Changed> changed = fail(done.error());
-    const bool refused = changed.error().is(Code::kUnavailable) && session.answers() != answers;
+    const bool refused = is_transient_refusal(changed.error()) && session.answers() != answers;
     if (!refused || env.now() + pause >= deadline) co_return changed;
     co_await env.sleep(pause);
     for (const std::string& file : files) {

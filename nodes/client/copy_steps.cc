@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/queries.h"
 
@@ -30,9 +31,7 @@ Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Se
     const auto* more = answer ? std::get_if<metadata::UploadStarted>(&answer->value) : nullptr;
     if (more != nullptr && steps.upload == more->file) continue;
     // Do not wait again for unresponsive servers just to abandon the lease: it expires by itself.
-    if (lease && !answer && !answer.error().is(Code::kUnavailable) &&
-        !answer.error().is(Code::kUnknown))
-      co_await lease->abandon();
+    if (lease && !answer && !is_transient(answer.error())) co_await lease->abandon();
     if (lease) lease->hand_over();
     if (more == nullptr) co_return answer;
     // The cluster restarts the copy if the source file has changed, or the lease was lost.

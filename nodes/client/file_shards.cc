@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
@@ -54,9 +55,7 @@ class ShardStatCalls {
     const bool denied = !reply && reply.error().is(Code::kDenied);
     denied_ = denied_ || denied;
     proto::ShardStatReply facts;
-    const bool silent =
-        denied ||
-        (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown)));
+    const bool silent = denied || (!reply && is_transient(reply.error()));
     // An append log that was just opened may not exist yet, so trust the leader that it is there.
     if (block_.open_end() && !silent) {
       place.state = PlaceState::kThere;

@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "core/base/outcome.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/admin_messages.h"
@@ -186,7 +187,7 @@ Task<Result<GroupView>> GroupAdmin::view_of_next_leader() {
   const Instant end = env_.now() + kElectionLimit;
   for (;;) {
     auto view = co_await this->view();
-    if (view || !view.error().is(Code::kUnavailable) || env_.now() >= end) co_return view;
+    if (view || !is_transient(view.error()) || env_.now() >= end) co_return view;
     co_await env_.sleep(kLookEvery);
   }
 }

@@ -1,5 +1,6 @@
 #include "nodes/mount/cluster_calls.h"
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
@@ -70,7 +71,7 @@ std::unexpected<MountFailure> ClusterCalls::failure(std::string_view path,
 }
 
 Task<bool> ClusterCalls::wait_if_transient(Error error, Backoff* backoff) const {
-  if (!parts_.options.hard || !MountFailure(error).is_transient() || error.is(Code::kUnknown))
+  if (!parts_.options.hard || !MountFailure(error).is_transient() || may_be_applied(error))
     co_return false;
   if (backoff->pauses() == 0) parts_.env.log().warning("a request waits: {}", error.message);
   co_await parts_.env.sleep(with_jitter(backoff->next(), parts_.env.random()));
@@ -119,7 +120,7 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
     if (done && done->value.obstacle == Obstacle::kNone) {
       own.applied(done->value);
-    } else if (done || !done.error().is(Code::kUnknown)) {
+    } else if (done || !may_be_applied(done.error())) {
       own.refused();
       parts_.journal.note_commit(committed, std::nullopt);
     }

@@ -1,5 +1,6 @@
 #include "nodes/mount/errors.h"
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::mount {
@@ -58,8 +59,9 @@ int errno_of(const Error& error) {
 }
 
 bool MountFailure::is_transient() const {
-  return is(Code::kUnavailable) || is(Code::kNotLeader) || is(Code::kDeadline) ||
-         is(Code::kUnknown) || is(Code::kIo) || is(Code::kClosed);
+  // A hard mount also outwaits a server whose disk fails, or that stops.
+  if (is(Code::kIo) || is(Code::kClosed)) return true;
+  return code_ && outcome_of(*code_, reason_).remedy != Remedy::kGiveUp;
 }
 
 MountResult<> check_entry_name(std::string_view name) {

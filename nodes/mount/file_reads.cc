@@ -1,5 +1,6 @@
 #include "nodes/mount/file_reads.h"
 
+#include "core/base/outcome.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/read/file_places.h"
 #include "nodes/client/read/file_reader.h"
@@ -106,8 +107,8 @@ Task<MountResult<FileReads::Committed>> FileReads::read_committed(InodePointer i
     places = nullptr;
     const Error& error = got.error();
     if (error.is(Code::kInvalid)) co_return refuse(EACCES);  // the file needs a customer key
-    const bool is_outage = error.is(Code::kUnavailable) && !nodes::is_changed_meanwhile(error);
-    const int most = error.is(Code::kUnavailable) ? kReadAttemptsMax : 2;
+    const bool is_outage = outcome_of(error).remedy == Remedy::kRepeat;
+    const int most = is_transient(error) ? kReadAttemptsMax : 2;
     if (parts_.env.now() >= deadline || (!is_outage && attempts >= most)) {
       co_return calls_.failure(inode->path(), error);
     }

@@ -1,5 +1,6 @@
 #include "nodes/transport/directory_layouts.h"
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::nodes {
@@ -35,7 +36,7 @@ Task<Result<DirectoryLayouts::Layout>> DirectoryLayouts::find(Session& session, 
     above = directory_of(above);
     found = co_await session.query_for<metadata::Attributes>(metadata::StatQuery{above});
     if (found && found->value.kind == metadata::EntryKind::kDirectory) break;
-    if (!found && found.error().is(Code::kUnavailable)) break;
+    if (!found && is_transient(found.error())) break;
   }
   CO_TRY_VOID(found);
   if (found->value.kind == metadata::EntryKind::kFile)

@@ -7,6 +7,7 @@
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
+#include "core/base/outcome.h"
 
 namespace dogfs::nodes {
 
@@ -16,8 +17,7 @@ inline Error group_lost_error(GroupId group, std::string message) {
 
 // Whether a server has answered that the request needs a group which it cannot reach.
 inline bool reports_lost_group(const Error& error) {
-  return (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) &&
-         error.is(ErrorReason::kGroupLost);
+  return is_transient(error) && error.is(ErrorReason::kGroupLost);
 }
 
 // Whether reports_lost_group() holds, or the caller has found no leader of a group.

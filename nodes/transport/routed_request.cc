@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/outcome.h"
 #include "core/proto/namespace_codec.h"
 
 namespace dogfs::nodes {
@@ -43,8 +44,7 @@ Task<Result<void>> RoutedRequest::greet() {
                                     .route = metadata::Route{group_, {}, 0}};
   const auto answer = co_await ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
   if (answer) co_return Result<void>();
-  const Error& error = answer.error();
-  co_return fail(error.is(Code::kUnknown) ? error.as(Code::kUnavailable) : error);
+  co_return fail(without_doubt(answer.error()));
 }
 
 Task<bool> RoutedRequest::wait(Event& event) {

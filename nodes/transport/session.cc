@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
@@ -68,7 +69,7 @@ class Session::Request {
   }
 
   void ended(const Result<MetadataAnswer>& answer) {
-    settled_ = answer ? answer->doubtful_attempts == 0 : !answer.error().is(Code::kUnknown);
+    settled_ = answer ? answer->doubtful_attempts == 0 : !may_be_applied(answer.error());
   }
 
  private:
@@ -127,8 +128,8 @@ Task<Result<void>> Session::open(Duration limit) {
                                   .asker = {}};
   auto answer = co_await calls_.ask(rpc::Method::kMetadataExecute,
                                     Buffer::take(proto::encode_command(command)), limit);
-  if (!answer && answer.error().is(Code::kUnknown))
-    co_return fail(Code::kUnavailable, answer.error(), "no session: {}", answer.error().message);
+  if (!answer && may_be_applied(answer.error()))
+    co_return fail(without_doubt(answer.error()).in("no session"));
   if (!answer) co_return fail(std::move(answer).error());
   CO_TRY(response, proto::decode_response(answer->body.text()));
   if (!response) co_return fail(std::move(response).error());
@@ -203,7 +204,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     auto answer = co_await way.ask(rpc::Method::kMetadataExecute,
                                    request.encode(operation, route, incarnation));
     request.ended(answer);
-    if (!answer && answer.error().is(Code::kUnavailable) && way.is_from_other_history()) {
+    if (!answer && is_transient_refusal(answer.error()) && way.is_from_other_history()) {
       if (watcher_) watcher_(std::nullopt);
       continue;
     }
@@ -260,7 +261,7 @@ Task<Result<void>> Session::fence(SentRequest last) {
   if (shared_->registered && shared_->registered->client == last.client) co_return Result<void>();
   last.acknowledged_below = last.request;
   const auto settled = co_await settle(last);
-  if (!settled && settled.error().is(Code::kUnavailable)) co_return fail(settled.error());
+  if (!settled && is_transient_refusal(settled.error())) co_return fail(settled.error());
   co_return Result<void>();
 }
 
@@ -275,9 +276,7 @@ Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
     if (!answer && way.is_from_other_history()) continue;
     // A question that may have been asked in vain changed nothing.
-    if (!answer && answer.error().is(Code::kUnknown))
-      co_return fail(answer.error().as(Code::kUnavailable));
-    if (!answer) co_return fail(std::move(answer).error());
+    if (!answer) co_return fail(without_doubt(std::move(answer).error()));
     auto response = proto::decode_answer(answer->body.text());
     if (response && way.follow_redirect(*response)) continue;
     note(answer->index);

@@ -1,5 +1,6 @@
 #include "tools/client/client_worker.h"
 
+#include "core/base/outcome.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/open_file.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
@@ -84,7 +85,7 @@ Task<Result<uint64_t>> BlockingClient::Worker::append(std::string path, Buffer r
     // Check the path first: a cached appender keeps working for a while after its file was
     // replaced, moved or removed.
     const auto named = co_await client_->attributes(path);
-    if (!named && named.error().is(Code::kUnavailable)) co_return fail(named.error());
+    if (!named && is_transient(named.error())) co_return fail(named.error());
     if (named && named->id == appender->file().file) {
       auto offset = co_await appender->append(record);
       if (offset || !offset.error().is(Code::kNotFound)) co_return offset;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
@@ -104,9 +105,8 @@ Result<nodes::PutOptions> put_options_of(const WriteOptions& given) {
 Task<Result<void>> make_directories_above(Worker& worker, std::string path) {
   auto made = co_await worker.client().make_directory(directory_above(path), true, std::nullopt);
   if (made) co_return Result<void>();
-  if (made.error().is(Code::kUnknown)) made.error().code = Code::kUnavailable;
   if (made.error().is(Code::kExists)) made.error().code = Code::kPrecondition;
-  co_return fail(std::move(made).error());
+  co_return fail(without_doubt(std::move(made).error()));
 }
 
 // Checks that the parent directory exists, or creates it with `parents`. The lookup comes first,

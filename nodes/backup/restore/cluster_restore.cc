@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/base/words.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/backup/entries.h"

@@ -1,6 +1,7 @@
 #include "nodes/backup/restore/present_files.h"
 
 #include "core/base/digest.h"
+#include "core/base/outcome.h"
 #include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
@@ -348,8 +349,7 @@ Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
       advance();
       continue;
     }
-    const bool transient =
-        stored.error().is(Code::kUnavailable) || stored.error().is(Code::kUnknown);
+    const bool transient = is_transient(stored.error());
     const Duration since = parts_.env.now() - replica->last_progress;
     if (transient && since >= kReplicaLag) note_laggards();
     if (!transient || since >= kReplicaLag)

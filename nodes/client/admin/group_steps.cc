@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/slots.h"
 #include "core/rpc/waits.h"
 
@@ -12,19 +13,17 @@ constexpr Duration kGroupStepLimit = waits::kSurvey;
 constexpr Duration kAskGroupsEvery = 50ms;
 constexpr size_t kSettledVotersMax = 5;  // the root group's leader shrinks larger groups
 
-bool may_retry_request(const Result<GroupsView>& answer) {
-  return !answer && (answer.error().is(Code::kUnavailable) || answer.error().is(Code::kUnknown));
-}
-
 }  // namespace
 
 Task<Result<GroupsView>> change_groups_patiently(Env& env, GroupAdmin& admin, GroupsChange change) {
-  std::optional<Error> doubt;  // an earlier kUnknown, which a later refusal must not hide
+  const RequestKind kind = change.dry_run ? RequestKind::kHarmless : RequestKind::kAppliedOnce;
+  Applied applied = Applied::kNo;
   for (const Instant end = env.now() + kGroupStepLimit;; co_await env.sleep(kAskGroupsEvery)) {
     auto answer = co_await admin.change_groups(change);
-    if (!may_retry_request(answer)) co_return answer;
-    if (answer.error().is(Code::kUnknown)) doubt = answer.error();
-    if (env.now() >= end) co_return fail(doubt.value_or(answer.error()));
+    if (answer) co_return answer;
+    NextStep next = next_step(std::move(answer).error(), kind, applied);
+    if (next.remedy == Remedy::kGiveUp || env.now() >= end) co_return fail(std::move(next.report));
+    applied = next.applied;
   }
 }
 
@@ -53,7 +52,7 @@ Task<Result<void>> wait_for_groups(Env& env, GroupAdmin& admin, Duration limit,
   for (const Instant end = env.now() + limit;; co_await env.sleep(kAskGroupsEvery)) {
     const auto view = co_await admin.change_groups({});
     if (view && holds(*view)) co_return Result<void>();
-    if (!view && !may_retry_request(view)) co_return fail(view.error());
+    if (!view && !is_transient(view.error())) co_return fail(view.error());
     if (env.now() >= end)
       co_return fail(Code::kDeadline,
                      "the change goes on, but was not done within {} s; see: dogfs admin groups",

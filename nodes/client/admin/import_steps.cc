@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/outcome.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -19,7 +20,7 @@ Task<Result<void>> send_import_step(Env& env, Session& session, metadata::Operat
     auto answer = co_await session.execute(step);
     if (answer && (!until_served || std::holds_alternative<metadata::Done>(answer->value)))
       co_return Result<void>();
-    if ((answer || answer.error().is(Code::kUnavailable)) && env.now() < end) continue;
+    if ((answer || is_transient_refusal(answer.error())) && env.now() < end) continue;
     if (!answer) co_return fail(std::move(answer).error());
     co_return fail(Code::kUnavailable, "the group has not heard from the root group");
   }

@@ -1,5 +1,6 @@
 #include "nodes/client/lease/file_pin.h"
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/rpc/waits.h"
@@ -18,8 +19,7 @@ Task<Result<void>> FilePin::take(Duration limit) {
   Session limited = session_.with_limit(limit);
   auto pinned = co_await limited.execute_for<metadata::UploadStarted>(request_);
   // If the request's outcome is unknown, report a failure: a stray pin expires by itself.
-  if (!pinned && pinned.error().is(Code::kUnknown)) pinned.error().code = Code::kUnavailable;
-  if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
+  if (!pinned) co_return fail(without_doubt(pinned.error()).in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
   lease_->keep([this] { outcome_unknown_.notify(); });
   co_return Result<void>();

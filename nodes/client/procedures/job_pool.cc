@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 
 namespace dogfs::procedures {
 namespace {

@@ -57,8 +57,4 @@ class JobPool {
   Result<void> state_;
 };
 
-inline bool is_transient(const Error& error) {
-  return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kDeadline);
-}
-
 }  // namespace dogfs::procedures

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <tuple>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/trash_order.h"
 #include "nodes/client/directory_pages.h"
@@ -50,7 +51,7 @@ Task<Result<void>> move_or_merge(nodes::Client& client, TrashRestore what,
       auto done = co_await move_or_merge(
           client, {path_below(what.from, entry.name), path_below(what.to, entry.name)}, options);
       if (done) continue;
-      if (done.error().is(Code::kUnavailable)) co_return done;
+      if (is_transient(done.error())) co_return done;
       if (!outcome) options.on_failure(outcome.error());
       outcome = std::move(done);
     }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/check.h"
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 
 namespace dogfs::nodes {
@@ -101,9 +102,8 @@ Task<Result<metadata::ObjectOutcome>> PendingPut::upload(PutTarget& target) {
     CO_TRY(again, co_await must_encrypt_after_all(target, started.error()));
     if (again) started = co_await start(target);
   }
-  if (!started && started.error().is(Code::kUnknown))
-    co_return fail(Code::kUnavailable, started.error(), "nothing was stored: {}",
-                   started.error().message);
+  if (!started && may_be_applied(started.error()))
+    co_return fail(without_doubt(started.error()).in("nothing was stored"));
   if (!started) co_return fail(std::move(started).error());
   const auto* refused = std::get_if<metadata::ObjectChanged>(&started->value);
   if (refused != nullptr && refused->outcome != metadata::ObjectOutcome::kDone)

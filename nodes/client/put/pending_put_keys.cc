@@ -1,4 +1,5 @@
 // PendingPut: whether a put is encrypted, and with which key.
+#include "core/base/outcome.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "nodes/client/put/pending_put.h"
 #include "nodes/client/put/put_keys.h"
@@ -19,7 +20,7 @@ Task<Result<void>> PendingPut::choose_key(PutTarget& target, bool ask) {
     DirectoryLayouts& layouts = parts_.packer.layouts();
     if (!ask && !layouts.may_be_encrypted(path_)) co_return Result<void>();
     const auto layout = co_await layouts.find(parts_.session, path_, target.object.has_value());
-    if (!layout && layout.error().is(Code::kUnavailable))
+    if (!layout && is_transient(layout.error()))
       co_return fail(bytes_.source().refusal(layout.error()));
     if (!layout) options_.pack = false;  // the put's own request will say what is wrong
     if (!layout || layout->encryption_key.empty()) co_return Result<void>();

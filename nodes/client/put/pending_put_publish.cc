@@ -1,4 +1,5 @@
 // PendingPut: publishing the stored bytes, by PutInline, PutPacked or Publish.
+#include "core/base/outcome.h"
 #include "nodes/client/put/pending_put.h"
 #include "nodes/transport/lost_group.h"
 
@@ -110,7 +111,7 @@ PendingPut::Attempt PendingPut::publish_packed(Publication& publication) {
 
 bool PendingPut::leave_pack_after(const Error& error) {
   if (bytes_.storage_method() != StorageMethod::kPack || !packed_) return false;
-  const bool refused_here = error.is(Code::kUnavailable) || error.is(Code::kNotFound) ||
+  const bool refused_here = is_transient_refusal(error) || error.is(Code::kNotFound) ||
                             error.is(Code::kUnsupported) ||
                             (error.is(Code::kDenied) && !packed_->receipt.empty());
   // Falling back to an upload cannot help if the metadata group is unavailable.
@@ -127,7 +128,7 @@ PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
       metadata::Publish{.file = lease.id(), .epoch = lease.epoch(), .length = blocks.bytes},
       publication);
   if (made && is_refused_object(*made)) co_return *std::move(made);
-  if (made || made.error().is(Code::kUnknown)) lease.hand_over();
+  if (made || may_be_applied(made.error())) lease.hand_over();
   if (made) {
     made->bytes = bytes_.source().plain_bytes(blocks.bytes);
     made->blocks_below_full_width = blocks.below_full_width;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/encryption/key_names.h"
 #include "core/namespace/api/path.h"
 #include "nodes/transport/directory_layouts.h"
@@ -55,7 +56,7 @@ Task<Result<metadata::KeyGrant>> PutKeys::grant(Session& session, std::string na
     Session own(session, {});
     const auto made = co_await change_key_ring(own, RingChange::kCreate, name);
     // An unknown outcome of creating the key must not become the put's: nothing is stored yet.
-    if (!made && !made.error().is(Code::kExists) && !made.error().is(Code::kUnknown))
+    if (!made && !made.error().is(Code::kExists) && !may_be_applied(made.error()))
       co_return fail(made.error());
     found = co_await session.query_for<metadata::KeyGrant>(query);
     if (!made && !found && found.error().is(Code::kNotFound))

@@ -2,13 +2,15 @@
 
 #include <utility>
 
+#include "core/base/outcome.h"
+
 namespace dogfs::nodes {
 
 // Nothing was published, whatever became of the failed step, so the result is never kUnknown.
 // Otherwise an error of the caller's source keeps its code.
 Error PutSource::refusal(const Error& error) const {
-  const bool lost = error.is(Code::kUnknown) || (error.is(Code::kNotFound) && !source_failed_);
-  return error.in("nothing was stored").as(lost ? Code::kUnavailable : error.code);
+  const bool lost = error.is(Code::kNotFound) && !source_failed_;
+  return without_doubt(lost ? error.as(Code::kUnavailable) : error).in("nothing was stored");
 }
 
 Buffer PutSource::join(const std::vector<Buffer>& pieces, size_t bytes) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/proto/append.pb.h"
@@ -69,8 +70,7 @@ Task<Result<uint64_t>> open_length(AppendSealer::Parts parts, metadata::FileHand
                                    metadata::LocatedBlock block) {
   for (int questions = 1;; ++questions) {
     auto length = co_await ask_length(parts.rpc, file, block);
-    const bool again = !length && questions < kQuestionsMax &&
-                       (length.error().is(Code::kUnavailable) || length.error().is(Code::kUnknown));
+    const bool again = !length && questions < kQuestionsMax && is_transient(length.error());
     if (!again) co_return length;
     co_await parts.env.sleep(kLengthPause);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/byte_copy.h"
 #include "nodes/client/lease/lease.h"
@@ -29,8 +30,7 @@ Task<Result<std::optional<Changed>>> try_to_share(Client& client, Client& past, 
     if (!done && done.error().is(ErrorReason::kWeakerBlocks)) co_return std::nullopt;
     // Only the last step creates the file, so after an earlier step the copy has surely not
     // appeared.
-    if (!done && done.error().is(Code::kUnknown) && step.part.next != 0)
-      done.error().code = Code::kUnavailable;
+    if (!done && step.part.next != 0) co_return fail(without_doubt(std::move(done).error()));
     if (!done) co_return fail(std::move(done).error());
     const auto* more = std::get_if<metadata::UploadStarted>(&done->value);
     if (more == nullptr) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/outcome.h"
 #include "core/env/cleanup.h"
 #include "core/env/nursery.h"
 #include "core/rpc/waits.h"
@@ -61,7 +62,7 @@ Task<Result<void>> SnapshotHold::renew() {
   const auto held = co_await session_.execute(request_);
   failure_ = held ? std::nullopt : std::optional(held.error().code);
   if (held) co_return Result<void>();
-  may_be_held_ = was_held || failure_ == Code::kUnknown;
+  may_be_held_ = was_held || may_be_applied(held.error());
   has_ticket_ = has_ticket_ && failure_ != Code::kDenied;
   if (!held.error().is(ErrorReason::kNoSnapshot)) co_return Result<void>();
   may_be_held_ = false;
@@ -69,7 +70,7 @@ Task<Result<void>> SnapshotHold::renew() {
 }
 
 Task<> SnapshotHold::pause() {
-  const bool is_passing = failure_ == Code::kUnavailable || failure_ == Code::kUnknown;
+  const bool is_passing = failure_ && outcome_of(*failure_).remedy == Remedy::kRepeat;
   co_await env_.sleep(is_passing ? kHoldRetriedAfter : kHoldRenewedEvery);
 }
 

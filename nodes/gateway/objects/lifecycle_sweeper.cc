@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/hold_up.h"
 #include "core/env/telemetry.h"
@@ -170,7 +171,7 @@ class BucketSweep {
 // refuse with different errors, so the cluster version decides.
 Task<Result<ClusterTime>> time_for_sweep(Env& env, Client& client) {
   const auto time = co_await client.cluster_time();
-  if (time || time.error().is(Code::kUnavailable)) co_return time;
+  if (time || is_transient(time.error())) co_return time;
   CO_TRY(status, co_await client.cluster_status());
   if (status.settings.cluster_version >= metadata::kAgingVersion) co_return time;
   co_return ClusterTime{env.wall_now(), env.wall_now()};

@@ -1,5 +1,6 @@
 // The queries of the RequestService.
 
+#include "core/base/outcome.h"
 #include "core/env/nursery.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/own_view.h"
@@ -201,8 +202,7 @@ metadata::QueryResponse RequestService::answer_at_snapshot(
 Task<Result<rpc::Reply>> RequestService::read_snapshot(rpc::Peer peer,
                                                        metadata::Question question) {
   auto response = co_await parts_.snapshot_reader.answer(peer, std::move(question));
-  if (!response &&
-      (response.error().is(Code::kNotLeader) || response.error().is(Code::kUnavailable)))
+  if (!response && is_transient_refusal(response.error()))
     co_return redirect_or(std::move(response).error());
   const bool refers = response && std::holds_alternative<metadata::Referral>(*response);
   co_return reply(peer, {}, proto::encode_answer(response), refers);

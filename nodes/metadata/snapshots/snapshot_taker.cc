@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/outcome.h"
 #include "core/env/hold_up.h"
 #include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "core/namespace/rules/snapshots/records.h"
@@ -77,7 +78,7 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
     CO_TRY_VOID(check_snapshot_reserve(group_.state().tables(), wanted.origin));
     auto done = co_await take_consistent_cut(std::move(wanted), frozen);
     // The cut's own log entries create no snapshot, so an unknown outcome is a definite failure.
-    if (!done && done.error().is(Code::kUnknown)) done.error().code = Code::kUnavailable;
+    if (!done) done = fail(without_doubt(done.error()));
     // A new leader drops the unfinished snapshots of its predecessor.
     if (!done && done.error().is(ErrorReason::kNoSnapshot))
       co_return fail(Code::kUnavailable,

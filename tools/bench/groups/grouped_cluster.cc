@@ -5,6 +5,7 @@
 #include <functional>
 #include <tuple>
 
+#include "core/base/outcome.h"
 #include "core/env/await_both.h"
 #include "core/env/env.h"
 #include "core/proto/group_status.h"
@@ -29,8 +30,8 @@ Task<Result<void>> ask_until_available(Env& env, nodes::MetadataCalls& calls, Bu
   for (const Instant end = env.now() + kSettleLimit;; co_await env.sleep(kAskGroupsEvery)) {
     auto answer = co_await calls.ask(rpc::Method::kChangeGroups, request, kGroupsRequestLimit);
     if (answer) co_return rpc::parse(answer->body, reply);
-    const bool passes = answer.error().is(Code::kUnavailable) || answer.error().is(Code::kUnknown);
-    if (!passes || env.now() >= end) co_return fail(std::move(answer).error());
+    if (!is_transient(answer.error()) || env.now() >= end)
+      co_return fail(std::move(answer).error());
   }
 }
 

@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/admin/admin_disks.h"
 #include "tools/dogfs/admin/admin_servers.h"
@@ -165,10 +166,6 @@ Task<Result<void>> wait_until_done(Env& env, GroupAdmin& admin, Output& output,
                  to_ms(kWaitLimit) / 1000);
 }
 
-bool gives_no_answer(const Error& error) {
-  return error.is(Code::kUnavailable) || error.is(Code::kUnknown);
-}
-
 // A new server may have been started a moment ago. Until it has found its cluster it has no store;
 // then it closes its connections and begins anew.
 Task<Result<GroupMember>> wait_until_started(Env& env, GroupAdmin& admin, Address address) {
@@ -176,7 +173,7 @@ Task<Result<GroupMember>> wait_until_started(Env& env, GroupAdmin& admin, Addres
   for (;;) {
     auto there = co_await admin.meant({.add = address, .remove = {}});
     if (there && there->add.store) co_return std::move(there->add);
-    if (!there && !gives_no_answer(there.error())) co_return fail(there.error());
+    if (!there && !is_transient(there.error())) co_return fail(there.error());
     if (env.now() >= end && !there)
       co_return fail(Code::kUnavailable,
                      "no metadata server answers at {}: start it there, with --join ({})",
@@ -209,7 +206,7 @@ Task<Result<std::vector<std::string>>> begin(Env& env, GroupAdmin& admin,
   const Instant end = env.now() + kStartLimit;
   for (;;) {
     auto plan = co_await admin.change(change);
-    const bool waits = !plan && plan.error().is(Code::kUnavailable) && change.add;
+    const bool waits = !plan && is_transient_refusal(plan.error()) && change.add;
     if (!waits || env.now() >= end) co_return plan;
     co_await env.sleep(kLookEvery);
   }

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "core/base/words.h"
 #include "core/env/env.h"
 #include "nodes/client/client.h"
@@ -61,11 +62,6 @@ void show_plan(Output& output, uint64_t bytes, const std::vector<std::string>& t
   output.line(fmt::format(
       "time     at least {}, by the limit --repair-mib; longer while clients are served",
       seconds_in_words(seconds)));
-}
-
-// Whether the error is transient: a restarted server, or a new leader, continues the drain.
-bool may_pass(const Error& error) {
-  return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kDeadline);
 }
 
 Error drain_cancelled(const std::string& what) {
@@ -127,7 +123,7 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
   for (DrainStallReporter news(output); disk.shards + disk.logs > 0;) {
     co_await env.sleep(kLookAtMovesEvery);
     auto now = co_await admin.change_disk(server, disk.directory, DiskAction::kTell);
-    if (!now && !may_pass(now.error())) co_return fail(std::move(now).error());
+    if (!now && !is_transient(now.error())) co_return fail(std::move(now).error());
     if (!now) {
       news.waits(server.name + " does not answer");
       continue;
@@ -248,7 +244,7 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   for (bool empty = false; !empty;) {
     co_await env.sleep(kLookAtMovesEvery);
     auto view = co_await admin.change_servers(request.servers, Action::kTell);
-    if (!view && !may_pass(view.error())) co_return fail(std::move(view).error());
+    if (!view && !is_transient(view.error())) co_return fail(std::move(view).error());
     news.waits(view ? view->obstacle : "no metadata leader answers");
     if (!view) continue;
     for (const auto& server : view->servers)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
 #include "tools/dogfs/cli/progress.h"
@@ -310,7 +311,7 @@ Task<Result<void>> look_again(Context context, FileHeadings& titles, FollowedFil
   }
   file.version = attributes.version();
   auto printed = co_await print_from(context, titles, file, attributes.length);
-  if (!printed && printed.error().is(Code::kUnavailable)) co_return Result<void>();  // retry later
+  if (!printed && is_transient(printed.error())) co_return Result<void>();  // retry later
   co_return printed;
 }
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "nodes/client/events/event_feed.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/session/client_command.h"
@@ -53,7 +54,7 @@ Task<Result<void>> print_feed(Context context, nodes::EventFeed& feed, bool once
   for (bool is_waiting = false;
        context.output.exit_code() == kOk && !(once && feed.is_caught_up());) {
     const auto events = co_await feed.read(!once);
-    if (!events && (once || !events.error().is(Code::kUnavailable))) co_return fail(events.error());
+    if (!events && (once || !is_transient(events.error()))) co_return fail(events.error());
     if (!std::exchange(is_waiting, !events) && !events)
       context.output.note("waiting for the cluster: " + events.error().message);
     if (!events) {

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "core/trust/root_keys.h"
 #include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/output.h"
@@ -109,7 +110,7 @@ Task<Result<void>> install(nodes::SecurityAdmin& admin, Installation& work) {
   if (!work.is_written) CO_TRY_VOID(work.recovery.write(work.file));
   if (const auto done = co_await change(work.request.step); !done) {
     std::error_code error;
-    if (!work.is_written && !done.error().is(Code::kUnknown))
+    if (!work.is_written && !may_be_applied(done.error()))
       std::filesystem::remove(work.file, error);
     co_return fail(done.error());
   }

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "core/env/await_both.h"
 #include "core/placement/policy.h"
 #include "nodes/client/group_admin.h"
@@ -49,7 +50,7 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
   const Instant end = env.now() + kStartsLimit;
   for (;;) {
     auto plan = co_await admin.found(founding.policy, founding.cluster, founding.foundation);
-    if (plan || !plan.error().is(Code::kUnavailable)) co_return plan;
+    if (plan || !is_transient_refusal(plan.error())) co_return plan;
     if (env.now() >= end)
       co_return fail(Code::kUnavailable,
                      "no metadata server answers at {}: start it there, with --join ({})",
@@ -62,7 +63,7 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
 Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output,
                          BootstrapPlan& founding) {
   const auto plan = co_await begin(env, admin, founding);
-  founding.may_be_created = plan || plan.error().is(Code::kUnknown);
+  founding.may_be_created = plan || may_be_applied(plan.error());
   if (!plan) co_return fail(plan.error());
   output.object({{"plan", *plan}});
   for (const auto& line : *plan) output.line(line);

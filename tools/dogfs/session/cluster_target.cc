@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/outcome.h"
 #include "tools/client/profile_members.h"
 #include "tools/client/shell_word.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
@@ -61,7 +62,7 @@ std::map<Address, Address> ClusterTarget::moved() const {
 Error ClusterTarget::explain(Error error) const {
   if (!local && error.is(Code::kUnsupported))
     error.message += "; --cluster takes the addresses of metadata servers";
-  if (!local || (error.code != Code::kUnavailable && error.code != Code::kUnknown)) return error;
+  if (!local || !is_transient(error)) return error;
   uint32_t voters = 0;
   uint32_t running = 0;
   for (const auto& node : local->nodes()) {

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <optional>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/procedures/continued_put.h"
 #include "tools/dogfs/cli/output.h"
@@ -70,7 +71,7 @@ Task<Result<void>> perform_each(Output& output, std::vector<Item> items, PerPath
     else
       done = co_await perform(std::move(item.path));
     if (done || (forgiving && done.error().is(Code::kNotFound))) continue;
-    if (items.size() == 1 || done.error().is(Code::kUnavailable)) co_return done;
+    if (items.size() == 1 || is_transient_refusal(done.error())) co_return done;
     output.error(done.error());
     ++failed;
   }

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "core/base/words.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
@@ -118,8 +119,7 @@ void Transfers::done(uint64_t bytes) {
 void Transfers::failed(const Error& error) {
   // An unavailable metadata group is no reason to give up: its files fail fast, and the other
   // groups still work.
-  const bool refused =
-      (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) && !nodes::lacks_group(error);
+  const bool refused = is_transient(error) && !nodes::lacks_group(error);
   refused_in_a_row_ = refused ? refused_in_a_row_ + 1 : 0;
   Output& output = context_.output;
   const int worst = std::max<int>(output.exit_code(), exit_code(error.code));

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/digest.h"
+#include "core/base/outcome.h"
 #include "core/env/event.h"
 #include "core/http/percent.h"
 #include "core/namespace/api/objects/labels.h"
@@ -177,7 +178,7 @@ class LocalRestore {
     if (const auto after = before ? present_rights(directory, record.name, record) : std::nullopt)
       options_.report.compare(path, {&*before, &*after, &*after});
     if (done) co_return;
-    if (backup::is_transient(done.error()) || done.error().is(Code::kNoSpace))
+    if (is_transient(done.error()) || done.error().is(Code::kNoSpace))
       pool_.stop(done.error().in(fmt::format("{:?}", path)));
     pool_.note_failure(path, done.error());
   }

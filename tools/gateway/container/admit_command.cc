@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "core/base/outcome.h"
 #include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/context.h"
@@ -104,7 +105,7 @@ class ServerAdmitter {
           env_, target_.client_options(),
           [&](Env&, nodes::SecurityAdmin& admin) { return ask_cluster(admin, profile); });
       if (done) break;
-      if (!passes_by_itself(done.error())) co_return done;
+      if (!is_transient(done.error())) co_return done;
       co_await patience.pause(explained(done.error()));
     }
     output_.line("all servers are admitted");
@@ -112,11 +113,6 @@ class ServerAdmitter {
   }
 
  private:
-  static bool passes_by_itself(const Error& error) {
-    return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kNotLeader) ||
-           error.is(Code::kDeadline);
-  }
-
   static bool is_wanted(const std::string& file) { return !file.empty() && !file_exists(file); }
 
   bool has_work() const {

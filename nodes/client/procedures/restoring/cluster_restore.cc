@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "core/base/digest.h"
+#include "core/base/outcome.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
@@ -418,7 +419,7 @@ class ClusterRestore {
     const std::string path = file.pair.path;
     const auto written = co_await writer_.write_file(std::move(file));
     // One unreadable file of a snapshot must not keep the other files from being restored.
-    if (!written && wanted_.is_snapshot && written.error().is(Code::kUnavailable) &&
+    if (!written && wanted_.is_snapshot && is_transient_refusal(written.error()) &&
         co_await live_entry(client_, "/"))
       co_return pool_.note_failure(path, written.error());
     handle(path, written);

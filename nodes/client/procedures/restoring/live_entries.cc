@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "core/base/outcome.h"
 #include "core/env/run_concurrently.h"
 #include "nodes/client/procedures/deep_directories.h"
 #include "nodes/client/procedures/paths.h"
@@ -45,8 +46,7 @@ Task<Result<metadata::Listing>> LiveEntries::list() {
     return exceeds_path_limits(path_below(path_, entry.name));
   };
   if (!query_.directory && std::ranges::any_of(page.listing.entries, is_deep))
-    if (auto by_id = co_await switch_to_listing_by_id();
-        by_id || by_id.error().is(Code::kUnavailable) || by_id.error().is(Code::kDeadline))
+    if (auto by_id = co_await switch_to_listing_by_id(); by_id || is_transient(by_id.error()))
       co_return by_id;
   co_return std::move(page.listing);
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"

@@ -1,6 +1,7 @@
 // The part of OldCluster that handles objects and versions below cluster version 11.
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
@@ -82,7 +83,7 @@ OldCluster::Changed OldCluster::perform(metadata::Operation operation) {
         UNREACHABLE("an operation on objects");
       },
       operation);
-  if (changed || changed.error().is(Code::kUnknown)) co_return changed;
+  if (changed || may_be_applied(changed.error())) co_return changed;
   const auto now =
       co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{bucket_->name});
   if (now && now->cluster_version >= metadata::kObjectRowsVersion)

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/trash_order.h"
@@ -268,7 +269,7 @@ Task<Result<void>> purge_all(RestCall& call, TrashView& view) {
   uint64_t removed = 0;
   uint64_t kept = 0;
   const auto time = co_await call.client.cluster_time();
-  if (!time && time.error().is(Code::kUnavailable)) co_return fail(time.error());
+  if (!time && is_transient(time.error())) co_return fail(time.error());
   const WallTime begun = time ? time->stamp : call.env.wall_now();
   std::string after;
   for (bool more = true; more;) {

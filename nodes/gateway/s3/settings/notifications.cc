@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/outcome.h"
 #include "core/s3/events/event_record.h"
 #include "core/s3/events/notification.h"
 #include "nodes/client/events/event_feed.h"
@@ -71,7 +72,7 @@ Task<> stream_events(S3Call& call, EventFeed& feed, metadata::EventFilter filter
   for (Instant blank_at = call.env.now() + kEventStreamBlankEvery;;) {
     const std::string before = feed.cursor();
     auto read = co_await feed.read(true);
-    if (!read && !read.error().is(Code::kUnavailable)) co_return;
+    if (!read && !is_transient(read.error())) co_return;
     std::vector<FeedEvent> events;
     if (read)
       events = *std::move(read);

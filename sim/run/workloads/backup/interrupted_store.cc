@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/outcome.h"
 #include "nodes/backup/job_pool.h"
 
 namespace dogfs::sim {
@@ -36,7 +37,7 @@ Task<Result<Value>> InterruptedStore::perform(Task<Result<Value>> call, std::str
   CO_TRY_VOID(co_await admit(std::move(name)));
   auto outcome = co_await std::move(call);
   // Reports a transient store error here, since callers would mistake it for a cluster fault.
-  if (!outcome && backup::is_transient(outcome.error()))
+  if (!outcome && is_transient(outcome.error()))
     violations_.add(Oracle::kBackup, "the S3 client gave up: {}", outcome.error());
   if (!state_) co_return fail(state_.error());
   co_return outcome;
