@@ -9,6 +9,10 @@
 #include "core/env/disk.h"
 #include "core/placement/reserve.h"
 
+namespace dogfs::placement {
+enum class SpaceVerdict : uint8_t;
+}
+
 namespace dogfs::chunk {
 
 using placement::SpaceUse;
@@ -18,12 +22,9 @@ inline uint64_t free_bytes_on(const Space& disk, SpaceUse use) {
          std::min(disk.free_bytes, placement::reserved_bytes_for(use, disk.total_bytes));
 }
 
-// Fails with kNoSpace unless the disk has `bytes` free for this kind of use.
-inline Result<void> check_reserve(const Space& disk, uint64_t bytes, SpaceUse use) {
-  const uint64_t free = free_bytes_on(disk, use);
-  if (free >= std::max<uint64_t>(bytes, 1)) return {};
-  return fail(Code::kNoSpace, "{} bytes are free beside the disk's reserve, and {} are needed",
-              free, bytes);
-}
+placement::SpaceVerdict judge_disk(const Space& disk, uint64_t bytes, SpaceUse use);
+
+// Fails with kNoSpace if the disk is too full for `bytes` of this kind of use.
+Result<void> check_reserve(const Space& disk, uint64_t bytes, SpaceUse use);
 
 }  // namespace dogfs::chunk

@@ -13,6 +13,7 @@
 #include "core/env/disk.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
+#include "core/placement/space_verdict.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -456,7 +457,9 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes, SpaceUse use) const {
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
     const uint64_t free = has_room(all.size()) ? free_bytes_on(directory->space, use) : 0;
-    const bool fits = !directory->failed() && !draining(all.size()) && free >= bytes;
+    const bool has_space = bytes == 0 || (free > 0 && judge_disk(directory->space, bytes, use) ==
+                                                          placement::SpaceVerdict::kFits);
+    const bool fits = !directory->failed() && !draining(all.size()) && has_space;
     all.push_back(fits ? free / kWeightUnit + 1 : 0);
     const bool slow = directory->slow || directory->use->guard.owes_answer(kSlowAfter);
     prompt.push_back(slow ? 0 : all.back());
@@ -468,6 +471,13 @@ Result<size_t> Disks::choose(uint64_t bytes, SpaceUse use) {
   TRY_VOID(check_any_left());
   const std::vector<uint64_t> weights = weigh(bytes, use);
   const uint64_t sum = std::accumulate(weights.begin(), weights.end(), uint64_t{0});
+  for (size_t i = 0; sum == 0 && i < directories_.size(); ++i) {
+    const Directory& directory = *directories_[i];
+    if (!directory.failed() && !draining(i) && has_room(i) &&
+        judge_disk(directory.space, bytes, use) == placement::SpaceVerdict::kUnknown)
+      return fail(Code::kUnavailable, "data directory {} has not told its free space; try again",
+                  directory.name);
+  }
   if (sum == 0) return fail(Code::kNoSpace, "no disk of this server has {} bytes free", bytes);
   uint64_t drawn = directories_.size() == 1 ? 0 : random_.below(sum);
   for (size_t i = 0; i < weights.size(); ++i) {

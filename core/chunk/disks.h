@@ -136,7 +136,7 @@ class Disks {
   // False when it takes no shard, whatever its space: see Status::no_room.
   bool has_room(size_t index) const;
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace
-  // when none has room; kIo when all have failed.
+  // when all are full; kUnavailable if one has not told its space; kIo when all have failed.
   Result<size_t> choose(uint64_t bytes, SpaceUse use = SpaceUse::kNewData);
 
   struct Status {

@@ -7,6 +7,7 @@
 #include "core/chunk/disks.h"
 #include "core/chunk/disks_directory.h"
 #include "core/env/disk.h"
+#include "core/placement/space_verdict.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -88,7 +89,7 @@ Task<std::string> Disks::find_refusal(Directory& directory) {
   for (int trial = 0; trial < probes(); ++trial) {
     const auto space = co_await look_at_space(directory);
     if (!space || space->read_only || space->free_files < kFreeFilesMin ||
-        free_bytes_on(*space, SpaceUse::kNewData) < 2 * bytes)
+        judge_disk(*space, 2 * bytes, SpaceUse::kNewData) != placement::SpaceVerdict::kFits)
       co_return "";
     made = co_await directory.probe_free_space(bytes);
     if (made || made.error().is(Code::kUnavailable)) co_return "";

@@ -1,7 +1,7 @@
 #pragma once
-// SpaceLevel: whether a chunk server can take a shard. Placement, repair, rebalancing, plans and
-// the status all ask this one function. Pure; part of the replicated state since cluster
-// version 10.
+// SpaceLevel: ranks chunk servers for a shard, for placement, repair, rebalancing, plans and the
+// status. A server has no space exactly if judge_space() calls it full. Pure; part of the
+// replicated state since cluster version 10.
 
 #include <algorithm>
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/reserve.h"
+#include "core/placement/space_verdict.h"
 
 namespace dogfs::placement {
 
@@ -21,13 +22,16 @@ enum class SpaceLevel : uint8_t {
 
 // Classifies a server's free space for a shard. kAmple needs headroom for writes since the last
 // heartbeat, and for a cluster map that lags by up to an eighth of the free bytes.
-constexpr SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_bytes,
-                                     uint64_t used_bytes) {
-  constexpr uint64_t kFileOverhead = 16 * limits::kKiB;  // header, footer, directory entry
+inline SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_bytes,
+                                  uint64_t used_bytes) {
   constexpr uint64_t kHeadroomMax = 1024 * limits::kMiB;
-  if (capacity_bytes == 0) return SpaceLevel::kTight;
-  const uint64_t free = capacity_bytes - std::min(used_bytes, capacity_bytes);
-  if (free < shard_bytes + kFileOverhead) return SpaceLevel::kNone;
+  const SpaceFigures space = figures_of_usage(capacity_bytes, used_bytes);
+  switch (judge_space(space, shard_bytes + kShardFileOverhead, SpaceUse::kFreeing)) {
+    case SpaceVerdict::kUnknown: return SpaceLevel::kTight;
+    case SpaceVerdict::kFull: return SpaceLevel::kNone;
+    case SpaceVerdict::kFits: break;
+  }
+  const uint64_t free = space.free_bytes;
   const uint64_t headroom = std::min(capacity_bytes / 20, kHeadroomMax);
   return free - free / 8 >= shard_bytes + headroom ? SpaceLevel::kAmple : SpaceLevel::kTight;
 }
@@ -37,9 +41,10 @@ constexpr SpaceLevel space_level_for(uint64_t shard_bytes, uint64_t capacity_byt
 inline SpaceLevel space_level_on(const Node& node, uint64_t shard_bytes, SpaceUse use,
                                  uint64_t coming_bytes = 0) {
   const uint64_t used = node.used_bytes + coming_bytes;
-  const uint64_t kept = reserved_bytes_for(use, node.capacity_bytes, node.disks);
-  if (space_level_for(shard_bytes, node.capacity_bytes, used + kept) == SpaceLevel::kNone)
+  const SpaceFigures space = figures_of_usage(node.capacity_bytes, used, node.disks);
+  if (judge_space(space, shard_bytes + kShardFileOverhead, use) == SpaceVerdict::kFull)
     return SpaceLevel::kNone;
+  const uint64_t kept = reserved_bytes_for(use, node.capacity_bytes, node.disks);
   return space_level_for(shard_bytes, node.capacity_bytes,
                          used + kept - std::min(kept, kReserveBytesMax));
 }

@@ -4,8 +4,9 @@
 
 #include "core/base/backoff.h"
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/env.h"
-#include "core/placement/reserve.h"
+#include "core/placement/space_verdict.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -37,17 +38,14 @@ constexpr int kPaceSlowWindows = 2;
 constexpr Duration kStayMin = 10s;  // doubled each time: a busy cluster is slow everywhere
 constexpr Duration kStayMax = 600s;
 
-bool is_final(const Error& error) {
-  return !error.is(Code::kUnavailable) && !error.is(Code::kUnknown) &&
-         !error.is(Code::kPrecondition);
-}
+bool is_final(const Error& error) { return !is_transient(error) && !error.is(Code::kPrecondition); }
 
 // Whether a disk of the server may have so much free. What the metadata log knows of that is up to
 // an eighth old.
-bool has_room(const placement::Node& node, uint64_t bytes) {
-  return placement::free_bytes_for(node, placement::SpaceUse::kNewData) /
-             std::max(1u, node.disks) >=
-         bytes + bytes / 7;
+placement::SpaceVerdict judge_server(const placement::Node& node, uint64_t bytes) {
+  return placement::judge_space({node.capacity_bytes, node.free_bytes(), node.disks},
+                                (bytes + bytes / 7) * std::max(1u, node.disks),
+                                placement::SpaceUse::kNewData);
 }
 
 Error no_space(uint64_t primary_bytes, size_t others) {
@@ -83,14 +81,13 @@ struct Appender::Attempt {
   BlockId block{};  // that the last try went to
   Instant since{};  // the first try there
 
-  // Whatever refuses the last attempt says nothing of those before. So its reason, such as a quota,
-  // must not tell the caller that the record was refused.
+  // Whatever refuses the last attempt says nothing of those before.
   void fail_with(Error error) {
-    if (doubtful)
-      error = {Code::kUnknown,
-               "the record may be stored; look at the end of the file before you append it "
-               "again: " +
-                   error.message};
+    if (doubtful) {
+      error = next_step(std::move(error), RequestKind::kAppliedOnce, Applied::kMaybe).report;
+      error = error.in(
+          "the record may be stored; look at the end of the file before you append it again");
+    }
     done = fail(std::move(error));
   }
   bool is_late(Instant now) {
@@ -158,7 +155,7 @@ Task<Result<void>> Appender::find_place(Instant deadline) {
       pace_.records = pace_.slow_windows = 0;
       co_return Result<void>();
     }
-    if (!opened.error().is(Code::kUnavailable) || parts_.env.now() + pause >= deadline)
+    if (!is_transient_refusal(opened.error()) || parts_.env.now() + pause >= deadline)
       co_return fail(std::move(opened).error());
     place_trouble_ = opened.error().message;
     CO_TRY_VOID(co_await find_sealing());
@@ -185,15 +182,18 @@ Task<Result<void>> Appender::check_room(Instant deadline) {
   const auto map = co_await parts_.session.query_for<placement::MapChanges>(metadata::MapQuery{});
   if (!map) co_return Result<void>();  // it says nothing of room
   full_.clear();
+  using enum placement::SpaceVerdict;
   size_t live = 0;
+  size_t unknown = 0;
   size_t primaries = 0;
   size_t replicas = 0;
   for (const placement::Node& node : map->value.nodes) {
     if (node.kind != placement::NodeKind::kChunk || node.state != placement::NodeState::kLive)
       continue;
-    if (node.capacity_bytes > 0) ++live;  // otherwise its disks have failed, or do not answer
-    if (has_room(node, limits::kBlockBytesMin)) ++replicas;
-    if (has_room(node, wanted.primary_bytes))
+    const auto as_replica = judge_server(node, limits::kBlockBytesMin);
+    ++(as_replica == kUnknown ? unknown : live);
+    if (as_replica == kFits) ++replicas;
+    if (judge_server(node, wanted.primary_bytes) == kFits)
       ++primaries;
     else if (full_.size() + 1 < limits::kShardsMax)
       full_.push_back(node.id);
@@ -202,9 +202,15 @@ Task<Result<void>> Appender::check_room(Instant deadline) {
   // and the leader says whether enough servers are live. A pack's block needs all of them.
   const size_t needed = options_.anew ? wanted.replicas : std::min<size_t>(wanted.replicas, live);
   if (needed == 0 || (primaries > 0 && replicas >= needed)) co_return Result<void>();
+  // Servers of unknown space may take the block. A small file does not wait: it is uploaded.
+  if (unknown > 0 && replicas + unknown >= std::min<size_t>(wanted.replicas, live + unknown)) {
+    if (!options_.anew) co_return Result<void>();
+    co_return fail(Code::kUnavailable,
+                   "the pack needs a chunk server that has not told its free space; try again");
+  }
   WantedSpace lacking{limits::kBlockBytesMin, static_cast<uint32_t>(needed)};
   if (primaries == 0) lacking = {wanted.primary_bytes, 1};
-  lacking.bytes += lacking.bytes / 7;  // as in has_room()
+  lacking.bytes += lacking.bytes / 7;  // as in judge_server()
   if (options_.limit) lacking.until = deadline;
   if (!options_.anew && co_await await_space(lacking)) co_return Result<void>();
   co_return fail(no_space(wanted.primary_bytes, needed - 1));
@@ -267,7 +273,7 @@ Task<Result<void>> Appender::find_sealing() {
       metadata::LocateQuery{.path = path_, .file = {}, .offset = UINT64_MAX, .length = 0});
   // Whoever may append and not read, as to a pack, waits until the leader has the block sealed.
   const bool passing =
-      !located && (located.error().is(Code::kUnavailable) || located.error().is(Code::kDenied) ||
+      !located && (is_transient(located.error()) || located.error().is(Code::kDenied) ||
                    (located.error().is(Code::kNotFound) && !known()));
   if (passing) co_return Result<void>();
   if (!located) co_return fail(std::move(located).error());
@@ -408,7 +414,7 @@ Task<> Appender::try_once(Attempt& attempt) {
     if (sealed.empty() && found) sealed = (*found)->block.shards;
     const Instant moved = std::max(last_delivery(parts_.rpc, sealed), counted_until);
     attempt.deadline += moved - counted_until;
-    if (!found && moved > counted_until && found.error().is(Code::kUnavailable)) {
+    if (!found && moved > counted_until && is_transient_refusal(found.error())) {
       attempt.trouble = std::move(found).error();
       co_return;
     }
@@ -522,7 +528,7 @@ void Appender::after_closing(const Attempt& attempt, const Place& here,
 }
 
 Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error error) {
-  if (error.is(Code::kUnknown)) attempt.doubtful = true;
+  if (may_be_applied(error)) attempt.doubtful = true;
   if (is_final(error)) {
     attempt.fail_with(std::move(error));
     co_return;

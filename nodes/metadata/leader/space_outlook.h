@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 
 // The bytes that must be deleted before a disk of this server takes `bytes` of new data. UINT64_MAX
-// if no disk could ever take them.
+// if no disk could ever take them; 0 if the space of a working disk is unknown.
 uint64_t bytes_missing_on(const proto::DiskReports& server, uint64_t bytes);
 
 struct ServerShortage {

@@ -15,6 +15,7 @@
 #include "core/placement/growth_room.h"
 #include "core/placement/placement.h"
 #include "core/placement/space_level.h"
+#include "core/placement/space_verdict.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -30,8 +31,9 @@ uint32_t present_shards(const Tables& tables, const std::vector<ShardRow>& shard
 placement::Planned fill_low_servers(const placement::ClusterMap& map, uint64_t shard_bytes) {
   placement::Planned filled;
   for (const auto& [id, node] : map.nodes())
-    if (node.kind == placement::NodeKind::kChunk && node.capacity_bytes > 0 &&
-        placement::growth_room(node) <= shard_bytes)
+    if (node.kind == placement::NodeKind::kChunk &&
+        placement::judge_space({node.capacity_bytes, placement::growth_room(node)}, shard_bytes + 1,
+                               placement::SpaceUse::kFreeing) == placement::SpaceVerdict::kFull)
       filled[id] = node.capacity_bytes;
   return filled;
 }
