@@ -101,6 +101,25 @@ class ErrorTextTest(Table):
     ]
 
 
+class TransientCodesTest(Table):
+    LIST = "bool f() {\n  return e.is(Code::kUnavailable) ||\n         e.is(Code::kUnknown);\n}\n"
+    bad = [("transient codes", "nodes/a.cc", "bool f() {\n  " + body + "\n}\n") for body in [
+        "return code != Code::kDeadline && Code::kNotLeader != code;",
+        "if (is(Code::kClosed) || is(Code::kIo) || is(Code::kUnknown)) return true;",
+        "switch (code) {\n    case Code::kUnknown: return true;\n"
+        "    case Code::kDeadline: return true;\n  }",
+        "constexpr std::array kCodes{Code::kUnavailable, Code::kIo, Code::kUnknown};",
+    ]] + [("transient codes", "tools/a.cc", LIST), ("transient codes", "core/base/a.cc", LIST)]
+    good = [
+        ("core/base/outcome.cc", LIST),
+        ("nodes/mount/errors.cc", LIST),
+        ("sim/run/a.cc", LIST),
+        ("nodes/a.cc", "bool a = e.is(Code::kUnknown);\nbool b = e.is(Code::kUnavailable);\n"),
+        ("nodes/a.cc", "bool a = e.is(Code::kUnavailable) || e.is(Code::kNotFound);\n"),
+        ("nodes/a.cc", "Code code = sent ? Code::kUnknown : Code::kUnavailable;\n"),
+    ]
+
+
 class LayerTest(Table):
     bad = [
         ("layer", "core/raft/a.cc", '#include "core/env/env.h"\n'),

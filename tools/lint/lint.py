@@ -20,6 +20,7 @@ import linters
 import mutant_catalogue
 import private_names
 import shape
+import transient_codes
 from source import CPP, Source
 
 Finding = namedtuple("Finding", "path line rule found advice")
@@ -37,6 +38,7 @@ _SHAPE_RULES = [
     ("doctest last", shape.check_doctest),
     ("coroutine", determinism.check_coroutines),
     ("error text", error_texts.check),
+    ("transient codes", transient_codes.check),
     ("field numbers", field_numbers.check),
     ("mutant", mutant_catalogue.check_source),
     ("proto map", determinism.check_proto),
