@@ -14,7 +14,7 @@ namespace dogfs::sim {
 namespace {
 
 template <class T>
-Result<void> outcome_of(const Result<T>& result) {
+Result<void> drop_value(const Result<T>& result) {
   if (result) return {};
   return fail(result.error());
 }
@@ -71,26 +71,26 @@ Task<Result<void>> NativeCommands::call(std::string root, model::Request request
       answer.content = content_of(into.bytes);
       co_return Result<void>();
     case Verb::kPut:
-      co_return outcome_of(co_await client_.put(path, from, {.overwrite = overwrite}));
-    case Verb::kCopy: co_return outcome_of(co_await client_.copy(source, path, overwrite));
-    case Verb::kMove: co_return outcome_of(co_await client_.rename(source, path, !overwrite));
-    case Verb::kDelete: co_return outcome_of(co_await client_.remove(path, false));
-    case Verb::kRemoveTree: co_return outcome_of(co_await client_.remove(source, true));
+      co_return drop_value(co_await client_.put(path, from, {.overwrite = overwrite}));
+    case Verb::kCopy: co_return drop_value(co_await client_.copy(source, path, overwrite));
+    case Verb::kMove: co_return drop_value(co_await client_.rename(source, path, !overwrite));
+    case Verb::kDelete: co_return drop_value(co_await client_.remove(path, false));
+    case Verb::kRemoveTree: co_return drop_value(co_await client_.remove(source, true));
     case Verb::kMoveTree:
-      co_return outcome_of(co_await client_.rename(directory(source), directory(path), true));
+      co_return drop_value(co_await client_.rename(directory(source), directory(path), true));
     case Verb::kMakeDirectory:
-      co_return outcome_of(co_await client_.make_directory(directory(path), false, std::nullopt));
-    case Verb::kTruncate: co_return outcome_of(co_await client_.truncate(path, *request.length));
+      co_return drop_value(co_await client_.make_directory(directory(path), false, std::nullopt));
+    case Verb::kTruncate: co_return drop_value(co_await client_.truncate(path, *request.length));
     case Verb::kConcatenate:
-      co_return outcome_of(co_await client_.concatenate(path, std::vector(1, source)));
+      co_return drop_value(co_await client_.concatenate(path, std::vector(1, source)));
     case Verb::kOpenAppend: {
       CO_TRY(appender, co_await client_.open_append(path, {.create = false}));
       appender_ = std::move(appender);
       co_return Result<void>();
     }
-    case Verb::kAppend: co_return outcome_of(co_await appender_->append(bytes));
+    case Verb::kAppend: co_return drop_value(co_await appender_->append(bytes));
     case Verb::kSetQuota:
-      co_return outcome_of(co_await client_.set_quota(
+      co_return drop_value(co_await client_.set_quota(
           request.prefix.empty() ? root : root + '/' + directory(request.prefix),
           {.bytes = request.length}));
     case Verb::kRestore:
