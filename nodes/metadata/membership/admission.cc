@@ -96,7 +96,6 @@ Task<Result<proto::JoinGroupReply>> Admission::ask_leader(bool admit, bool retur
 }
 
 Task<> Admission::ask() {
-  const raft::Member member = raft_.host().core().self();
   const bool blank = is_blank();
   const auto reply = co_await ask_leader(blank, false);
   if (!reply && blank && raft_.damage().found > 0)
@@ -108,24 +107,28 @@ Task<> Admission::ask() {
         "this server has an empty data directory and is not admitted to the group yet: {}. It goes "
         "on asking. If it had data, see whether its disk is mounted",
         reason_of(reply.error()));
-  if (!reply) co_return;
-  for (const auto& row : reply->members()) {
-    auto address = Address::parse(row.address());
-    if (address && row.node() != member.node.value)
-      raft_.peers().learn(NodeId(row.node()), std::move(*address));
+  if (reply) (void)co_await learn_from_leader(*reply);  // which logs a failure
+}
+
+// The file serves a restart, after which the log has only older addresses again.
+Task<Result<void>> Admission::learn_from_leader(proto::JoinGroupReply reply) {
+  PeerAddresses now = known_;
+  for (const auto& row : reply.members()) {
+    const NodeId node(row.node());
+    const auto address = Address::parse(row.address());
+    if (!address) continue;
+    now[node] = *address;
+    if (node != raft_.host().core().self().node) raft_.peers().learn(node, *address);
   }
+  co_return co_await write_down(std::move(now));
 }
 
 Task<> Admission::ask_for_place() {
   looks_apart_ = 0;
   const auto reply = co_await ask_leader(false, true);
   if (reply) {
-    PeerAddresses now = known_;
-    for (const auto& row : reply->members())
-      if (auto address = Address::parse(row.address()))
-        now[NodeId(row.node())] = std::move(*address);
-    // A blank server has to find them.
-    if (co_await write_down(std::move(now))) take_place(*reply);
+    // A blank server has to find the members.
+    if (co_await learn_from_leader(*reply)) take_place(*reply);
     co_return;
   }
   complaint_.say("{}, and does not know what became of its place: {}. It goes on asking",
@@ -159,7 +162,7 @@ void Admission::take_place(const proto::JoinGroupReply& reply) {
 
 // Of members only: what became of a node that left is of no use.
 Task<> Admission::note_addresses() {
-  if (noted_ == state_.cluster_map().version()) co_return;
+  if (!raft_.peers().trusts_directory() || noted_ == state_.cluster_map().version()) co_return;
   const MapVersion seen = state_.cluster_map().version();
   PeerAddresses now = known_;
   for (const auto& member : raft_.host().core().configuration().members()) {

@@ -44,6 +44,7 @@ class Admission {
   bool is_apart();
   void look_for_members();
   Task<> ask();
+  Task<Result<void>> learn_from_leader(proto::JoinGroupReply reply);
   Task<> ask_for_place();
   void take_place(const proto::JoinGroupReply& reply);
   Task<Result<proto::JoinGroupReply>> ask_leader(bool admit, bool returns);

@@ -128,18 +128,28 @@ Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGro
   if (member.node == core().self().node)
     co_return fail(Code::kUnavailable, "node {} has greeted its own address", member.node);
   learn_addresses(request);
-  if (core().configuration().empty())
+  if (core().configuration().empty()) {
+    note_address(member, request);
     co_return fail(Code::kUnavailable, "this server is empty and waits to be admitted itself");
+  }
   const proto::MemberStart& told = request.start();
   std::vector<uint64_t> earlier(told.earlier_lives().begin(), told.earlier_lives().end());
   CO_TRY(newest, co_await starts_.hear(member, {told.number(), told.life()}, std::move(earlier)));
   proto::JoinGroupReply reply;
   reply.set_outdated(!newest || has_lost(member, told));
-  if (auto address = Address::parse(request.self().address());
-      address && !reply.outdated() && core().configuration().contains(member))
-    peers_.note_claim(member, *std::move(address));
+  if (!reply.outdated()) note_address(member, request);
   list_members(core(), peers_, reply);
   co_return answer(group_.host().applied(), reply);
+}
+
+// This server's configuration may be older than the sender's admission. So its leader is believed
+// in any case, and without a leader so is a stranger, who may need this server's vote.
+void GroupService::note_address(const raft::Member& sender,
+                                const proto::JoinGroupRequest& request) {
+  const bool vouched = sender == core().leader() || core().configuration().contains(sender);
+  if (!vouched && core().leader()) return;
+  if (auto address = Address::parse(request.self().address()))
+    peers_.note_claim(sender, *std::move(address), vouched);
 }
 
 // A directory that was away since its group was founded may know of nobody.

@@ -50,6 +50,7 @@ class GroupService {
  private:
   Task<Result<rpc::Reply>> join(rpc::Call call);
   Task<Result<rpc::Reply>> greet(raft::Member member, proto::JoinGroupRequest request);
+  void note_address(const raft::Member& sender, const proto::JoinGroupRequest& request);
   void learn_addresses(const proto::JoinGroupRequest& request);
   bool has_lost(const raft::Member& member, const proto::MemberStart& told) const;
   Result<rpc::Reply> standing(const raft::Member& member) const;

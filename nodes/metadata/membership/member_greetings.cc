@@ -59,8 +59,7 @@ Task<> MemberGreetings::run() {
   for (;;) {
     co_await env_.sleep(kGreetEvery);
     if (!raft_.host().started()) continue;
-    if (core().leader() && core().log().term_at(core().commit()) == core().term())
-      raft_.peers().settle_claims(core().configuration());
+    if (has_caught_up()) raft_.peers().trust_directory(core().configuration());
     std::set<Address> elsewhere = std::exchange(hearsay_, {});
     elsewhere.insert(seeds_.begin(), seeds_.end());
     if (core().leader()) elsewhere.clear();
@@ -68,6 +67,13 @@ Task<> MemberGreetings::run() {
     std::erase_if(members, [&](const raft::Member& member) { return !is_due(member); });
     if (!members.empty()) co_await greet(std::move(members), std::move(elsewhere));
   }
+}
+
+// The server has applied the leader's first entry, and the entry that admitted the server itself.
+bool MemberGreetings::has_caught_up() const {
+  const LogIndex applied = raft_.host().applied();
+  return core().leader() && core().log().term_at(applied) == core().term() &&
+         core().log().configuration_at(applied).contains(core().self());
 }
 
 bool MemberGreetings::is_due(const raft::Member& member) const {

@@ -93,17 +93,20 @@ raft::Links RaftPeers::links(const raft::Configuration& configuration, Duration 
 }
 
 // A copy of a running server's directory must not draw that server's messages away.
-void RaftPeers::note_claim(const raft::Member& member, Address claimed) {
+void RaftPeers::note_claim(const raft::Member& member, Address claimed, bool vouched) {
   if (const Address& known = address(member.node); known != claimed && !known.host.empty()) {
     const auto there = client_.peer(known);
-    if (client_.is_connected(known) && there && there->identity.node == member.node) return;
+    if (client_.is_connected(known) && there && there->identity.node == member.node &&
+        (there->identity.store == member.store || !vouched))
+      return;
     env_.log().info("node {} has moved from {} to {}", member.node, known.to_string(),
                     claimed.to_string());
   }
   claims_[member.node] = {member.store, std::move(claimed)};
 }
 
-void RaftPeers::settle_claims(const raft::Configuration& configuration) {
+void RaftPeers::trust_directory(const raft::Configuration& configuration) {
+  trusts_directory_ = true;
   std::erase_if(claims_, [&](const auto& entry) {
     const auto& [node, claim] = entry;
     return !configuration.contains({node, claim.store}) ||
@@ -129,6 +132,8 @@ Task<Result<uint64_t>> RaftPeers::send_piece(Piece piece) {
 const Address& RaftPeers::address(NodeId node) const {
   static const Address kNowhere;
   if (const auto claim = claims_.find(node); claim != claims_.end()) return claim->second.address;
+  const auto given = addresses_.find(node);
+  if (given != addresses_.end() && !trusts_directory_) return given->second;
   const std::string_view text = directory_ ? directory_(node) : std::string_view();
   if (!text.empty()) {
     auto& [known, address] = parsed_[node];
@@ -138,8 +143,7 @@ const Address& RaftPeers::address(NodeId node) const {
     }
     if (!address.host.empty()) return address;
   }
-  const auto found = addresses_.find(node);
-  return found == addresses_.end() ? kNowhere : found->second;
+  return given == addresses_.end() ? kNowhere : given->second;
 }
 
 }  // namespace dogfs::nodes

@@ -3,9 +3,9 @@
 // the frames of one connection. While that carries bulk data, copies of heartbeats take a second
 // connection. Owned by the RaftServer; the rpc clients outlive it.
 //
-// Addresses come from the directory, when it knows the node: what the group itself has recorded, so
-// that members of later times are reached, too; else from what this server was given. A member
-// that has moved is reached where it says, until the directory has caught up.
+// A member that has moved is reached where it says, until the directory agrees. The directory has
+// the addresses that the group has recorded. It is as old as the last applied entry, so until this
+// server has caught up, the addresses that it was given outrank the directory.
 
 #include <functional>
 #include <map>
@@ -35,11 +35,13 @@ class RaftPeers {
   using Directory = std::function<std::string_view(NodeId)>;
   void set_directory(Directory directory) { directory_ = std::move(directory); }
   void learn(NodeId node, Address address) { addresses_[node] = std::move(address); }
-  // The member itself has named this address. Ignored while it is connected at another.
-  void note_claim(const raft::Member& member, Address claimed);
-  // Drops the claims that the directory confirms, and those of members that are being replaced or
-  // have left. Precondition: the directory is up to date.
-  void settle_claims(const raft::Configuration& configuration);
+  // The member itself has named this address. Ignored while it is connected at another. A claim
+  // that is not `vouched` for is also ignored while its node is connected with another store.
+  void note_claim(const raft::Member& member, Address claimed, bool vouched);
+  // Call whenever the directory is up to date. From then on it outranks the given addresses. Drops
+  // the claims that it confirms, and those of members that are being replaced or have left.
+  void trust_directory(const raft::Configuration& configuration);
+  bool trusts_directory() const { return trusts_directory_; }
 
   // Reads the estimates of the links to these members and to all receivers, if that is due.
   void measure(const raft::Configuration& configuration);
@@ -99,6 +101,7 @@ class RaftPeers {
   uint64_t frames_sent_ = 0;
   std::map<NodeId, Address> addresses_;
   Directory directory_;
+  bool trusts_directory_ = false;
   // Of what the directory said last: text and the same, parsed.
   mutable std::map<NodeId, std::pair<std::string, Address>> parsed_;
 };
