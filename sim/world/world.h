@@ -75,6 +75,7 @@ class World final : public Scheduler {
   // Calls `look` between two events, when all events up to `when` have run. It is no event itself,
   // so a run is the same with and without it, unless `look` changes something.
   void look_at(Instant when, std::function<void()> look) { looks_.emplace(when, std::move(look)); }
+  void forget_looks() { looks_.clear(); }
   // Called when a process of a host has begun or ended.
   void on_life(std::function<void(const Host&)> changed) { life_changed_ = std::move(changed); }
   void life_changed(const Host& host) const {

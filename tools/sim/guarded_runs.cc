@@ -1,8 +1,10 @@
 #include "tools/sim/guarded_runs.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <csignal>
+#include <cstdio>
 
 #include <unistd.h>
 
@@ -67,6 +69,29 @@ RunLine line_of_crash(Error error) {
   return line;
 }
 
+// Adds the mutants' switches that this process has asked, or raises their counts to its own.
+RunLine with_mutant_counts(RunLine line) {
+#ifdef DOGFS_MUTANTS
+  line.mutant_visits = std::max(line.mutant_visits, mutation::visits());
+  for (const auto& [id, count] : mutation::reached())
+    line.mutants_reached[id] = std::max(line.mutants_reached[id], count);
+#endif
+  return line;
+}
+
+// A branch is a worker of the run's process. `run` keeps the mutants that only branches reach.
+sim::RunResult run_branch(const std::function<sim::RunResult()>& work, RunLine& run) {
+  auto branch = run_guarded([&] {
+    RunLine line = with_mutant_counts({.result = work()});
+    std::ignore = std::fflush(nullptr);  // the trace
+    return line;
+  });
+  if (!branch) return line_of_crash(branch.error()).result;
+  run.mutant_visits = std::max(run.mutant_visits, branch->mutant_visits);
+  run.mutants_reached.merge(branch->mutants_reached);
+  return std::move(branch->result);
+}
+
 }  // namespace
 
 Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunCallback& told) {
@@ -104,12 +129,10 @@ RunLine run_capsule(const sim::Reproducer& capsule, const std::string& mutant,
     worlds_of_run = worlds_of_run + (world != nullptr ? 1 : 0);
     if (given) given(world);
   };
-  RunLine line{.result = sim::run_scenario(capsule.scenario, capsule.seed, options)};
-#ifdef DOGFS_MUTANTS
-  line.mutant_visits = mutation::visits();
-  line.mutants_reached = mutation::reached();
-#endif
-  return line;
+  RunLine line;
+  options.branch = [&line](const auto& work) { return run_branch(work, line); };
+  line.result = sim::run_scenario(capsule.scenario, capsule.seed, options);
+  return with_mutant_counts(std::move(line));
 }
 
 }  // namespace dogfs::tool

@@ -259,6 +259,19 @@ Host& Cluster::add_mount() {
   return host;
 }
 
+Host& Cluster::add_metadata_server() {
+  add_metadata(static_cast<uint32_t>(metadata_.size() + 1), {});
+  out_of_service_.erase(metadata_.back()->name());
+  builds_.install(metadata_.back()->name(), false);
+  return *metadata_.back();
+}
+
+Host& Cluster::add_chunk_server() {
+  add_chunk(static_cast<uint32_t>(chunk_.size() + 1), {});
+  builds_.install(chunk_.back()->name(), false);
+  return *chunk_.back();
+}
+
 std::string Cluster::add(Part part, Main main) {
   Host& host = part == Part::kGateway ? add_gateway()
                : part == Part::kMount ? add_mount()

@@ -21,6 +21,7 @@
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/cluster/machines.h"
 #include "sim/run/cluster/master_key_files.h"
+#include "sim/run/cluster/operator_step.h"
 #include "sim/run/cluster/raft_watch.h"
 #include "sim/run/cluster/server_builds.h"
 #include "sim/run/scenario/scenario.h"
@@ -63,6 +64,9 @@ class Cluster final : public Machines {
   Host& add_user();
   // The same for a mount, which is "mount-1".
   Host& add_mount();
+  // The same for a server beyond those of the shape, with an empty disk and the newest build.
+  Host& add_metadata_server();
+  Host& add_chunk_server();
 
   // Machines
   Instant now() const override { return world_.now(); }
@@ -146,6 +150,9 @@ class Cluster final : public Machines {
   void give_up(const Host& host);
   // Called when a server ended by itself, and when it is started again.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
+  // An operator has changed the cluster, or may have. May be called from within a process.
+  void note_step(OperatorStep step) { stepped_(step); }
+  void on_step(std::function<void(OperatorStep)> stepped) { stepped_ = std::move(stepped); }
   // This server stays broken to the end: nobody waits for it.
   void excuse(const Host& host);
   bool is_excused(const Host& host) const;
@@ -181,6 +188,7 @@ class Cluster final : public Machines {
   std::set<std::string> out_of_service_;
   std::map<Instant, Duration> skips_;
   std::function<void()> changed_ = [] {};
+  std::function<void(OperatorStep)> stepped_ = [](OperatorStep) {};
   MasterKeyFiles master_key_files_;
   uint64_t requests_relayed_ = 0;
   Host* relay_ = nullptr;

@@ -48,6 +48,7 @@ Task<> UpgradeOperator::ask(OperatorClients clients) {
   }
   if (!plan) co_return;
   ++tally_["admin_upgrade.done"];
+  cluster_.note_step(OperatorStep::kUpgrade);
   // Skips the lockout check if another operator may have removed a server from the group meanwhile.
   if (scenario_.operator_every > 0s) co_return;
   for (const std::string& server : older_members())

@@ -14,6 +14,7 @@
 #include "sim/run/cluster/cabling.h"
 #include "sim/run/faults/fault_watch.h"
 #include "sim/run/faults/stalls.h"
+#include "sim/run/runner/admission_watch.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/gaps.h"
 #include "sim/run/runner/step_driver.h"
@@ -64,6 +65,8 @@ class Run {
     cluster_.master_key_files().on_keyless([this] { injector_.note_by_hand(); });
     if (options.trace) trace_with_marks();
     configure_network(world_, scenario);
+    // Other scenarios may break the cluster for good.
+    if (scenario.within_budget || !scenario.expect.service.empty()) admissions_.follow(injector_);
   }
 
   // Frames refer to the load and the cluster, which die before the world.
@@ -109,6 +112,7 @@ class Run {
     result.events = world_.events();
     result.simulated = world_.now().time_since_epoch();
     injector_.count(result.tally);
+    admissions_.count(result.tally);
     count_hold_ups(cluster_, result.tally);
     workloads_.count(result.tally);
     count_committed_requests(watch_, result.tally);
@@ -166,10 +170,17 @@ class Run {
     // A wait may have held steps back. Each wait has its own limit.
     while (!workloads_.step_queue().is_drained())
       if (!run_until(world_.now().time_since_epoch() + kLook)) return false;
+    end_faults();
+    if (!run_until(scenario_.until) || !await_operations() || !take(workloads_.stopping()) ||
+        !settle())
+      return false;
+    admissions_.probe();
+    return take(workloads_.verifying());
+  }
+
+  void end_faults() {
     injector_.heal();
     workloads_.faults_end();
-    return run_until(scenario_.until) && await_operations() && take(workloads_.stopping()) &&
-           settle() && take(workloads_.verifying());
   }
 
   bool take(const std::vector<Workloads::Step>& steps) {
@@ -262,6 +273,10 @@ class Run {
   FaultWatch faults_;
   RunObserver witness_;
   StepDriver steps_{world_, injector_, workloads_.step_queue(), scenario_};
+  AdmissionWatch admissions_{cluster_, watch_, options_, violations_, [this] {
+                               injector_.withhold();
+                               end_faults();
+                             }};
   bool started_ = false;
   std::deque<Violation> marks_;  // still to come in the trace
 };

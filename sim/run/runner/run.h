@@ -37,6 +37,8 @@ struct Divergence {
   bool keeps_load = false;  // with `calm`: clients and operators go on
 };
 
+struct RunResult;
+
 struct RunOptions {
   Trace::Sink trace;  // gets every line of the run, if given
   LogLevel trace_level = LogLevel::kInfo;
@@ -54,6 +56,9 @@ struct RunOptions {
   std::function<void(World*)> on_world = {};
   // Called before the first event, for a recorder that takes the place of `recorded`.
   std::function<void(Cluster&, RaftWatch&, Injector&)> on_cluster = {};
+  // Calls its argument in a copy of this process, and returns the violations and the tally; a crash
+  // is a violation. Without it, admission is not probed (admission_watch.h).
+  std::function<RunResult(const std::function<RunResult()>&)> branch = {};
 };
 
 struct RunResult {

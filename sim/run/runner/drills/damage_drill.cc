@@ -155,7 +155,8 @@ class DamageDrill {
     if (!recover_by_force(fixture_, servers_, random_.between(kMergeEventsMin, kMergeEventsMax)))
       return false;
     switch_on();
-    return fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, false);
+    return fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, false) &&
+           fixture_.admits_after(OperatorStep::kRecovery);
   }
 
   Random random_;

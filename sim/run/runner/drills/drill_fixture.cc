@@ -112,7 +112,8 @@ DrillFixture::DrillFixture(uint64_t seed, const ClusterShape& shape, const RunOp
       operator_(world_.add_host("operator", {})),
       trust_(world_, cluster_, violations_, {},
              [this]() -> const metadata::StateMachine& { return state(); }),
-      witness_(cluster_, watch_, options, options.drill_alone) {
+      witness_(cluster_, watch_, options, options.drill_alone),
+      admissions_(cluster_, watch_, options, violations_) {
   if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
   world_.trace().act("operator", "begins a drill: {} on {} chunk servers", shape.policy,
                      shape.chunk);
@@ -273,6 +274,11 @@ Task<> DrillFixture::read_files(OperatorClients clients) {
   }
 }
 
+bool DrillFixture::admits_after(OperatorStep step) {
+  admissions_.probe_after(step);
+  return violations_.empty();
+}
+
 RunResult DrillFixture::result() {
   witness_.finish();
   follow_log();
@@ -284,6 +290,7 @@ RunResult DrillFixture::result() {
   result.violations = violations_.kept();
   result.tally = tally_;
   status_.count(result.tally);
+  admissions_.count(result.tally);
   count_committed_requests(watch_, result.tally);
   take_stale_work(result.tally);
   result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());

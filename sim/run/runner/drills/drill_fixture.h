@@ -10,6 +10,7 @@
 #include "sim/check/raft/shadow_replica.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/raft_watch.h"
+#include "sim/run/runner/admission_watch.h"
 #include "sim/run/runner/run.h"
 #include "sim/run/runner/witness/run_observer.h"
 #include "sim/run/workloads/status/status_watch.h"
@@ -65,6 +66,8 @@ class DrillFixture {
                          nodes::PutOptions options = {});
   Task<Result<void>> remove(OperatorClients clients, std::string path);
   bool read_everything();
+  // Probes whether the cluster admits servers and users. The cluster stays as it is.
+  bool admits_after(OperatorStep step);
 
   RunResult result();
 
@@ -86,6 +89,7 @@ class DrillFixture {
   Host& operator_;
   TrustLoad trust_;
   RunObserver witness_;
+  AdmissionWatch admissions_;
   std::map<std::string, std::string> files_;
   uint32_t puts_ = 0;
   bool has_first_history_ = true;

@@ -60,7 +60,8 @@ bool HistoryLoss::resume() {
       return false;
   }
   ++fixture_.tally()[survivor_ ? "drill_mounts_recovered" : "drill_mounts_imported"];
-  return fixture_.require_success(Oracle::kLiveness, "waits for the cluster", await_stored_block);
+  return fixture_.require_success(Oracle::kLiveness, "waits for the cluster", await_stored_block) &&
+         fixture_.admits_after(survivor_ ? OperatorStep::kRecovery : OperatorStep::kImport);
 }
 
 // The new cluster may have other groups than the old cluster.

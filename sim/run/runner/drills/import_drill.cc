@@ -41,7 +41,8 @@ class ImportDrill {
     fixture.world().run_for(5s);
     if (step(fixture, "imports the export", &ImportDrill::import_all) &&
         step(fixture, "checks the metadata", &ImportDrill::check_metadata) &&
-        fixture.read_everything() && fixture.await_whole())
+        fixture.read_everything() && fixture.await_whole() &&
+        fixture.admits_after(OperatorStep::kImport))
       ++fixture.tally()["drill_imports"];
     RunResult result = fixture.result();
     add_drill(result, std::move(lost));

@@ -101,7 +101,8 @@ bool revoke_by_plan(DrillFixture& fixture, const std::vector<Host*>& servers, Ra
   fixture.world().run_for(5s);
   if (!refused && !fixture.read_everything()) return false;
   if (&dead != &revoked) dead.boot();
-  return (refused || readmit_revoked(fixture, revoked)) && fixture.await_whole();
+  return (refused || readmit_revoked(fixture, revoked)) && fixture.await_whole() &&
+         (refused || fixture.admits_after(OperatorStep::kRevocation));
 }
 
 }  // namespace dogfs::sim

@@ -93,7 +93,7 @@ class LargeDiskDrill {
       ++fixture_.tally()["drill_migrations_cut"];
     }
     host_.disk_model().set_slow_factor(1);
-    return fixture_.await_whole();
+    return fixture_.await_whole() && fixture_.admits_after(OperatorStep::kUpgrade);
   }
 
   // A start may read each unbatched shard once, and each batch (at least half full) once.

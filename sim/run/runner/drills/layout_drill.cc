@@ -48,7 +48,7 @@ class LayoutDrill {
     if (step("splits the metadata", &LayoutDrill::split) && await_layout("after the split") &&
         step("moves a group to neighbours", &LayoutDrill::colocate_servers) &&
         step("turns auto on", &LayoutDrill::automate) && await_layout("with auto on") &&
-        await_stable_layout() && lose_member())
+        await_stable_layout() && lose_member() && fixture_.admits_after(OperatorStep::kGroups))
       ++fixture_.tally()["drill_members_replaced"];
     return fixture_.result();
   }

@@ -58,6 +58,9 @@ class MaintenanceDrill {
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
       goes_on = fixture_.store(1, true) && fixture_.await_whole() && step() &&
                 fixture_.await_whole() && fixture_.read_everything();
+    for (const auto& [figure, kind] : {std::pair("drill_disks_replaced", OperatorStep::kNewDisk),
+                                       std::pair("drill_servers_removed", OperatorStep::kDrain)})
+      goes_on = goes_on && (!fixture_.tally().contains(figure) || fixture_.admits_after(kind));
     if (goes_on && revoke_by_plan(fixture_, fixture_.cluster().metadata(), random_))
       revoke_by_plan(fixture_, servers_, random_);
     return fixture_.result();

@@ -48,7 +48,8 @@ class RecoveryDrill {
         step("stores files", &RecoveryDrill::store_settled) && lose_majority() && recover() &&
         fixture_.await_whole() && step("looks for every file", &RecoveryDrill::check_found) &&
         step("removes the originals of copies", &RecoveryDrill::check_copies) &&
-        fixture_.store(1, true) && fixture_.read_everything())
+        fixture_.store(1, true) && fixture_.read_everything() &&
+        fixture_.admits_after(OperatorStep::kRecovery))
       ++fixture_.tally()["drill_recoveries"];
     return fixture_.result();
   }

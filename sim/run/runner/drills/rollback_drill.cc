@@ -127,7 +127,8 @@ class RollbackDrill {
 
   void return_to_present() {
     start_metadata_from(present_);
-    if (fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, true))
+    if (fixture_.await_whole() && fixture_.read_everything() && fixture_.store(1, true) &&
+        fixture_.admits_after(OperatorStep::kRollback))
       fixture_.read_everything();
   }
 
@@ -137,6 +138,7 @@ class RollbackDrill {
                           [this](OperatorClients clients) { return accept_at(clients); }))
       return;
     if (!fixture_.store(3, true) || !fixture_.read_everything()) return;
+    fixture_.admits_after(OperatorStep::kRollback);
     fixture_.world().run_for(kOldMetadataServeFor);
     shard_files_are_kept();
   }

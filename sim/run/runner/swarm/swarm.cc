@@ -312,6 +312,23 @@ void draw_copy_steps(Random random, Scenario& scenario) {
   scenario.cluster.copy_step_blocks = random.chance(3, 4) ? 1 : 2;
 }
 
+// Servers that know each other by IP address all move, and some move alone. Other servers would
+// not find a single metadata server again. The admission probe then adds and wipes a member.
+void draw_moves(Random random, Scenario& scenario) {
+  if (!random.chance(1, 8)) return;
+  scenario.cluster.numeric_addresses = true;
+  const auto move = [&](const char* victim) {
+    scenario.faults.push_back(
+        {.at = generate_duration(random, kFaultsFrom, scenario.faults_until - 1s),
+         .kind = FaultKind::kNewAddress,
+         .victim = victim,
+         .peer = {},
+         .duration = generate_duration(random, 100ms, 2s)});
+  };
+  move("all");
+  if (scenario.cluster.metadata >= 3 && random.chance(1, 2)) move("metadata:leader");
+}
+
 // Divides kReservedPeriod, so that a reserved seed keeps its length.
 constexpr uint64_t kLongRunEvery = 5;
 // A prime, so that each drill follows every kind of run.
@@ -511,6 +528,7 @@ Scenario draw_swarm_scenario(uint64_t seed, RunLength length) {
   if (is_long || random.fork("short sequence").chance(1, 4))
     draw_sequence(random.fork("sequence"), scenario);
   draw_copy_steps(random.fork("copy steps"), scenario);
+  draw_moves(random.fork("moves"), scenario);
   return fitted_to_its_time(std::move(scenario));
 }
 

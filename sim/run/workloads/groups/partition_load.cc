@@ -16,6 +16,7 @@ void PartitionLoad::set_up() {
 Task<> PartitionLoad::run_operator(OperatorClients clients) {
   PartitionOperator person(clients.env, clients.admin.connections(), cluster_.metadata_addresses(),
                            plan_, splits_, &errors_);
+  person.on_step([this] { cluster_.note_step(OperatorStep::kGroups); });
   co_await person.prepare();
   set_up_ = true;
   while (!started_) co_await clients.env.sleep(200ms);
@@ -39,6 +40,7 @@ Task<> PartitionLoad::upgrade(OperatorClients clients) {
           (co_await errors_.watch("an upgrade", clients.admin.upgrade(false), Code::kPrecondition))
               .has_value();
     cluster_.groups_await_upgrade() = !upgraded_;
+    if (upgraded_) cluster_.note_step(OperatorStep::kUpgrade);
   }
 }
 

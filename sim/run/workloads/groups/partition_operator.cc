@@ -89,6 +89,7 @@ Task<> PartitionOperator::split_once() {
   splits_();
   const auto made = co_await ask(std::move(split));
   splits_();
+  if (made) stepped_();
   if (!made) env_.log().info("the split at {} failed: {}", planned->at, made.error());
 }
 
@@ -107,6 +108,7 @@ Task<> PartitionOperator::move_one(proto::ChangeGroupsReply shown) {
     move.servers.push_back(std::to_string(servers[i]));
   }
   const auto begun = co_await ask(std::move(move));
+  if (begun) stepped_();
   if (begun)
     ++moves_;
   else

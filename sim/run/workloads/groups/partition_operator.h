@@ -37,6 +37,8 @@ class PartitionOperator {
   // Performs one action at a time until `*done`. Automatic splitting is off when it returns.
   Task<> work(const bool* done);
   uint64_t moves() const { return moves_; }  // the number of group moves started
+  // `told` hears of each split and each move.
+  void on_step(std::function<void()> told) { stepped_ = std::move(told); }
 
  private:
   Task<Result<proto::ChangeGroupsReply>> ask(proto::ChangeGroupsRequest request);
@@ -49,6 +51,7 @@ class PartitionOperator {
   nodes::MetadataCalls calls_;
   const Partitioning plan_;
   const std::function<void()> splits_;
+  std::function<void()> stepped_ = [] {};
   ErrorJudge* const errors_;  // may be null
   bool all_split_ = false;
   uint64_t moves_ = 0;

@@ -51,6 +51,7 @@ Task<> GroupOperator::move_leadership() {
   acts_();
   if (!moved) co_return count(moved.error());
   ++counts_.transfers;
+  stepped_(OperatorStep::kTransfer);
 }
 
 Task<> GroupOperator::change_members() {
@@ -86,6 +87,7 @@ Task<> GroupOperator::make(Change change) {
   const auto begun = co_await judged_by(errors_, "a change of members",
                                         admin_.change(std::move(asked)), kPathConflicts);
   acts_();
+  if (begun || begun.error().is(Code::kUnknown)) stepped_(OperatorStep::kMembers);
   if (!begun) {
     env_.log().debug("the members stay as they are: {}", begun.error());
     count(begun.error());

@@ -17,6 +17,7 @@
 #include "core/base/time.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
+#include "sim/run/cluster/operator_step.h"
 #include "sim/run/scenario/scenario.h"
 
 namespace dogfs {
@@ -61,6 +62,8 @@ class GroupOperator {
 
   // `told` hears the name of each server before its removal is asked for.
   void on_removal(std::function<void(const std::string&)> told) { removes_ = std::move(told); }
+  // `told` hears of each act that was not refused.
+  void on_step(std::function<void(OperatorStep)> told) { stepped_ = std::move(told); }
   // One thing at a time, with pauses up to twice as long, until `*done`.
   // The last pause uses up little of `heals_within`.
   Task<> work(Duration pause, const bool* done, Duration heals_within);
@@ -85,6 +88,7 @@ class GroupOperator {
   const std::function<void()> acts_;
   ErrorJudge* const errors_;  // may be null
   std::function<void(const std::string&)> removes_;
+  std::function<void(OperatorStep)> stepped_ = [](OperatorStep) {};
 };
 
 }  // namespace dogfs::sim

@@ -49,6 +49,7 @@ class InlineOperator final : public WorkloadRun {
       lowered_ += bytes < present ? 1 : 0;
       raised_ += bytes > present ? 1 : 0;
       present = bytes;
+      if (Cluster* cluster = machines_.simulated()) cluster->note_step(OperatorStep::kSettings);
     }
     if (!scenario_.within_budget) co_return;
     // The healed cluster must spread the shards that first-healthy has crowded together.

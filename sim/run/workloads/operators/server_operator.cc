@@ -43,6 +43,7 @@ Task<> ServerOperator::begin_drain() {
   // A drain request of unknown outcome is treated as if it had succeeded.
   if (begun || begun.error().is(Code::kUnknown)) emptied_ = server;
   unanswered_ = !begun;
+  if (!emptied_.empty()) stepped_();
 }
 
 // Cancels the drain when it has finished, and sometimes halfway.
@@ -55,6 +56,7 @@ Task<> ServerOperator::supervise_drain() {
                           kDrainRefusals))
     co_return;
   ++(empty ? counts_.emptied : counts_.cancelled);
+  stepped_();
   emptied_.clear();
 }
 
@@ -72,6 +74,7 @@ Task<> ServerOperator::drain_a_disk() {
                           kDiskRefusals))
     co_return;
   ++counts_.disk_drains;
+  stepped_();
   co_await env_.sleep(3s);
   (void)co_await judged_by(errors_, "a disk's drain",
                            admin_.change_disk(view->servers.at(0), disk, DiskAction::kServe),

@@ -6,7 +6,9 @@
 // Owned by the root task of a client that is exempt from faults.
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/error.h"
@@ -41,6 +43,8 @@ class ServerOperator {
                  ServerCounts& counts, ErrorJudge* errors = nullptr)
       : env_(env), admin_(admin), servers_(std::move(servers)), counts_(counts), errors_(errors) {}
 
+  // `told` hears when a drain has begun, and when it has ended.
+  void on_step(std::function<void()> told) { stepped_ = std::move(told); }
   // Performs one action at a time, with pauses of up to twice `pause`, until `*done` is set.
   // The last pause uses up little of `heals_within`.
   Task<> work(Duration pause, const bool* done, Duration heals_within);
@@ -60,6 +64,7 @@ class ServerOperator {
   ErrorJudge* const errors_;  // may be null
   std::string emptied_;       // the name of the server being drained, if any
   bool unanswered_ = false;   // the drain request got no answer
+  std::function<void()> stepped_ = [] {};
 };
 
 // Whether the report shows no missing shard and no shard to move.

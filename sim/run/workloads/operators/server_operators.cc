@@ -58,6 +58,7 @@ class ServerOperators final : public WorkloadRun {
         clients.env, clients.admin, std::move(servers), of_group_,
         [this] { run_.simulation->injector.note_by_hand(); }, &run_.errors);
     person.on_removal([this](const std::string& name) { cluster_.keyring().expose(name); });
+    person.on_step([this](OperatorStep step) { cluster_.note_step(step); });
     co_await person.work(run_.scenario.operator_every, &bringing_back_,
                          run_.scenario.expect.heals_within);
     std::vector<std::string> names;
@@ -71,6 +72,7 @@ class ServerOperators final : public WorkloadRun {
     std::vector<std::string> servers;
     for (Host* host : cluster_.chunk()) servers.push_back(host->name());
     ServerOperator person(clients.env, clients.admin, std::move(servers), of_drains_, &run_.errors);
+    person.on_step([this] { cluster_.note_step(OperatorStep::kDrain); });
     co_await person.work(run_.scenario.drain_every, &bringing_back_,
                          run_.scenario.expect.heals_within);
     co_await person.cancel_all_drains();

@@ -46,6 +46,7 @@ class ServerSuccession final : public WorkloadRun {
       co_await replace(clients, old, successor);
       co_await clients.env.sleep(kSwitchedOffAfter);
       cluster_.retire(*old);
+      cluster_.note_step(OperatorStep::kMembers);
     }
   }
 

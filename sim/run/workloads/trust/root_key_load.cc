@@ -99,7 +99,9 @@ Task<bool> RootKeyLoad::insist(Env& env, std::string what,
     const auto done =
         co_await within(env, limit, judged_by(errors_, what.c_str(), step(), Code::kPrecondition));
     world_.trace().act("root-key-operator", "{}: {}", what, done ? "done" : done.error().message);
-    if (done) co_return true;
+    if (!done) continue;
+    cluster_.note_step(OperatorStep::kRootKey);
+    co_return true;
   }
   co_return false;
 }

@@ -226,7 +226,9 @@ Task<> SecurityOperator::make_changes(Env& env, nodes::SecurityAdmin& admin) {
     nodes::SecurityAdmin stranger(first.env(), {.servers = cluster_.metadata_addresses()},
                                   cluster_.client_options().cluster, kSecurityCallLimit);
     co_await beside(env, stranger, install(env, stranger));
+    cluster_.note_step(OperatorStep::kNewAuthority);
     co_await require(env, admin);
+    cluster_.note_step(OperatorStep::kSecurityMode);
     ++counts_["moves_to_require"];
   }
   while (every_ > 0s) {
@@ -283,15 +285,20 @@ Task<> SecurityOperator::change_something(Env& env, nodes::SecurityAdmin& admin)
     world_.trace().act("security-operator", "renews {}", server.empty() ? "all servers" : server);
     if (co_await judged_by(errors_, "a renewal", admin.renew(server),
                            {Code::kPrecondition, Code::kNotFound}))
-      ++counts_["renewals"];
+      note_step(OperatorStep::kRenewal, "renewals");
   } else {
     const std::string server = chunk[random.below(chunk.size())]->name();
     world_.trace().act("security-operator", "revokes {}", server);
     keyring_.expose(server);
     if (co_await judged_by(errors_, "a revocation", admin.revoke(server, {.force = true}),
                            {Code::kPrecondition, Code::kNotFound}))
-      ++counts_["revocations"];
+      note_step(OperatorStep::kRevocation, "revocations");
   }
+}
+
+void SecurityOperator::note_step(OperatorStep step, const std::string& figure) {
+  ++counts_[figure];
+  cluster_.note_step(step);
 }
 
 // Marks the joining servers as allowed to be refused and to exit: their tokens may become invalid.
@@ -311,7 +318,7 @@ Task<> SecurityOperator::replace_authority(nodes::SecurityAdmin& admin) {
     expose_joining();
     world_.trace().act("security-operator", "retires the old authority: {}",
                        retired ? "done" : retired.error().message);
-    if (retired) ++counts_["authorities_retired"];
+    if (retired) note_step(OperatorStep::kRetiredAuthority, "authorities_retired");
     co_return;
   }
   if (state().authorities.size() >= kAuthoritiesMax) co_return;
@@ -320,7 +327,7 @@ Task<> SecurityOperator::replace_authority(nodes::SecurityAdmin& admin) {
   secrets_by_authority_[crypto::public_key(next->seed)] = *next;
   world_.trace().act("security-operator", "installs a new authority");
   if (co_await judged_by(errors_, "a new authority", admin.install(*next), Code::kPrecondition))
-    ++counts_["authorities_replaced"];
+    note_step(OperatorStep::kNewAuthority, "authorities_replaced");
 }
 
 std::string SecurityOperator::unsettled() const {

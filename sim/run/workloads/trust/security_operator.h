@@ -66,6 +66,7 @@ class SecurityOperator {
   bool all_are_certified() const;
   bool is_awaited(const Keyring::Server& server) const;
   Task<> change_something(Env& env, nodes::SecurityAdmin& admin);
+  void note_step(OperatorStep step, const std::string& figure);
   void expose_joining();
   Task<> replace_authority(nodes::SecurityAdmin& admin);
 
