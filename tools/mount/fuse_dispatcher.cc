@@ -106,7 +106,9 @@ bool FuseDispatcher::has_lost_caller(Pending& waiting) const {
   if (waiting.request.request == nullptr || now - waiting.begun < kLookAtCallersEvery) return false;
   if (!waiting.interrupted && ::fuse_req_interrupted(waiting.request.request) != 0)
     waiting.interrupted = now;
-  if (!waiting.interrupted && waiting.header.opcode != FUSE_FLUSH) return false;
+  // The kernel reports no signal for a flush, nor for a readahead on whose pages its caller waits.
+  const uint32_t opcode = waiting.header.opcode;
+  if (!waiting.interrupted && opcode != FUSE_FLUSH && opcode != FUSE_READ) return false;
   switch (state_of_caller(waiting.header.thread)) {
     case CallerState::kAlive: return false;
     case CallerState::kKilled: return true;
