@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/outcome.h"
 #include "tools/bench/bench_cluster.h"
 #include "tools/bench/metadata/etcd_cluster.h"
 #include "tools/bench/metadata/etcd_dialect.h"
@@ -22,6 +23,7 @@ namespace {
 using nlohmann::json;
 
 constexpr double kWarmUpShare = 0.5;
+constexpr int kMeasurementsMax = 10;
 // Of an etcd put: about what one of our small commands has in the log.
 constexpr size_t kEtcdValueBytes = 32;
 constexpr MetadataWork kWorks[] = {MetadataWork::kRenew, MetadataWork::kCreate, MetadataWork::kStat,
@@ -51,6 +53,7 @@ class MetaBench {
   Result<void> measure_null(uint32_t in_flight, uint32_t round);
   Result<void> measure_null_group(NullGroup::Kind kind, uint32_t round);
   Result<void> measure_dogfs(MetadataWork work, uint32_t in_flight, uint32_t round);
+  Result<void> measure_under_one_leader(MetadataWork work, uint32_t in_flight, uint32_t round);
   Result<void> measure_etcd(uint32_t in_flight, uint32_t round);
   bool wanted(MetadataWork work) const {
     return std::ranges::find(options_.operations, work_name(work)) != options_.operations.end();
@@ -164,6 +167,18 @@ Result<void> MetaBench::measure_dogfs(MetadataWork work, uint32_t in_flight, uin
   return {};
 }
 
+// A busy machine may cause an election, which spoils the measurement.
+Result<void> MetaBench::measure_under_one_leader(MetadataWork work, uint32_t in_flight,
+                                                 uint32_t round) {
+  for (int attempt = 1;; ++attempt) {
+    auto measured = measure_dogfs(work, in_flight, round);
+    if (measured || signal_ != 0 || attempt == kMeasurementsMax || !is_transient(measured.error()))
+      return measured;
+    output_.line(
+        fmt::format("{} is measured again: {}", work_name(work), measured.error().message));
+  }
+}
+
 Result<void> MetaBench::measure_etcd(uint32_t in_flight, uint32_t round) {
   TRY_VOID(go_on());
   TRY(leader, etcd_->leader());
@@ -193,7 +208,7 @@ Result<void> MetaBench::round(uint32_t number) {
     }
     if (etcd_) TRY_VOID(measure_etcd(in_flight, number));
     for (const MetadataWork work : kWorks)
-      if (wanted(work)) TRY_VOID(measure_dogfs(work, in_flight, number));
+      if (wanted(work)) TRY_VOID(measure_under_one_leader(work, in_flight, number));
   }
   return {};
 }
