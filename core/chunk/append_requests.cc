@@ -5,6 +5,14 @@
 #include "core/base/coding.h"
 
 namespace dogfs::chunk {
+namespace {
+
+// A failing disk can end a block every few milliseconds, while a writer still repeats its record.
+// So a memory that is cheap to hand over reaches further back.
+constexpr size_t kFewRequests = 1024;
+constexpr uint64_t kBlocksOfFewRequests = 64;
+
+}  // namespace
 
 size_t AppendRequests::weight(const Writer& writer) {
   return writer.offsets.empty() ? 1 : writer.offsets.size();
@@ -37,7 +45,8 @@ bool AppendRequests::is_new(uint64_t writer, uint64_t request, uint64_t first_tr
 }
 
 void AppendRequests::hand_over_to(uint64_t ordinal) {
-  since_ = std::max(since_, ordinal > 2 ? ordinal - 2 : 0);
+  const uint64_t blocks = size_ <= kFewRequests ? kBlocksOfFewRequests : 2;
+  since_ = std::max(since_, ordinal - std::min(ordinal, blocks));
   std::erase_if(writers_, [&](const auto& each) {
     if (each.second.last_ordinal >= since_) return false;
     size_ -= weight(each.second);

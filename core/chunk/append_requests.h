@@ -30,7 +30,7 @@ class AppendRequests {
   // is surely not in the file.
   bool is_new(uint64_t writer, uint64_t request, uint64_t first_tried) const;
 
-  // For the append block `ordinal`: forgets what only older ones than the two before it hold.
+  // For the append block `ordinal`: forgets old blocks, but never the two before it.
   void hand_over_to(uint64_t ordinal);
 
   // Records remembered; a writer of whom none are counts as one. Up to kAppendRequestsMax encode()

@@ -94,7 +94,7 @@ struct Model {
         RC_ASSERT(found.has_value());
     }
     RC_ASSERT(requests.since() <= ordinal);
-    RC_ASSERT(ordinal < 3 || requests.since() + 2 == ordinal);
+    RC_ASSERT(ordinal < 3 || requests.since() + 2 <= ordinal);
   }
 };
 
@@ -117,13 +117,23 @@ TEST_CASE("answers that a writer has are forgotten, and writers of old blocks as
   CHECK_EQ(requests.find(7, 1000), 1000u);
   CHECK_FALSE(requests.find(7, 999));
   CHECK_FALSE(requests.is_new(7, 999, 1));
-  requests.hand_over_to(3);
+  requests.hand_over_to(65);
   CHECK_EQ(requests.find(7, 1000), 1000u);
-  requests.hand_over_to(4);
+  requests.hand_over_to(66);
   CHECK_EQ(requests.size(), 0u);
   CHECK_EQ(requests.since(), 2u);
   CHECK_FALSE(requests.is_new(7, 1000, 1));
   CHECK(requests.is_new(7, 1001, 2));
+}
+
+TEST_CASE("a large memory reaches back only two blocks") {
+  AppendRequests requests(1);
+  for (uint64_t writer = 1; writer <= 2000; ++writer)
+    requests.add(1, {.writer = writer, .request = 1, .length = 1}, writer);
+  requests.hand_over_to(3);
+  CHECK_EQ(requests.size(), 2000u);
+  requests.hand_over_to(4);
+  CHECK_EQ(requests.size(), 0u);
 }
 
 TEST_CASE("as many as may be remembered fit into one entry, whoever wrote them") {
