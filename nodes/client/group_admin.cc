@@ -62,6 +62,15 @@ Error lost_logs_error(const std::set<std::string>& servers) {
   return {Code::kCorrupt, fmt::format("{}. {}", fmt::join(servers, ". "), kLostLogAdvice)};
 }
 
+bool is_begun(const GroupChange& change, const GroupView& view) {
+  const auto stays = [&view](const GroupMember& server) {
+    return std::ranges::any_of(view.members, [&server](const GroupMember& member) {
+      return member.node == server.node && member.store == server.store && member.part != "leaving";
+    });
+  };
+  return (!change.add.node || stays(change.add)) && (!change.remove.node || !stays(change.remove));
+}
+
 }  // namespace
 
 bool GroupView::settled() const {
@@ -246,8 +255,14 @@ Task<Result<std::vector<std::string>>> GroupAdmin::change(Change change) {
   CO_TRY(meant, co_await this->meant(std::move(change)));
   if (meant.add.node) put(meant.add, *request.mutable_add());
   if (meant.remove.node) put(meant.remove, *request.mutable_remove());
-  co_return plan_in<proto::ChangeGroupReply>(
+  auto plan = plan_in<proto::ChangeGroupReply>(
       co_await calls_.ask(rpc::Method::kChangeGroup, rpc::serialize(request), kChangeLimit));
+  if (plan || !may_be_applied(plan.error()) || request.dry_run()) co_return plan;
+  // A leader that removes itself loses the answer, and the next leader refuses the repetition.
+  const auto group = co_await view_of_next_leader();
+  if (!group || !is_begun(meant, *group)) co_return plan;
+  co_return std::vector<std::string>{
+      "the change has begun; its plan was lost with the leader's answer"};
 }
 
 Task<Result<std::vector<std::string>>> GroupAdmin::transfer(std::string to, bool dry_run) {
