@@ -296,6 +296,7 @@ void Connection::drop_if_sender_vanished(Side to) {
 }
 
 void Connection::reset_both() {
+  ++end(Side::kServer).path->resets;
   fail(Side::kClient, asio::error::connection_reset);
   fail(Side::kServer, asio::error::connection_reset);
 }

@@ -22,6 +22,15 @@ DiskModel::Death DiskModel::death_of(std::string_view path) const {
   return found == dead_.end() ? Death::kNone : found->second;
 }
 
+bool DiskModel::is_troubled(Instant now) const {
+  constexpr Duration kUsableSyncMax = std::chrono::milliseconds(25);  // a busy hard disk
+  const bool fails_at_random =
+      (rates_.read_error | rates_.write_error | rates_.sync_error | rates_.metadata_error |
+       rates_.misdirected_write | rates_.shortage) != 0;
+  return fails_at_random || syncs_to_fail_ + writes_to_misdirect_ > 0 || any_dead() ||
+         timing_.sync * slow_factor_ > kUsableSyncMax || stalled_until_ > now;
+}
+
 void DiskModel::stall_until(Instant when) {
   stalled_until_ = when;
   if (changed_) changed_();

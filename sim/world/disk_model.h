@@ -97,6 +97,9 @@ class DiskModel {
   // Nothing completes before `when` (kNever: a hung disk). An earlier instant ends a stall.
   void stall_until(Instant when);
 
+  // Whether some of its operations would fail, go astray, stall or be slow now.
+  bool is_troubled(Instant now) const;
+
   // Operations that have happened, over all incarnations.
   uint64_t operations() const { return operations_; }
   uint64_t reads() const { return reads_; }

@@ -363,6 +363,18 @@ void Fabric::set_trouble(const Host& from, const Host& to, LinkImpairment troubl
   if (before.packet_bytes_max > 0) unblocked(from.id(), to.id());
 }
 
+bool Fabric::is_link_busy(const Host& host) const {
+  const auto port = ports_.find(host.id());
+  return port != ports_.end() &&
+         std::max(port->second.up.busy_until, port->second.down.busy_until) > world_.now();
+}
+
+bool Fabric::has_trouble_with_names(const Host& host) const {
+  const auto service = name_services_.find(host.id());
+  return service != name_services_.end() &&
+         (service->second.down || service->second.delay > Duration());
+}
+
 PathTraffic Fabric::traffic(const Host& from, const Host& to) {
   return path(from.id(), to.id()).traffic;
 }

@@ -107,6 +107,9 @@ class Fabric {
   const NetworkFaultCounts& counts() const { return counts_; }
   // The paths that have been used or impaired, by the ids of their hosts.
   const std::map<std::pair<uint32_t, uint32_t>, Path>& paths() const { return paths_; }
+  // Whether packets wait for the host's own link now, in either direction.
+  bool is_link_busy(const Host& host) const;
+  bool has_trouble_with_names(const Host& host) const;
   PathTraffic traffic(const Host& from, const Host& to);
 
   // For processes: their view of the network, and what becomes of their connections when they die.

@@ -77,6 +77,12 @@ bool Host::holds_up(std::string_view point) {
   return true;
 }
 
+bool Host::is_held_up() const {
+  return std::ranges::any_of(hold_ups_, [this](const auto& named) {
+    return named.second.met && world_.now() < named.second.until;
+  });
+}
+
 uint64_t Host::hold_ups_met(std::string_view point) const {
   const auto found = hold_ups_.find(point);
   return found == hold_ups_.end() ? 0 : found->second.times_met;

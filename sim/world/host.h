@@ -75,11 +75,14 @@ class Host {
   // Until then this point of Buggify fires at every visit, in whichever process.
   void hold_up(std::string_view point, Instant until);
   bool holds_up(std::string_view point);
+  // Whether some task waits at such a point now.
+  bool is_held_up() const;
   // How many of those times some task has come to the point.
   uint64_t hold_ups_met(std::string_view point) const;
   // The processor is so many times slower, also for later processes; 1 ends that. A processor that
   // is not modelled otherwise is so meanwhile.
   void slow_processor(uint64_t factor);
+  bool has_slow_processor() const { return processor_factor_ > 1; }
 
   // While set, attempts to connect to this host go unanswered. Open connections work.
   void set_firewall(bool on) { firewall_ = on; }

@@ -6,6 +6,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kWindowMattersFrom = 1ms;
+constexpr Duration kUsableDelayMax = 100ms;
 constexpr size_t kIpAndTcpHeaderBytes = 52;
 constexpr size_t kFrameHeaderBytes = kIpAndTcpHeaderBytes + 14;
 constexpr size_t kQueuedPacketsMin = 10;  // the minimum queue depth at any bandwidth
@@ -46,6 +47,11 @@ Duration Path::backlog(Instant now) const {
   Duration wait{};
   for (const Bottleneck* queue : queues()) wait += std::max(queue->busy_until, now) - now;
   return wait;
+}
+
+bool Path::is_impaired() const {
+  return blocked || extra > kUsableDelayMax || !trouble.bottlenecks.empty() ||
+         (trouble.lost_per_million | trouble.changed_per_million | trouble.packet_bytes_max) != 0;
 }
 
 bool Path::drops_for_size(size_t bytes) const {

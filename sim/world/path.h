@@ -45,6 +45,8 @@ struct Path {
   Duration latency() const { return distance + from->latency + to->latency; }
   // How long a packet that leaves now waits behind others.
   Duration backlog(Instant now) const;
+  // Whether a fault blocks, delays, narrows or spoils the path.
+  bool is_impaired() const;
   // Whether the first packet of a write of `bytes` exceeds the path's MTU.
   bool drops_for_size(size_t bytes) const;
 
@@ -55,6 +57,7 @@ struct Path {
   bool blocked = false;
   Duration extra{};
   LinkImpairment trouble;
+  uint64_t resets = 0;  // of its connections, by a fault
   PathTraffic traffic;
 };
 

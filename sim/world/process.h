@@ -46,6 +46,7 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   // SIGTERM: cancels a stoppable main, and exits when it has ended. Any other process exits at
   // once.
   void terminate();
+  bool is_terminating() const { return terminating_; }
   bool has_stopped() const { return has_stopped_; }
 
   void kill();

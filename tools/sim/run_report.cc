@@ -70,6 +70,10 @@ void RunReport::print_figures(const sim::Tally& figures) const {
   output_.line("");
 }
 
+nlohmann::json shares_json(const sim::PromisedShares& shares) {
+  return {{"of_all", shares.of_all}, {"during_faults", shares.during_faults}};
+}
+
 void RunReport::print_summary(const Totals& totals, const Bounds& bounds) const {
   const double real = std::max(in_seconds(totals.real), 1e-9);
   const double seeds = static_cast<double>(totals.seeds) / real;
@@ -87,8 +91,11 @@ void RunReport::print_summary(const Totals& totals, const Bounds& bounds) const 
                             {"below_floor", bounds_of(bounds.below)},
                             {"above_ceiling", bounds_of(bounds.above)}};
   if (service_.runs > 0) summary["service"] = service_json(service_);
+  const auto shares = sim::promised_shares(totals.figures);
+  if (shares) summary["judged_percent"] = shares_json(*shares);
   output_.object(summary);
   print_service(output_, service_);
+  if (shares && subject_.file.empty()) output_.line(shares->text());
   output_.line(
       fmt::format("{}, {} failed, in {:.1f} s: {:.2f} seeds/s, {:.0f} simulated "
                   "seconds per second, {:.0f} events/s",

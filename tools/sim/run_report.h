@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
+#include "sim/check/promise/promised_operations.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/sim/selected_run.h"
 
@@ -21,6 +24,8 @@ struct Bounds {
   std::vector<sim::BrokenCeiling> above;
   bool kept() const { return below.empty() && above.empty(); }
 };
+
+nlohmann::json shares_json(const sim::PromisedShares& shares);
 
 class RunReport {
  public:

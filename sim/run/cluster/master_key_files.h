@@ -19,6 +19,7 @@ class MasterKeyFiles {
   // Replaces the server's key file until restore(). An empty `text` models a lost file.
   void replace(const Host& server, std::string text);
   void restore();
+  bool is_wrong(const Host& server) const { return text_of(server) != right_text_; }
 
   // Returns the server's key file, and records that its running process has read those keys.
   std::string read(Host& server);

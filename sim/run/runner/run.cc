@@ -12,6 +12,7 @@
 #include "sim/check/service/service_record.h"
 #include "sim/mutants/mutation.h"
 #include "sim/run/cluster/cabling.h"
+#include "sim/run/cluster/usability_watch.h"
 #include "sim/run/faults/fault_watch.h"
 #include "sim/run/faults/stalls.h"
 #include "sim/run/runner/admission_watch.h"
@@ -51,7 +52,8 @@ class Run {
         census_(cluster_, watch_, violations_),
         lookout_(cluster_, census_, violations_),
         injector_(world_, cluster_, watch_, scenario_),
-        simulation_{world_, cluster_, watch_, census_, lookout_, injector_},
+        usability_(cluster_, watch_, census_),
+        simulation_{world_, cluster_, watch_, census_, lookout_, injector_, usability_},
         workloads_(scenario_, cluster_, violations_, &simulation_),
         faults_(world_, injector_, scenario_, [this] { judge_alarms(); }),
         witness_(cluster_, watch_, options, true) {
@@ -268,6 +270,7 @@ class Run {
   CensusTaker census_;
   ClusterSampler lookout_;
   Injector injector_;
+  UsabilityWatch usability_;
   const Simulation simulation_;
   Workloads workloads_;
   FaultWatch faults_;

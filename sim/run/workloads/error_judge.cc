@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "sim/check/availability.h"
-#include "sim/run/scenario/named_networks.h"
+#include "sim/check/promise/promised_operations.h"
+#include "sim/run/cluster/usability_watch.h"
 
 namespace dogfs::sim {
 namespace {
@@ -13,23 +14,6 @@ constexpr Duration kFaultAftermath = kAnsweredWithin;
 // Until its chunk servers have joined, a new cluster is too small for its storage policy.
 constexpr Duration kServersJoinWithin = 5s;
 constexpr int kCalmAttemptsMax = 5;
-
-// Operators and hold-ups interrupt the service until the faults end.
-bool has_interrupting_operators(const Scenario& scenario) {
-  return scenario.cluster.buggify || scenario.cluster.groups.count > 1 ||
-         scenario.operator_every + scenario.drain_every + scenario.tree_snapshot_every > 0s;
-}
-
-// Slow machines, short timeouts, skipped time, and changes of keys or servers outlast the faults.
-bool is_never_calm(const Scenario& scenario) {
-  const ClusterShape& shape = scenario.cluster;
-  const auto is_open_loop = [](const Workload& load) { return load.rate > 0; };
-  const bool is_far = shape.network && *shape.network != *parse_network("data-centre");
-  return shape.processor_slowdown > 0 || std::ranges::any_of(scenario.workload, is_open_loop) ||
-         is_far || shape.operation_limit < 100 * (shape.latency_max + shape.site_latency) ||
-         shape.successors > 0 || shape.security == Security::kMoved ||
-         scenario.guarding.change_every > 0s || scenario.aging.files > 0;
-}
 
 bool can_destroy_bytes(FaultKind kind) {
   using enum FaultKind;
@@ -55,37 +39,31 @@ Instant calm_from(const Scenario& scenario) {
   return undisturbed ? Instant() : Instant(scenario.faults_until + kFaultAftermath);
 }
 
-ErrorJudge::ErrorJudge(const Scenario& scenario, const RunClock& clock, Violations& violations)
-    : scenario_(scenario), clock_(clock), violations_(violations) {
+ErrorJudge::ErrorJudge(const Scenario& scenario, const RunClock& clock, Violations& violations,
+                       UsabilityWatch* usability)
+    : scenario_(scenario), clock_(clock), violations_(violations), usability_(usability) {
   const ClusterShape& shape = scenario.cluster;
   const Instant formed((shape.newcomers > 0 ? shape.newcomers_at : 0s) + kServersJoinWithin);
-  causes_ = {{kOutageCodes, formed}, {Code::kPrecondition, formed}};
-  if (has_interrupting_operators(scenario))
-    causes_.push_back({kOutageCodes, Instant(scenario.faults_until + kFaultAftermath)});
-  // The operator of the master key spoils its files for as long as the readers work.
-  if (scenario.reading.encrypted)
-    causes_.push_back({kOutageCodes, Instant(scenario.reading.until + kFaultAftermath)});
-  if (is_never_calm(scenario) || !scenario.expect.durable) allow(kOutageCodes);
-  if (!scenario.expect.durable) allow({Code::kCorrupt, Code::kNotFound});
-  if (shape.session_silence < ClusterShape().session_silence) allow(Code::kUnknown);
-  if (shape.version || shape.older_build || shape.groups.upgrade_at) allow(Code::kUnsupported);
-  if (scenario.aging.full_in > 0 || shape.uneven_disks) allow(Code::kNoSpace);
+  causes_ = {{Code::kPrecondition, formed}};
+  if (!scenario.expect.durable) causes_.push_back({{Code::kCorrupt, Code::kNotFound}});
 }
 
-void ErrorJudge::allow(ExpectedCodes codes) { causes_.push_back({codes}); }
-
 std::function<void()> ErrorJudge::note_fault(FaultKind kind) {
+  if (usability_ != nullptr) usability_->look();
   const Instant healed(scenario_.faults_until);
-  Cause cause{kOutageCodes, now() < healed ? healed + kFaultAftermath : kNever};
-  if (kind == FaultKind::kDiskFull) cause.codes.add(Code::kNoSpace);
+  Cause cause{{}, now() < healed ? healed + kFaultAftermath : kNever};
   if (can_destroy_bytes(kind) && !scenario_.within_budget) cause.codes.add(Code::kCorrupt);
   // A chunk server that is kept from joining, or that lost its disk, does not count.
   if (now() < causes_.front().until || kind == FaultKind::kLostDisk)
     cause.codes.add(Code::kPrecondition);
   causes_.push_back(cause);
-  // Damage outlasts its fault, and an old build stays away until the faults end.
-  if (can_destroy_bytes(kind) || changes_build(kind)) return [] {};
-  return [this, index = causes_.size() - 1] { causes_[index].until = now() + kFaultAftermath; };
+  faults_.emplace_back(now(), kNever);
+  return [this, kind, cause = causes_.size() - 1, fault = faults_.size() - 1] {
+    if (usability_ != nullptr) usability_->look();
+    faults_[fault].second = now();
+    // Damage outlasts its fault.
+    if (!can_destroy_bytes(kind)) causes_[cause].until = now() + kFaultAftermath;
+  };
 }
 
 std::function<void()> ErrorJudge::note_full_server() {
@@ -93,13 +71,37 @@ std::function<void()> ErrorJudge::note_full_server() {
   return [this, index = causes_.size() - 1] { causes_[index].until = now(); };
 }
 
-bool ErrorJudge::judge(std::string_view step, Instant began, const Error& error,
-                       ExpectedCodes expected) {
-  if (expected.has(error.code)) return true;
+bool ErrorJudge::is_outage_explained(Instant began, Needs needs) {
+  PromiseRule rule(usability_->look());
+  const Promise& promise = rule.promise(usability_->running_machine(), needs, began, now());
+  return !promise.broken_need.empty() ||
+         (needs.reads && !usability_->can_read_all_without(promise.lost_servers));
+}
+
+bool ErrorJudge::is_explained(Instant began, const Error& error, Needs needs) {
+  if (!can_come_from_fault(error)) return false;
   const auto explains = [&](const Cause& cause) {
     return began < cause.until && cause.codes.has(error.code);
   };
-  if (can_come_from_fault(error) && std::ranges::any_of(causes_, explains)) {
+  if (std::ranges::any_of(causes_, explains)) return true;
+  if (kOutageCodes.has(error.code))
+    return usability_ == nullptr || is_outage_explained(began, needs);
+  if (!error.is(Code::kNoSpace) && !error.is(Code::kUnsupported)) return false;
+  if (usability_ == nullptr) {
+    const ClusterShape& shape = scenario_.cluster;
+    return error.is(Code::kNoSpace) || shape.version || shape.older_build ||
+           shape.groups.upgrade_at;
+  }
+  const Conditions worst = PromiseRule(usability_->look()).conditions(began, now());
+  if (error.is(Code::kUnsupported)) return worst.has_old_version;
+  return std::ranges::any_of(worst.machines,
+                             [](Hindrances all) { return all.any_of({Hindrance::kNoRoom}); });
+}
+
+bool ErrorJudge::judge(std::string_view step, Instant began, const Error& error,
+                       ExpectedCodes expected, Needs needs) {
+  if (expected.has(error.code)) return true;
+  if (is_explained(began, error, needs)) {
     ++explained_;
     return true;
   }
@@ -108,9 +110,21 @@ bool ErrorJudge::judge(std::string_view step, Instant began, const Error& error,
   return false;
 }
 
-void ErrorJudge::judge_outage(std::string_view step, Instant began, const Error& error) {
+void ErrorJudge::judge_outage(std::string_view step, Instant began, const Error& error,
+                              Needs needs) {
   if (error.is(ErrorReason::kChangedMeanwhile) || error.is(ErrorReason::kQuota)) return;
-  if (kOutageCodes.has(error.code) || error.is(Code::kNoSpace)) judge(step, began, error);
+  if (kOutageCodes.has(error.code) || error.is(Code::kNoSpace))
+    judge(step, began, error, {}, needs);
+}
+
+void ErrorJudge::judge_durations(const std::vector<Sample>& operations) {
+  if (usability_ != nullptr)
+    promised_ = check_promised_operations(usability_->look(), operations, faults_, violations_);
+}
+
+void ErrorJudge::count(Tally& tally) const {
+  tally["errors_explained"] = explained_;
+  for (const auto& [figure, count] : promised_) tally[figure] = count;
 }
 
 Task<> ErrorJudge::insist(Env& env, const char* step, std::function<Task<Result<void>>()> attempt) {

@@ -27,7 +27,8 @@ void OperationLog::end(size_t number, Sample::End how, std::string answer) {
 }
 
 void OperationLog::end(size_t number, const Error& error) {
-  errors_.judge_outage(entries_.at(number).text, entries_.at(number).sample.began, error);
+  const Entry& entry = entries_.at(number);
+  errors_.judge_outage(entry.text, entry.sample.began, error, needs_of(entry.sample.kind));
   const auto failed = error.is(Code::kUnknown) ? Sample::End::kUnknown : Sample::End::kRefused;
   end(number, is_right_answer(error.code) ? Sample::End::kDeclined : failed,
       std::string(code_name(error.code)));

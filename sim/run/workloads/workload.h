@@ -19,6 +19,7 @@
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/cluster_sampler.h"
+#include "sim/run/cluster/usability_watch.h"
 #include "sim/run/faults/injector.h"
 #include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/error_judge.h"
@@ -36,6 +37,7 @@ struct Simulation {
   CensusTaker& census;
   ClusterSampler& lookout;
   Injector& injector;
+  UsabilityWatch& usability;
 };
 
 // The parts of a run that every workload can use. Outlives the workloads.

@@ -29,17 +29,18 @@ const std::vector<WorkloadKind>& workload_kinds() {
 
 Workloads::Workloads(const Scenario& scenario, Machines& machines, Violations& violations,
                      const Simulation* simulation)
-    : errors_(scenario, machines, violations),
+    : errors_(scenario, machines, violations,
+              simulation == nullptr ? nullptr : &simulation->usability),
       operations_(machines, errors_),
       step_queue_(scenario, machines, violations),
       context_{scenario, machines, violations, operations_, errors_, simulation, &step_queue_} {
   if (simulation != nullptr) {
-    simulation->injector.on_fault(
-        [this](const Fault& fault, const Host*, bool) { return errors_.note_fault(fault.kind); });
+    simulation->injector.on_fault([this](const Fault& fault, const Host*, bool lasts) {
+      auto end = errors_.note_fault(fault.kind);
+      if (!lasts) end();
+      return end;
+    });
   } else {
-    // A real machine may be slow or full at any time.
-    errors_.allow(kOutageCodes);
-    errors_.allow(Code::kNoSpace);
     for (const Fault& fault : timed_faults(scenario)) errors_.note_fault(fault.kind);
   }
   for (const WorkloadKind& kind : workload_kinds())
@@ -111,6 +112,7 @@ void Workloads::find_violations(const RunEvidence& evidence) {
   for (const Entry& entry : entries_) entry.run->find_violations(evidence);
   const Expectation& expect = context_.scenario.expect;
   const std::vector<Sample> all = samples();
+  errors_.judge_durations(all);
   if (has_stopped_ && cut_short_ == kNever)
     check_operations(all, expect.operations_min, context_.violations);
   if (expect.write_gap_max)
@@ -124,7 +126,7 @@ void Workloads::count(Tally& tally) const {
     for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);
   for (const Entry& entry : entries_) entry.run->count(tally);
   const std::vector<Sample> all = samples();
-  tally["errors_explained"] = errors_.explained();
+  errors_.count(tally);
   tally["client_operations"] = all.size();
   tally["client_operations.done"] =
       static_cast<uint64_t>(std::ranges::count(all, Sample::End::kDone, &Sample::end));

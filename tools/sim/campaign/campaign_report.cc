@@ -15,6 +15,7 @@
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/sim/failures/failure.h"
 #include "tools/sim/failures/shrinking.h"
+#include "tools/sim/run_report.h"
 
 namespace dogfs::tool {
 namespace {
@@ -141,6 +142,7 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
   const size_t gaps =
       terms.scenario.empty() && missing == 0 ? report_gaps(output, ledger.totals()) : 0;
   const bool ok = failed + missing + gaps + bounds.size() == 0;
+  const auto shares = sim::promised_shares(ledger.totals().figures);
   output.object({{"type", "campaign"},
                  {"ok", ok},
                  {"seeds", ledger.seeds().size()},
@@ -149,12 +151,14 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
                  {"missing", missing},
                  {"failing_gaps", gaps},
                  {"builds", builds.size()},
+                 {"judged_percent", shares_json(shares.value_or(sim::PromisedShares()))},
                  {"notes", ledger.totals().notes},
                  {"out_of_bounds", bounds}});
   if (!groups.empty()) output.line("");
   for (const std::string& line : bounds) output.line(line);
   for (const auto& [note, seeds] : ledger.totals().notes)
     output.line(fmt::format("note: {} in {}", note, counted(seeds, "passing seed")));
+  if (shares) output.line(shares->text());
   if (builds.size() > 1)
     output.line(fmt::format("The seeds ran on {} different builds.", builds.size()));
   output.line(fmt::format("seeds {}: {} passed, {} failed{}{}", fmt::join(ranges, ", "),

@@ -2,6 +2,7 @@
 
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
+#include "sim/run/cluster/usability_watch.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/run/workloads/programs/program.h"
@@ -97,7 +98,8 @@ RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOp
   DrillFixture fixture(seed, scenario.cluster, options, tuning);
   for (const auto& [from, to] : published) fixture.world().fabric().forward(from, to);
   CensusTaker census(fixture.cluster(), fixture.watch(), fixture.violations());
-  ErrorJudge errors(scenario, fixture.cluster(), fixture.violations());
+  UsabilityWatch usability(fixture.cluster(), fixture.watch(), census);
+  ErrorJudge errors(scenario, fixture.cluster(), fixture.violations(), &usability);
   OperationLog operations(fixture.cluster(), errors);
   const RunContext run{scenario, fixture.cluster(), fixture.violations(), operations, errors};
   fixture.cluster().start();

@@ -86,7 +86,8 @@ Load::Load(const RunContext& run) : run_(run), machines_(run.machines), scenario
   if (run.simulation != nullptr)
     record_.on_done = [&run](const Operation& done) { run.simulation->census.acknowledged(done); };
   record_.on_error = [&run](const Operation& failed, const Error& error) {
-    run.errors.judge_outage(act_name(failed.act), failed.began, error);
+    const std::string_view act = act_name(failed.act);
+    run.errors.judge_outage(act, failed.began, error, needs_of(act));
   };
 }
 

@@ -98,7 +98,8 @@ Task<const JournalStep*> Actor::perform(JournalStep planned) {
   journal.end(step, workspaces_.now(), workspaces_.inventory_of(*workspace_));
   if (step.failure && !step.failure->is(ErrorReason::kChangedMeanwhile) &&
       !is_put_during_encryption_change(journal, step))
-    workspaces_.errors.judge(text, step.began, *step.failure, kModelledRefusals);
+    workspaces_.errors.judge(text, step.began, *step.failure, kModelledRefusals,
+                             {.gateway = sample_kind(step).starts_with("s3_")});
   in_outage_ = step.ending >= StepOutcome::kFailed;
   env_.log().info("{}, in {} ms", describe(step), to_ms(step.ended - step.began));
   co_return &step;

@@ -137,6 +137,11 @@ MountLoad::MountLoad(const RunContext& run)
           Keyring::credentials_of(is_users_mount(number) ? kMountUser : kSharingUser));
   }
   running_.insert(hosts_.begin(), hosts_.end());
+  if (run.simulation != nullptr) {
+    run.simulation->usability.set_patience(gateway_, load_.timeout);
+    for (const std::string& host : hosts_)
+      run.simulation->usability.set_patience(host, load_.timeout);
+  }
   machines_.add_checker(kMountChecker, [this](Env& env) { return checker_main(env); });
 }
 

@@ -67,7 +67,7 @@ NameTestDirectory& MountRecord::current_name_directory() {
 }
 
 void MountRecord::check_program_outcome(std::string_view program, Instant began,
-                                        const mount::ErrnoResult<>& outcome) {
+                                        const mount::ErrnoResult<>& outcome, Needs needs) {
   ++tally[outcome ? "mount_programs" : "mount_programs_failed"];
   if (outcome) return;
   const int error = outcome.error();
@@ -75,8 +75,8 @@ void MountRecord::check_program_outcome(std::string_view program, Instant began,
   const Code code = is_outage         ? Code::kUnavailable
                     : error == ENOSPC ? Code::kNoSpace
                                       : Code::kInvalid;
-  if (errors->judge(program, began, {code, fmt::format("errno {}", error)}) && is_outage &&
-      began >= fault_free_from_)
+  if (errors->judge(program, began, {code, fmt::format("errno {}", error)}, {}, needs) &&
+      is_outage && began >= fault_free_from_)
     violations.add(Oracle::kPosixModel, "{}, from {} on, failed with errno {} in a sound cluster",
                    program, in_seconds(began), error);
 }

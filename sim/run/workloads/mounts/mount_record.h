@@ -129,7 +129,7 @@ class MountRecord {
   // Checks a program's result. The ErrorJudge must explain an error, and outages end with the
   // faults.
   void check_program_outcome(std::string_view program, Instant began,
-                             const mount::ErrnoResult<>& outcome);
+                             const mount::ErrnoResult<>& outcome, Needs needs = {});
   // Checks the history of every file against its model.
   void find_violations();
 

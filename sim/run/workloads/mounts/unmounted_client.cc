@@ -65,7 +65,7 @@ Task<> UnmountedClient::visit() {
   may_fail_ = false;
   const Instant began = record_.now();
   const auto outcome = co_await (this->*run)();
-  if (!may_fail_) record_.check_program_outcome(name, began, outcome);
+  if (!may_fail_) record_.check_program_outcome(name, began, outcome, {.gateway = uses_s3_});
 }
 
 std::unexpected<int> UnmountedClient::failure(const Error& error) const {

@@ -46,7 +46,7 @@ Task<Result<model::Answer>> NativeCommands::perform(std::string bucket, model::R
   const Instant began = errors_ == nullptr ? Instant() : errors_->now();
   const auto done = co_await call('/' + bucket, std::move(request), std::move(bytes), answer);
   if (!done && errors_ != nullptr)
-    errors_->judge_outage("a command on a bucket", began, done.error());
+    errors_->judge_outage("a command on a bucket", began, done.error(), {});
   // Removing a missing tree counts as done. Other errors count as unknown: a part may be gone.
   if (done || (of_tree && done.error().is(Code::kNotFound))) co_return answer;
   if (of_tree) co_return model::Answer{.text = done.error().message};

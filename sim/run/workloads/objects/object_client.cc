@@ -121,11 +121,14 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Re
       rest ? to_rest(context, request, step.bytes) : to_s3(context, step.requests, step.bytes);
   const Instant began = clock_.now();
   const auto answer = co_await gateway_.ask(std::move(sent), key, step.pause);
+  // The request needs its connection, which has been idle since the last answer.
+  const Instant needed_from = answer ? began : answered_.value_or(began);
+  answered_ = answer ? std::optional(clock_.now()) : std::nullopt;
   // A gateway may give up on a client that stops in the middle of a request.
   if (const auto failure = answer ? failure_behind(*answer) : answer.error();
       failure && errors_ != nullptr)
-    errors_->judge(describe(request), began, *failure,
-                   step.pause > 0s ? kOutageCodes : ExpectedCodes());
+    errors_->judge(describe(request), needed_from, *failure,
+                   step.pause > 0s ? kOutageCodes : ExpectedCodes(), kThroughGateway);
   if (!answer && answer.error().is(Code::kUnavailable)) co_return fail(answer.error());
   if (!answer) co_return Answers(step.requests.size(), {.text = answer.error().message});
   // The model identifies an object by its ETag, which a range before an unknown end lacks.

@@ -69,6 +69,7 @@ class ObjectClient {
   const uint32_t number_;
   ErrorJudge* const errors_;  // may be null
   model::Answer last_answer_;
+  std::optional<Instant> answered_;  // by the gateway, on the present connection
 };
 
 }  // namespace dogfs::sim

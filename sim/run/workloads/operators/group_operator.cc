@@ -47,7 +47,7 @@ Task<> GroupOperator::move_leadership() {
   acts_();
   const auto moved =
       co_await judged_by(errors_, "a transfer of leadership", admin_.transfer(to.name, false),
-                         {Code::kPrecondition, Code::kNotFound});
+                         {Code::kPrecondition, Code::kNotFound}, kEveryMetadataServer);
   acts_();
   if (!moved) co_return count(moved.error());
   ++counts_.transfers;
@@ -84,8 +84,9 @@ Task<> GroupOperator::make(Change change) {
   env_.log().info("asks to add \"{}\" and to remove \"{}\"",
                   change.add != nullptr ? change.add->name : "", change.remove);
   acts_();
-  const auto begun = co_await judged_by(errors_, "a change of members",
-                                        admin_.change(std::move(asked)), kPathConflicts);
+  const auto begun = co_await judged_by(
+      errors_, "a change of members", admin_.change(std::move(asked)), kPathConflicts,
+      change.add != nullptr ? kEveryMetadataServer : kOnlyMetadata);
   acts_();
   if (begun || begun.error().is(Code::kUnknown)) stepped_(OperatorStep::kMembers);
   if (!begun) {

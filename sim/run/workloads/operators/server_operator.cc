@@ -71,14 +71,14 @@ Task<> ServerOperator::drain_a_disk() {
   const std::string disk = fmt::format("disk-{}", env_.random().between(1, 2));
   if (!co_await judged_by(errors_, "a disk's drain",
                           admin_.change_disk(view->servers.at(0), disk, DiskAction::kEmpty),
-                          kDiskRefusals))
+                          kDiskRefusals, kEveryServer))
     co_return;
   ++counts_.disk_drains;
   stepped_();
   co_await env_.sleep(3s);
   (void)co_await judged_by(errors_, "a disk's drain",
                            admin_.change_disk(view->servers.at(0), disk, DiskAction::kServe),
-                           kDiskRefusals);
+                           kDiskRefusals, kEveryServer);
 }
 
 Task<> ServerOperator::ask() {

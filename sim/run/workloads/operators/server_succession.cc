@@ -60,8 +60,9 @@ class ServerSuccession final : public WorkloadRun {
       nodes::GroupAdmin::Change change{.add = cluster_.advertised_address(*successor),
                                        .remove = old->name()};
       injector_.note_by_hand();
-      const auto begun = co_await errors_.watch(
-          "a replacement", clients.admin.change(std::move(change)), kPathConflicts);
+      const auto begun =
+          co_await errors_.watch("a replacement", clients.admin.change(std::move(change)),
+                                 kPathConflicts, kEveryMetadataServer);
       if (!begun) clients.env.log().info("{} is not replaced yet: {}", old->name(), begun.error());
     }
   }

@@ -367,7 +367,6 @@ Task<> Program::await_calm() {
 Task<> Program::skip_time(Duration time) {
   co_await await_calm();
   env.log().info("{} minutes pass", time / 1min);
-  run.errors.note_fault(FaultKind::kPause)();
   cluster.skip_time(time);
   co_await env.sleep(2500ms);
 }

@@ -254,7 +254,14 @@ class RestoreCheck {
     if (!left) co_return;
     const auto number = &metadata::TreeSnapshot::number;
     const auto undo = std::ranges::find_first_of(undos_, *left, {}, number, number);
-    if (undo == undos_.end()) co_return complain("cannot be undone");
+    if (undo == undos_.end()) {
+      const std::vector<std::string> paths = before_.below(request_.to);
+      const std::string& path = *std::ranges::find_if(paths, has_changed);
+      co_return complain(
+          fmt::format("took {} snapshots and cannot be undone; it changed {} from {} to {}",
+                      undos_.size(), path, before_.find(path)->describe(),
+                      after_.entries.contains(path) ? after_.find(path)->describe() : "nothing"));
+    }
     if (discards_work_ && !undo->name.starts_with("before-restore"))
       complain("leaves its undo to the next mirror");
     co_await program_.compare("in the snapshot before the " + prediction_.text, undone_,

@@ -94,13 +94,10 @@ Task<Result<void>> StepClients::act(Machine& machine, ScenarioStep step, StepRes
     co_return co_await within(env, limit, await_answers(env));
   }
   if (step.kind == StepKind::kAdmin) {
-    // A command may interrupt the service, as a short pause of a server does.
-    const auto interruption_ends = run_.errors.note_fault(FaultKind::kPause);
     if (run_.simulation != nullptr) run_.simulation->injector.note_by_hand();
     auto done = co_await within(env, kStepCommandLimit,
                                 administer(machine.clients, step.target, result.nodes));
     if (run_.simulation != nullptr) run_.simulation->injector.note_by_hand();
-    interruption_ends();
     if (!done && done.error().is(Code::kDeadline)) done.error().code = Code::kUnknown;
     co_return done;
   }

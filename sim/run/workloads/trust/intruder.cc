@@ -144,7 +144,8 @@ void Intruder::record(AccessAttempt access_attempt, const Error* error) {
     expected.add(kPathConflicts);
     // A forbidden request may fail in any way.
     if (scene_.errors != nullptr && access_attempt.entitled)
-      scene_.errors->judge(access_attempt.kind, access_attempt.began, *error, expected);
+      scene_.errors->judge(access_attempt.kind, access_attempt.began, *error, expected,
+                           kEveryServer);
   }
   env_.log().info("{}: {} {}: {}", access_attempt.kind, access_attempt.act, access_attempt.server,
                   error == nullptr ? "served" : access_attempt.said);

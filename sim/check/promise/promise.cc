@@ -1,0 +1,200 @@
+#include "sim/check/promise/promise.h"
+
+#include <algorithm>
+#include <bit>
+#include <optional>
+#include <set>
+
+namespace dogfs::sim {
+namespace {
+
+using Role = UsabilityRecord::Role;
+
+// Judges the needs of one operation under the worst conditions of its span.
+class NeedsCheck {
+ public:
+  NeedsCheck(const UsabilityRecord& record, Conditions worst, Needs needs)
+      : record_(record), worst_(std::move(worst)), needs_(needs) {
+    for (uint32_t id = 1; id < record.machines().size(); ++id)
+      by_role_[record.machines()[id].role].push_back(id);
+  }
+
+  // `meanwhile`: the conditions while the operation ran.
+  Promise of(uint32_t caller, const Conditions& meanwhile) {
+    if (meanwhile.is_forming) return {"the cluster was forming"};
+    if (meanwhile.of(caller).any_but(
+            {Hindrance::kNotStarted, Hindrance::kDown, Hindrance::kHeldUp}))
+      return {"its own machine was hindered"};
+    fronts_ = needs_.gateway ? by_role_[Role::kGateway] : std::vector{caller};
+    for (const uint32_t gateway : needs_.gateway ? fronts_ : std::vector<uint32_t>())
+      if (worst_.of(gateway).any_but({Hindrance::kNotStarted, Hindrance::kHeldUp}) ||
+          meanwhile.of(gateway).any_of({Hindrance::kNotStarted}) || worst_.is_cut(caller, gateway))
+        return {"a gateway was out of reach"};
+    // Another leader would be overloaded as well.
+    for (const uint32_t server : by_role_[Role::kMetadata])
+      if (worst_.of(server).any_of({Hindrance::kOverload}))
+        return {"a metadata server was overloaded"};
+    if (!choose_majorities()) return {"no majority of a metadata group was in reach"};
+    if ((needs_.every_server || is_impatient()) && !is_all_well())
+      return {"it could not wait for a failover, and some server was out of reach"};
+    if (needs_.writes && !can_write()) return {"too few chunk servers with room were in reach"};
+    return needs_.reads ? promise_of_read() : Promise();
+  }
+
+ private:
+  // A machine that was started during the span is down, too.
+  bool runs(uint32_t machine) const {
+    return !worst_.of(machine).any_but(
+        {Hindrance::kNoRoom, Hindrance::kDamage, Hindrance::kHeldUp});
+  }
+  bool is_reached(uint32_t server) const {
+    return runs(server) &&
+           std::ranges::none_of(fronts_, [&](uint32_t one) { return worst_.is_cut(one, server); });
+  }
+  bool is_sound_voter(uint32_t server) const {
+    return !worst_.of(server).any_but({Hindrance::kHeldUp});
+  }
+  bool is_cut_from(uint32_t machine, const auto& others) const {
+    return std::ranges::any_of(others, [&](uint32_t one) { return worst_.is_cut(machine, one); });
+  }
+
+  // One member suffices, since it passes requests on to its leader.
+  bool reaches_any(uint32_t machine, const std::vector<uint32_t>& members) const {
+    return std::ranges::any_of(members, [&](uint32_t one) { return !worst_.is_cut(machine, one); });
+  }
+
+  // Of the connected majorities of these voters, the one that reaches most chunk servers.
+  std::optional<std::vector<uint32_t>> best_majority(const std::vector<uint32_t>& voters) {
+    std::optional<std::vector<uint32_t>> best;
+    ptrdiff_t fewest_cut = PTRDIFF_MAX;
+    for (uint32_t subset = 0; subset < 1U << voters.size(); ++subset) {
+      if (static_cast<size_t>(std::popcount(subset)) != voters.size() / 2 + 1) continue;
+      std::vector<uint32_t> members;
+      for (size_t i = 0; i < voters.size(); ++i)
+        if ((subset >> i & 1) != 0) members.push_back(voters[i]);
+      const auto serves = [&](uint32_t one) {
+        return is_sound_voter(one) && !is_cut_from(one, members);
+      };
+      const auto is_served = [&](uint32_t front) { return reaches_any(front, members); };
+      if (!std::ranges::all_of(members, serves) || !std::ranges::all_of(fronts_, is_served))
+        continue;
+      const ptrdiff_t cut = std::ranges::count_if(
+          by_role_[Role::kChunk], [&](uint32_t server) { return !reaches_any(server, members); });
+      if (cut >= fewest_cut) continue;
+      fewest_cut = cut;
+      best = std::move(members);
+    }
+    return best;
+  }
+
+  // Also finds the chunk servers that reach the caller, those majorities and each other.
+  bool choose_majorities() {
+    std::set<uint32_t> chosen;
+    std::vector<uint32_t> heard = by_role_[Role::kChunk];
+    for (const std::vector<uint32_t>& voters : worst_.voters) {
+      const auto majority = best_majority(voters);
+      if (!majority) return false;
+      chosen.insert(majority->begin(), majority->end());
+      std::erase_if(heard, [&](uint32_t server) { return !reaches_any(server, *majority); });
+    }
+    // The leaders of two groups may have to talk.
+    if (std::ranges::any_of(chosen, [&](uint32_t one) { return is_cut_from(one, chosen); }))
+      return false;
+    for (const uint32_t server : heard)
+      if (is_reached(server) && !is_cut_from(server, usable_)) usable_.push_back(server);
+    return true;
+  }
+
+  bool is_impatient() const {
+    return std::ranges::any_of(fronts_, [this](uint32_t front) {
+      return record_.machines()[front].patience < kPromisedTimeMin;
+    });
+  }
+  // A caller whose own time limit is below T cannot wait for a failover, for the first election of
+  // a new group, or for a mount's lease.
+  bool is_all_well() {
+    const auto is_well = [this](uint32_t machine) {
+      return !worst_.of(machine).any_but({Hindrance::kNotStarted}) &&
+             !is_cut_from(machine, by_role_[Role::kMetadata]);
+    };
+    const auto serves = [&](uint32_t server) {
+      return is_well(server) && !is_cut_from(server, fronts_);
+    };
+    return !worst_.changes_groups && std::ranges::all_of(by_role_[Role::kMetadata], serves) &&
+           std::ranges::all_of(by_role_[Role::kMount], is_well) &&
+           ((!needs_.reads && !needs_.writes) || lost_servers().empty());
+  }
+
+  bool can_write() {
+    const auto lacks_room = [this](uint32_t one) {
+      return worst_.of(one).any_of({Hindrance::kNoRoom});
+    };
+    const bool any_is_full = std::ranges::any_of(by_role_[Role::kChunk], lacks_room);
+    return std::ssize(usable_) - std::ranges::count_if(usable_, lacks_room) >=
+           (any_is_full ? worst_.write_servers : worst_.stand_in_servers);
+  }
+
+  std::vector<uint32_t> lost_servers() {
+    std::vector<uint32_t> lost = by_role_[Role::kChunk];
+    std::erase_if(lost, [this](uint32_t server) {
+      return std::ranges::binary_search(usable_, server) ||
+             (worst_.of(server).any_of({Hindrance::kNotStarted}) &&
+              !worst_.of(server).any_but({Hindrance::kNotStarted}));
+    });
+    return lost;
+  }
+
+  Promise promise_of_read() {
+    Promise promise{.broken_need = {}, .lost_servers = lost_servers()};
+    const auto damaged = std::ranges::count_if(
+        usable_, [this](uint32_t one) { return worst_.of(one).any_of({Hindrance::kDamage}); });
+    promise.depends_on_blocks = std::ssize(promise.lost_servers) + damaged > worst_.spare_servers;
+    return promise;
+  }
+
+  const UsabilityRecord& record_;
+  const Conditions worst_;
+  const Needs needs_;
+  std::map<Role, std::vector<uint32_t>> by_role_;
+  std::vector<uint32_t> fronts_;  // the machines that ask the servers
+  std::vector<uint32_t> usable_;  // chunk servers, in order
+};
+
+}  // namespace
+
+Needs needs_of(std::string_view kind) {
+  constexpr std::string_view kKindsOfMetadata[] = {"stat",      "list", "mkdir",         "remove",
+                                                   "set_quota", "use",  "set_attributes"};
+  if (std::ranges::count(kKindsOfMetadata, kind) > 0) return kOnlyMetadata;
+  return {.reads = kind != "put",
+          .writes = kind != "get" && kind != "s3_get" && kind != "open_read",
+          .gateway = kind.starts_with("s3_")};
+}
+
+UsabilityRecord::Range PromiseRule::span(Instant began, Instant ended) const {
+  return record_.range(began - settling_time(record_.at(began).round_trip), ended);
+}
+
+Conditions PromiseRule::conditions(Instant began, Instant ended) const {
+  return record_.worst(span(began, ended));
+}
+
+const Promise& PromiseRule::promise(uint32_t caller, Needs needs, Instant began, Instant ended) {
+  const UsabilityRecord::Range whole = span(began, ended);
+  const UsabilityRecord::Range own = record_.range(began, ended);
+  const auto [place, is_new] = known_.try_emplace({caller, needs, whole, own.first});
+  if (is_new)
+    place->second = NeedsCheck(record_, record_.worst(whole), needs).of(caller, record_.worst(own));
+  return place->second;
+}
+
+Duration PromiseRule::time_limit(uint32_t caller, Instant began, Instant ended) const {
+  Duration bytes_time{};
+  for (uint32_t id = 1; id < record_.machines().size(); ++id)
+    if (const Role role = record_.machines()[id].role;
+        id == caller || (role != Role::kClient && role != Role::kMount))
+      bytes_time = std::max(bytes_time, record_.busy_time(id, began, ended));
+  return promised_time(record_.at(began).round_trip) + bytes_time;
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,77 @@
+#include "sim/check/promise/usability_record.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace dogfs::sim {
+namespace {
+
+template <class Item>
+void unite_sorted(std::vector<Item>& into, const std::vector<Item>& more) {
+  if (into == more) return;
+  std::vector<Item> both;
+  std::ranges::set_union(into, more, std::back_inserter(both));
+  into = std::move(both);
+}
+
+}  // namespace
+
+bool Conditions::is_cut(uint32_t one, uint32_t other) const {
+  return std::ranges::binary_search(cut, Pair(std::min(one, other), std::max(one, other)));
+}
+
+void Conditions::worsen(const Conditions& other) {
+  machines.resize(std::max(machines.size(), other.machines.size()), {Hindrance::kNotStarted});
+  for (uint32_t id = 0; id < machines.size(); ++id) machines[id].add(other.of(id));
+  unite_sorted(cut, other.cut);
+  unite_sorted(voters, other.voters);
+  round_trip = std::max(round_trip, other.round_trip);
+  write_servers = std::max(write_servers, other.write_servers);
+  stand_in_servers = std::max(stand_in_servers, other.stand_in_servers);
+  spare_servers = std::min(spare_servers, other.spare_servers);
+  is_forming = is_forming || other.is_forming;
+  changes_groups = changes_groups || other.changes_groups;
+  has_old_version = has_old_version || other.has_old_version;
+}
+
+uint32_t UsabilityRecord::id_of(std::string_view name) const {
+  const auto found = std::ranges::find(machines_, name, &Machine::name);
+  return found == machines_.end() ? 0 : static_cast<uint32_t>(found - machines_.begin());
+}
+
+void UsabilityRecord::note(Instant now, const Conditions& conditions) {
+  const Instant last = periods_.empty() ? now : std::exchange(periods_.back().until, now);
+  if (periods_.empty() || periods_.back().conditions != conditions)
+    periods_.push_back({last, now, conditions});
+}
+
+void UsabilityRecord::note_busy_link(uint32_t machine, Instant now, Duration time) {
+  if (machine >= busy_.size()) busy_.resize(machine + 1);
+  std::vector<BusyUntil>& busy = busy_[machine];
+  busy.push_back({now, time + (busy.empty() ? Duration() : busy.back().total)});
+}
+
+UsabilityRecord::Range UsabilityRecord::range(Instant from, Instant until) const {
+  const auto index = [this](auto place) { return static_cast<size_t>(place - periods_.begin()); };
+  const size_t first = std::min(index(std::ranges::lower_bound(periods_, from, {}, &Period::until)),
+                                periods_.size() - 1);
+  const size_t end = index(std::ranges::upper_bound(periods_, until, {}, &Period::from));
+  return {first, std::max(first + 1, end)};
+}
+
+Conditions UsabilityRecord::worst(Range range) const {
+  Conditions worst = periods_[range.first].conditions;
+  for (size_t i = range.first + 1; i < range.second; ++i) worst.worsen(periods_[i].conditions);
+  return worst;
+}
+
+Duration UsabilityRecord::busy_time(uint32_t machine, Instant from, Instant until) const {
+  if (machine >= busy_.size()) return {};
+  const auto total_at = [&busy = busy_[machine]](Instant when) {
+    const auto later = std::ranges::upper_bound(busy, when, {}, &BusyUntil::when);
+    return later == busy.begin() ? Duration() : std::prev(later)->total;
+  };
+  return total_at(until) - total_at(from);
+}
+
+}  // namespace dogfs::sim

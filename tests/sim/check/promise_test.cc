@@ -1,0 +1,149 @@
+// Promise P8 on forged records: who is excused by which fault, and how long an operation may take.
+#include "sim/check/promise/promise.h"
+
+#include <functional>
+
+#include "sim/check/promise/promised_operations.h"
+
+#include "tests/sim/check/sole_report.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Three metadata servers, six chunk servers with rs-4-2, two clients and a gateway.
+struct ForgedWorld {
+  static constexpr uint32_t kChunk = 4, kClient = 10, kOtherClient = 11, kGateway = 12;
+
+  ForgedWorld() {
+    using Role = UsabilityRecord::Role;
+    for (int i = 1; i <= 3; ++i) record.add({fmt::format("meta-{}", i), Role::kMetadata, 10s});
+    for (int i = 1; i <= 6; ++i) record.add({fmt::format("chunk-{}", i), Role::kChunk, 10s});
+    for (int i = 1; i <= 2; ++i) record.add({fmt::format("client-{}", i), Role::kClient, 10s});
+    record.add({"gateway", Role::kGateway, 10s});
+    sound.machines.resize(record.machines().size());
+    record.note(Instant(0s), sound);
+  }
+
+  // From 20 s to 60 s the world is changed.
+  void suffer(const std::function<void(Conditions&)>& change) {
+    Conditions changed = sound;
+    change(changed);
+    record.note(Instant(20s), sound);
+    record.note(Instant(20s + 1ms), changed);
+    record.note(Instant(60s), changed);
+    record.note(Instant(60s + 1ms), sound);
+    record.note(Instant(100s), sound);
+  }
+  void hinder(const std::vector<uint32_t>& machines, Hindrance how = Hindrance::kDown) {
+    suffer([&](Conditions& world) {
+      for (const uint32_t machine : machines) world.machines[machine].add(how);
+    });
+  }
+  Promise promise(Needs needs, Duration began = 30s, uint32_t caller = kClient) const {
+    return PromiseRule(record).promise(caller, needs, Instant(began), Instant(began + 1s));
+  }
+  bool promises(std::string_view kind, Duration began = 30s) const {
+    return promise(needs_of(kind), began).holds();
+  }
+
+  UsabilityRecord record;
+  Conditions sound{.machines = {},
+                   .cut = {},
+                   .voters = {{1, 2, 3}},
+                   .write_servers = 5,
+                   .stand_in_servers = 4,
+                   .spare_servers = 1};
+};
+
+TEST_CASE_FIXTURE(ForgedWorld,
+                  "a minority of metadata servers and one chunk server excuse nobody") {
+  hinder({1, kChunk});
+  for (const char* kind : {"stat", "put", "get", "append", "s3_put"}) CHECK(promises(kind));
+  CHECK_FALSE(promise(kEveryMetadataServer).holds());
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "a lost majority excuses only the operations near it") {
+  hinder({1, 2});
+  CHECK(promises("stat", 18s));
+  CHECK_FALSE(promises("stat", 19500ms));
+  CHECK_FALSE(promises("stat", 60500ms));
+  CHECK(promises("stat", 62s));
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "lost chunk servers excuse only the operations that need them") {
+  SUBCASE("two leave stand-ins, and some blocks") {
+    hinder({kChunk, kChunk + 1});
+    CHECK(promises("put"));
+    CHECK(promise(needs_of("get")).depends_on_blocks);
+    CHECK_EQ(promise(needs_of("get")).lost_servers, std::vector{kChunk, kChunk + 1});
+  }
+  SUBCASE("full servers have no stand-ins, and can be read") {
+    hinder({kChunk, kChunk + 1}, Hindrance::kNoRoom);
+    CHECK_FALSE(promises("put"));
+    CHECK(promises("get"));
+  }
+  SUBCASE("three stop the writers") {
+    hinder({kChunk, kChunk + 1, kChunk + 2});
+    CHECK_FALSE(promises("put"));
+  }
+  CHECK(promises("mkdir"));
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "a cut excuses only the client that it cuts off") {
+  SUBCASE("from all metadata servers") {
+    suffer([](Conditions& world) { world.cut = {{1, kClient}, {2, kClient}, {3, kClient}}; });
+    CHECK_FALSE(promises("stat"));
+    CHECK(promises("s3_get"));
+  }
+  SUBCASE("from all but a relay") {
+    suffer([](Conditions& world) { world.cut = {{1, kClient}, {2, kClient}}; });
+    CHECK(promises("stat"));
+  }
+  SUBCASE("from its gateway") {
+    suffer([](Conditions& world) { world.cut = {{kClient, kGateway}}; });
+    CHECK_FALSE(promises("s3_get"));
+    CHECK(promises("get"));
+  }
+  CHECK(promise(kThroughGateway, 30s, kOtherClient).holds());
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "voters that do not reach each other are no majority") {
+  suffer([](Conditions& world) {
+    world.machines[3].add(Hindrance::kDisk);
+    world.cut = {{1, 2}};
+  });
+  CHECK_FALSE(promises("stat"));
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "a client with a short time limit is judged while all is well") {
+  record.set_patience(kClient, 1s);
+  hinder({1});
+  CHECK(promises("put", 10s));
+  CHECK_FALSE(promises("put"));
+  CHECK(promise({}, 30s, kOtherClient).holds());
+}
+
+TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time of its bytes") {
+  sound.round_trip = 100ms;
+  record.note(Instant(1ms), sound);
+  hinder({1, 2});
+  record.note_busy_link(kClient, Instant(72s), 2s);
+  Violations violations;
+  const auto judge = [&](Duration began, Duration took) {
+    const Sample put{"client-1", "put", Instant(began), Instant(began + took)};
+    return check_promised_operations(record, {put}, {{Instant(20s), Instant(60s)}}, violations);
+  };
+  CHECK_EQ(promised_shares(judge(5s, 9600ms))->of_all, 100);
+  CHECK_EQ(promised_shares(judge(70s, 11600ms))->during_faults, 0);
+  const Tally excused = judge(30s, 20s);
+  CHECK_EQ(excused.at("promise.judged"), 0);
+  CHECK_EQ(excused.at("promise.operations_in_faults"), 1);
+  CHECK(violations.empty());
+  judge(5s, 9601ms);
+  check_sole_report(violations, Oracle::kLiveness, "put of client-1, begun at 5000 ms, took 9601");
+}
+
+}  // namespace
+}  // namespace dogfs::sim
