@@ -244,24 +244,19 @@ class RestoreCheck {
 
   // However often the restore was repeated, the oldest of its snapshots has the state before it.
   Task<> check_undo() {
+    // The model leaves derived rights open, so this takes the tree that was found.
     const auto has_changed = [this](const std::string& path) {
-      return !after_.entries.contains(path) ||
-             after_.find(path)->describe() != before_.find(path)->describe();
+      const ProgramEntry* found = program_.tree.find(path);
+      return found == nullptr || found->describe() != before_.find(path)->describe();
     };
-    if (!request_.saves_target || std::ranges::none_of(before_.below(request_.to), has_changed))
-      co_return;
+    const std::vector<std::string> paths = before_.below(request_.to);
+    const auto changed = std::ranges::find_if(paths, has_changed);
+    if (!request_.saves_target || changed == paths.end()) co_return;
     const auto left = co_await nodes::list_tree_snapshots(program_.client);
     if (!left) co_return;
     const auto number = &metadata::TreeSnapshot::number;
     const auto undo = std::ranges::find_first_of(undos_, *left, {}, number, number);
-    if (undo == undos_.end()) {
-      const std::vector<std::string> paths = before_.below(request_.to);
-      const std::string& path = *std::ranges::find_if(paths, has_changed);
-      co_return complain(
-          fmt::format("took {} snapshots and cannot be undone; it changed {} from {} to {}",
-                      undos_.size(), path, before_.find(path)->describe(),
-                      after_.entries.contains(path) ? after_.find(path)->describe() : "nothing"));
-    }
+    if (undo == undos_.end()) co_return complain("changes " + *changed + ", and cannot be undone");
     if (discards_work_ && !undo->name.starts_with("before-restore"))
       complain("leaves its undo to the next mirror");
     co_await program_.compare("in the snapshot before the " + prediction_.text, undone_,
