@@ -29,8 +29,12 @@ class TreeSteps {
     const auto done = co_await take_directory(from, std::move(to));
     if (done) co_return last_;
     if (!last_.position) co_return fail(done.error());
-    co_return fail(Code::kUnknown, done.error(), "only a part of {} is done: {}",
-                   metadata::shown(from), done.error().message);
+    Error cause = done.error();
+    const bool is_conflict =
+        cause.is(Code::kPrecondition) || cause.is(Code::kExists) || cause.is(Code::kNotFound);
+    if (is_conflict && cause.is(ErrorReason::kNone)) cause.reason = ErrorReason::kChangedMeanwhile;
+    co_return fail(Code::kUnknown, cause, "only a part of {} is done: {}", metadata::shown(from),
+                   cause.message);
   }
 
  private:
