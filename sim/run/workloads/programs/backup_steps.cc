@@ -419,6 +419,8 @@ class BackupSteps final : public StepFamily {
     DrawnPrune drawn = co_await draw_prune();
     Prediction prediction{drawn.text};
     const CommandFaults faults = generate_faults(prediction);
+    const auto named = fmt::format("backups/{:010}", drawn.options.remove.value_or(0));
+    prediction.may_fail_if(site_.bucket.unlisted_key.contains(named), Code::kNotFound);
     co_await program_.attempt(prediction, send_prune(drawn, faults));
     co_await check_store();
     co_await judge_prune(std::move(drawn));
