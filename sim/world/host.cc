@@ -78,9 +78,12 @@ bool Host::holds_up(std::string_view point) {
 }
 
 bool Host::is_held_up() const {
-  return std::ranges::any_of(hold_ups_, [this](const auto& named) {
-    return named.second.met && world_.now() < named.second.until;
-  });
+  return world_.now() < held_up_until_ ||
+         std::ranges::any_of(
+             hold_ups_,
+             [this](const auto& named) {
+               return named.second.met && world_.now() < named.second.until;
+             });
 }
 
 uint64_t Host::hold_ups_met(std::string_view point) const {

@@ -77,6 +77,8 @@ class Host {
   bool holds_up(std::string_view point);
   // Whether some task waits at such a point now.
   bool is_held_up() const;
+  // A task waits at a point that has fired by chance, for a second at most.
+  void note_short_hold_up() { held_up_until_ = world_.now() + 1s; }
   // How many of those times some task has come to the point.
   uint64_t hold_ups_met(std::string_view point) const;
   // The processor is so many times slower, also for later processes; 1 ends that. A processor that
@@ -130,6 +132,7 @@ class Host {
   uint64_t processor_factor_ = 1;
   Duration wall_offset_{};
   std::map<std::string, HoldUp, std::less<>> hold_ups_;
+  Instant held_up_until_{};
   uint64_t wrong_wall_readings_ = 0;
   std::unique_ptr<DiskImage> disk_image_;
   std::unique_ptr<DiskImage> mount_point_;           // while the disk is not mounted

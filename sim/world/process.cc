@@ -99,7 +99,10 @@ class Process::ArmedBuggify final : public Buggify {
   bool fires(std::string_view point) override {
     if (host_.holds_up(point)) return true;
     if (!host_.options().buggify) return false;
-    return random_.chance(1, 20) && host_.random("buggify-armed").fork(point).chance(1, 4);
+    if (!random_.chance(1, 20) || !host_.random("buggify-armed").fork(point).chance(1, 4))
+      return false;
+    if (point.contains("held up")) host_.note_short_hold_up();
+    return true;
   }
 
  private:

@@ -21,23 +21,21 @@ class NeedsCheck {
 
   // `meanwhile`: the conditions while the operation ran.
   Promise of(uint32_t caller, const Conditions& meanwhile) {
-    if (meanwhile.is_forming) return {"the cluster was forming"};
+    if (meanwhile.is_forming) return {"forming"};
     if (meanwhile.of(caller).any_but(
             {Hindrance::kNotStarted, Hindrance::kDown, Hindrance::kHeldUp}))
-      return {"its own machine was hindered"};
+      return {"own_machine"};
     fronts_ = needs_.gateway ? by_role_[Role::kGateway] : std::vector{caller};
     for (const uint32_t gateway : needs_.gateway ? fronts_ : std::vector<uint32_t>())
       if (worst_.of(gateway).any_but({Hindrance::kNotStarted, Hindrance::kHeldUp}) ||
           meanwhile.of(gateway).any_of({Hindrance::kNotStarted}) || worst_.is_cut(caller, gateway))
-        return {"a gateway was out of reach"};
+        return {"gateway"};
     // Another leader would be overloaded as well.
     for (const uint32_t server : by_role_[Role::kMetadata])
-      if (worst_.of(server).any_of({Hindrance::kOverload}))
-        return {"a metadata server was overloaded"};
-    if (!choose_majorities()) return {"no majority of a metadata group was in reach"};
-    if ((needs_.every_server || is_impatient()) && !is_all_well())
-      return {"it could not wait for a failover, and some server was out of reach"};
-    if (needs_.writes && !can_write()) return {"too few chunk servers with room were in reach"};
+      if (worst_.of(server).any_of({Hindrance::kOverload})) return {"overload"};
+    if (!choose_majorities()) return {"majority"};
+    if ((needs_.every_server || is_impatient()) && !is_all_well()) return {"no_time_for_failover"};
+    if (needs_.writes && !can_write()) return {"servers_for_write"};
     return needs_.reads ? promise_of_read() : Promise();
   }
 
@@ -114,15 +112,23 @@ class NeedsCheck {
   // a new group, or for a mount's lease.
   bool is_all_well() {
     const auto is_well = [this](uint32_t machine) {
+      if (is_long_gone(machine)) return true;
+      const auto parts = [&](uint32_t server) {
+        return !is_long_gone(server) && worst_.is_cut(machine, server);
+      };
       return !worst_.of(machine).any_but({Hindrance::kNotStarted}) &&
-             !is_cut_from(machine, by_role_[Role::kMetadata]);
+             !is_cut_from(machine, fronts_) &&
+             std::ranges::none_of(by_role_[Role::kMetadata], parts);
     };
-    const auto serves = [&](uint32_t server) {
-      return is_well(server) && !is_cut_from(server, fronts_);
-    };
-    return !worst_.changes_groups && std::ranges::all_of(by_role_[Role::kMetadata], serves) &&
+    const auto is_gone = [this](uint32_t machine) { return is_long_gone(machine); };
+    return !worst_.changes_groups && std::ranges::all_of(by_role_[Role::kMetadata], is_well) &&
            std::ranges::all_of(by_role_[Role::kMount], is_well) &&
-           ((!needs_.reads && !needs_.writes) || lost_servers().empty());
+           ((!needs_.reads && !needs_.writes) || std::ranges::all_of(lost_servers(), is_gone));
+  }
+  // Every failover from such a machine is over, but nobody can ask it.
+  bool is_long_gone(uint32_t machine) const {
+    return !needs_.every_server && worst_.of(machine).any_of({Hindrance::kLongDown}) &&
+           !worst_.of(machine).any_of({Hindrance::kDown});
   }
 
   bool can_write() {

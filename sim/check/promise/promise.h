@@ -42,7 +42,7 @@ inline constexpr Needs kEveryServer{.every_server = true};
 Needs needs_of(std::string_view kind);
 
 struct Promise {
-  // Empty if no need was broken.
+  // The name of a need that was broken, such as "majority"; empty if there is none.
   std::string_view broken_need;
   // If it reads: the chunk servers on whose shards it could not count.
   std::vector<uint32_t> lost_servers = {};

@@ -1,6 +1,7 @@
 #include "sim/check/promise/promised_operations.h"
 
 #include <algorithm>
+#include <map>
 
 #include "sim/check/promise/promise.h"
 
@@ -13,6 +14,7 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
   uint64_t judged = 0;
   uint64_t in_faults = 0;
   uint64_t judged_in_faults = 0;
+  std::map<std::string_view, uint64_t> excused;
   for (const Sample& sample : samples) {
     const uint32_t caller = record.id_of(sample.client);
     const Promise& promise =
@@ -21,7 +23,10 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
       return fault.first <= sample.began && sample.began < fault.second;
     });
     in_faults += in_fault ? 1 : 0;
-    if (!promise.holds()) continue;
+    if (!promise.holds()) {
+      ++excused[promise.depends_on_blocks ? "shards" : promise.broken_need];
+      continue;
+    }
     ++judged;
     judged_in_faults += in_fault ? 1 : 0;
     const Duration took = sample.ended - sample.began;
@@ -32,10 +37,13 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
           "all that it needs was usable, but {} of {}, begun at {} ms, took {} ms", sample.kind,
           sample.client, to_ms(sample.began.time_since_epoch()), to_ms(took));
   }
-  return {{"promise.operations", samples.size()},
-          {"promise.judged", judged},
-          {"promise.operations_in_faults", in_faults},
-          {"promise.judged_in_faults", judged_in_faults}};
+  Tally figures{{"promise.operations", samples.size()},
+                {"promise.judged", judged},
+                {"promise.operations_in_faults", in_faults},
+                {"promise.judged_in_faults", judged_in_faults}};
+  for (const auto& [need, count] : excused)
+    figures[fmt::format("promise.excused_by.{}", need)] = count;
+  return figures;
 }
 
 std::string PromisedShares::text() const {

@@ -17,6 +17,7 @@ namespace dogfs::sim {
 enum class Hindrance : uint8_t {
   kNotStarted,  // it has never run, so it holds nothing
   kDown,
+  kLongDown,  // instead, once it has been down for T
   kPaused,
   kSlowProcessor,
   kOverload,  // it gets more work than its sound processor can do
@@ -24,7 +25,7 @@ enum class Hindrance : uint8_t {
   kNetwork,   // a firewall, or a slow name server
   kKey,       // its certificate or its master key is missing or revoked
   kSkippedTime,
-  kHeldUp,  // one of its tasks is stalled, and the others run
+  kHeldUp,  // one of its tasks is stalled; or it is a mount whose leases may have to run out
   kNoRoom,  // its disk is nearly full, or an operator empties it
   kDamage,  // some of its stored bytes were destroyed
 };

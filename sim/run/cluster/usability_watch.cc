@@ -4,6 +4,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
+#include "sim/check/promise/promise.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/world/disk_image.h"
@@ -18,6 +19,8 @@ constexpr Duration kLookAtWorldEvery = 100ms;
 constexpr uint64_t kLooksPerReadOfSettings = 5;
 // With more work than this between two looks, a processor builds up a queue.
 constexpr Duration kOverloadingWork = kLookAtWorldEvery * 9 / 10;
+// The leaders then count the skipped time, and end all that has expired.
+constexpr Duration kSkipIsCountedWithin = 2s;
 // A disk has room while it has so many blocks and so great a part free.
 constexpr uint64_t kRoomInBlocks = 4;
 constexpr uint64_t kRoomShare = 10;
@@ -56,6 +59,8 @@ const UsabilityRecord& UsabilityWatch::look() {
     now_.machines[host->id()] = hindrances_of(*host);
   const Duration skipped = cluster_.age() - cluster_.now().time_since_epoch();
   if (std::exchange(skipped_, skipped) != skipped)
+    skip_ends_ = cluster_.now() + kSkipIsCountedWithin;
+  if (cluster_.now() < skip_ends_)
     for (const Host* host : cluster_.metadata())
       now_.machines[host->id()].add(Hindrance::kSkippedTime);
   // A new cluster has no past that it could remember.
@@ -143,14 +148,24 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
     found = hindrances_of_server(host);
   const bool has_restarted = std::exchange(seen.boots, host.boots()) != host.boots();
   const bool is_first = host.boots() == 1;
-  found.add(Hindrance::kDown, !host.up() || host.process()->ended() ||
-                                  host.process()->is_terminating() || (has_restarted && !is_first));
+  const bool is_down = !host.up() || host.process()->ended() || host.process()->is_terminating();
+  if (!is_down) seen.ran = cluster_.now();
+  const bool is_long_down = cluster_.now() - seen.ran > kPromisedTimeMin;
+  found.add(is_long_down ? Hindrance::kLongDown : Hindrance::kDown,
+            is_down || (has_restarted && !is_first));
   found.add(Hindrance::kPaused, host.up() && host.process()->paused());
   found.add(Hindrance::kSlowProcessor, host.has_slow_processor());
   found.add(Hindrance::kHeldUp, host.is_held_up());
   found.add(Hindrance::kOverload, seen.is_overloaded);
   found.add(Hindrance::kNetwork,
             host.has_firewall() || cluster_.world().fabric().has_trouble_with_names(host));
+  if (role != MachineRole::kMount) return found;
+  const auto is_own = [&host](Conditions::Pair pair) {
+    return pair.first == host.id() || pair.second == host.id();
+  };
+  if (found.any_but({Hindrance::kLongDown}) || std::ranges::any_of(now_.cut, is_own))
+    seen.may_hold_leases_until = cluster_.now() + kPromisedTimeMin;
+  found.add(Hindrance::kHeldUp, cluster_.now() < seen.may_hold_leases_until);
   return found;
 }
 

@@ -36,7 +36,9 @@ class UsabilityWatch {
  private:
   struct Seen {
     uint64_t boots = 0;
-    Duration spent{};  // by the processor of its last process
+    Instant ran{};
+    Instant may_hold_leases_until{};  // that nobody can recall
+    Duration spent{};                 // by the processor of its last process
     bool is_overloaded = false;
     bool is_drained = false;
   };
@@ -59,6 +61,7 @@ class UsabilityWatch {
   std::map<Conditions::Pair, uint64_t> resets_;  // from clients to gateways
   size_t groups_ = 1;
   Duration skipped_{};
+  Instant skip_ends_{};
   uint64_t regular_looks_ = 0;
 };
 

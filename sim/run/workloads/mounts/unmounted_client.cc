@@ -221,7 +221,8 @@ Task<> UnmountedClient::run_native_log() {
   may_fail_ = false;
   const Instant began = record_.now();
   const auto outcome = co_await write_native_log();
-  if (!may_fail_) record_.check_program_outcome("the appends to a log", began, outcome);
+  if (!may_fail_)
+    record_.check_program_outcome("the appends to a log", began, outcome, {.gateway = uses_s3_});
 }
 
 // Encrypted files take no native appends, and a versioned bucket would keep the removed log.
