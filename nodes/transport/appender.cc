@@ -6,11 +6,13 @@
 #include "core/base/limits.h"
 #include "core/base/outcome.h"
 #include "core/env/env.h"
+#include "core/env/nursery.h"
 #include "core/placement/space_verdict.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
 #include "nodes/transport/append_replica.h"
+#include "nodes/transport/links/slow_pack.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
@@ -65,6 +67,32 @@ Instant last_delivery(const rpc::Client& rpc, const std::vector<metadata::Placed
     if (const auto address = Address::parse(replica.address))
       last = std::max(last, rpc.estimate(*address).delivered);
   return last;
+}
+
+using RecordAnswer = Result<rpc::Answer<proto::AppendRecordReply>>;
+
+Task<> keep_record_answer(Task<RecordAnswer> call, RecordAnswer& answer, Event& ended) {
+  answer = co_await std::move(call);
+  ended.set();
+}
+
+Task<> end_when_slow(Task<> slowness, Event& ended) {
+  co_await std::move(slowness);
+  ended.set();
+}
+
+Task<> await_record_end(Event& ended) { co_await ended.wait(); }
+
+// The call's answer, or kDeadline if `slowness` returns first.
+Task<RecordAnswer> unless_slow(Env& env, Task<RecordAnswer> call, Task<> slowness) {
+  RecordAnswer answer = fail(Code::kDeadline, "the servers of its pack are slower than an upload");
+  Event ended(env);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(keep_record_answer(std::move(call), answer, ended));
+    children.spawn(end_when_slow(std::move(slowness), ended));
+    return await_record_end(ended);
+  });
+  co_return answer;
 }
 
 }  // namespace
@@ -441,6 +469,8 @@ Task<> Appender::try_once(Attempt& attempt) {
   auto reply = co_await send(attempt, here);
   if (!reply && reply.error().is(Code::kDenied))
     co_return after_denial(attempt, here, reply.error());
+  if (!reply && options_.anew && reply.error().is(Code::kDeadline))
+    co_return attempt.fail_with(std::move(reply).error());  // see unless_slow()
   if (!reply) co_return co_await after_failure(attempt, here, sent, std::move(reply).error());
   first_failure_.reset();
   denials_ = 0;
@@ -491,9 +521,15 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   const bool may_stall = attempt.record.size() > kPaceRecordBytesMax &&
                          parts_.rpc.own_link().round_trip >= rpc::kWideAreaRoundTrip;
   const Duration silence = may_stall ? waits::kOperation : kRecordLimit;
-  auto reply = co_await parts_.rpc.call<proto::AppendRecordReply>(
-      *address, rpc::Method::kAppendRecord, std::move(request), std::min(silence, left),
-      attempt.record);
+  auto call = parts_.rpc.call<proto::AppendRecordReply>(*address, rpc::Method::kAppendRecord,
+                                                        std::move(request), std::min(silence, left),
+                                                        attempt.record);
+  // A small file has another way to go.
+  if (options_.anew && attempt.record.size() > kPaceRecordBytesMax)
+    call = unless_slow(parts_.env, std::move(call),
+                       await_slow_pack(&parts_.env, &parts_.rpc, &parts_.health, here->block.shards,
+                                       attempt.record.size()));
+  auto reply = co_await std::move(call);
   // Only progress lets a call outlast its limit.
   const Instant moved = reply ? parts_.rpc.estimate(*address).delivered : sent;
   attempt.deadline += std::max({sent, moved, parts_.env.now() - silence}) - sent;

@@ -11,6 +11,7 @@
 #include "core/env/env.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
+#include "core/rpc/waits.h"
 #include "nodes/capability/capability.h"
 #include "nodes/transport/remote_rebuild.h"
 #include "nodes/transport/server_health.h"
@@ -20,6 +21,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRetryPause = 200ms;
+// A server that only waits for its disk still answers pings.
+constexpr Duration kSilentAfter = waits::kPingEvery * 3 / 2;
 
 // The boundary between units of this size that is nearest to the middle of a range which is not
 // empty; nothing when the range lies in one unit.
@@ -111,6 +114,7 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
   for (const auto& [index, asked] : progress.under_way)
     if (asked.budgeted) parts_.health.hedges().refund(asked.range.length);
   progress.under_way.clear();  // cancels what is still asked for
+  progress.probes.clear();
   slot.release();
   if (gathered) co_return co_await assemble(*std::move(gathered), progress);
   const auto split = split_point(progress);
@@ -161,7 +165,9 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
     collect(progress);
     if (auto plan = complete(progress)) co_return *std::move(plan);
     const bool in_time = parts_.env.now() < progress.deadline;
+    const size_t probes = progress.probes.size();
     if (in_time) mark_late(progress);
+    if (progress.probes.size() > probes) co_await parts_.reads.send();
     if (data_only_ && progress.troubled) co_return fail(too_few(progress));
     if (needs_other_proof(progress)) co_return fail(*progress.denial);
     if (in_time && (!progress.plan || progress.troubled)) {
@@ -178,7 +184,7 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
     }
     if (progress.denial) co_return fail(*progress.denial);
     if (data_only_ || is_hopeless(progress) || split_point(progress) ||
-        parts_.env.now() + kRetryPause >= progress.deadline)
+        (parts_.env.now() + kRetryPause >= progress.deadline && !begin_second_try(progress)))
       co_return fail(too_few(progress));
     progress.slot->release();
     // All that are left could not be read just now: ask them again.
@@ -189,6 +195,14 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
                               std::min(backoff, (progress.deadline - parts_.env.now()) / 4));
     progress.failed.clear();
   }
+}
+
+// A silent connection may be dead while its server is not, as when this client has a new address.
+// So the read gets more time once, in which a new connection takes the place of that connection.
+bool BlockReader::begin_second_try(Progress& progress) const {
+  if (!progress.met_silence || std::exchange(progress.is_second_try, true)) return false;
+  progress.deadline = parts_.env.now() + kRetryPause + parts_.limit / 2;
+  return true;
 }
 
 // A refused capability is worked around like a failed shard, unless that means to wait: the leader
@@ -239,27 +253,37 @@ void BlockReader::begin_read(Progress& progress, uint32_t index, ec::ByteRange r
   const metadata::LocatedShard& place = *shard(index);
   auto address = Address::parse(place.address);
   if (!address) return failed(progress, place, {Code::kUnavailable, "it has no address"});
-  ShardReads::Request request{.server = *std::move(address),
-                              .name = {block_.block, index, block_.generation},
+  progress.under_way.emplace(index, send_read(progress, place, *std::move(address), range));
+}
+
+BlockReader::Progress::UnderWay BlockReader::send_read(Progress& progress,
+                                                       const metadata::LocatedShard& place,
+                                                       Address server, ec::ByteRange range) {
+  const Pace::Bytes received = received_from(server);
+  ShardReads::Request request{.server = std::move(server),
+                              .name = {block_.block, place.index, block_.generation},
                               .range = range,
                               .checksum = block_.log ? std::nullopt : std::optional(place.checksum),
                               .trace = progress.trace,
                               .limit = parts_.limit,
                               .capability = place.capability,
                               .checksum_hidden = place.checksum_hidden};
-  auto read =
-      std::make_unique<ShardReads::Read>(parts_.reads, std::move(request), progress.changed);
   const Instant now = parts_.env.now();
-  progress.under_way.emplace(
-      index, Progress::UnderWay{.range = range,
-                                .begun = now,
-                                .read = std::move(read),
-                                .next_look = now + parts_.health.hedge_after(parts_.hedge)});
+  // A slow server's own answers raise the usual time, so the pace of a long read is judged earlier.
+  const Duration usual = parts_.health.hedge_after(parts_.hedge);
+  const bool is_long = range.length > limits::kSharedReadBytesMax;
+  return {.range = range,
+          .begun = now,
+          .read = std::make_unique<ShardReads::Read>(parts_.reads, std::move(request),
+                                                     progress.changed),
+          .received = received,
+          .next_look = now + (is_long ? std::min(usual, waits::kQuickHedge) : usual)};
 }
 
 // Takes the outcomes that have come.
 void BlockReader::collect(Progress& progress) {
   progress.changed.reset();
+  collect_probes(progress);
   for (auto each = progress.under_way.begin(); each != progress.under_way.end();) {
     auto& [index, asked] = *each;
     auto bytes = asked.read->outcome(progress.deadline);
@@ -271,6 +295,7 @@ void BlockReader::collect(Progress& progress) {
         const rpc::LinkEstimate link = parts_.reads.rpc().estimate(asked.read->server());
         parts_.reads.window().delivered(asked.range.length,
                                         link.local ? Duration() : link.round_trip_min);
+        note_rate(index, asked);
       }
       fetched(progress, index, asked.range, std::move(**bytes));
     } else if (bytes) {
@@ -383,6 +408,8 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   } else if (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) {
     progress.failed.insert(shard.index);
     progress.unreachable = error.message;
+    if (error.is(Code::kUnknown) && link_to(shard).heard < parts_.env.now() - kSilentAfter)
+      progress.met_silence = true;
     parts_.health.failed(shard.node, parts_.env.now());
   } else {
     damaged_.insert(shard.index);

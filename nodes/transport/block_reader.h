@@ -28,6 +28,7 @@
 #include "core/env/task.h"
 #include "core/namespace/api/queries.h"
 #include "core/rpc/link_estimate.h"
+#include "nodes/transport/links/pace.h"
 #include "nodes/transport/shard_reads.h"
 
 namespace dogfs::nodes {
@@ -55,8 +56,8 @@ class BlockReader {
 
   // The bytes of a range within the block. kUnavailable when too few shards can be read now;
   // kCorrupt when too few are left that ever can be. Both name the servers of the others. After
-  // Parts::limit without progress. kDenied: the capabilities of this location were refused.
-  // `trace`: the id of a request, which chunk servers log; 0: none.
+  // Parts::limit without progress, and a second try at silent servers. kDenied: the capabilities of
+  // this location were refused. `trace`: the id of a request, which chunk servers log; 0: none.
   Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0);
   // The same range of each of these shards, decoded from any k. Errors as read().
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
@@ -82,13 +83,16 @@ class BlockReader {
       ec::ByteRange range;
       Instant begun;
       std::unique_ptr<ShardReads::Read> read;
+      Pace::Bytes received;  // when it began
+      Pace pace{begun, received};
       bool late = false;       // others are asked, too; its answer is still welcome
       Instant next_look = {};  // at whether it is late
       bool budgeted = false;   // its hedge was paid from the HedgeBudget
     };
     Progress(Env& env, ec::ByteRange wanted, Instant limit, uint64_t request)
-        : range(wanted), deadline(limit), trace(request), changed(env) {}
+        : range(wanted), begun(env.now()), deadline(limit), trace(request), changed(env) {}
     const ec::ByteRange range;
+    const Instant begun;
     std::vector<uint32_t> shards;  // whose range it is; none: the block's
     Instant deadline;              // moves while bytes arrive
     ReadWindow::Slot* slot = nullptr;
@@ -98,7 +102,10 @@ class BlockReader {
     std::optional<ec::ReadPlan> plan;  // that was asked for last
     bool troubled = false;             // a shard failed or is late, so another plan may be better
     bool overloaded = false;           // a server refused for overload since the last backoff
+    bool met_silence = false;          // a read failed on a connection that has fallen silent
+    bool is_second_try = false;
     int backoffs = 0;
+    std::map<uint32_t, UnderWay> probes;  // by shard: short reads that only measure the link
     std::multimap<uint32_t, UnderWay> under_way;                   // by shard
     std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
     std::set<uint32_t> missing;     // their servers have not got them
@@ -121,6 +128,9 @@ class BlockReader {
   Task<Result<ec::ReadPlan>> gather(Progress& progress);
   bool is_hopeless(const Progress& progress) const;
   Result<void> ask(Progress& progress);
+  bool begin_second_try(Progress& progress) const;
+  Progress::UnderWay send_read(Progress& progress, const metadata::LocatedShard& place,
+                               Address server, ec::ByteRange range);
   void begin_read(Progress& progress, uint32_t index, ec::ByteRange range);
   void collect(Progress& progress);
   std::vector<uint32_t> candidates(const Progress& progress) const;
@@ -130,7 +140,13 @@ class BlockReader {
   Task<> order_by_distance();
   rpc::LinkEstimate link_to(const metadata::LocatedShard& shard) const;
   uint64_t rate_of_others(uint32_t index) const;
-  bool is_late(uint32_t index, Progress::UnderWay& asked);
+  Pace::Bytes received_from(const Address& server) const;
+  void note_rate(uint32_t index, const Progress::UnderWay& asked);
+  OtherServers others_than(uint32_t index, Instant since) const;
+  void probe_link(Progress& progress, const Progress::UnderWay& asked, uint64_t link_rate);
+  void collect_probes(Progress& progress);
+  bool is_slow(Progress& progress, uint32_t index, Progress::UnderWay& asked);
+  bool is_late(Progress& progress, uint32_t index, Progress::UnderWay& asked);
   void mark_late(Progress& progress);
   Instant next_late(const Progress& progress) const;
   void fetched(Progress& progress, uint32_t index, ec::ByteRange range, Buffer bytes);

@@ -17,6 +17,9 @@ namespace {
 constexpr Duration kEquallyNearMargin = 2ms;
 // After this many failures per shard, progress no longer extends a read, or it might never end.
 constexpr size_t kForgivenFailuresPerShard = 3;
+// The probes of a read together fetch this share of its length, or the minimum each.
+constexpr uint64_t kBytesPerProbed = 20;
+constexpr uint64_t kProbeBytesMin = 16 * limits::kKiB;
 
 // Before its first handshake, a server is taken to be as far away as the last that answered.
 bool is_wide_area(rpc::Client& rpc, const Address& server) {
@@ -90,8 +93,80 @@ uint64_t BlockReader::rate_of_others(uint32_t index) const {
   return median_rate(std::move(rates));
 }
 
-// Whether a shard read that is slower than usual should be hedged. README.md tabulates the cases.
-bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
+Pace::Bytes BlockReader::received_from(const Address& server) const {
+  const rpc::Client& rpc = parts_.reads.rpc();
+  return {rpc.estimate(server).received_bytes, rpc.stats().bytes_received};
+}
+
+void BlockReader::note_rate(uint32_t index, const Progress::UnderWay& asked) {
+  const rpc::Client& rpc = parts_.reads.rpc();
+  parts_.health.downlink().note(
+      shard(index)->node, rpc.estimate(asked.read->server()),
+      {asked.begun, parts_.env.now(), rpc.stats().bytes_received - asked.received.link});
+}
+
+OtherServers BlockReader::others_than(uint32_t index, Instant since) const {
+  std::vector<ReachedRates::Server> servers;
+  for (const metadata::LocatedShard& other : block_.shards) {
+    if (other.index == index) continue;
+    const rpc::LinkEstimate link = link_to(other);
+    servers.push_back(
+        {other.node, link.round_trip_min, link.congested > since ? link.receive_rate : 0});
+  }
+  return parts_.health.downlink().among(servers, since);
+}
+
+// If the block can do without all servers that were asked, they may all be slow, and nothing shows
+// what the link can carry. Short reads from the other servers find that out.
+void BlockReader::probe_link(Progress& progress, const Progress::UnderWay& asked,
+                             uint64_t link_rate) {
+  const uint32_t spare = layout_.shape().m;
+  const Instant now = parts_.env.now();
+  if (data_only_ || !progress.plan || progress.plan->reads().size() > spare ||
+      now - asked.begun < parts_.health.hedge_after(parts_.hedge) || !progress.probes.empty() ||
+      !parts_.health.downlink().take_probe_turn(link_rate, now))
+    return;
+  const uint64_t share = std::max(asked.range.length / kBytesPerProbed / spare, kProbeBytesMin);
+  const ec::ByteRange range{asked.range.offset, std::min(asked.range.length, share)};
+  for (const metadata::LocatedShard& other : block_.shards) {
+    auto address = Address::parse(other.address);
+    if (address && progress.probes.size() < spare && !progress.under_way.contains(other.index) &&
+        other.state == placement::NodeState::kLive)
+      progress.probes.emplace(other.index, send_read(progress, other, *std::move(address), range));
+  }
+}
+
+void BlockReader::collect_probes(Progress& progress) {
+  for (auto each = progress.probes.begin(); each != progress.probes.end();) {
+    const auto bytes = each->second.read->outcome(progress.deadline);
+    if (bytes && *bytes) note_rate(each->first, each->second);
+    each = bytes ? progress.probes.erase(each) : std::next(each);
+  }
+}
+
+// Whether the read moves so slowly that other shards would end it sooner.
+bool BlockReader::is_slow(Progress& progress, uint32_t index, Progress::UnderWay& asked) {
+  const Pace::Bytes received = received_from(asked.read->server());
+  const OtherServers others = others_than(index, progress.begun);
+  asked.pace.update(parts_.env.now(), received,
+                    Pace::period(parts_.health.hedge_after(parts_.hedge) / 4,
+                                 link_to(*shard(index)).round_trip_min, others));
+  const auto straggler =
+      asked.pace.steady(bytes_left_of(asked.range.length, received.own - asked.received.own));
+  if (!straggler) return false;
+  if (!has_spare_capacity(straggler->link_rate, others.reached_rate))
+    probe_link(progress, asked, straggler->link_rate);
+  // Decoding needs the same range of k shards, and some of them were asked for already.
+  const uint64_t k = layout_.shape().k;
+  const uint64_t planned = progress.plan ? progress.plan->reads().size() : 1;
+  return is_detour_quicker(*straggler,
+                           {.bytes = (k + 1 - std::min(planned, k)) * asked.range.length,
+                            .reached_rate = others.reached_rate,
+                            .delay = distance_allowance(others.round_trip)});
+}
+
+// Whether a shard read should be hedged. README.md tabulates the cases.
+bool BlockReader::is_late(Progress& progress, uint32_t index, Progress::UnderWay& asked) {
   const rpc::PendingCall* const call = asked.read->call();
   if (call == nullptr) return false;
   rpc::Client& rpc = parts_.reads.rpc();
@@ -110,21 +185,22 @@ bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
   if (is_unmeasured && link.receive_rate == 0) silence_max = parts_.limit;
   silence_max = std::min(silence_max, call->due() - call->moved() - parts_.limit / 4);
   if (now - call->moved() >= silence_max || call->overtaken_by() >= silence_max) return true;
+  if (is_slow(progress, index, asked)) {
+    // The hedge goes to a server that has answered its probe.
+    if (progress.probes.size() < layout_.shape().m)
+      for (const auto& [probed, probe] : progress.probes)
+        parts_.health.was_slow(shard(probed)->node, now);
+    asked.budgeted = parts_.health.hedges().spend(asked.range.length, true);
+    return asked.budgeted;
+  }
 
   const Duration age =
       now - (rpc.is_connected(asked.read->server()) ? std::max(asked.begun, link.connected)
                                                     : call->moved());
   if (age < usual + link.round_trip_min) return false;
-  const bool is_servers_fault = call->overtaken_by() >= usual ||
-                                (age >= distance_allowance(link) && link.congested > lately &&
-                                 is_far_slower(link.receive_rate, others));
-  if (link.congested > lately && !is_servers_fault) return false;
-  // While other connections fill the link, they may be the reason why this connection is slow.
-  const bool has_rivals = std::ranges::any_of(block_.shards, [&](const auto& other) {
-    return other.index != index && link_to(other).congested > lately;
-  });
-  asked.budgeted = parts_.health.hedges().spend(asked.range.length,
-                                                (is_servers_fault && !has_rivals) || !link_is_full);
+  const bool is_overtaken = call->overtaken_by() >= usual;
+  if (link.congested > lately && !is_overtaken) return false;
+  asked.budgeted = parts_.health.hedges().spend(asked.range.length, is_overtaken || !link_is_full);
   return asked.budgeted;
 }
 
@@ -143,7 +219,7 @@ void BlockReader::mark_late(Progress& progress) {
     if (asked.late || now < asked.next_look) continue;
     asked.next_look = now + std::max<Duration>((now - asked.begun) / 16, 1ms);
     asked.next_look = std::min(asked.next_look, now + waits::kQuickHedge);
-    if (waits_for_link() || !is_late(index, asked)) continue;
+    if (waits_for_link() || !is_late(progress, index, asked)) continue;
     asked.late = progress.troubled = true;
     progress.slot->release();
     parts_.health.was_slow(shard(index)->node, now);

@@ -42,6 +42,7 @@ BlockWriter::Encoded::Cell BlockWriter::checked(const chunk::ShardIdentity& iden
 BlockWriter::BlockWriter(const ShardSender::Parts& parts, Duration lag, BlockFormat format,
                          metadata::PlacedBlock placed)
     : env_(parts.env),
+      health_(parts.health),
       lag_(lag),
       format_(std::move(format)),
       placed_(std::move(placed)),
@@ -83,49 +84,18 @@ Task<> BlockWriter::send_all(Nursery& children) {
   co_await children.join();
 }
 
+// A spare that the block can do without gets `lag` more than the other servers needed.
 void BlockWriter::give_up_silent() {
-  for (const auto& sender : senders_)
+  for (const auto& sender : senders_) {
+    // The round trip of a slow server may include its own queue.
+    const Duration distance = std::min(distance_allowance(sender->link().round_trip_min), lag_);
+    const Duration time = env_.now() - begun_ - lag_ - distance;
     if (env_.now() - silent_since(*sender) >= lag_)
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
-}
-
-// Without the pauses that its link explains; so it may lie ahead.
-Instant BlockWriter::silent_since(const ShardSender& sender) const {
-  const rpc::LinkEstimate link = sender.link();
-  return sender.moved() + (link.delivered > begun_ ? congestion_allowance(link, link.send_rate)
-                                                   : 2 * link.round_trip_min);
-}
-
-// Until then the network explains why this sender is behind. If half of the others are congested
-// at a similar rate, they share this client's link, and only `patience` of silence counts.
-Instant BlockWriter::excused_until(const ShardSender& sender, Duration patience) const {
-  const rpc::LinkEstimate link = sender.link();
-  const uint64_t rate = shared_rate(sender);
-  if (rate == 0) return sender.last_progress() + distance_allowance(link);
-  return sender.moved() + std::min(patience, sender.patience()) + congestion_allowance(link, rate);
-}
-
-// The usual rate of the others if this sender shares a full link with them; otherwise 0.
-uint64_t BlockWriter::shared_rate(const ShardSender& sender) const {
-  std::vector<uint64_t> congested;
-  size_t others = 0;
-  for (const auto& other : senders_) {
-    if (other.get() == &sender || other->state() == ShardSender::State::kGivenUp) continue;
-    ++others;
-    if (const auto link = other->link(); link.delivered > begun_ && !link.local)
-      congested.push_back(link.send_rate);
+    else if (time > Duration() &&
+             bytes_within(time, format_.dispensable_below_rate) > sender->length())
+      sender->give_up_laggard({Code::kUnavailable, "it was too slow"});
   }
-  if (congested.size() < half_of(others + 1)) return 0;
-  const uint64_t usual = median_rate(std::move(congested));
-  return is_far_slower(sender.link().send_rate, usual) ? 0 : usual;
-}
-
-Instant BlockWriter::all_excused_until(Duration patience) const {
-  Instant until = Instant::min();
-  for (const auto& sender : senders_)
-    if (sender->state() == ShardSender::State::kSending)
-      until = std::max(until, excused_until(*sender, patience));
-  return until;
 }
 
 void BlockWriter::stop() { stopped_.set(); }
@@ -152,7 +122,14 @@ Task<BlockWriter::Encoded> BlockWriter::encode(Buffer stripes) {
   co_return co_await offload(env_, touched, work);
 }
 
+// A server that has waited for bytes was not slow meanwhile.
+void BlockWriter::forget_idle_paces() {
+  for (const auto& sender : senders_)
+    if (sender->queued_bytes() == 0) paces_.erase(sender->index());
+}
+
 void BlockWriter::push(Encoded encoded) {
+  forget_idle_paces();
   for (auto& stripe : encoded.stripes)
     for (const auto& sender : senders_) {
       auto& cell = stripe[sender->index()];
@@ -177,6 +154,7 @@ Task<Result<void>> BlockWriter::write(Buffer stripes) {
 Task<Result<void>> BlockWriter::write_encoded(std::vector<Buffer> shards, uint64_t block_bytes) {
   CHECK(shards.size() == senders_.size());
   CO_TRY_VOID(check_enough());
+  forget_idle_paces();
   const uint64_t cell_bytes = format_.shape.cell_bytes;
   const uint64_t offset = written_ / format_.shape.k;
   for (size_t i = 0; i < shards.size(); ++i) {
@@ -200,35 +178,41 @@ Task<Result<void>> BlockWriter::wait_for_room() {
   for (;;) {
     if (!check_enough()) CO_TRY_VOID(co_await move_failed());
     if (std::ranges::none_of(senders_, full)) co_return Result<void>();
-    co_await changed_.wait_for(std::min(shortest_patience(), kLateWithoutRoom) / 4);
+    co_await changed_.wait_for(look_interval());
+    measure_paces();
     if (move_) co_await move_late(laggards(since, kLateWithoutRoom));
-    if (env_.now() >= since + lag_ && env_.now() >= stand_in_due())
-      for (const auto& sender : senders_)
-        if (full(sender)) sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
+    if (env_.now() >= stand_in_due())
+      for (const auto& sender : senders_) {
+        if (loses_to_stand_ins(*sender))
+          sender->give_up_laggard({Code::kUnavailable, "it was too slow"});
+        else if (full(sender) && env_.now() >= since + lag_)
+          sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
+      }
     give_up_laggards(since);
   }
 }
 
-// Of those that are waited for.
-Duration BlockWriter::shortest_patience() const {
-  Duration shortest = lag_;
+// How often the servers that are waited for are judged.
+Duration BlockWriter::look_interval() const {
+  Duration shortest = std::min(lag_, kLateWithoutRoom);
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kSending)
       shortest = std::min(shortest, sender->patience());
-  return shortest;
+  return shortest / 4;
 }
 
-// The senders that have had no room for `patience`, or their own if that is shorter, while enough
-// others have some; half of them are enough while their shards can move.
+// The senders that are slow, or have had no room for `patience` or their own if that is shorter,
+// while enough others have some; half of them are enough while their shards can move.
 std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience) const {
   std::vector<ShardSender*> found;
   size_t others = 0;
   for (const auto& sender : senders_) {
     if (sender->state() == ShardSender::State::kGivenUp) continue;
     const Duration silence = env_.now() - std::max(since, sender->last_progress());
-    if (sender->queued_bytes() >= format_.queue_bytes &&
-        silence >= std::min(patience, sender->patience()) &&
-        env_.now() >= excused_until(*sender, std::max(patience, waits::kAnswer)))
+    const bool is_stuck = sender->queued_bytes() >= format_.queue_bytes &&
+                          silence >= std::min(patience, sender->patience()) &&
+                          env_.now() >= excused_until(*sender, std::max(patience, waits::kAnswer));
+    if (is_stuck || (sender->queued_bytes() > 0 && is_slow(*sender)))
       found.push_back(sender.get());
     else
       ++others;
@@ -254,7 +238,11 @@ Task<> BlockWriter::move_late(std::vector<ShardSender*> late) {
   if (late.empty()) co_return;
   std::vector<uint32_t> indexes;
   indexes.reserve(late.size());
-  for (const ShardSender* sender : late) indexes.push_back(sender->index());
+  for (ShardSender* sender : late) {
+    indexes.push_back(sender->index());
+    // Only the shard of a doubtful server may go to a spare that spreads the block less well.
+    if (too_few && is_slow(*sender)) sender->doubt();
+  }
   const MoveShards move = std::exchange(move_, nullptr);
   const std::vector<uint32_t> moved = co_await move(std::move(indexes), too_few);
   for (ShardSender* sender : late) {
@@ -280,10 +268,11 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
   for (;;) {
     if (!check_enough()) CO_TRY_VOID(co_await move_failed());
     if (count(ShardSender::State::kSending) == 0) break;
+    measure_paces();
     Instant until = move_ ? late_at() : waited_for_until();
     if (env_.now() >= until) until = all_excused_until(move_ ? waits::kAnswer : lag_);
     if (env_.now() < until) {
-      co_await changed_.wait_until(std::min(until, env_.now() + lag_));
+      co_await changed_.wait_until(std::min(until, env_.now() + look_interval()));
       continue;
     }
     if (!move_) break;
@@ -304,23 +293,8 @@ void BlockWriter::report_late_shards() {
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kDurable &&
         sender->durable_at() > half + (half - ended_at_) + kReportedMargin &&
-        shared_rate(*sender) == 0)
+        !waited_for_link(*sender))
       sender->report_late();
-}
-
-// When the servers that are waited for have been unresponsive for `lag`, while the other servers
-// would be enough for stand-ins. Otherwise kNever.
-Instant BlockWriter::stand_in_due() const {
-  if (format_.stand_in_servers == 0) return kNever;
-  size_t others = 0;
-  Instant progress = Instant::min();
-  for (const auto& sender : senders_) {
-    if (sender->state() == ShardSender::State::kGivenUp) continue;
-    progress = std::max(progress, silent_since(*sender));
-    const bool has_room = !ended_ && sender->queued_bytes() < format_.queue_bytes;
-    if (has_room || sender->state() == ShardSender::State::kDurable) ++others;
-  }
-  return others < format_.stand_in_servers ? kNever : progress + lag_;
 }
 
 std::vector<NodeId> BlockWriter::failed_servers() const {

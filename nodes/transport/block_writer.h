@@ -6,9 +6,11 @@
 // It aims at full width. A server that fails, or holds the others up for `lag`, is given up as long
 // as min_shards are left; with fewer, the block has failed and must be placed anew. Long before
 // `lag`, the owner may move the shards of late servers to spares (on_late).
-// A link that is long, or narrow for most servers, makes no server late while its bytes move.
+// A server whose bytes move is late only if the block would be stored sooner without it, and this
+// client's link is not full.
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -22,6 +24,7 @@
 #include "core/env/task.h"
 #include "core/namespace/api/commands.h"
 #include "core/placement/reserve.h"
+#include "nodes/transport/links/pace.h"
 #include "nodes/transport/shard_sender.h"
 
 namespace dogfs::nodes {
@@ -41,6 +44,9 @@ struct BlockFormat {
   // Not 0: the owner can write a failed block again on so many servers. Then even a needed server
   // is given up after `lag` without progress.
   size_t stand_in_servers = 0;
+  // Not 0: the block can do without these spares, and other servers have reached this rate. A spare
+  // that is far slower is given up.
+  uint64_t dispensable_below_rate = 0;
 };
 
 class BlockWriter {
@@ -82,6 +88,8 @@ class BlockWriter {
   // Whether enough servers have accepted their shards. Until then, write() takes only the bytes
   // that the queues hold.
   bool is_accepted() const;
+  // One server's share of the rate that the client has reached with this block; 0 if unknown.
+  uint64_t rate_per_server() const;
 
  private:
   // Some stripes as cells, each with its checksum: [stripe][shard].
@@ -97,12 +105,19 @@ class BlockWriter {
   void give_up_silent();
   static Encoded::Cell checked(const chunk::ShardIdentity& identity, uint64_t offset, Buffer cell);
   Task<Encoded> encode(Buffer stripes);
+  void forget_idle_paces();
   void push(Encoded encoded);
   Task<Result<void>> wait_for_room();
-  Duration shortest_patience() const;
+  Duration look_interval() const;
+  void measure_paces();
+  OtherServers others_than(const ShardSender* sender) const;
+  bool loses_to_detour(const ShardSender& sender, uint64_t bytes, Duration delay) const;
+  bool is_slow(const ShardSender& sender) const;
+  bool loses_to_stand_ins(const ShardSender& sender) const;
   Instant silent_since(const ShardSender& sender) const;
   Instant excused_until(const ShardSender& sender, Duration patience) const;
-  uint64_t shared_rate(const ShardSender& sender) const;
+  uint64_t congested_rate(const ShardSender& sender) const;
+  bool waited_for_link(const ShardSender& sender) const;
   Instant all_excused_until(Duration patience) const;
   void give_up_laggards(Instant since);
   std::vector<ShardSender*> laggards(Instant since, Duration patience) const;
@@ -119,6 +134,7 @@ class BlockWriter {
   metadata::CommittedBlock committed() const;
 
   Env& env_;
+  ServerHealth& health_;
   const Duration lag_;
   const BlockFormat format_;
   const metadata::PlacedBlock placed_;
@@ -127,6 +143,8 @@ class BlockWriter {
   std::vector<std::unique_ptr<ShardSender>> senders_;  // of the shards that were placed
   uint64_t written_ = 0;                               // bytes of the block
   const Instant begun_ = env_.now();
+  std::map<uint32_t, Pace> paces_;  // by shard
+  Instant measured_at_ = begun_;
   Instant ended_at_;
   bool ended_ = false;
   MoveShards move_;  // empty once it was called

@@ -1,8 +1,8 @@
 #pragma once
 // ServerHealth: what this client saw of the chunk servers lately: which failed or were slow a
-// moment ago, and how long reads take. Reads ask others first, writes give up sooner on those that
-// failed, and new append blocks avoid those that stalled appends; nothing is ever refused because
-// of it. A plain object of one Client.
+// moment ago, how long reads take, and which rates its link has reached. Reads ask others first,
+// writes give up sooner on those that failed, and new append blocks avoid those that stalled
+// appends; nothing is ever refused because of it. A plain object of one Client.
 
 #include <algorithm>
 #include <array>
@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "nodes/transport/links/hedge_budget.h"
+#include "nodes/transport/links/reached_rates.h"
 
 namespace dogfs::nodes {
 
@@ -65,6 +66,11 @@ class ServerHealth {
     return probed_.try_emplace(server, now).first->second;
   }
   HedgeBudget& hedges() { return hedges_; }
+  ReachedRates& downlink() { return downlink_; }
+  ReachedRates& uplink() { return uplink_; }
+  // The bytes of shards that their servers have accepted so far.
+  uint64_t written_bytes() const { return written_bytes_; }
+  void wrote(uint64_t bytes) { written_bytes_ += bytes; }
 
   // A read was answered after so long.
   void took(Duration latency);
@@ -94,6 +100,9 @@ class ServerHealth {
   std::map<NodeId, Instant> missed_;
   std::map<NodeId, Instant> probed_;
   HedgeBudget hedges_;
+  ReachedRates downlink_;
+  ReachedRates uplink_;
+  uint64_t written_bytes_ = 0;
   std::array<Duration, kRemembered> latencies_{};  // a ring
   size_t seen_ = 0;
   Duration exceeded_by_few_{};  // by one in twenty of latencies_, from time to time

@@ -30,6 +30,7 @@ constexpr int kResumptionsMax = 3;
 // Who pushes waits until at most two thirds of this is queued (block_writer.cc), then pushes a
 // batch.
 constexpr size_t kQueueBytesMax = 12 * limits::kMiB;
+constexpr Duration kCountedEvery = 100ms;  // see count_carried_bytes()
 constexpr Duration kCallLimit = waits::kShardWork;
 constexpr Duration kAbortLimit = waits::kOpinion;
 constexpr Duration kRetryPause = 100ms;
@@ -63,6 +64,7 @@ void ShardSender::push(chunk::CheckedBytes cell, uint32_t checksum) {
   checksum_.add_checksum(checksum, cell.bytes.size());
   if (state_ != State::kSending) return;
   queued_bytes_ += cell.bytes.size();
+  pushed_bytes_ += cell.bytes.size();
   CHECK(queued_bytes_ <= kQueueBytesMax, "{} bytes wait for {}", queued_bytes_, target_.server);
   cells_.push_back(std::move(cell));
   changed_.notify();
@@ -85,7 +87,7 @@ void ShardSender::give_up(Error why) {
 
 void ShardSender::give_up_laggard(Error why) {
   if (state_ == State::kSending && !renewing_) {
-    health_.failed(target_.server, env_.now());
+    doubt();
     health_.lagged(target_.server, env_.now());
     report_late();
   }
@@ -100,6 +102,35 @@ void ShardSender::withdraw() {
 void ShardSender::report_late() {
   if (rpc_.is_connected(target_.address))
     rpc_.send(target_.address, rpc::Method::kShardLate, Buffer());
+}
+
+void ShardSender::doubt() { health_.failed(target_.server, env_.now()); }
+
+void ShardSender::count_carried_bytes() {
+  const rpc::LinkEstimate known = link();
+  if (known.delivered <= counted_until_) return;
+  const Duration time = known.delivered - std::exchange(counted_until_, known.delivered);
+  const uint64_t bytes = reported_bytes(known.send_rate, time, kCountedEvery);
+  carried_bytes_ += bytes;
+  carried_since_answer_ += bytes;
+}
+
+void ShardSender::note_answer(uint64_t bytes, Instant begun, uint64_t written_before) {
+  health_.wrote(bytes);
+  // A short last piece says less of the link than the pieces before it.
+  if (answered_bytes_ == 0 || bytes >= kPieceBytes / 2)
+    health_.uplink().note(target_.server, link(),
+                          {begun, env_.now(), health_.written_bytes() - written_before});
+  answered_bytes_ += bytes;
+  carried_bytes_ += bytes - std::min(bytes, std::exchange(carried_since_answer_, 0));
+}
+
+uint64_t ShardSender::length() const {
+  return block_length_ ? pushed_bytes_ : std::max(pushed_bytes_, target_.expected_bytes);
+}
+
+uint64_t ShardSender::bytes_left() const {
+  return bytes_left_of(length() - answered_bytes_, carried_since_answer_);
 }
 
 Duration ShardSender::patience() const {
@@ -362,6 +393,7 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
   // The server learns whose bytes a frame holds only at its end, which may be too late on a narrow
   // link. So an empty write, which the server refuses, first ties the upload to a new connection.
   const bool writes = method == rpc::Method::kShardWrite;
+  const uint64_t written_before = health_.written_bytes();
   bool announces = writes && !rpc_.is_connected(target_.address);
   for (int refusals = 0, resumptions = 0;;) {
     chunk::CheckedBytes sent = announces ? chunk::CheckedBytes() : bulk;
@@ -370,6 +402,7 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
     if (!reply && resumptions++ < kResumptionsMax)
       last_progress_ = std::max(last_progress_, link().delivered);
     if (reply) last_progress_ = env_.now();
+    if (reply && !bulk.bytes.empty()) note_answer(bulk.bytes.size(), begun, written_before);
     // An overloaded server has not failed, and gets as long as a slow one would.
     if (!reply && rpc::is_overload(reply.error()) &&
         env_.now() - std::max(begun, last_progress_) < kCallLimit) {

@@ -16,6 +16,7 @@
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "core/chunk/shard_file.h"
+#include "core/env/env.h"
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
@@ -78,6 +79,10 @@ class ShardSender {
   void withdraw();
   // Tells the server that its shard held the block up, so that the server measures its links.
   void report_late();
+  // Makes the server count as one that failed a moment ago.
+  void doubt();
+  // Adds the server's reports of arriving bytes to carried_bytes(). Call it every 100 ms or sooner.
+  void count_carried_bytes();
 
   enum class State { kSending, kDurable, kGivenUp };
   State state() const { return state_; }
@@ -85,11 +90,17 @@ class ShardSender {
   bool is_accepted() const { return is_accepted_; }
   const Error& failure() const { return failure_; }  // when given up
   uint32_t index() const { return target_.shard.name.shard; }
+  NodeId server() const { return target_.server; }
   uint32_t checksum() const { return checksum_.value(); }
   size_t queued_bytes() const { return queued_bytes_; }     // pushed and not answered
   Instant last_progress() const { return last_progress_; }  // its last answer, or its beginning
   // The same, or when bytes of its calls last moved.
   Instant moved() const;
+  uint64_t length() const;  // of the shard; before end(), the expected length
+  uint64_t answered_bytes() const { return answered_bytes_; }
+  // An estimate of the bytes that its connection has carried, answered_bytes() among them.
+  uint64_t carried_bytes() const { return carried_bytes_; }
+  uint64_t bytes_left() const;
   rpc::LinkEstimate link() const;
   Instant durable_at() const { return durable_at_; }  // kNever until it is
   // How long it may hold the others up: not long when it failed before this block, or held up
@@ -115,6 +126,7 @@ class ShardSender {
   Task<Result<rpc::Reply>> call_with_proof(rpc::Method method, Request request,
                                            chunk::CheckedBytes bulk = {});
   Task<Result<void>> renew_capability();
+  void note_answer(uint64_t bytes, Instant begun, uint64_t written_before);
   bool worth_retrying(const Error& error, Instant since);
 
   Env& env_;
@@ -139,6 +151,11 @@ class ShardSender {
   uint64_t sent_ = 0;
   size_t queued_bytes_ = 0;
   size_t in_flight_ = 0;  // bytes of writes not answered
+  uint64_t pushed_bytes_ = 0;
+  uint64_t answered_bytes_ = 0;
+  uint64_t carried_bytes_ = 0;
+  uint64_t carried_since_answer_ = 0;
+  Instant counted_until_ = env_.now();
   std::optional<Error> write_failure_;
   std::optional<uint64_t> block_length_;  // once all cells were pushed
   Instant last_progress_;

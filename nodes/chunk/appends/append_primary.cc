@@ -25,6 +25,7 @@ constexpr Duration kRequestsLimit = waits::kActivation;
 constexpr Duration kNextHolderAfter = waits::kQuickHedge;
 constexpr Duration kStoreLimit = waits::kAnswer;
 constexpr Duration kStorePause = 50ms;
+constexpr uint64_t kUnevenShares = 6;
 constexpr Duration kReplicaLag = waits::kShardLag;  // without progress a replica is in doubt
 constexpr size_t kEntryBytes = 256 * limits::kKiB;  // more records make another entry
 constexpr size_t kEntryRecordsMax = 4096;
@@ -464,20 +465,22 @@ Task<Result<uint64_t>> AppendPrimary::committed_length(std::shared_ptr<AppendPri
   co_return self->committed_length_;
 }
 
-// Its call has not fallen silent, and no replica is ahead of it on a far faster link.
+// Its call has not fallen silent, and another server would not get its entries sooner.
 bool AppendPrimary::keeps_pace(const Replica& replica) const {
   if (replica.failing || replica.shard.node == parts_.node) return false;
-  rpc::LinkEstimate link;
+  uint64_t rate = 0;
   std::vector<uint64_t> others;
   for (const auto& each : replicas_) {
     const auto address = Address::parse(each->shard.address);
     if (!address || each->shard.node == parts_.node) continue;
     if (each.get() == &replica)
-      link = parts_.rpc.estimate(*address);
+      rate = parts_.rpc.estimate(*address).send_rate;
     else if (each->stored > replica.stored)
       others.push_back(parts_.rpc.estimate(*address).send_rate);
   }
-  return !is_far_slower(link.send_rate, median_rate(std::move(others)));
+  // The replicas share this server's link unevenly, so only a part of the others' rate is certain.
+  const Detour detour{entry_bytes_, median_rate(std::move(others)) / kUnevenShares, kReplicaLag};
+  return rate == 0 || !is_detour_quicker({entry_bytes_, rate, rate}, detour);
 }
 
 // Notes the replicas that lack an entry and have made no progress for too long. Returns the first.

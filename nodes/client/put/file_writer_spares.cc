@@ -54,6 +54,8 @@ Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
     format.stand_in_servers = 0;
     format.needed = 1;
     format.spares = true;
+    if (settled.shards.size() >= block.writer->required())
+      format.dispensable_below_rate = block.writer->rate_per_server();
     const Duration lag = parts_.options.shard_lag;
     const auto writer = std::make_shared<BlockWriter>(sender_parts(), lag, std::move(format),
                                                       *std::exchange(block.spares, std::nullopt));

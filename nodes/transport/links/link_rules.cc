@@ -8,14 +8,38 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr uint64_t kUnfairnessMax = 16;
+// A link counts as full from this share of the rate that it has reached. One connection alone may
+// get only half of a link, and a server that is excused at this share costs less than three times.
+constexpr uint64_t kFullLinkPercent = 40;
 constexpr uint64_t kUnmeasurableRate = 16 * limits::kGiB;
 // The round trips to start a transfer: three for handshakes, seven for slow start to reach 1 MiB.
 constexpr int kRoundTripsOfStart = 10;
-// Below this rate, a few retransmitted packets dominate a connection's throughput.
-constexpr uint64_t kComparableRateMin = 512 * limits::kKiB;
+
+Duration time_for(uint64_t bytes, uint64_t rate) {
+  return 1us * static_cast<int64_t>(bytes * 1'000'000 / std::max<uint64_t>(rate, 1));
+}
 
 }  // namespace
+
+bool is_detour_quicker(const Straggler& straggler, const Detour& detour) {
+  return has_spare_capacity(straggler.link_rate, detour.reached_rate) &&
+         detour.delay + time_for(detour.bytes, detour.reached_rate) <
+             time_for(straggler.bytes_left, straggler.rate);
+}
+
+bool has_spare_capacity(uint64_t rate, uint64_t reached_rate) {
+  return rate * 100 < reached_rate * kFullLinkPercent;
+}
+
+uint64_t bytes_left_of(uint64_t length, uint64_t carried) {
+  return std::max(length, carried) - std::min(length, carried);
+}
+
+uint64_t reported_bytes(uint64_t rate, Duration time, Duration look_interval) {
+  // On a narrow link, the server reports only when a record of TLS is whole.
+  constexpr uint64_t kRecordsBytes = 32 * limits::kKiB;
+  return std::min(bytes_within(time, rate), bytes_within(look_interval, rate) + kRecordsBytes);
+}
 
 uint64_t median_rate(std::vector<uint64_t> rates) {
   if (rates.empty()) return 0;
@@ -24,13 +48,7 @@ uint64_t median_rate(std::vector<uint64_t> rates) {
   return rates[(rates.size() - 1) / 2];
 }
 
-bool is_far_slower(uint64_t rate, uint64_t usual) {
-  return rate != 0 && usual >= kComparableRateMin && rate < usual / kUnfairnessMax;
-}
-
-Duration distance_allowance(const rpc::LinkEstimate& link) {
-  return kRoundTripsOfStart * link.round_trip_min;
-}
+Duration distance_allowance(Duration round_trip) { return kRoundTripsOfStart * round_trip; }
 
 Duration congestion_allowance(const rpc::LinkEstimate& link, uint64_t rate) {
   return std::min(waits::kRoundTrips * link.round_trip, waits::kStall) + rpc::stall_allowance(rate);
@@ -38,6 +56,10 @@ Duration congestion_allowance(const rpc::LinkEstimate& link, uint64_t rate) {
 
 uint64_t bytes_within(Duration time, uint64_t rate) {
   return std::min(rate, kUnmeasurableRate) / 1000 * static_cast<uint64_t>(time / 1us) / 1000;
+}
+
+uint64_t rate_of(uint64_t bytes, Duration time) {
+  return bytes * 1'000'000 / static_cast<uint64_t>(time / 1us + 1);
 }
 
 }  // namespace dogfs::nodes

@@ -134,6 +134,46 @@ TEST_CASE("an upload goes on after a reconnect, although one frame outlasts the 
   CHECK_LT(arrived() - before, bytes.size() * 3 / 2);
 }
 
+// The time of a transfer of 4 MiB, whose client reaches two of the six servers of its block at
+// 200 kbit/s, or not at all. A get loses the servers of two data shards.
+Duration time_beside_bad_site(bool puts, bool dead, uint64_t client_rate) {
+  const std::string bytes = pattern(4 * limits::kMiB, 1);
+  LocalCluster cluster(with_default_layout("rs-4-2"));
+  REQUIRE(cluster.run([&](Env&, Client& client) { return put_at_full_width(client, 0, &bytes); }));
+  sim::Fabric& fabric = cluster.world.fabric();
+  fabric.set_link(cluster.client_host, {client_rate, client_rate, 2ms});
+  const sim::LinkImpairment site{.bottlenecks = {std::make_shared<sim::Bottleneck>(25'000, 300ms)}};
+  const auto shards = cluster.metadata.machine.locate("/0", {}).value().blocks.at(0).shards;
+  for (const metadata::LocatedShard& shard : shards) {
+    if (shard.index >= 2) continue;
+    const sim::Host* from = &cluster.chunk(std::stoi(shard.name.substr(shard.name.find('-') + 1)));
+    const sim::Host* to = &cluster.client_host;
+    if (puts) std::swap(from, to);
+    dead ? fabric.block(*from, *to) : fabric.set_trouble(*from, *to, site);
+  }
+  Duration took{};
+  REQUIRE(cluster.run([&](Env& env, Client& client) -> Task<> {
+    const Instant begun = env.now();
+    MemorySource source(bytes);
+    if (puts)
+      REQUIRE((co_await client.put("/1", source, {})).has_value());
+    else
+      co_await get_and_compare(client, 0, &bytes);
+    took = env.now() - begun;
+  }));
+  return took;
+}
+
+TEST_CASE("a slow site costs a get or a put at most three times as much as a dead site") {
+  for (const bool puts : {false, true})
+    for (const uint64_t client_rate : {750'000, 125'000'000}) {
+      CAPTURE(puts);
+      CAPTURE(client_rate);
+      CHECK_LE(to_ms(time_beside_bad_site(puts, false, client_rate)),
+               3 * to_ms(time_beside_bad_site(puts, true, client_rate)));
+    }
+}
+
 TEST_CASE("hedges that never win add a fortieth to the bytes that are read") {
   HedgeBudget budget;
   int hedges = 0;
