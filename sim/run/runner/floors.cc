@@ -138,6 +138,7 @@ constexpr Floor kFloors[] = {
     {"runs_with_product_settings", 16},
     {"wire_transfers", 11},
     {"wire_near_reads", 4},
+    {"slowdowns_compared", 46},
     {"corruption", 27},
     {"corruption.effect", 16},
     {"failed_sync.effect", 25},

@@ -427,7 +427,8 @@ enum class Drill : uint8_t {
   kDamage,
   kImport,
   kProgram,
-  kRunningMounts
+  kRunningMounts,
+  kSlowdown
 };
 
 struct Scenario {

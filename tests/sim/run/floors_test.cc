@@ -107,7 +107,7 @@ TEST_CASE("200 seeds in a row have each drill, and each reserved seed has its si
       for (const ReservedSeed& reserved : reserved_seeds())
         if (seed % kReservedPeriod == reserved.remainder) CHECK(reserved.accepts(scenario));
     }
-    CHECK_EQ(drills.size(), 20);
+    CHECK_EQ(drills.size(), 21);
     for (const auto& [drill, runs] : drills) CHECK_GE(runs, 3);
   }
 }

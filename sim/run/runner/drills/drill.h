@@ -39,6 +39,8 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
                          const RunOptions& options);
 // Reads replicated files in a cluster of several sites, and counts the bytes between the sites.
 RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Compares transfers beside slow chunk servers with the same transfers beside dead servers.
+RunResult run_slowdown_drill(uint64_t seed, bool secure, const RunOptions& options);
 
 // Runs a generated program, which also draws crashes, wrong clocks and full disks. Any other
 // `drill` than kProgram runs a shorter program that favours the steps of that drill.

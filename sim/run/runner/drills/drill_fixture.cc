@@ -74,6 +74,7 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
     case Drill::kWire: return run_wire_drill(seed, secure, scenario.cluster.network, options);
     case Drill::kSites: return run_sites_drill(seed, secure, options);
+    case Drill::kSlowdown: return run_slowdown_drill(seed, secure, options);
     case Drill::kDamage: return run_damage_drill(seed, secure, options);
     case Drill::kImport: return run_import_drill(seed, options);
     case Drill::kFullDisks:

@@ -438,9 +438,13 @@ Scenario with_background_work(Random random, const Scenario& measured) {
 
 Scenario draw_unreserved_scenario(uint64_t seed) {
   const Random random = Random(seed).fork("features");
-  if (is_storm_seed(seed)) return generate_storm_scenario(seed);
-  if (is_corner_seed(seed)) return generate_corner_scenario(seed);
-  if (is_themed_seed(seed)) return generate_service_scenario(seed);
+  const auto with_slowdown_drill = [](Scenario scenario) {
+    scenario.drill = Drill::kSlowdown;
+    return scenario;
+  };
+  if (is_storm_seed(seed)) return with_slowdown_drill(generate_storm_scenario(seed));
+  if (is_corner_seed(seed)) return with_slowdown_drill(generate_corner_scenario(seed));
+  if (is_themed_seed(seed)) return with_slowdown_drill(generate_service_scenario(seed));
   if (is_service_seed(seed)) {
     Scenario scenario = with_background_work(random, generate_service_scenario(seed));
     scenario.drill = Drill::kRunningMounts;

@@ -384,9 +384,10 @@ void title_members(Fields field, Scenario& scenario) {
 
 void course_members(Fields field, Scenario& scenario) {
   constexpr std::string_view kDrills[] = {
-      "",      "maintenance", "rollback", "recovery",   "orphans",    "backlog",       "lost_group",
-      "clock", "protection",  "memory",   "large_disk", "full_disks", "open_block",    "layout",
-      "wire",  "sites",       "damage",   "import",     "program",    "running_mounts"};
+      "",           "maintenance",    "rollback",   "recovery", "orphans",    "backlog",
+      "lost_group", "clock",          "protection", "memory",   "large_disk", "full_disks",
+      "open_block", "layout",         "wire",       "sites",    "damage",     "import",
+      "program",    "running_mounts", "slowdown"};
   field("budget", scenario.within_budget);
   field("operator_every", scenario.operator_every);
   field("drain_every", scenario.drain_every);
