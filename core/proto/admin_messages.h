@@ -105,6 +105,27 @@ struct KnownLeader {
   }
 };
 
+// A fault that the leader has found in a server's keys.
+struct KeyTrouble {
+  enum class Cause : uint8_t {  // a later build may send other numbers
+    kRevoked = 1,
+    kUnregistered = 2,  // the trust state has no valid key of the server
+    // From kRetired to kTokenRefused: the reason for which the leader has refused the server.
+    kRetired = 3,
+    kLost = 4,
+    kReplaced = 5,
+    kTokenRefused = 6,
+    kRefusesCapabilities = 7,
+    kCannotSign = 8,  // the leader lacks the key of a valid authority; `node` is 0
+  };
+  NodeId node;
+  Cause cause = {};
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields.any_value(2, "cause", cause);
+  }
+};
+
 // The part of a metadata server's status that is about the root group and the cluster.
 struct RootGroupStatus {
   Term term;
@@ -118,6 +139,7 @@ struct RootGroupStatus {
   trust::Mode security = {};
   std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
   std::vector<std::string> cut_off_gateways;  // "host:port" of gateways reaching no chunk server
+  std::vector<KeyTrouble> key_troubles;       // only from the leader
 };
 
 // One server's view of itself and its group. Any member answers at once, so the view may be stale.
@@ -162,6 +184,7 @@ struct MetadataStatusReply : RootGroupStatus {
     fields(330, "memory_needed_bytes", memory_needed_bytes);
     fields(660, "cut_off_gateways", cut_off_gateways, kAnyCount);
     fields(766, "damage", damage);
+    fields(860, "key_troubles", key_troubles, kAnyCount);
   }
 };
 
@@ -293,7 +316,7 @@ struct ChangeTrustReply {
   std::string state;                    // an encoded trust::State
   std::vector<TrustedServer> servers;
   std::vector<UnauthenticatedCaller> callers;
-  WallTime now;  // the leader's clock, by which tokens expire
+  WallTime now;  // the cluster's time, by which tokens expire
   void describe(auto& fields) {
     fields(1, "plan", lines, kAnyCount);
     fields(2, "locked_out", locked_out, kAnyCount);

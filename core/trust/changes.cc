@@ -108,11 +108,26 @@ Result<void> check_still_counts(const BootstrapSecrets& foundation, const State&
               fingerprint_text(foundation.fingerprint()));
 }
 
+Result<void> check_room_for_authority(const State& state) {
+  if (state.authorities.size() < kAuthoritiesMax) return {};
+  return fail(Code::kTooLarge,
+              "the cluster has had {} certificate authorities, which is the most in its life; to "
+              "get another, restore a backup into a new cluster",
+              state.authorities.size());
+}
+
+bool restore_authority(State& state, const BootstrapSecrets& foundation) {
+  const Authority whole = newest_authority_of(foundation);
+  const auto known = std::ranges::find(state.authorities, whole.key, &Authority::key);
+  if (known == state.authorities.end() || known->retired || !known->wrapped_seed.empty())
+    return false;
+  known->wrapped_seed = whole.wrapped_seed;
+  return true;
+}
+
 Result<void> add_authority(State& state, const BootstrapSecrets& foundation) {
   if (belongs_to(foundation, state)) return {};
-  if (state.authorities.size() >= kAuthoritiesMax)
-    return fail(Code::kTooLarge, "the cluster has had {} authorities, which is the most",
-                state.authorities.size());
+  TRY_VOID(check_room_for_authority(state));
   const auto seed = unwrap_seed(state.authorities.back(), foundation.secret);
   if (!seed ||
       foundation.chain.front() != certify_authority(*seed, crypto::public_key(foundation.seed)))
@@ -198,8 +213,9 @@ Result<void> check_claim(const State& state, const Principal& server, NodeId nod
 
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name) {
   const crypto::Key key = server.key.value_or(crypto::Key{});
-  if (!state.servers.contains(key)) {
-    // The key's issuer is unknown. Assume the oldest valid authority, so a rotation renews the key.
+  const bool issuer_is_unknown = !state.servers.contains(key);
+  if (issuer_is_unknown) {
+    // Assume the oldest valid authority, so a rotation renews the key.
     const auto oldest = std::ranges::find(state.authorities, false, &Authority::retired);
     TRY_VOID(pin(state, key,
                  {.role = server.role,
@@ -214,6 +230,8 @@ Result<void> confirm(State& state, const Principal& server, NodeId node, std::st
     if (other_key != key && other.node == node && other.standing == KeyStatus::kConfirmed)
       other.standing = KeyStatus::kReplaced;
   if (own.standing == KeyStatus::kIssued) own.renew = false;
+  // A chunk server's capability key derives from its issuer, which may be lost with the metadata.
+  if (issuer_is_unknown && server.role == Role::kChunk) own.renew = true;
   own.standing = KeyStatus::kConfirmed;
   own.node = node;
   name.resize(std::min(name.size(), kPinnedNameBytesMax));

@@ -23,6 +23,10 @@ bool belongs_to(const BootstrapSecrets& foundation, const State& state);
 // kDenied: the state's servers would refuse a certificate by the authority in these bootstrap
 // secrets. That authority may be newer than the state.
 Result<void> check_still_counts(const BootstrapSecrets& foundation, const State& state);
+// kTooLarge: the cluster has had kAuthoritiesMax authorities.
+Result<void> check_room_for_authority(const State& state);
+// Stores the private key of a valid authority again. False: the state lacks no such key.
+bool restore_authority(State& state, const BootstrapSecrets& foundation);
 // Adds a certificate authority, signed by the newest. Errors: kPrecondition, kTooLarge.
 Result<void> add_authority(State& state, const BootstrapSecrets& foundation);
 // Decrypts an authority's private key. Returns nothing if it is not stored, or `secret` is wrong.
@@ -51,7 +55,8 @@ Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next
 // Fails with kDenied unless this server may register as `node`.
 Result<void> check_claim(const State& state, const Principal& server, NodeId node);
 // Makes the server's key the node's only key. An unregistered key with a valid certificate is
-// registered here: that of a bootstrap server, or of any server after a disaster recovery.
+// registered here: that of a bootstrap server, or of any server after a disaster recovery. Such
+// a key of a chunk server is due for renewal.
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name);
 void revoke_node(State& state, NodeId node);
 

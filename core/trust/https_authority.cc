@@ -16,7 +16,9 @@ namespace dogfs::trust {
 namespace {
 
 constexpr size_t kHttpsNamesMax = 100;
-constexpr int64_t kBackdatedSeconds = 86'400;  // for clocks that are behind the leader's
+constexpr int64_t kBackdatedSeconds = 86'400;  // for clocks that are behind the cluster's
+// Some clients refuse a certificate that lasts for more than 825 days.
+constexpr int64_t kClockDoubtSecondsMax = 730 * kBackdatedSeconds;
 
 bool is_ip_address(const std::string& name) {
   if (name.find_first_not_of("0123456789abcdefABCDEF.:") != name.npos) return false;
@@ -154,7 +156,9 @@ Result<std::string> certify_gateway(const HttpsIssuer& issuer, std::string_view 
   TRY(key, read_https_key(public_key));
   HttpsDraft subject(std::move(key), "DogFS gateway", issuer.nonce);
   const int64_t now = issuer.now.seconds();
-  CHECK(ASN1_TIME_set(X509_getm_notBefore(subject.get()), now - kBackdatedSeconds) != nullptr &&
+  const int64_t from =
+      std::clamp(issuer.earliest.value_or(issuer.now).seconds(), now - kClockDoubtSecondsMax, now);
+  CHECK(ASN1_TIME_set(X509_getm_notBefore(subject.get()), from - kBackdatedSeconds) != nullptr &&
         ASN1_TIME_set(X509_getm_notAfter(subject.get()), now + to_ms(kHttpsLifetime) / 1000) !=
             nullptr);
   std::string list;

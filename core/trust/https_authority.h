@@ -4,6 +4,7 @@
 // only Ed25519, so these certificates give no right there. Plain functions; OpenSSL generates the
 // nonce of each signature.
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ struct HttpsIssuer {
   std::vector<crypto::Key> seeds;  // private keys of all valid authorities, oldest first; not empty
   crypto::Key nonce{};             // random, for serial numbers
   WallTime now;
+  // The earliest time that may be the true time, if clocks disagree.
+  std::optional<WallTime> earliest{};
 };
 
 // The self-signed certificates of the HTTPS authorities, in PEM. They do not expire.

@@ -101,6 +101,7 @@ Result<void> TlsServer::adopt(std::shared_ptr<SSL_CTX> context, const std::strin
   }
   use_shared_ticket_keys(context.get(), series);
   context_ = std::move(context);
+  begins_ = chain.front().begins;
   expires_ = std::ranges::min(chain, {}, &CertificateDates::ends).ends;
   expiry_logged_ = now > expires_;
   return {};

@@ -32,6 +32,8 @@ class TlsServer {
   Stream secure(Stream stream);
   // The earliest expiry in the chain that is served, in seconds since 1970.
   int64_t expires() const { return expires_; }
+  // The start of the served certificate's validity, likewise.
+  int64_t begins() const { return begins_; }
 
  private:
   std::string stamp() const;
@@ -43,6 +45,7 @@ class TlsServer {
   const std::string key_;
   std::string loaded_;  // identifies the state of the PEM files at the last attempt to load them
   std::optional<int64_t> retry_at_;  // when a certificate that is not yet valid becomes valid
+  int64_t begins_ = 0;
   int64_t expires_ = 0;
   bool expiry_logged_ = false;
   std::shared_ptr<ssl_ctx_st> context_;

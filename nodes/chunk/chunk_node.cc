@@ -243,7 +243,11 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
   registration.replace_lost = options_.replace_lost;
   // The leader places shards on a server from its join on, so a new server must serve at once.
   // Its directories are no copies, and its heartbeat registers their first start.
-  if (!is_new) CO_TRY_VOID(co_await announce(registration, *starts));
+  if (!is_new) {
+    const ServerTrust::Self self{identity->node, identity->store, options_.name};
+    CO_TRY_VOID(
+        co_await trust_->seek_admission(parts_->metadata, self, announce(registration, *starts)));
+  }
   registration.replace_lost = false;  // a disk that fails later is not given up
   co_await trust_->copy_to_all_disks();
   CO_TRY(logs, co_await chunk::AppendDisks::open(env_, *disks_));

@@ -143,6 +143,7 @@ Task<Result<GatewayCertificate>> SecurityAdmin::certify_gateway(std::string publ
   request.set_key(std::move(public_key));
   request.mutable_names()->Assign(names.begin(), names.end());
   request.set_issuers(std::move(issuers));
+  request.set_wall_seconds(env_.wall_now().seconds());
   CO_TRY(answer,
          co_await calls_.ask(rpc::Method::kCertifyGateway, rpc::serialize(request), limit_));
   proto::CertifyGatewayReply reply;

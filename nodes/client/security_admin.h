@@ -28,7 +28,7 @@ struct SecurityReport {
   trust::State state;           // without wrapped seeds; version 0: the cluster was never secure
   std::vector<Server> servers;  // the servers in the cluster map that are not gone
   std::vector<proto::UnauthenticatedCaller> callers;
-  WallTime now;  // the leader's clock, by which tokens expire
+  WallTime now;  // the cluster's time, by which tokens expire
 
   // Whether the server has yet to apply the last change. A locked-out server never will.
   bool is_awaited(const Server& server) const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/rpc/waits.h"
+#include "nodes/health/keys/occupants.h"
 #include "nodes/health/paths/path_findings.h"
 #include "nodes/health/paths/path_probe.h"
 
@@ -33,6 +34,7 @@ Task<> PathMonitor::run() {
       if (reaches_no_chunk_server(paths_)) co_await learn_servers();
       rest = std::clamp(std::ssize(paths_.all) * kRestPerProbedPath, rest, kServersKnownFor);
     }
+    paths_.all = co_await identify_occupants(env, parts_.admin.probe_connections(), paths_.all);
     publish();
     co_await env.sleep(rest);
   }

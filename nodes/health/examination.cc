@@ -6,6 +6,7 @@
 #include "core/env/deadline.h"
 #include "core/rpc/waits.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
+#include "nodes/health/keys/occupants.h"
 #include "nodes/health/paths/path_findings.h"
 #include "nodes/health/paths/path_probe.h"
 #include "nodes/health/server_probe.h"
@@ -88,6 +89,8 @@ Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, 
   if (when == ProbePaths::kAlways ||
       (probed.silent.empty() && findings(health.group, health.status).empty()))
     health.paths.all = co_await probe_paths(env, admin, paths_to_probe(health, probed));
+  health.paths.all =
+      co_await identify_occupants(env, admin.probe_connections(), std::move(health.paths.all));
   for (const NodeId silent : probed.silent) CO_TRY_VOID(mark_unresponsive(silent, health));
   health.findings = findings(health.group, health.status, health.paths);
   co_return health;

@@ -16,6 +16,7 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/health/damage.h"
 #include "nodes/health/groups.h"
+#include "nodes/health/keys/key_findings.h"
 #include "nodes/health/master_key.h"
 #include "nodes/health/memory.h"
 #include "nodes/health/overload.h"
@@ -174,6 +175,15 @@ void check_blocks(const GroupView& group, const ClusterStatus& status, Findings&
   check_stalled_repairs(repair, out);
 }
 
+// The next step for unresponsive servers. `advice` gives it for those that no key finding explains.
+std::string unless_explained(std::vector<std::string> servers, const KeyFindings& keys,
+                             const auto& advice) {
+  const size_t explained = std::erase_if(
+      servers, [&](const std::string& name) { return keys.explained.contains(name); });
+  if (servers.empty()) return "see SERVER_LOCKED_OUT or WRONG_SERVER for the cause";
+  return explained == 0 ? advice(servers) : fmt::format("{}: {}", joined(servers), advice(servers));
+}
+
 bool has_no_margin(size_t voters, size_t heard) {
   return voters > 1 && heard <= voters / 2 + 1 && heard < voters;
 }
@@ -194,7 +204,8 @@ std::string advice_on_unheard(const std::vector<std::string>& members, const Dat
                                         "start them again; their logs tell why they ended"));
 }
 
-void check_metadata(const GroupView& group, const DataPaths& paths, Findings& out) {
+void check_metadata(const GroupView& group, const DataPaths& paths, const KeyFindings& keys,
+                    Findings& out) {
   std::vector<std::string> silent;
   std::vector<std::string> full;
   size_t voters = 0;
@@ -214,7 +225,8 @@ void check_metadata(const GroupView& group, const DataPaths& paths, Findings& ou
     const auto missed = static_cast<size_t>(std::ranges::count_if(other.voters, is_silent));
     return other.available && has_no_margin(other.voters.size(), other.voters.size() - missed);
   });
-  const std::string restart = advice_on_unheard(silent, paths);
+  const std::string restart = unless_explained(
+      silent, keys, [&](const auto& others) { return advice_on_unheard(others, paths); });
   if (!no_margin && exposed != group.groups.end())
     out.push_back({"METADATA_NO_MARGIN", true,
                    fmt::format("the leader cannot reach {}; if one more member of metadata group "
@@ -263,7 +275,8 @@ std::string_view without_dead_servers(const GroupView& group, const ClusterStatu
   return "; the shards of a server that stays away are rebuilt on the others";
 }
 
-void check_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
+void check_servers(const GroupView& group, const ClusterStatus& status, const KeyFindings& keys,
+                   Findings& out) {
   std::vector<std::string> dead;
   std::vector<std::string> silent;
   std::vector<std::string> full;
@@ -280,18 +293,23 @@ void check_servers(const GroupView& group, const ClusterStatus& status, Findings
     if (takes && percent >= placement::kSpaceLowPercent)
       full.push_back(fmt::format("{} ({} % used)", node.name, percent));
   }
+  const auto start = [](const auto& servers) {
+    return fmt::format("start {} again", singular_or_plural(servers.size(), "it", "them"));
+  };
+  const auto wait = [](const auto&) -> std::string {
+    return "wait a few seconds; then check that each server runs and can be reached from here";
+  };
   if (!dead.empty())
     out.push_back(
         {"SERVER_DEAD", false,
          fmt::format("{} {} dead", joined(dead), singular_or_plural(dead.size(), "is", "are")),
-         fmt::format("start {} again{}", singular_or_plural(dead.size(), "it", "them"),
+         fmt::format("{}{}", unless_explained(dead, keys, start),
                      without_dead_servers(group, status))});
   if (!silent.empty())
-    out.push_back(
-        {"SERVER_SILENT", false,
-         fmt::format("{} {} not answer", joined(silent),
-                     singular_or_plural(silent.size(), "does", "do")),
-         "wait a few seconds; then check that each server runs and can be reached from here"});
+    out.push_back({"SERVER_SILENT", false,
+                   fmt::format("{} {} not answer", joined(silent),
+                               singular_or_plural(silent.size(), "does", "do")),
+                   unless_explained(silent, keys, wait)});
   if (!full.empty())
     out.push_back({"SPACE_LOW", false, fmt::format("nearly full: {}", joined(full)),
                    "remove files, or add disks or chunk servers"});
@@ -449,16 +467,22 @@ bool lacks_spare_server(const ClusterStatus& status) {
 }
 
 Findings findings(const GroupView& group, const ClusterStatus& status, const DataPaths& paths) {
-  Findings out = path_findings(group, status, paths);
+  const KeyFindings keys = key_findings(group, status, paths);
+  Findings out = keys.all;
+  DataPaths unexplained = paths;
+  std::erase_if(unexplained.all,
+                [&](const DataPath& path) { return keys.explained.contains(path.name); });
+  for (Finding& finding : path_findings(group, status, unexplained))
+    out.push_back(std::move(finding));
   if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   if (auto apart = disagreement_finding(group)) out.push_back(*std::move(apart));
-  check_metadata(group, paths, out);
+  check_metadata(group, paths, keys, out);
   if (auto crowded = spread_finding(group, status)) out.push_back(*std::move(crowded));
   for (Finding& finding : master_key_findings(group)) out.push_back(std::move(finding));
   if (auto damaged = metadata_damage_finding(group)) out.push_back(*std::move(damaged));
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   if (auto refusing = overload_finding(group)) out.push_back(*std::move(refusing));
-  check_servers(group, status, out);
+  check_servers(group, status, keys, out);
   check_disks(group, status, out);
   for (Finding& finding : slow_findings(group, status)) out.push_back(std::move(finding));
   check_blocks(group, status, out);

@@ -47,7 +47,8 @@ struct MetadataNode::Parts {
               [this] { return groups.table_bytes(); }),
         trust(env, group, state, own_trust),
         root_keys(env, group, raft->peers(), trust),
-        enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
+        key_checks(env, group),
+        enrolment(env, group, raft->peers(), trust, key_checks, options.trust.capability_period),
         held_keys(env, options.master_key, group),
         key_watch(env, held_keys, group, raft->peers(), raft->client()),
         pace(env, *raft, [this] { return held_keys.lacks_needed(); }),
@@ -75,7 +76,8 @@ struct MetadataNode::Parts {
                                        others,        root.unreadable_files,
                                        root.rollback, trust,
                                        memory,        key_watch,
-                                       root_keys,     raft->damage()}),
+                                       root_keys,     key_checks,
+                                       raft->damage()}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts(), key_watch),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
@@ -140,6 +142,7 @@ struct MetadataNode::Parts {
   MemoryGauge gauge;
   TrustStore trust;
   RootKeyService root_keys;
+  KeyChecks key_checks;
   Enrolment enrolment;
   HeldKeys held_keys;
   KeyWatch key_watch;

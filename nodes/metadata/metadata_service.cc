@@ -28,6 +28,7 @@
 #include "nodes/metadata/requests/renewal.h"
 #include "nodes/metadata/security/keys/key_watch.h"
 #include "nodes/metadata/security/rights/roles.h"
+#include "nodes/metadata/security/trust/key_checks.h"
 #include "nodes/metadata/security/trust/root_key_service.h"
 #include "nodes/metadata/security/trust/trust_store.h"
 
@@ -124,6 +125,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
     describe_disks(reply);
     for (const Address& gateway : parts_.root_keys.cut_off_gateways())
       reply.cut_off_gateways.push_back(gateway.to_string());
+    reply.key_troubles = parts_.key_checks.troubles();
     const trust::Role role = call.peer.principal.role;
     const bool sees_paths = role == trust::Role::kUnchecked || rights::kOperators.has(role);
     proto::RepairReport report = parts_.repair.report();

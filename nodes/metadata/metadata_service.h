@@ -26,6 +26,7 @@ class ChunkServerRouting;
 class ChunkWork;
 class Coordinator;
 class JointExports;
+class KeyChecks;
 class KeyWatch;
 class MemoryWatch;
 class OtherGroups;
@@ -58,6 +59,7 @@ class MetadataService {
     const MemoryWatch& memory;
     KeyWatch& keys;
     const RootKeyService& root_keys;
+    const KeyChecks& key_checks;
     const proto::DamageReport& damage;  // of this server
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}

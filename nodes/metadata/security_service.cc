@@ -15,6 +15,7 @@
 #include "nodes/metadata/revocation_cost.h"
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/trust/https_service.h"
+#include "nodes/metadata/state/cluster_clock.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -164,6 +165,12 @@ Result<void> SecurityService::install(const trust::Principal& caller, std::strin
     plan.lines.push_back("callers without credentials are still served, so nobody is locked out");
     return {};
   }
+  const auto secret = env_.trust()->credentials().cluster_secret;
+  if (secret.value_or(foundation.secret) == foundation.secret &&
+      trust::restore_authority(state, foundation)) {
+    plan.lines.push_back(fmt::format("the key of the authority {} is stored again", name));
+    return check_is_root(caller);
+  }
   if (trust::belongs_to(foundation, state)) {
     plan.lines.push_back(fmt::format("the cluster has the authority {} already", name));
     return {};
@@ -218,12 +225,14 @@ Result<void> SecurityService::reply_with_bootstrap_secrets(bool next, const Stat
   const auto seed = env_.trust()->authority_seed(last);
   const auto secret = env_.trust()->credentials().cluster_secret;
   if (!seed || !secret)
-    return fail(Code::kUnavailable, "the leader does not have the authority's key yet");
+    return fail(Code::kUnavailable,
+                "the leader does not have the authority's key; dogfs status names the next step");
   trust::BootstrapSecrets foundation{
       .secret = *secret, .seed = *seed, .chain = state.chain_of(last), .root_keys = {}};
   for (const auto& [key, root] : state.root_keys)
     if (root.name != trust::kOldRootName) foundation.root_keys.push_back(root);
   if (next) {
+    TRY_VOID(trust::check_room_for_authority(state));
     foundation.seed = env_.secret_key();
     foundation.chain.insert(foundation.chain.begin(),
                             trust::certify_authority(*seed, crypto::public_key(foundation.seed)));
@@ -298,7 +307,7 @@ Result<void> SecurityService::decide(const trust::Principal& caller, const Reque
       // This needs the root key, because a metadata server is given the authority's key.
       if (role_from(request.token().role()) == trust::Role::kMetadata && !console)
         TRY_VOID(check_is_root(caller));
-      return add_token(request.token(), env_.wall_now(), state);
+      return add_token(request.token(), group_.time(), state);
     case Request::kRevokeToken: return revoke_token(request.revoke_token(), state, plan);
     case Request::kRenew: return ask_to_renew(request.renew(), state, plan);
     case Request::kRevoke: return revoke_keys(request.revoke(), state, plan);
@@ -318,6 +327,7 @@ Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
   Request request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!group_.leading()) co_return redirection(group_.host().core(), peers_);
+  if (request.has_token()) co_await group_.gauges().clock->check();
   Plan reply;
   // A forced revocation skips the cost check, so that it waits for no other server.
   std::optional<State> costed;
@@ -360,7 +370,7 @@ void SecurityService::report(Plan& reply) const {
   State shown = state.for_chunk_servers();
   shown.tokens = state.tokens;
   reply.state = shown.encode();
-  reply.now = env_.wall_now();
+  reply.now = group_.time();
   for (const placement::Node* node : members()) {
     const auto* const key = state.key_of(node->id);
     const bool is_chunk = node->kind == placement::NodeKind::kChunk;

@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "core/crypto/signing.h"
+#include "core/env/nursery.h"
 #include "core/env/repeated_warning.h"
 #include "core/proto/trust.pb.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
 #include "core/trust/changes.h"
+#include "nodes/capability/test_capability.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
@@ -31,6 +33,10 @@ std::string_view rejoin_advice(Role role) {
     return "start the server with a new --token, which dogfs admin token create prints";
   return "start the server with a new --token, which dogfs admin token create prints; if no other "
          "metadata server can make one, with --bootstrap and the --recovery-file";
+}
+
+Task<> keep_outcome_of_registration(Task<Result<void>> registration, Result<void>& outcome) {
+  outcome = co_await std::move(registration);
 }
 
 }  // namespace
@@ -150,6 +156,37 @@ Task<Result<void>> ServerTrust::join(MetadataCalls& metadata, Self self) {
   co_return Result<void>();
 }
 
+Task<Result<void>> ServerTrust::seek_admission(MetadataCalls& metadata, Self self,
+                                               Task<Result<void>> registration) {
+  Result<void> admitted;
+  co_await nursery(env_, [&](Nursery& children) {
+    children.spawn(keep_showing_key(metadata, self));
+    return keep_outcome_of_registration(std::move(registration), admitted);
+  });
+  if (!admitted && admitted.error().is(Code::kDenied)) co_await show_key(metadata, self);
+  co_return admitted;
+}
+
+Task<> ServerTrust::keep_showing_key(MetadataCalls& metadata, Self self) {
+  for (;;) {
+    co_await env_.sleep(kReportEvery);
+    co_await show_key(metadata, self);
+  }
+}
+
+// An enrolment is the only request that the leader takes from a server with an invalid key.
+Task<> ServerTrust::show_key(MetadataCalls& metadata, Self self) {
+  if (!trust().speaks_tls() || env_.now() < next_showing_) co_return;
+  proto::EnrolRequest request;
+  request.set_node(self.node.value);
+  request.set_store(self.store.value);
+  request.set_name(self.name);
+  request.set_only_shows_key(true);
+  const auto shown =
+      co_await metadata.ask(rpc::Method::kEnrol, rpc::serialize(request), kTrustCallLimit);
+  if (shown || !may_pass(shown.error())) next_showing_ = env_.now() + kReportEvery;
+}
+
 // Asks for a certificate: with a token, as a member of a cluster in mode `allow`, or to renew the
 // key. A certified server asks with a new key, and keeps the old key until the new key works.
 Task<Result<void>> ServerTrust::enrol(MetadataCalls& metadata, Self self) {
@@ -225,27 +262,35 @@ Task<Result<void>> ServerTrust::ask_for_certificate(MetadataCalls& metadata,
     }
     if (role_ == Role::kChunk || token || state.version > own.state.version) own.state = state;
   }));
+  refuses_capability_ = false;
   env_.log().info("has a certificate for its key {}",
                   trust::fingerprint_text(trust::fingerprint_of(crypto::public_key(seed))));
   co_return Result<void>();
 }
 
-// Returns true if the leader had a newer trust state.
+// Returns true if the server has news for the leader: a newer trust state, or another verdict on
+// the test capability.
 Task<Result<bool>> ServerTrust::fetch(MetadataCalls& metadata, Self self) {
   proto::FetchTrustRequest request;
   request.set_node(self.node.value);
   request.set_store(self.store.value);
   request.set_stamp(saved_stamp_);
+  request.set_refuses_capability(refuses_capability_);
   CO_TRY(answer,
          co_await metadata.ask(rpc::Method::kFetchTrust, rpc::serialize(request), kTrustCallLimit));
   proto::FetchTrustReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
-  if (!reply.has_state()) co_return false;
-  CO_TRY(state, trust::State::decode(reply.state()));
-  if (state.stamp() == trust().stamp()) co_return false;
-  trust().adopt(std::move(state));
-  forget_old_capability_key();
-  co_return true;
+  const uint64_t stamp = trust().stamp();
+  if (reply.has_state()) {
+    CO_TRY(state, trust::State::decode(reply.state()));
+    if (state.stamp() != stamp) {
+      trust().adopt(std::move(state));
+      forget_old_capability_key();
+    }
+  }
+  refuses_capability_ = !reply.test_capability().empty() &&
+                        !capability::accepts_test_capability(trust(), reply.test_capability());
+  co_return trust().stamp() != stamp || refuses_capability_ != request.refuses_capability();
 }
 
 // Drops the old capability key two epochs after a renewal, because a stolen disk may hold it.
@@ -304,6 +349,7 @@ Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
     if (!complaint) complaint.emplace(env_);
     complaint->say("this server's certificate or trust is not up to date: {}",
                    stepped.error().message);
+    if (is_certified()) co_await show_key(metadata, self);  // other servers have asked to enrol
     co_await env_.sleep(kTrustRetryAfter);
   }
 }

@@ -42,6 +42,10 @@ class ServerTrust {
   // Gets a certificate with the token. Retries for as long as it takes, unless the server has a
   // certificate already. kDenied: the token is refused.
   Task<Result<void>> join(MetadataCalls& metadata, Self self);
+  // Runs a registration. While that does not succeed, the server shows the leader its key, so that
+  // the status can name a key that locks the server out.
+  Task<Result<void>> seek_admission(MetadataCalls& metadata, Self self,
+                                    Task<Result<void>> registration);
   // Before a chunk server serves: fetches the trust state that `stamp` identifies, or a later
   // state.
   Task<> catch_up(MetadataCalls& metadata, Self self, uint64_t stamp);
@@ -73,6 +77,8 @@ class ServerTrust {
   Task<Result<void>> ask_for_certificate(MetadataCalls& metadata, proto::EnrolRequest request);
   Task<Result<bool>> fetch(MetadataCalls& metadata, Self self);
   void forget_old_capability_key();
+  Task<> show_key(MetadataCalls& metadata, Self self);
+  Task<> keep_showing_key(MetadataCalls& metadata, Self self);
 
   Env& env_;
   const trust::Role role_;
@@ -81,6 +87,8 @@ class ServerTrust {
   uint64_t leader_stamp_ = 0;
   uint64_t saved_stamp_ = 0;
   bool saving_ = false;
+  bool refuses_capability_ = false;  // the last test capability for the present key
+  Instant next_showing_ = Instant::min();
   Event saved_;
   Event state_changed_;
 };

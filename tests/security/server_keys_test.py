@@ -3,10 +3,22 @@
     python3 tests/security/server_keys_test.py PROGRAM
 """
 
+import json
+import pathlib
 import shutil
 import unittest
 
-from secure_cluster import DENIED, PATIENCE, MachineCase, eventually, free_address
+from secure_cluster import (
+    DENIED,
+    PATIENCE,
+    WAIT_UNTIL_HEALTHY,
+    Key,
+    LocalCluster,
+    MachineCase,
+    Server,
+    eventually,
+    free_address,
+)
 
 REFUSED = 4  # the exit code
 BYTES = b"k" * 2_000_000
@@ -16,6 +28,23 @@ REVOKE = ("admin", "certificate", "revoke")
 def key_states(cluster, server):
     return sorted(row["state"] for row in cluster.rows("admin", "certificate", "list")
                   if row["server"] == server)
+
+
+def await_finding(cluster: LocalCluster, code: str, *texts: str) -> None:
+    """Waits for a finding with these texts, in a status that does not blame the network."""
+    def look() -> bool:
+        said = cluster.run("status", "--json").stdout
+        findings = json.loads(said).get("findings", []) if said else []
+        return b"firewall" not in said and any(
+            row["code"] == code and all(text in row["what"] + row["next"] for text in texts)
+            for row in findings)
+
+    eventually(look, f"the status reports {code} with {texts}")
+
+
+def remove_key(data: pathlib.Path) -> None:
+    for file in data.glob("trust*"):
+        file.unlink()
 
 
 class ChunkServers(MachineCase):
@@ -79,8 +108,7 @@ class MetadataServers(MachineCase):
         self.assertIn(b"dogfs cluster start meta-3", cluster.dogfs("cluster", "up"))
 
         cluster.dogfs("cluster", "down")
-        for file in (cluster.directory / "meta-2/data").glob("trust*"):
-            file.unlink()
+        remove_key(cluster.directory / "meta-2/data")
         recover = ("admin", "recover", "--unsafe")
         self.assert_fails(cluster.run(*recover, cluster.directory / "meta-2/data"), REFUSED,
                           "locked out", "--force")
@@ -93,6 +121,39 @@ class MetadataServers(MachineCase):
         self.assertEqual(cluster.dogfs("cat", "/kept"), BYTES)
 
 
+class Status(MachineCase):
+    def test_lost_keys_are_named_and_a_token_cures_them(self) -> None:
+        cluster = self.new_cluster("--secure", "--chunk", 1, "--policy", "rep-1")
+        cluster.dogfs("admin", "transfer", "meta-1", patient=True)
+        commands = {"meta-3": ("meta", "--id", 3), "chunk-1": ("chunk", "--name", "chunk-1")}
+
+        def start(name: str, token: str = "") -> Server:
+            return cluster.serve(*commands[name], "--listen", cluster.address(name), "--join",
+                                 cluster.address(), "--data", cluster.directory / name / "data",
+                                 token=token)
+
+        for name in commands:
+            cluster.dogfs("cluster", "kill", name)
+            remove_key(cluster.directory / name / "data")
+        refused = [start(name) for name in commands]
+        for (name, (role, *_)), server in zip(commands.items(), refused, strict=True):
+            await_finding(cluster, "SERVER_LOCKED_OUT", name, "is lost", f"--role {role}")
+            server.kill()
+            start(name, cluster.token(role))
+        cluster.dogfs(*WAIT_UNTIL_HEALTHY)
+
+    def test_another_server_or_cluster_at_an_address_is_named(self) -> None:
+        cluster = self.new_cluster("--secure", "--meta", 1, "--chunk", 1, "--policy", "rep-1")
+        cluster.dogfs("put", "-", "/kept", given=BYTES)
+        cluster.dogfs("cluster", "kill", "chunk-1")
+        listen = ("--listen", cluster.address("chunk-1"))
+        stranger = cluster.serve("meta", "--id", 1, *listen, "--data", "other", "--bootstrap")
+        await_finding(cluster, "WRONG_SERVER", "chunk-1", "another cluster")
+        stranger.kill()
+        cluster.serve("chunk", "--name", "heir", *listen, "--data", "heir", token=cluster.token())
+        await_finding(cluster, "WRONG_SERVER", "chunk-1", "to heir")
+
+
 class RecoveryFiles(MachineCase):
     def setUp(self) -> None:
         self.cluster = self.new_cluster("--secure", "--meta", 1, "--chunk", 1, "--policy", "rep-1")
@@ -103,8 +164,7 @@ class RecoveryFiles(MachineCase):
 
     def lose_key(self) -> None:
         self.cluster.dogfs("cluster", "kill", "meta-1")
-        for file in self.data.glob("trust*"):
-            file.unlink()
+        remove_key(self.data)
 
     def await_service(self) -> None:
         eventually(lambda: self.cluster.run("ls", "/").returncode == 0, "the server has a new key")
@@ -119,6 +179,30 @@ class RecoveryFiles(MachineCase):
         self.assertEqual(list(self.data.glob("trust*")), [])
         self.cluster.serve(*self.start, "new.json")
         self.await_service()
+
+    def test_a_new_authority_replaces_one_that_is_lost_with_its_recovery_file(self) -> None:
+        cluster = self.cluster
+        cluster.dogfs("mkdir", "/photos")
+        cluster.dogfs("put", "-", "/photos/kept", given=BYTES)
+        cluster.add_user("alice", "readwrite")
+        cluster.dogfs("admin", "export", "names.jsonl")
+        cluster.dogfs("cluster", "down")
+        remove_key(cluster.directory / "chunk-1/data")
+        cluster.environment["DOGFS_CLUSTER"] = cluster.address()
+        head = json.loads((cluster.place / "names.jsonl").read_text().splitlines()[0])
+        cluster.serve("meta", "--id", 1, "--listen", cluster.address(), "--data", "new-meta",
+                      "--bootstrap", "--cluster-id", head["cluster"], "--secure",
+                      "--recovery-file", "new.json")
+        eventually(lambda: not cluster.run("login", "--root-key", "new.json").returncode, "login")
+        cluster.dogfs("admin", "import", "names.jsonl", "--force")
+        cluster.serve("chunk", "--name", "chunk-1", "--listen", cluster.address("chunk-1"),
+                      "--data", cluster.directory / "chunk-1/data", token=cluster.token())
+        cluster.dogfs(*WAIT_UNTIL_HEALTHY)
+        (row,) = cluster.rows("admin", "user", "key", "add", "alice")
+        alice = Key(row["access_key"], row["secret_key"])
+        self.assertEqual(cluster.dogfs("cat", "/photos/kept", key=alice), BYTES)
+        self.assert_fails(cluster.run("admin", "authority", "restore", "old.json"), REFUSED,
+                          "no valid authority")
 
     def test_a_retired_root_key_does_not_come_back(self) -> None:
         retired = self.cluster.root()

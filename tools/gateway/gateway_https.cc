@@ -92,7 +92,8 @@ Task<Result<void>> GatewayHttps::start(Nursery& children) {
 }
 
 Task<Result<void>> GatewayHttps::renew() {
-  const bool due = server_.expires() - env_.wall_now().seconds() < kRenewSecondsBefore;
+  const int64_t now = env_.wall_now().seconds();
+  const bool due = now < server_.begins() || server_.expires() - now < kRenewSecondsBefore;
   const crypto::Key seed = env_.secret_key();
   auto issued = co_await cluster_.certify_gateway(trust::https_public_key(seed), plan_.names,
                                                   due ? "" : issuers_);
@@ -102,7 +103,13 @@ Task<Result<void>> GatewayHttps::renew() {
         "the metadata leader is too old to certify gateways; upgrade the metadata servers");
   CO_TRY_VOID(issued);
   if (issued->chain.empty()) co_return Result<void>();
-  CO_TRY_VOID(server_.use(issued->chain, trust::https_key(seed).get(), issued->issuers));
+  const auto used = server_.use(issued->chain, trust::https_key(seed).get(), issued->issuers);
+  // Either side's clock may be wrong, and may be corrected, so the gateway asks again.
+  if (!used)
+    co_return fail(Code::kUnavailable,
+                   "{}; the certificate is dated by the cluster's time, so check that too: dogfs "
+                   "admin clock",
+                   used.error().message);
   issuers_ = issued->issuers;
   env_.log().info("tls: the cluster has certified {} until {}", fmt::join(plan_.names, ", "),
                   http::iso_date(server_.expires()));

@@ -30,6 +30,12 @@ struct DataPath {
   State state = State::kUnknown;
   bool local = false;  // both ends are on one machine; only known if some path drops packets
 
+  // Who answers at the address, if that is not the server with a valid key (keys/occupants.h).
+  enum class Occupant : uint8_t { kNoStranger, kOtherServer, kOtherCluster, kUncertified };
+  Occupant occupant = Occupant::kNoStranger;
+  NodeId other_node{};    // for kOtherServer
+  std::string refusal{};  // for kUncertified: why this machine refuses the server's certificate
+
   bool works() const { return state == State::kOpen || state == State::kAnswers; }
   bool fails() const { return state == State::kDropsLarge || state == State::kSilent; }
 };

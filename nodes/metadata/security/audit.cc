@@ -153,7 +153,7 @@ std::string audit_detail(const rpc::Call& call) {
     if (asked.has_replace()) return "replace the root key";
     return asked.has_retire_all_but() ? "retire old root keys" : "";
   }
-  if (proto::EnrolRequest asked; is(rpc::Method::kEnrol, asked))
+  if (proto::EnrolRequest asked; is(rpc::Method::kEnrol, asked) && !asked.only_shows_key())
     return fmt::format("certify {}{}", asked.name(), asked.token().empty() ? "" : " by a token");
   proto::ChangeServersRequest asked;
   if (!is(rpc::Method::kChangeServers, asked) || asked.action() == proto::TELL ||

@@ -50,6 +50,8 @@ TEST_CASE("trust: the old key is valid until the new key is used") {
   SecureCluster cluster;
   State& state = cluster.state;
   REQUIRE(cluster.pin(2, Role::kChunk));
+  CHECK(is_due(state, state.servers[key_of(2)]));  // its issuer is unknown
+  state.servers[key_of(2)].renew = false;
   CHECK_FALSE(renew(state, key_of(2), key_of(3)).has_value());
   state.servers[key_of(2)].renew = true;
   REQUIRE(renew(state, key_of(2), key_of(3)));
@@ -74,6 +76,26 @@ TEST_CASE("trust: an authority of another cluster is not added") {
   SecureCluster other(101);
   REQUIRE(other.replace_authority(50));
   CHECK_FALSE(add_authority(state, other.foundation).has_value());
+}
+
+TEST_CASE("trust: only its own recovery file restores the key of a valid authority") {
+  SecureCluster cluster;
+  const BootstrapSecrets first = cluster.foundation;
+  REQUIRE(cluster.replace_authority(50));
+  retire_authorities(cluster.state);
+  State lost = cluster.state.for_chunk_servers();
+  CHECK_FALSE(restore_authority(lost, first));
+  CHECK_FALSE(restore_authority(lost, SecureCluster(101).foundation));
+  CHECK(restore_authority(lost, cluster.foundation));
+  CHECK(lost == cluster.state);
+}
+
+TEST_CASE("trust: the last authority's recovery file is valid, and no further authority is added") {
+  SecureCluster cluster;
+  for (uint8_t number = 2; number <= kAuthoritiesMax; ++number)
+    REQUIRE(cluster.replace_authority(number));
+  CHECK(BootstrapSecrets::decode(cluster.foundation.encode()).has_value());
+  CHECK(cluster.replace_authority(70).error().is(Code::kTooLarge));
 }
 
 TEST_CASE("trust: states and foundations are read back, and tokens do not change the stamp") {

@@ -198,6 +198,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin certificate revoke", "dogfs admin certificate revoke chunk-2 --dry-run"},
     {"dogfs admin authority pem", "dogfs admin authority pem"},
     {"dogfs admin authority replace", "dogfs admin authority replace new-recovery.json"},
+    {"dogfs admin authority restore", "dogfs admin authority restore recovery.json"},
     {"dogfs admin authority retire", "dogfs admin authority retire --dry-run"}}},
   {"Choose how files are stored", "tasks/files.md", {
     {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},

@@ -1,5 +1,6 @@
 #include "tools/dogfs/security/security_commands.h"
 
+#include <algorithm>
 #include <ranges>
 
 #include <CLI/CLI.hpp>
@@ -111,6 +112,17 @@ Task<Result<void>> replace_authority(SecuritySession session) {
       co_await wait_until_followed(session.context.env, session.admin, output, request.no_wait));
   output.line("the old authority counts until: dogfs admin authority retire");
   co_return Result<void>();
+}
+
+Task<Result<void>> restore_authority_key(SecuritySession session) {
+  CO_TRY(report, co_await report_to_root(session));
+  CO_TRY(recovery, RecoveryFile::read(session.request.name));
+  if (std::ranges::count(report.state.fingerprints(), recovery.foundation.fingerprint()) == 0)
+    co_return fail(Code::kPrecondition,
+                   "{} holds no valid authority of this cluster; give its newest recovery file",
+                   session.request.name);
+  co_return co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.install(recovery.foundation, step); });
 }
 
 Task<Result<void>> retire_old(SecuritySession session) {
@@ -260,6 +272,10 @@ void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publis
       group, output, "replace", "Create a new certificate authority; all servers renew their keys",
       replace_authority);
   replace.with_plan().command.argument("FILE", replace.request->name, "The new recovery file");
+  SecurityCommand restore = add_security_command(
+      group, output, "restore", "Give the cluster its certificate authority's key again",
+      restore_authority_key);
+  restore.with_plan().command.argument("FILE", restore.request->name, "The newest recovery file");
   SecurityCommand old = add_security_command(
       group, output, "retire", "Trust only the newest certificate authority", nullptr);
   old.request->publish = publish;

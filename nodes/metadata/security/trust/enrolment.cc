@@ -5,8 +5,10 @@
 #include "core/crypto/signing.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/changes.h"
+#include "nodes/capability/test_capability.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/security/audit.h"
+#include "nodes/metadata/state/cluster_clock.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -71,7 +73,7 @@ void Enrolment::revoke_removed(trust::State& state) const {
 // The time since the token expired; negative while it is valid.
 Duration Enrolment::overdue(const crypto::Key& digest, const trust::Token& token) {
   const Instant since = known_tokens_.try_emplace(digest, env_.now()).first->second;
-  return std::max(Duration(env_.wall_now().nanoseconds - token.expires.nanoseconds),
+  return std::max(Duration(group_.time().nanoseconds - token.expires.nanoseconds),
                   env_.now() - since - token.lifetime);
 }
 
@@ -88,8 +90,7 @@ Result<void> Enrolment::pin(trust::State& state, const crypto::Key& shown, const
                 "this cluster is open and issues no certificates; do not give a token");
   if (!env_.trust()->authority_seed(static_cast<uint32_t>(state.authorities.size() - 1)))
     return fail(Code::kUnavailable,
-                "the leader does not have the authority's key yet; run dogfs admin security allow "
-                "again, with the recovery file");
+                "the leader does not have the authority's key; dogfs status names the next step");
   // Revoke first, because a later revocation of the node would hit its new key, too.
   revoke_removed(state);
   if (request.token().empty() && key != shown) return trust::renew(state, shown, key);
@@ -137,13 +138,23 @@ Task<Result<rpc::Reply>> Enrolment::enrol(rpc::Call call) {
   if (!call.peer.principal.key)
     co_return fail(Code::kDenied, "certificates are issued over TLS only");
   if (!group_.leading()) co_return redirection(group_.host().core(), peers_);
+  KeyChecks::Claim claim{NodeId(request.node()), StoreId(request.store())};
+  if (request.only_shows_key()) {
+    checks_.note_refused(call.peer.principal, claim);
+    co_return leader_reply(group_.host().applied(), "");
+  }
+  claim.has_token = !request.token().empty();
+  if (claim.has_token) co_await group_.gauges().clock->check();
   const crypto::Key shown = *call.peer.principal.key;
   const crypto::Key key = crypto::key_from(request.new_key()).value_or(shown);
   if (!request.new_key().empty() &&
       !crypto::verify(key, crypto::view(shown), request.new_key_proof()))
     co_return fail(Code::kDenied, "the server does not prove that it has the new key");
-  CO_TRY_VOID(
-      co_await book_.change([&](trust::State& next) { return pin(next, shown, key, request); }));
+  const auto pinned =
+      co_await book_.change([&](trust::State& next) { return pin(next, shown, key, request); });
+  if (!pinned && pinned.error().is(Code::kDenied)) checks_.note_refused(call.peer.principal, claim);
+  CO_TRY_VOID(pinned);
+  if (claim.has_token) checks_.note_admitted(claim.node, false);
   co_return certificate_of(key);
 }
 
@@ -155,6 +166,7 @@ Task<Result<rpc::Reply>> Enrolment::fetch(rpc::Call call) {
   const trust::Principal& server = call.peer.principal;
   const NodeId node(request.node());
   const StoreId store(request.store());
+  proto::FetchTrustReply reply;
   if (server.pinned && server.node == node && is_in_map(server.role, node, store) &&
       (server.role == trust::Role::kChunk || is_only_member(node, store))) {
     CO_TRY_VOID(trust::check_claim(book_.state(), server, node));
@@ -162,8 +174,10 @@ Task<Result<rpc::Reply>> Enrolment::fetch(rpc::Call call) {
     if (confirmed == nullptr || confirmed->first != server.key)
       CO_TRY_VOID(co_await book_.confirm(server, node));
     stamps_[node] = request.stamp();
+    checks_.note_admitted(node, request.refuses_capability());
+    if (server.role == trust::Role::kChunk)
+      reply.set_test_capability(capability::sign_test_capability(*env_.trust(), node));
   }
-  proto::FetchTrustReply reply;
   if (server.role != trust::Role::kMetadata && request.stamp() != env_.trust()->stamp() &&
       env_.trust()->stamp() != 0)
     reply.set_state(book_.state().for_chunk_servers().encode());

@@ -7,6 +7,7 @@
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
+#include "nodes/metadata/security/trust/key_checks.h"
 #include "nodes/metadata/security/trust/trust_store.h"
 
 namespace dogfs::proto {
@@ -18,8 +19,13 @@ namespace dogfs::nodes {
 class Enrolment {
  public:
   Enrolment(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustStore& book,
-            Duration capability_period)
-      : env_(env), group_(group), peers_(peers), book_(book), period_(capability_period) {}
+            KeyChecks& checks, Duration capability_period)
+      : env_(env),
+        group_(group),
+        peers_(peers),
+        book_(book),
+        checks_(checks),
+        period_(capability_period) {}
 
   void register_with(rpc::Server& server);
   Task<> run();
@@ -47,6 +53,7 @@ class Enrolment {
   MetadataGroup& group_;
   const RaftPeers& peers_;
   TrustStore& book_;
+  KeyChecks& checks_;
   const Duration period_;
   std::map<NodeId, uint64_t> stamps_;  // identifies the trust state that each server has saved
   std::map<crypto::Key, Instant> known_tokens_;  // when this server first saw each token

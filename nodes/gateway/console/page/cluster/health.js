@@ -64,6 +64,8 @@ const remedies = {
   SERVER_SLOW: [drainServers],
   LARGE_PACKETS_DROPPED: [run('ip link show')],
   OWN_LINK_FAULTY: [run('ip link show; ip route show')],
+  SERVER_LOCKED_OUT: [run('dogfs admin certificate list')],
+  CAPABILITIES_REFUSED: [run('dogfs admin certificate renew')],
   GATEWAY_CUT_OFF: [run('dogfs status')],
   CLOCK_IN_DOUBT: [run('dogfs admin clock')],
   WEBHOOK_LAGS: [run('dogfs admin webhook list')],
