@@ -97,7 +97,7 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   const bool is_member = server.role == trust::Role::kMetadata && !may_be_refused &&
                          security_ != Security::kRequired && has_file(server, "identity");
   if (founds && security_ == Security::kRequired)
-    options.foundation = bootstrap_secrets_;
+    options.foundation = recovery_file_ ? recovery_file_ : bootstrap_secrets_;
   else if (blank && issues_tokens_ && !is_member)
     server.waits = true;
   while (server.waits) co_await env.sleep(kLookForToken);

@@ -40,6 +40,8 @@ class Keyring {
   bool secure() const { return security_ != Security::kOff; }
   // The cluster's original bootstrap secrets. Requires a secure run.
   const trust::BootstrapSecrets& bootstrap_secrets() const { return *bootstrap_secrets_; }
+  // The recovery file from which the founders create the cluster from now on.
+  void recover_with(trust::BootstrapSecrets file) { recovery_file_ = std::move(file); }
   TrustHistory& history() { return history_; }
   const TrustHistory& history() const { return history_; }
 
@@ -75,6 +77,7 @@ class Keyring {
   const Security security_;
   const Duration capability_period_;
   std::optional<trust::BootstrapSecrets> bootstrap_secrets_;
+  std::optional<trust::BootstrapSecrets> recovery_file_;
   bool issues_tokens_;
   std::map<std::string, Server> servers_;
   std::map<std::string, trust::ClientCredentials> assigned_;

@@ -49,6 +49,8 @@ constexpr Floor kFloors[] = {
     {"drill_logs_merged", 3},
     {"drill_migrations_cut", 4},
     {"drill_imports", 11},
+    {"drill_lockouts", 11},
+    {"drill_older_recovery_files", 5},
     {"drill_rollbacks", 13},
     {"drill_recoveries", 11},
     {"drill_mounts_recovered", 110},

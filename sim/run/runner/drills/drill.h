@@ -22,6 +22,9 @@ RunResult run_backlog_drill(uint64_t seed, const RunOptions& options);
 RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Loses the majority of a partitioned cluster, and recovers it by force from two survivors.
 RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Locks a chunk server out and readmits it, replaces the certificate authority, loses all metadata,
+// and recovers with any valid recovery file. It follows the drills of recovery and import.
+RunResult run_recovery_file_drill(uint64_t seed, const RunOptions& options);
 // Damages the files of all metadata servers while they run, and again while they are down.
 RunResult run_import_drill(uint64_t seed, const RunOptions& options);
 RunResult run_damage_drill(uint64_t seed, bool secure, const RunOptions& options);

@@ -35,6 +35,13 @@ void begin_anew(RaftOracle& oracle, Violations& violations) {
   std::construct_at(&oracle, violations);
 }
 
+RunResult with_recovery_file_drill(RunResult first, uint64_t seed, const RunOptions& options) {
+  if (!first.ok()) return first;
+  add_drill(first, run_recovery_file_drill(
+                       seed, {.trace = options.trace, .trace_level = options.trace_level}));
+  return first;
+}
+
 }  // namespace
 
 ClusterShape generate_drill_shape(Random& random, bool secure) {
@@ -65,7 +72,8 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
   switch (scenario.drill) {
     case Drill::kMaintenance: return run_maintenance_drill(seed, secure, options);
     case Drill::kRollback: return run_rollback_drill(seed, secure, options);
-    case Drill::kRecovery: return run_recovery_drill(seed, secure, options);
+    case Drill::kRecovery:
+      return with_recovery_file_drill(run_recovery_drill(seed, secure, options), seed, options);
     case Drill::kOrphans: return run_orphan_drill(seed, secure, options);
     case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
     case Drill::kLayout: return run_layout_drill(seed, options);
@@ -76,7 +84,8 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kSites: return run_sites_drill(seed, secure, options);
     case Drill::kSlowdown: return run_slowdown_drill(seed, secure, options);
     case Drill::kDamage: return run_damage_drill(seed, secure, options);
-    case Drill::kImport: return run_import_drill(seed, options);
+    case Drill::kImport:
+      return with_recovery_file_drill(run_import_drill(seed, options), seed, options);
     case Drill::kFullDisks:
     case Drill::kOpenBlock:
     case Drill::kClock: return run_program_drill(seed, scenario.drill, secure, options);
@@ -95,7 +104,8 @@ void add_drill(RunResult& run, RunResult drill) {
   for (const auto& [name, count] : drill.tally) run.tally[name] += count;
   if (drill.ok()) return;
   run.last_lines = std::move(drill.last_lines);
-  for (const Violation& violation : drill.violations) run.violations.push_back(of_drill(violation));
+  for (const Violation& violation : drill.violations)
+    run.violations.push_back(is_of_drill(violation) ? violation : of_drill(violation));
 }
 
 DrillFixture::DrillFixture(uint64_t seed, const ClusterShape& shape, const RunOptions& options,

@@ -5,6 +5,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/security_admin.h"
+#include "sim/run/workloads/status/key_verdicts.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -87,6 +88,14 @@ bool start_with_keyless_disk(DrillFixture& fixture, Host& server) {
   return false;
 }
 
+bool check_lockout_is_named(DrillFixture& fixture, const Host& server, const std::string& cause) {
+  ++fixture.tally()["drill_lockouts"];
+  return fixture.require_success(Oracle::kStatus, fmt::format("asks why {} is away", server.name()),
+                                 [&](OperatorClients clients) {
+                                   return await_lockout_finding(clients, server.name(), cause);
+                                 });
+}
+
 bool revoke_by_plan(DrillFixture& fixture, const std::vector<Host*>& servers, Random& random) {
   if (!fixture.cluster().keyring().secure()) return true;
   Host& revoked = *servers.at(random.below(servers.size()));
@@ -98,6 +107,7 @@ bool revoke_by_plan(DrillFixture& fixture, const std::vector<Host*>& servers, Ra
       }))
     return false;
   ++fixture.tally()[refused ? "drill_revocations_refused" : "drill_revocations"];
+  if (!refused && !check_lockout_is_named(fixture, revoked, "was revoked")) return false;
   fixture.world().run_for(5s);
   if (!refused && !fixture.read_everything()) return false;
   if (&dead != &revoked) dead.boot();

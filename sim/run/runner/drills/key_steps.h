@@ -3,6 +3,7 @@
 // nothing in a cluster without security. A failed step adds a violation and returns false.
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "sim/run/runner/drills/drill_fixture.h"
@@ -17,6 +18,9 @@ bool await_end_of_key(DrillFixture& fixture, const std::optional<crypto::Key>& k
 
 // Restarts a chunk server with one disk lacking the server's key, as a newly added disk would.
 bool start_with_keyless_disk(DrillFixture& fixture, Host& server);
+
+// The server is locked out, and the status must give `cause` as the reason.
+bool check_lockout_is_named(DrillFixture& fixture, const Host& server, const std::string& cause);
 
 // Revokes the key of one of these servers without force, often just after another has died. If the
 // leader agrees, every file must be readable. Then both servers return.

@@ -17,11 +17,12 @@ namespace {
 constexpr Duration kScannedWithin = 12s;
 
 bool bears_on_shards(const nodes::Finding& finding) {
-  constexpr std::array<std::string_view, 14> kOthers = {
-      "CLOCK_SKEW",    "METADATA_SILENT",   "METADATA_NO_MARGIN", "METADATA_DISK_FULL",
-      "DISK_FAILING",  "DISK_FULL",         "SPACE_LOW",          "NO_ROOM_FOR_PUTS",
-      "TOO_FEW_ZONES", "BLOCKS_NOT_SPREAD", "GROUP_MOVING",       "GROUP_NOT_SPREAD",
-      "SERVER_SLOW",   "DISK_SLOW"};
+  constexpr std::array<std::string_view, 18> kOthers = {
+      "CLOCK_SKEW",           "METADATA_SILENT",   "METADATA_NO_MARGIN", "METADATA_DISK_FULL",
+      "DISK_FAILING",         "DISK_FULL",         "SPACE_LOW",          "NO_ROOM_FOR_PUTS",
+      "TOO_FEW_ZONES",        "BLOCKS_NOT_SPREAD", "GROUP_MOVING",       "GROUP_NOT_SPREAD",
+      "SERVER_SLOW",          "DISK_SLOW",         "SERVER_LOCKED_OUT",  "WRONG_SERVER",
+      "CAPABILITIES_REFUSED", "LEADER_CANNOT_SIGN"};
   return std::ranges::count(kOthers, finding.code) == 0 && finding.code != "STAND_INS" &&
          finding.code != "CONVERTING" && finding.code != "GATEWAY_CUT_OFF" &&
          finding.code != "CLOCK_IN_DOUBT" && finding.code != "SNAPSHOTS_PILE_UP" &&
