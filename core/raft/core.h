@@ -217,6 +217,7 @@ class Core {
   Link link_to(const Member& member) const;
   Progress::Window window_for(const Member& member) const;
   uint64_t round_trip_to(const Member& member, const Progress& progress) const;
+  TimeoutEstimator::RoundTrip round_trip_to_leader() const;
   TimeoutEstimator::RoundTrip round_trip_to_quorum() const;
   bool is_heartbeat_due(const Member& member) const;
   uint64_t in_timer_units(uint64_t ticks) const;

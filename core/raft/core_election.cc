@@ -52,7 +52,7 @@ bool Core::hears_leader() const {
   // full, because the host's estimate leaves out the stalls of a link that loses packets.
   const uint64_t estimate = link_to(leader()).round_trip;
   const uint64_t most = std::max<uint64_t>(estimate, 2 * options_.election_ticks);
-  const uint64_t round_trip = std::min(leader_round_trip_.value_or(estimate), most);
+  const uint64_t round_trip = std::min(round_trip_to_leader().likely, most);
   const TimeoutEstimator undoubled(options_.election_ticks);
   return now_ - election_timer_start_ < undoubled.ticks({round_trip, round_trip});
 }

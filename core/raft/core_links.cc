@@ -62,8 +62,16 @@ uint64_t Core::election_ticks() const {
   if (is_new && !voters.empty() && voters[options_.group.value % voters.size()] == options_.self)
     return options_.election_ticks;
   if (role() != Role::kFollower || !leader()) return patience_.ticks(round_trip_to_quorum());
+  return patience_.ticks(round_trip_to_leader());
+}
+
+// Once the leader's figure is forgotten, only the present links to the other voters count.
+TimeoutEstimator::RoundTrip Core::round_trip_to_leader() const {
   const uint64_t estimate = link_to(leader()).round_trip;
-  return patience_.ticks({leader_round_trip_.value_or(estimate), estimate});
+  const uint64_t likely = leader_round_trip_.value_or(estimate);
+  if (now_ - election_timer_start_ <= kMemoryTicks) return {likely, estimate};
+  const TimeoutEstimator::RoundTrip others = round_trip_to_quorum();
+  return {std::min(likely, others.likely), std::min(likely, others.longest)};
 }
 
 // Recent round trips may be far too high after a partition. So elections start from the minimum, or

@@ -11,6 +11,9 @@
 
 namespace dogfs::raft {
 
+// A delay is forgotten when no heartbeat has confirmed it for this long.
+inline constexpr uint64_t kMemoryTicks = 300;
+
 struct Link {
   uint64_t distance = 0;    // the shortest round trip
   uint64_t round_trip = 0;  // the recent round trip, including queueing

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/raft/link.h"
+
 namespace dogfs::raft {
 namespace {
 
@@ -11,9 +13,8 @@ constexpr uint64_t kRoundTripsAwaited = 5;
 constexpr uint64_t kRoundTripsAwaitedMax = 8;
 constexpr uint64_t kDoublingsMax = 5;
 constexpr uint64_t kShortTermTimeouts = 10;
-// The longest timeout, and how long a term must last to halve it, both in minimum timeouts.
+// The longest timeout, in minimum timeouts.
 constexpr uint64_t kPatienceMax = 50;
-constexpr uint64_t kPatienceHalvesAfter = 50;
 // The remembered peak heartbeat delay decays by a quarter in this many ticks.
 constexpr uint64_t kDelayDecaysAfter = 100;
 
@@ -28,13 +29,13 @@ uint64_t TimeoutEstimator::ticks(RoundTrip round_trip) const {
 }
 
 void TimeoutEstimator::tick() {
-  ++term_age_;
-  if (doublings_ > 0 && term_age_ % (kPatienceHalvesAfter * ticks_min_) == 0) --doublings_;
+  if (++term_age_ >= doubled_for_) doublings_ = 0;
 }
 
 void TimeoutEstimator::begin_term(uint64_t timeout) {
   if (term_age_ < kShortTermTimeouts * timeout && doublings_ < kDoublingsMax) ++doublings_;
   term_age_ = 0;
+  doubled_for_ = kMemoryTicks + 2 * timeout;  // an election may take twice its timeout
 }
 
 void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
@@ -42,18 +43,22 @@ void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
   // Remember a delay only if the previous answer, from an earlier tick, showed it too.
   if (now > answered_at_) {
     const uint64_t both = std::min(now - sent_at, answered_at_ - sent_at_);
+    if (both >= lasting_) lasting_at_ = now;
     lasting_ = std::max(lasting_, std::min(both, lasting_ + now - answered_at_));
   }
   sent_at_ = sent_at;
   answered_at_ = now;
+  latest_ = now - sent_at;
 }
 
 void HeartbeatDelay::decay(uint64_t now) {
+  if (now - answered_at_ > latest_ + kMemoryTicks) latest_ = 0;
+  if (now - lasting_at_ > kMemoryTicks) lasting_ = 0;
   if (now - decayed_at_ < kDelayDecaysAfter) return;
   lasting_ = lasting_ * 3 / 4;
   decayed_at_ = now;
 }
 
-uint64_t HeartbeatDelay::ticks() const { return std::max(answered_at_ - sent_at_, lasting_); }
+uint64_t HeartbeatDelay::ticks() const { return std::max(latest_, lasting_); }
 
 }  // namespace dogfs::raft

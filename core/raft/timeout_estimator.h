@@ -1,6 +1,6 @@
 #pragma once
 // TimeoutEstimator: how many ticks a member waits for another (README.md, "Timeouts"). The wait
-// follows the round trip, doubles after each term that ended early, and decays while a term lasts.
+// follows the round trip, doubles after each term that ended early, until a term lasts.
 // Owned by the Core. Pure.
 
 #include <cstdint>
@@ -25,6 +25,7 @@ class TimeoutEstimator {
   uint64_t ticks_min_;
   uint64_t term_age_ = 0;
   uint64_t doublings_ = 0;
+  uint64_t doubled_for_ = 0;  // the age of the term at which the doublings end
 };
 
 // The round trip of a leader's heartbeats to one follower, in ticks. A delay that has lasted is
@@ -34,14 +35,16 @@ class HeartbeatDelay {
  public:
   void answered(uint64_t sent_at, uint64_t now);
   bool measured() const { return sent_at_ != 0; }
-  // Call it at every tick: the remembered delay also decays while no answer arrives.
+  // Call it at every tick: the delay also decays, and is forgotten, while no answer arrives.
   void decay(uint64_t now);
   uint64_t ticks() const;
 
  private:
   uint64_t sent_at_ = 0;  // send tick of the newest answered heartbeat
   uint64_t answered_at_ = 0;
+  uint64_t latest_ = 0;  // the delay of that heartbeat, until it is forgotten
   uint64_t lasting_ = 0;
+  uint64_t lasting_at_ = 0;  // when answers last confirmed it
   uint64_t decayed_at_ = 0;
 };
 

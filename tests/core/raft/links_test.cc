@@ -184,6 +184,26 @@ TEST_CASE("a follower whose link has recovered does not hold up the election of 
   CHECK(group.cluster.leader());
 }
 
+TEST_CASE("followers forget the long delay of a leader that died as the links recovered") {
+  DelayedGroup group(1);
+  group.pass(60);
+  for (; group.one_way < 50; ++group.one_way) group.pass(20);
+  REQUIRE_GT(group.timeout(), 420);
+  group.cluster.crash(group.cluster.leader());
+  group.one_way = 0;
+  group.pass(50 + kMemoryTicks + 60);
+  CHECK(group.cluster.leader());
+}
+
+TEST_CASE("a leader forgets the delay of a follower that no longer answers") {
+  HeartbeatDelay delay;
+  for (uint64_t now = 51; now <= 200; ++now) delay.answered(now - 50, now);
+  delay.decay(200 + kMemoryTicks);
+  CHECK_EQ(delay.ticks(), 50);
+  delay.decay(251 + kMemoryTicks);
+  CHECK_EQ(delay.ticks(), 0);
+}
+
 TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
   TimeoutEstimator patience(10);
   const TimeoutEstimator::RoundTrip queued{.likely = 0, .longest = 30};
