@@ -95,11 +95,12 @@ Task<> Channel::run() {
 bool Channel::expect(NodeId node) {
   if (!connection_ || !node || !peer_->identity.node || peer_->identity.node == node) return true;
   // The other node may have taken the address for good.
-  misdirected_ = env_.now() >= link_.connected + options_.connect_limit;
+  misdirected_ = env_.now() >= detector_.estimate(env_.now()).connected + options_.connect_limit;
   return false;
 }
 
 bool Channel::is_outdated() {
+  if (detector_.state(env_.now()) == PeerState::kSilent) return true;
   if (connection_ && misdirected_) return true;
   if (connection_ && find_mismatch(identity_, peer_->identity)) return true;
   trust::Trust* const trust = env_.trust();
@@ -111,8 +112,8 @@ bool Channel::is_outdated() {
 
 void Channel::retire(Channel& successor) {
   successor.peer_ = peer_;
-  successor.link_ = estimate();
-  successor.round_trips_ = round_trips_;
+  successor.detector_ = detector_;
+  successor.detector_.disconnected();
   retired_ = true;
   leave_if_idle();
 }
@@ -145,18 +146,18 @@ Result<void> Channel::check_server(const Connection& connection, Peer& peer) {
   return {};
 }
 
-Duration Channel::likely_round_trip() const {
-  return round_trips_.recent() > Duration() ? round_trips_.recent() : own_link_.round_trip;
-}
-
 // A full link drops packets, and TCP waits longer before each repetition. Before its first
 // attempts, a client cannot know whether other programs fill its link.
 Duration Channel::step_limit() const {
+  const Instant now = env_.now();
+  const Duration round_trip = detector_.likely_round_trip(now);
   const bool is_first = !identity_.node && !peer_ && backoff_.pauses() == 0 &&
-                        (stats_.connections == 0 || own_link_.round_trip >= kWideAreaRoundTrip);
-  const bool may_be_full = is_first || own_link_.may_be_full(env_.now());
-  return std::max({options_.connect_limit, may_be_full ? options_.silent_limit : Duration(),
-                   std::min(waits::kRoundTrips * likely_round_trip(), 2 * options_.silent_limit)});
+                        (stats_.connections == 0 || round_trip >= kWideAreaRoundTrip);
+  Duration limit = options_.connect_limit;
+  // A client that has reached nobody for a while has forgotten how far away its servers are.
+  if (round_trip == Duration() && backoff_.pauses() > 0) limit *= 2;
+  if (is_first || own_link_.may_be_full(now)) limit = std::max(limit, options_.silent_limit);
+  return detector_.wait({.limit = limit}, now);
 }
 
 Task<Result<void>> Channel::look_up() {
@@ -181,9 +182,7 @@ Task<Result<Stream>> Channel::connect() {
   CO_TRY(stream, std::move(connected));
   // The kernel of a hung server accepts every attempt, so only the first counts as progress.
   if (backoff_.pauses() == 0) stepped_ = env_.now();
-  round_trips_.add(env_.now() - begun, env_.now());
-  own_link_.round_trip = round_trips_.recent();
-  link_.local = stream.is_local();
+  detector_.reached(env_.now() - begun, stream.is_local(), env_.now());
   own_link_.probed.notify();
   co_return std::move(stream);
 }
@@ -195,7 +194,7 @@ Task<Result<Peer>> Channel::greet(Connection& connection) {
     ++stats_.endings[static_cast<size_t>(peer.error().reason)];
     co_return fail(Code::kUnavailable, "{}", peer.error().to_string());
   }
-  round_trips_.add(env_.now() - begun, env_.now());
+  detector_.greeted(env_.now() - begun, env_.now());
   co_return *std::move(peer);
 }
 
@@ -232,7 +231,8 @@ Task<Result<std::unique_ptr<Connection>>> Channel::open() {
 
 void Channel::opened(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
-  stepped_ = link_.connected = env_.now();
+  stepped_ = env_.now();
+  detector_.connected(connection_->inflow(), env_.now());
   backoff_.reset();
   refused_ = misdirected_ = false;
   one_ways_.clear();
@@ -267,7 +267,7 @@ void Channel::failed(const Error& error) {
 }
 
 void Channel::lost(std::string_view why, bool names_address) {
-  link_ = estimate();
+  detector_.disconnected();
   if (connection_) stepped_ = std::max(stepped_, connection_->inflow()->streamed());
   connection_.reset();
   demand_.reset();

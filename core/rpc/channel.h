@@ -5,8 +5,8 @@
 // connection only to hear how it ended.
 //
 // Where the Env has a trust, nothing is sent before the server is proved, and has a role that
-// serves the method. A connection that the trust has outgrown is not cut: its channel is retired,
-// finishes its calls, and another takes the new calls.
+// serves the method. A connection that is silent, or that the trust has outgrown, is not cut: its
+// channel is retired and finishes its calls, and another takes the new calls.
 
 #include <map>
 #include <memory>
@@ -20,7 +20,7 @@
 #include "core/rpc/outbox.h"
 #include "core/rpc/own_link.h"
 #include "core/rpc/pending_call.h"
-#include "core/rpc/progress/round_trips.h"
+#include "core/rpc/progress/peer_detector.h"
 #include "core/rpc/types.h"
 
 namespace dogfs::rpc {
@@ -40,15 +40,16 @@ class Channel final : private Connection::Receiver {
   bool send(Method method, Buffer message, Buffer bulk);
   void prepare();
   bool expect(NodeId node);
-  LinkEstimate estimate() const;
+  const PeerDetector& detector() const { return detector_; }
+  void note_answer_time(Duration took) { detector_.answer_took(took, env_.now()); }
   uint64_t unsent_bytes() const { return outbox_.bytes(); }
   const std::optional<Peer>& peer() const { return peer_; }
   bool is_connected() const { return connection_ != nullptr; }
   std::optional<std::string> refusal() const;
   bool distrusted() const { return refused_ && distrusted_; }
 
-  // It is connected without TLS that is now wanted, with a key that was replaced, or to a server
-  // that is not believed any more.
+  // Its connection is silent, lacks TLS that is now wanted, has a key that was replaced, or leads
+  // to a server that is not believed any more.
   bool is_outdated();
   // Takes no more calls; run() returns when the last is gone, and then it may be destroyed.
   void retire(Channel& successor);
@@ -64,8 +65,6 @@ class Channel final : private Connection::Receiver {
   // The last progress that the call with this id shares with others.
   Instant progress_for(uint64_t call) const;
   Duration step_limit() const;
-  Duration stall_allowance_since(Instant begun) const;
-  Duration likely_round_trip() const;
   Task<Result<void>> look_up();
   Task<Result<Stream>> connect();
   Task<Result<Peer>> greet(Connection& connection);
@@ -87,8 +86,7 @@ class Channel final : private Connection::Receiver {
   OwnLink& own_link_;
   std::optional<Peer> peer_;
 
-  RoundTrips round_trips_;
-  LinkEstimate link_;                 // without what round_trips_ and the present connection know
+  PeerDetector detector_{own_link_, options_.ping_after};
   Instant stepped_ = Instant::min();  // the last progress before the present connection
   bool resolving_ = false;
   bool unresolved_ = false;  // the last look-up failed, so calls do not wait for the next

@@ -83,9 +83,25 @@ bool Client::expect(const Address& address, NodeId node) {
   return place == channels_.end() || place->second->expect(node);
 }
 
+PeerState Client::state(const Address& address) const {
+  const auto place = channels_.find(address);
+  return place == channels_.end() ? PeerState::kDead : place->second->detector().state(env_.now());
+}
+
+Duration Client::wait(const Address& address, Wait wanted) const {
+  const auto place = channels_.find(address);
+  if (place == channels_.end()) return wanted.limit;
+  return place->second->detector().wait(wanted, env_.now());
+}
+
 LinkEstimate Client::estimate(const Address& address) const {
   const auto place = channels_.find(address);
-  return place == channels_.end() ? LinkEstimate() : place->second->estimate();
+  return place == channels_.end() ? LinkEstimate() : place->second->detector().estimate(env_.now());
+}
+
+void Client::note_answer_time(const Address& address, Duration took) {
+  if (const auto place = channels_.find(address); place != channels_.end())
+    place->second->note_answer_time(took);
 }
 
 uint64_t Client::unsent_bytes(const Address& address) const {

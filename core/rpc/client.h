@@ -1,7 +1,7 @@
 #pragma once
 // Client: calls to any server by its address. One Client belongs to a node, which spawns run() in a
 // nursery that ends before the Client is destroyed; one thread. There is one connection to each
-// address, made when it is first needed and again after it was lost.
+// address, made when it is first needed and again after it was lost or silent.
 //
 // Outcomes of a call (promise P4; the table is in README.md):
 //   a reply        the handler's;
@@ -26,6 +26,7 @@
 #include "core/rpc/link_estimate.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/own_link.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -80,7 +81,13 @@ class Client {
   // False if another node answers at this address, as after an outdated answer of a name server.
   // New calls then get a new connection.
   bool expect(const Address& address, NodeId node);
+  // The verdicts of that server's detector (README.md, "The peer detector"). A server that was
+  // never called counts as dead, and adds nothing to a wait.
+  PeerState state(const Address& address) const;
+  Duration wait(const Address& address, Wait wanted) const;
   LinkEstimate estimate(const Address& address) const;
+  // The server needed this long for an answer, or at least this long (LinkEstimate::slow_answer).
+  void note_answer_time(const Address& address, Duration took);
   OwnLink& own_link() { return own_link_; }
   // The cost of the frames for that address that the socket has not taken yet.
   uint64_t unsent_bytes(const Address& address) const;

@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/rpc/batch.h"
 #include "core/rpc/link_estimate.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "core/trust/trust.h"
 
 namespace dogfs::rpc {
@@ -266,9 +267,8 @@ Duration Connection::silent_limit(const Receiver& receiver) const {
           : std::min(std::max(receiver.link_last_full(), reader_.heard()) - reader_.heard(),
                      waits::kStall);
   const bool was_congested = congested_ > lately;
-  return options_.silent_limit +
-         std::max(starved, stall_allowance(was_congested ? congested_rate_ : 0)) +
-         std::min(waits::kRoundTrips * ping_took_, 3 * options_.silent_limit);
+  const Duration stall = std::max(starved, stall_allowance(was_congested ? congested_rate_ : 0));
+  return options_.silent_limit + Wait().over(ping_took_, stall);
 }
 
 // A client pings all the time, to measure the round trip. A server pings only a silent client.

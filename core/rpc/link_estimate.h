@@ -1,7 +1,7 @@
 #pragma once
 // LinkEstimate: a Client's measurements of the network between it and one server. Time limits,
-// windows, batches, hedges and the election timeout all derive from it. Zero means not measured
-// yet.
+// windows, batches, hedges and the election timeout all derive from it. Zero means not measured,
+// or forgotten (peer_wait.h).
 
 #include <cstdint>
 
@@ -17,6 +17,7 @@ struct LinkEstimate {
   // Bytes a second while long frames were crossing this connection, as their receiver measured.
   uint64_t send_rate = 0;
   uint64_t receive_rate = 0;
+  Duration slow_answer{};              // the longest that an answer took lately, as callers noted
   Instant heard = Instant::min();      // when a byte last came from the server
   Instant delivered = Instant::min();  // when the server last reported that bytes keep arriving
   uint64_t received_bytes = 0;         // total since the first connection, including partial frames

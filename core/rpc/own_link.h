@@ -1,6 +1,6 @@
 #pragma once
 // OwnLink: the combined measurements of all connections of one Client. It tells a full link of this
-// machine from a slow server. Owned by the Client, and written by its channels; one thread.
+// machine from a slow server. Owned by the Client, and written by its detectors; one thread.
 
 #include "core/base/time.h"
 #include "core/env/event.h"
@@ -9,9 +9,7 @@
 
 namespace dogfs::rpc {
 
-struct OwnLink {
-  explicit OwnLink(Env& env) : probed(env) {}
-
+struct LinkLoad {
   // Whether this machine's link was congested so recently that it may still be saturated.
   bool may_be_full(Instant now) const {
     return congested > now - waits::kHedge - stall_allowance(rate);
@@ -22,7 +20,13 @@ struct OwnLink {
   Instant congested = Instant::min();
   uint64_t rate = 0;      // the rate of the connection that was congested last
   Duration round_trip{};  // the latest measurement on any connection; a guess for new ones
-  Event probed;           // notified when an attempt to connect has its first answer, or has ended
+  Instant measured{};     // when that was
+};
+
+struct OwnLink : LinkLoad {
+  explicit OwnLink(Env& env) : probed(env) {}
+
+  Event probed;  // notified when an attempt to connect has its first answer, or has ended
 };
 
 }  // namespace dogfs::rpc

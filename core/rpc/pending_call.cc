@@ -36,6 +36,7 @@ PendingCall::PendingCall(Channel& channel, Outgoing request, Ended ended)
 }
 
 PendingCall::~PendingCall() {
+  if (!outcome_) channel_.detector_.abandoned(moved());
   channel_.calls_.erase(id_);
   const bool unsent = withdraw();
   channel_.leave_if_idle();
@@ -56,15 +57,9 @@ Instant PendingCall::moved() const { return std::max(begun_, progressed()); }
 
 Instant PendingCall::due() const {
   // A running DNS lookup counts as constant progress, so a tiny timeout would make the caller spin.
-  const Duration least =
-      channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.likely_round_trip();
-  Duration stall = channel_.stall_allowance_since(begun_);
-  // On a congested link, also allow for stalls at its rate: this connection's own may mislead.
-  const OwnLink& own = channel_.own_link_;
-  if (is_costly_to_repeat(method_) && own.congested > begun_ &&
-      channel_.likely_round_trip() >= kWideAreaRoundTrip)
-    stall = std::max(stall, stall_allowance(own.rate));
-  return moved() + std::max(limit_, least) + stall;
+  const Wait wanted{.limit = channel_.resolving_ ? std::max(limit_, waits::kGlance) : limit_};
+  return moved() + channel_.detector_.wait_of_call(wanted, begun_, is_costly_to_repeat(method_),
+                                                   channel_.env_.now());
 }
 
 Duration PendingCall::overtaken_by() const {

@@ -117,10 +117,11 @@ Task<> GroupAdmin::run() {
   });
 }
 
-Duration GroupAdmin::round_trip() const {
-  Duration longest{};
+Duration GroupAdmin::wait(rpc::Wait wanted) const {
+  Duration longest = wanted.limit;
   for (const Address& server : calls_.servers())
-    if (rpc_.is_connected(server)) longest = std::max(longest, rpc_.estimate(server).round_trip);
+    if (rpc_.state(server) == rpc::PeerState::kAlive)
+      longest = std::max(longest, rpc_.wait(server, wanted));
   return longest;
 }
 

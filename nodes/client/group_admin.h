@@ -60,8 +60,8 @@ class GroupAdmin {
   // For padded probes, which block their connections where large packets are dropped.
   rpc::Client& probe_connections() { return probes_; }
   std::vector<Address> servers() const { return calls_.servers(); }
-  // The longest measured round trip to a connected metadata server, with its time in queues.
-  Duration round_trip() const;
+  // The longest wait for a metadata server that is alive.
+  Duration wait(rpc::Wait wanted) const;
   // For calls to single metadata servers, which may go through a relay.
   ServerPaths& ways() { return calls_.ways(); }
 

@@ -115,7 +115,7 @@ Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
 }
 
 Duration Monitoring::answer_limit() const {
-  return kProbeLimit + (kRoundTripsOfProbe * parts_.admin.round_trip());
+  return kProbeLimit + parts_.admin.wait({.round_trips = kRoundTripsOfProbe});
 }
 
 Task<Result<ClusterStatus>> Monitoring::status() {

@@ -27,8 +27,7 @@ Task<> probe_master_keys(Env& env, GroupAdmin& admin, GroupView& group) {
 Task<> ask_earlier_leader(Env& env, Client& client, GroupAdmin& admin, GroupView& group) {
   for (KeyHolder& holder : group.master_keys.holders) {
     if (holder.node != group.leader || !holder.earlier_release) continue;
-    const auto ring =
-        co_await within(env, kRingAnswerLimit + (4 * admin.round_trip()), client.key_ring());
+    const auto ring = co_await within(env, kRingAnswerLimit + admin.wait({}), client.key_ring());
     if (!ring || ring->keys.empty()) continue;
     holder.read(*ring);
     group.master_keys.select_least_held_key(masters_of_ring(ring->keys), group.leader);

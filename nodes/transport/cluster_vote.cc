@@ -8,6 +8,7 @@
 
 #include "core/env/deadline.h"
 #include "core/rpc/connection.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -71,7 +72,7 @@ Task<Result<ClusterId>> plurality_cluster_id(Env& env, std::vector<Address> serv
 }
 
 Duration ClusterVotes::extra_vote_wait(Duration round_trip) {
-  return waits::kGlance + 2 * round_trip;
+  return waits::kGlance + rpc::Wait{.round_trips = 2}.over(round_trip);
 }
 
 size_t ClusterVotes::most() const {

@@ -298,7 +298,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
                                                     Buffer message) {
   if (contact_.is_needed()) CO_TRY_VOID(co_await make_contact(search));
   const Address to = next_server(search);
-  const Duration limit = limit_of_attempt(search);
+  const Duration limit = limit_of_attempt(search, to);
   search.attempted = env_.now();
   search.world = world_->ask(search.group);
   auto outcome = co_await ways_.call({.to = to,
@@ -320,7 +320,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
     if (outcome.reply.error().is(Code::kUnknown) &&
         env_.now() >= search.attempted + limit * 3 / 4 &&
         rpc_.estimate(to).heard > search.attempted + limit / 2) {
-      slow_answer_ = std::max(slow_answer_, limit);
+      rpc_.note_answer_time(to, limit);
       search.outlasted = true;
     }
     // The refusal of a query for want of a right comes as an answer.
@@ -390,7 +390,7 @@ Task<Error> MetadataCalls::after_failure(Search& search, Address to, ServerPaths
   search.silent = to;
   first_server_ = search.next_server % members_->preferred().size();  // not this one again
   if (error.is(Code::kUnsupported)) {
-    if (!relayed && co_await is_stranger(to, limit_of_attempt(search)))
+    if (!relayed && co_await is_stranger(to, limit_of_attempt(search, to)))
       co_return fail(knows_only_strangers() ? Code::kUnsupported : Code::kUnavailable,
                      "{} is not a metadata server", to.to_string())
           .error();
@@ -405,10 +405,10 @@ Task<Error> MetadataCalls::after_failure(Search& search, Address to, ServerPaths
 }
 
 // A repetition leaves time for another, because the answer may have been lost and not late.
-Duration MetadataCalls::limit_of_attempt(const Search& search) const {
+Duration MetadataCalls::limit_of_attempt(const Search& search, const Address& server) const {
   const Duration left = search.deadline - env_.now();
-  const Duration stretched = std::min(
-      {2 * slow_answer_, waits::kOperation, search.doubtful_attempts > 0 ? left / 2 : left});
+  const Duration stretched = std::min({2 * rpc_.estimate(server).slow_answer, waits::kOperation,
+                                       search.doubtful_attempts > 0 ? left / 2 : left});
   return std::min(std::max(options_.attempt_limit, stretched), left);
 }
 
@@ -416,7 +416,7 @@ void MetadataCalls::note_answer(const Search& search, const Address& server) {
   leaders_.insert_or_assign(search.group, server);
   silences_.erase(search.group);
   members_->note_use();
-  slow_answer_ = std::max(slow_answer_ * 7 / 8, env_.now() - search.attempted);
+  rpc_.note_answer_time(server, env_.now() - search.attempted);
   const Duration round_trip = rpc_.estimate(server).round_trip;
   if (round_trip >= kDistantLeader) transit_[search.group].add(env_.now() - round_trip, env_.now());
 }

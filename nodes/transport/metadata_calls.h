@@ -124,7 +124,7 @@ class MetadataCalls {
   Task<Result<Address>> ask_for_members(std::optional<Address> first);
   Task<Result<void>> make_contact(Search& search);
   Task<Error> after_failure(Search& search, Address to, ServerPaths::Outcome outcome);
-  Duration limit_of_attempt(const Search& search) const;
+  Duration limit_of_attempt(const Search& search, const Address& server) const;
   void note_answer(const Search& search, const Address& server);
   void note_failure(Search& search);
   Duration silent_for(GroupId group) const;
@@ -150,7 +150,6 @@ class MetadataCalls {
   std::map<GroupId, Silence> silences_;
   std::map<GroupId, RetryBudget> budgets_;
   Routes routes_;
-  Duration slow_answer_{};  // the longest that a leader took lately
   Instant inline_avoided_until_ = Instant::min();
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server

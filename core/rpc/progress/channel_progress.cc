@@ -1,4 +1,4 @@
-// The part of Channel that measures its link, and knows whether its calls make progress.
+// The part of Channel that feeds its detector, and knows whether its calls make progress.
 
 #include <algorithm>
 
@@ -7,29 +7,12 @@
 namespace dogfs::rpc {
 namespace {
 
-// A proxy answers TCP's handshake itself. If both the hello and the first ping take this much
-// longer, the server is behind a proxy.
-constexpr Duration kProxyDetourMin = 10ms;
-
 // Whether the call makes an append replica receive bytes from another server.
 bool fills_replica(Method method) {
   return method == Method::kAppendCatchUp || method == Method::kAppendClose;
 }
 
 }  // namespace
-
-LinkEstimate Channel::estimate() const {
-  LinkEstimate link = link_;
-  link.round_trip = round_trips_.recent();
-  link.round_trip_min = round_trips_.least();
-  link.local &= link.round_trip_min < kProxyDetourMin;
-  if (!connection_) return link;
-  const InboundMeter& inflow = *connection_->inflow();
-  link.heard = inflow.heard();
-  link.received_bytes += inflow.bytes();
-  if (const uint64_t rate = inflow.rate()) link.receive_rate = rate;
-  return link;
-}
 
 // Any arriving frame counts as progress, since the reply may be queued behind it. No call waits
 // forever, because the server answers each call when its handler times out.
@@ -49,45 +32,25 @@ void Channel::note_answer(const PendingCall& call) {
   answered_ = {.call = call.id_, .begun = call.begun_, .at = now};
 }
 
-void Channel::congested() {
-  own_link_.congested = link_.congested = env_.now();
-  own_link_.rate = link_.receive_rate = connection_->inflow()->rate();
-}
+void Channel::congested() { detector_.receiving(env_.now()); }
 
-Instant Channel::link_last_full() const {
-  return likely_round_trip() >= kWideAreaRoundTrip ? own_link_.congested : Instant::min();
-}
-
-Duration Channel::stall_allowance_since(Instant begun) const {
-  const Instant lately = begun - options_.ping_after;
-  return std::max(stall_allowance(link_.delivered > lately ? link_.send_rate : 0),
-                  stall_allowance(link_.congested > lately ? link_.receive_rate : 0));
-}
+Instant Channel::link_last_full() const { return detector_.link_last_full(); }
 
 void Channel::ponged(const FrameHeader& pong, std::optional<Instant> pinged) {
   const Instant now = env_.now();
-  if (pong.deadline_ms != 0) link_.send_rate = pong.deadline_ms * kPongRateUnit;
-  if (pinged && *pinged < link_.connected + 2 * options_.ping_after) {
-    round_trips_.add(now - *pinged, now);
-    const Duration whole_way = round_trips_.recent();
-    if (whole_way > 2 * round_trips_.least() + kProxyDetourMin) round_trips_ = {};
-    round_trips_.add(whole_way, now);
-  } else if (pinged) {
-    // A ping that waited behind this connection's own frames says nothing of the network.
-    const bool was_queued = std::max(link_.delivered, link_.congested) > *pinged;
-    if (!was_queued || now - *pinged < round_trips_.recent()) round_trips_.add(now - *pinged, now);
+  if (pong.deadline_ms != 0) detector_.send_rate_reported(pong.deadline_ms * kPongRateUnit, now);
+  if (pinged) {
+    detector_.ping_answered(*pinged, now);
   } else if (static_cast<Pong>(pong.method) == Pong::kReceiving) {
-    own_link_.congested = link_.delivered = now;
-    own_link_.rate = link_.send_rate;
+    detector_.sending(now);
     for (auto each = calls_.upper_bound(pong.call); each != calls_.end(); ++each)
       each->second->progress_ = now;
   } else if (static_cast<Pong>(pong.method) == Pong::kWorking) {
     if (const auto call = calls_.find(pong.call); call != calls_.end()) {
       call->second->progress_ = now;
-      if (fills_replica(call->second->method_)) link_.delivered = now;
+      if (fills_replica(call->second->method_)) detector_.delivered(now);
     }
   }
-  if (pinged) own_link_.round_trip = round_trips_.recent();
 }
 
 }  // namespace dogfs::rpc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/rpc/progress/peer_wait.h"
 
 namespace dogfs::rpc {
 namespace {
@@ -23,7 +24,10 @@ void InboundMeter::add(uint64_t bytes, bool continues, Instant now) {
     busy_ -= std::min(busy_, gap / 2);
     return;
   }
-  if (timed_bytes_ > kRateSampleBytes || timed_ > kRateSampleTime) {
+  if (streamed_ < now - gap - kPeerMemory) {
+    timed_bytes_ = 0;
+    timed_ = {};
+  } else if (timed_bytes_ > kRateSampleBytes || timed_ > kRateSampleTime) {
     timed_bytes_ /= 2;
     timed_ /= 2;
   }

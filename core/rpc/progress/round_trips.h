@@ -1,6 +1,6 @@
 #pragma once
 // RoundTrips: the samples behind the round trips of a LinkEstimate. Both figures are minima,
-// because a paused process or a lost packet spoils single samples. Pure; owned by a Channel.
+// because a paused process or a lost packet spoils single samples. Pure; part of a PeerDetector.
 
 #include <algorithm>
 #include <utility>

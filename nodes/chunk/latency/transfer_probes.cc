@@ -12,6 +12,7 @@
 #include "core/proto/cluster_messages.h"
 #include "core/rpc/client.h"
 #include "core/rpc/echo.h"
+#include "core/rpc/paths/path_verdict.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 
@@ -69,16 +70,16 @@ Task<> TransferProbes::run() {
   }
 }
 
-// Waits until a test transfer is requested, or a periodic large ping gets stuck. The ping is needed
-// because a link that drops large packets also blocks the writers' reports of late shards.
+// Waits until a test transfer is requested, or a path drops large packets. Such a path also blocks
+// the writers' reports of late shards.
 Task<> TransferProbes::await_reason() {
   while (!co_await wanted_.wait_for(kPaddedPingEvery)) {
     const std::vector<Address> peers = links_.peers();
     if (peers.size() < 2) continue;
-    const auto reply = co_await rpc_.call(peers.front(), rpc::Method::kChunkPing, Buffer(),
-                                          kTrainPingLimit, rpc::echo_padding());
-    if (reply || reply.error().is(Code::kUnsupported)) continue;
-    if (co_await rpc::probe_with_hello(env_, peers.front(), kTrainPingLimit)) co_return;
+    const Address& peer = peers.front();
+    const auto path =
+        co_await rpc::judge_path(env_, rpc_, {.to = peer, .far = rpc_.wait(peer, {})});
+    if (path.state == rpc::PathVerdict::State::kDropsLarge) co_return;
   }
 }
 

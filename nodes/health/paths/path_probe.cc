@@ -1,27 +1,22 @@
 #include "nodes/health/paths/path_probe.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "core/env/nursery.h"
 #include "core/rpc/echo.h"
-#include "core/rpc/overload.h"
+#include "core/rpc/paths/path_verdict.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kEchoesAtOnceMax = 8;  // so many take a third of a second at 2 Mbit/s
-constexpr int kNewConnectionsStuck = 2;
 
 class PathProber {
  public:
   PathProber(Env& env, GroupAdmin& admin)
-      : env_(env),
-        kept_(admin.probe_connections()),
-        far_(4 * admin.round_trip()),
-        echo_ended_(env) {
+      : env_(env), kept_(admin.probe_connections()), far_(admin.wait({})), echo_ended_(env) {
     kept_.keep_to(admin.connections().identity().cluster);
   }
 
@@ -50,47 +45,23 @@ class PathProber {
     kept_.prepare(address);
     while (echoes_ == kEchoesAtOnceMax) co_await echo_ended_.wait();
     ++echoes_;
-    co_await echo(kept_, path, waits::kAnswer + far_);
-    --echoes_;
-    echo_ended_.notify();
-    if (!path.works()) co_await diagnose_path(path);
+    const auto free_place = [this] {
+      --echoes_;
+      echo_ended_.notify();
+    };
+    const rpc::PathVerdict verdict = co_await rpc::judge_path(
+        env_, kept_,
+        {.to = address, .store = path.store, .far = far_, .first_echo_ended = free_place});
+    path.state = state_of(verdict);
+    path.local = verdict.local;
   }
 
-  // Retries a stuck echo, since a single one may be due to a busy link or a paused server.
-  Task<> diagnose_path(DataPath& path) {
-    for (int stuck = 0;; ++stuck) {
-      const auto small =
-          co_await rpc::probe_with_hello(env_, address_of(path), waits::kAnswer + far_);
-      if (!small) path.state = State::kSilent;
-      if (!small || stuck == kNewConnectionsStuck) co_return;
-      path.local = small->local;
-      const Duration limit = (stuck + 1) * (waits::kAnswer + std::max(far_, 2 * small->took));
-      rpc::Client fresh(env_, kept_.identity(), {.connect_limit = limit});
-      co_await nursery(env_, [&](Nursery& children) {
-        children.spawn(fresh.run());
-        return echo(fresh, path, limit);
-      });
-      if (path.state != State::kDropsLarge) co_return;
-    }
-  }
-
-  // Sends one full-sized echo, and sets the path's state from that result alone.
-  Task<> echo(rpc::Client& connections, DataPath& path, Duration limit) {
-    const Address address = address_of(path);
-    const Instant begun = env_.now();
-    const auto reply = co_await connections.call(address, rpc::Method::kEcho, Buffer(), limit,
-                                                 rpc::echo_padding());
-    const std::optional<rpc::Peer> peer = connections.peer(address);
-    const StoreId store = peer ? peer->identity.store : StoreId();
-    path.state = State::kSilent;
-    if (path.store && store && store != path.store) co_return;
-    if (reply)
-      path.state = State::kOpen;
-    else if (reply.error().is(Code::kUnsupported) || reply.error().is(Code::kDenied) ||
-             rpc::is_overload(reply.error()))
-      path.state = State::kAnswers;
-    else if (env_.now() - begun >= waits::kAnswer)
-      path.state = State::kDropsLarge;
+  static State state_of(const rpc::PathVerdict& verdict) {
+    if (verdict.state == rpc::PathVerdict::State::kDropsLarge) return State::kDropsLarge;
+    if (verdict.state == rpc::PathVerdict::State::kSilent) return State::kSilent;
+    // No data reaches the server if a stranger has its address.
+    if (verdict.refusal && !verdict.refusal->is(Code::kDenied)) return State::kSilent;
+    return verdict.echoed ? State::kOpen : State::kAnswers;
   }
 
   Task<> locate(DataPath& path) {

@@ -1,8 +1,6 @@
 #pragma once
-// Finds out whether data can pass between this machine and the servers. A healthy path costs one
-// echo (core/rpc/echo.h). A path drops large packets if echoes get stuck on three connections in a
-// row, while small hello probes between and after them are answered. All limits grow with the
-// measured round trip.
+// Finds out whether data can pass between this machine and the servers. The verdict on each path
+// is that of core/rpc/paths/path_verdict.h.
 
 #include <vector>
 

@@ -1,5 +1,7 @@
 #include "nodes/metadata/leader/liveness.h"
 
+#include "core/rpc/progress/peer_wait.h"
+
 namespace dogfs::nodes {
 
 using placement::NodeState;
@@ -52,9 +54,12 @@ Task<> Liveness::propose_state(NodeId id) {
 Duration Liveness::allowance(NodeId node) const {
   const auto known = round_trips_.find(node);
   if (known == round_trips_.end()) return group_.host().stretched({}, round_trips::kGroupCall);
+  const Duration round_trip = std::min(known->second, waits::kAnswer);
   // A heartbeat may wait for a read barrier and a commit, and the next one follows its answer.
-  return round_trips::kCommit * std::min(known->second, waits::kAnswer) +
-         group_.host().stretched({}, 2);
+  const Duration on_its_link = rpc::is_remembered(round_trip, silence(node))
+                                   ? rpc::Wait{.round_trips = round_trips::kCommit}.over(round_trip)
+                                   : Duration();
+  return on_its_link + group_.host().stretched({}, 2);
 }
 
 Duration Liveness::silence(NodeId node) const {

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -24,7 +25,7 @@ constexpr int kRoundTripsPerPiece = 8;
 
 // After this long without progress a connection is stuck. Heartbeats must then stop bypassing it.
 Duration stall_threshold(const rpc::LinkEstimate& estimate) {
-  return waits::kAnswer + 2 * estimate.round_trip;
+  return waits::kAnswer + rpc::Wait{.round_trips = 2}.over(estimate.round_trip);
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ class PortCheck {
   // Drives the probe connections until cancelled.
   Task<> run() { return echoes_.run(); }
 
-  // Returns the peers that answer small requests, but fail a full-sized echo twice in a row.
+  // Returns the peers to which the path drops large packets (core/rpc/paths/path_verdict.h).
   Task<std::set<NodeId>> blocked_among(std::set<NodeId> peers);
 
  private:

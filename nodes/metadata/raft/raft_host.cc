@@ -6,6 +6,7 @@
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 #include "core/raft/record.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "core/rpc/waits.h"
 #include "core/wal/wal.h"
 
@@ -99,9 +100,11 @@ void RaftHost::report_links() {
   if (links != core_->links()) step(raft::ReportLinks{std::move(links)});
 }
 
+static_assert(raft::kMemoryTicks * 20ms == rpc::kPeerMemory, "at the default tick");
+
 // The bound keeps one stalled server from holding up every wait.
 Duration RaftHost::stretched(Duration least, int round_trips) const {
-  return std::max(least, round_trips * std::min(parts_.peers.round_trip(), waits::kOpinion));
+  return rpc::Wait{least, round_trips}.over(std::min(parts_.peers.round_trip(), waits::kOpinion));
 }
 
 Task<> RaftHost::persist_loop() {

@@ -102,9 +102,10 @@ Task<FirstContact::Count> FirstContact::poll(std::vector<Address> servers, Durat
       enough = std::min(enough, found.leaders.empty() ? now + found.round_trip : now);
     else if (found.votes.most() > 0)
       enough = std::min(enough, now + ClusterVotes::extra_vote_wait(found.round_trip));
-    const Instant end =
-        std::min(enough, std::max(begun, found.moved) +
-                             std::max(limit, waits::kRoundTrips * found.round_trip));
+    Duration patience = limit;
+    for (const Address& server : servers)
+      patience = std::max(patience, rpc_.wait(server, {.limit = limit}));
+    const Instant end = std::min(enough, std::max(begun, found.moved) + patience);
     if (now >= end) co_return found;
     co_await rpc_.connected().wait_until(std::min(end, now + waits::kGlance));
   }

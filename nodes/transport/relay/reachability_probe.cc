@@ -47,7 +47,7 @@ void ReachabilityProbe::ask(const Address& server) {
   last_asked_ = env_.now();
   if (server != subject_.silent)
     end_ =
-        std::max(end_, begun_ + kLifetime + kInquiryRoundTrips * rpc_.estimate(server).round_trip);
+        std::max(end_, begun_ + kLifetime + rpc_.wait(server, {.round_trips = kInquiryRoundTrips}));
   auto call = rpc_.start(server, rpc::Method::kFindLeader, rpc::serialize(request), kLifetime,
                          [this] { changed_.notify(); });
   if (call) calls_.emplace(server, *std::move(call));
@@ -65,7 +65,7 @@ void ReachabilityProbe::take(const Address& server, const Result<rpc::Reply>& ou
     findings_.deposed = understood && subject_.group && !reply.leads();
   } else if (reply.reaches() && !offer_) {
     const Duration grace = std::clamp(env_.now() - begun_, kPingGraceMin,
-                                      kPingGraceMax + rpc_.estimate(server).round_trip);
+                                      kPingGraceMax + rpc_.wait(server, {.round_trips = 1}));
     offer_ = {.relay = server, .counts_from = env_.now() + grace, .grace = grace};
   } else if (understood && !subject_.waits) {
     asked_ = servers_.size();  // the target server is probably down

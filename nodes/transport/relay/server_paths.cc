@@ -140,9 +140,8 @@ ServerPaths::ServerPaths(Env& env, rpc::Client& rpc, std::function<std::vector<A
 
 Task<ServerPaths::Outcome> ServerPaths::call(Request request) {
   // Allow several round trips: the server gets this timeout too, and its peers may be as distant.
-  const Duration least = waits::kRoundTrips * rpc_.estimate(request.to).round_trip;
   const Duration limit =
-      std::min<Duration>(std::max(request.limit, least), limits::kCallDeadlineMax);
+      std::min<Duration>(rpc_.wait(request.to, {.limit = request.limit}), limits::kCallDeadlineMax);
   Server& server = servers_[request.to];
   Attempt attempt{.request = std::move(request),
                   .server = server,
@@ -216,7 +215,7 @@ Duration ServerPaths::shortest_round_trip() const {
   size_t measured = 0;
   for (const Address& helper : helpers) {
     const Duration round_trip = rpc_.estimate(helper).round_trip;
-    if (round_trip == Duration::zero() || !rpc_.is_connected(helper)) continue;
+    if (round_trip == Duration::zero() || rpc_.state(helper) != rpc::PeerState::kAlive) continue;
     shortest = std::min(shortest, round_trip);
     ++measured;
   }
@@ -260,9 +259,10 @@ std::optional<Address> ServerPaths::conclude(Attempt& attempt) {
   const bool in_vain = found.deposed && is_lost_with_leadership(request.method);
   if (found.successor && (!found.answers || in_vain)) return found.successor;
   // A full link loses packets, and TCP needs a while to repair that. A copy would only add load.
-  const rpc::LinkEstimate link = rpc_.estimate(attempt.relay.value_or(request.to));
-  const bool repairing = std::max(link.delivered, link.congested) >
-                         env_.now() - waits::kOpinion - waits::kRoundTrips * link.round_trip;
+  const Address& hop = attempt.relay ? *attempt.relay : request.to;
+  const rpc::LinkEstimate link = rpc_.estimate(hop);
+  const bool repairing =
+      std::max(link.delivered, link.congested) > env_.now() - waits::kOpinion - rpc_.wait(hop, {});
   if (found.answers && attempt.relay && !repairing) {
     end_detour(request.to);
     return request.to;
@@ -353,7 +353,7 @@ void ServerPaths::try_direct_route(const Address& to) {
     const auto& outcome = detour.ping->outcome();
     const bool quick = outcome && *outcome &&
                        detour.ping_ended - detour.pinged <=
-                           std::max(patience(), 2 * rpc_.estimate(detour.relay).round_trip);
+                           rpc_.wait(detour.relay, {.limit = patience(), .round_trips = 2});
     detour.quick_pings = quick ? detour.quick_pings + 1 : 0;
     detour.ping.reset();
   }
