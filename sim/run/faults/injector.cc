@@ -484,6 +484,12 @@ Injector::End Injector::begin_down(const Fault& fault, Host& host, uint64_t numb
   const bool by_hand = fault.kind == FaultKind::kLostDisk && scenario_.step_clients > 0;
   if (!host.up() && !by_hand) return {};
   if (fault.kind == FaultKind::kPause) return begin_pause(host);
+  if (fault.kind == FaultKind::kNewAddress && fault.duration == 0s &&
+      has(cluster_.clients(), host)) {
+    world_.fabric().change_address(host);
+    add(injected_, "new_address_of_running_client", 1);
+    return [] {};
+  }
   if (fault.kind == FaultKind::kLostDisk) {
     host.lose_disk();
     if (has(cluster_.metadata(), host)) blank_ = &host;

@@ -95,14 +95,29 @@ void generate_successors(Random& random, Scenario& scenario) {
   demand_service_from(scenario, 3s).pause_max = 8s;
 }
 
+// A client that asks only metadata servers gets new addresses while it runs, as behind a NAT that
+// restarts. It must leave its silent connections before they count as dead.
+void generate_moving_client(Random& random, Scenario& scenario) {
+  scenario.cluster.metadata = 1;  // a first connection to another server would offer a relay
+  scenario.workload.push_back(
+      {.until = scenario.until, .clients = 1, .mix = {.stat = 1, .list = 1}, .think = 200ms});
+  for (const Duration from : {7s, 17s, 27s})
+    add_downtime(scenario, FaultKind::kNewAddress, "client-3",
+                 generate_duration(random, from, from + 2s), 0s);
+  ServiceLimit& limit = demand_service_from(scenario, kNetworkFaultsBegin);
+  limit.each_client = true;
+  limit.pause_max = 5500ms;
+}
+
 struct NetworkTheme {
   uint64_t remainder;  // the seed modulo kReservedPeriod; no other kind of run uses it
   void (*draw)(Random&, Scenario&);
 };
 
 constexpr NetworkTheme kNetworkThemes[] = {
-    {8, generate_far_voters},  {10, generate_successors},    {18, generate_slow_name_server},
-    {24, generate_black_hole}, {26, generate_new_addresses}, {34, generate_low_bandwidth_clients}};
+    {8, generate_far_voters},    {10, generate_successors},    {18, generate_slow_name_server},
+    {24, generate_black_hole},   {26, generate_new_addresses}, {34, generate_low_bandwidth_clients},
+    {74, generate_moving_client}};
 
 const NetworkTheme* network_theme_of(uint64_t seed) {
   return std::ranges::find(kNetworkThemes, seed % kReservedPeriod, &NetworkTheme::remainder);
