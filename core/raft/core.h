@@ -123,6 +123,12 @@ class Core {
   // Whether it is known to have said nothing for an election timeout: this member leads for longer
   // than that and did not hear it. A new leader has no such knowledge of anybody.
   bool is_silent(const Member& member) const;
+  // Whether it is heard, and its last answer is about as recent as that of any follower. After slow
+  // links, is_heard() alone holds for seconds of silence.
+  bool has_just_answered(const Member& member) const;
+  // Whether this follower's answers have paused, as while TCP repeats a lost packet. The host
+  // should then send overtaking copies of the heartbeats.
+  bool is_stalled(const Member& follower) const;
   // Of a leader: whether its group may grow. Not while so many disks are full that the others are
   // no quorum; what is left on those is for votes and removals. A voter that is silent has no room.
   bool has_room() const;

@@ -210,6 +210,7 @@ void Core::receive(const Envelope& envelope, const AppendReply& reply) {
 
   progress->active = true;
   progress->heard_at = now_;
+  if (!reply.overtakes) progress->heard_directly_at = now_;
   progress->delay.answered(reply.sent_at, now_);
   progress->short_of_space = reply.short_of_space;
   if (reply.snapshot_above) {  // if the snapshot is too old, the host writes a newer one

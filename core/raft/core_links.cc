@@ -15,6 +15,10 @@ constexpr uint64_t kAppendsInFlightFactorMax = 16;
 // In minimum timeouts. A leader that hears nothing must step down before its host closes the
 // unresponsive connections. Its followers then learn of it, and do not wait as long again.
 constexpr uint64_t kLeaderTimeoutMax = 25;
+// A pause in a follower's answers is a stall from this share of the timeout on.
+constexpr uint64_t kStallsPerTimeout = 4;
+// In minimum timeouts. A connection that pauses for longer is stuck, and copies must not hide that.
+constexpr uint64_t kStallTimeoutsMax = 10;
 
 }  // namespace
 
@@ -46,6 +50,14 @@ uint64_t Core::patience_with(const Member& member) const {
   const uint64_t round_trip = progress ? round_trip_to(member, *progress) : estimate;
   const uint64_t most = std::max(kLeaderTimeoutMax * options_.election_ticks, 2 * round_trip);
   return std::min(patience_.ticks({round_trip, estimate}), most);
+}
+
+bool Core::is_stalled(const Member& follower) const {
+  const Progress* progress = role() == Role::kLeader ? progress_of(follower) : nullptr;
+  if (progress == nullptr || !progress->heard_at) return false;
+  const uint64_t pause = now_ - progress->heard_directly_at;
+  return kStallsPerTimeout * pause > patience_with(follower) &&
+         pause <= kStallTimeoutsMax * options_.election_ticks;
 }
 
 bool Core::is_heartbeat_due(const Member& member) const {

@@ -45,7 +45,7 @@ std::optional<Refusal> Core::refusal_of(const Membership& wanted) const {
     return std::ranges::binary_search(configuration().learners, voter) && !is_heard(voter);
   });
   const bool alive = !voters.empty() && is_quorum({voters}, [&](const Member& voter) {
-    return !configuration().contains(voter) || is_heard(voter);
+    return !configuration().contains(voter) || has_just_answered(voter);
   });
   // Nor may it stand still on the way: who waits for a successor votes until that is there.
   const Configuration next = begin_change(configuration(), wanted);
@@ -66,6 +66,17 @@ bool Core::is_heard(const Member& member) const {
   if (same_member(member, options_.self)) return own_disk_moves();
   const Progress* progress = progress_of(member);
   return progress && progress->heard_at && now_ - *progress->heard_at < patience_with(member);
+}
+
+bool Core::has_just_answered(const Member& member) const {
+  constexpr uint64_t kTimeoutsBehindMax = 3;
+  if (!is_heard(member)) return false;
+  if (same_member(member, options_.self)) return true;
+  uint64_t newest = 0;
+  for (const auto& [follower, progress] : leading().followers)
+    newest = std::max(newest, progress.heard_at.value_or(0));
+  return newest - progress_of(member)->heard_at.value_or(0) <=
+         kTimeoutsBehindMax * options_.election_ticks;
 }
 
 bool Core::is_silent(const Member& member) const {

@@ -58,6 +58,7 @@ class Progress {
   ReadRound read_round;                   // newest leadership check this member has answered
   bool active = false;                    // heard from since the leader last looked
   std::optional<uint64_t> heard_at = {};  // tick of the newest answer
+  uint64_t heard_directly_at = 0;         // the same, but not of an overtaking copy
   bool short_of_space = false;            // it said so last
   bool snapshot_answered = true;          // no SnapshotSent is awaited from the host
   HeartbeatDelay delay;

@@ -65,20 +65,6 @@ void split_by_group(Rows& rows, const GroupDirectory& directory, const PartOf& p
   rows = std::move(own);
 }
 
-// After slow links, is_heard() holds for seconds of silence. A removal needs fresher proof, so the
-// member's last answer must be about as recent as that of any follower.
-bool has_just_answered(const raft::Core& core, const raft::Member& member) {
-  constexpr uint64_t kTimeoutsBehindMax = 3;
-  if (!core.is_heard(member)) return false;
-  uint64_t newest = 0;
-  uint64_t own = 0;
-  for (const auto& [follower, progress] : *core.followers()) {
-    newest = std::max(newest, progress.heard_at.value_or(0));
-    if (raft::same_member(follower, member)) own = progress.heard_at.value_or(0);
-  }
-  return newest - own <= kTimeoutsBehindMax * core.options().election_ticks;
-}
-
 }  // namespace
 
 OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory)
@@ -284,7 +270,7 @@ Result<void> OtherGroups::check_can_spare(const raft::Member& leaver) const {
     for (const proto::GroupVoter& row : told.voters) {
       const raft::Member member{row.node, row.store};
       const bool heard = core.configuration().contains(member) &&
-                         (member == core.self() || has_just_answered(core, member));
+                         (member == core.self() || core.has_just_answered(member));
       has_it = has_it || member.node == leaver.node;
       others_heard += heard && member.node != leaver.node ? 1 : 0;
     }

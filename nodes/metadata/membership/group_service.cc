@@ -360,7 +360,8 @@ Result<void> GroupService::check(const raft::Membership& wanted) const {
   if (*refusal != raft::Refusal::kNoQuorum) return fail(error_of(*refusal, core().leader()));
   std::vector<raft::Member> silent;
   for (const auto& voter : wanted.voters)
-    if (core().configuration().contains(voter) && !core().is_heard(voter)) silent.push_back(voter);
+    if (core().configuration().contains(voter) && !core().has_just_answered(voter))
+      silent.push_back(voter);
   return fail(Code::kPrecondition,
               "refused: of the {} voters {} that would remain, {} cannot be heard; the group would "
               "have no majority and stop. Bring them back, or replace them, first",

@@ -42,6 +42,8 @@ void PeerTraffic::sent(GroupId group, size_t bytes, Instant now) {
   if (bytes >= kBusyGroupBytes) busy_groups_[group] = now;
 }
 
+void PeerTraffic::stalled(Instant now) { stalled_until_ = now + kOvertakeEvery; }
+
 // Rounded to a power of two, so that the Raft cores are seldom told of a change.
 size_t PeerTraffic::share_of(Duration time) const {
   const uint64_t rate =
@@ -66,7 +68,7 @@ size_t PeerTraffic::piece_bytes() const {
 }
 
 bool PeerTraffic::may_delay_heartbeats(Instant now) const {
-  return drained_at_ > now + kOvertakeEvery ||
+  return now < stalled_until_ || drained_at_ > now + kOvertakeEvery ||
          estimate_.delivered > now - stall_threshold(estimate_);
 }
 

@@ -18,6 +18,7 @@ class PeerTraffic {
  public:
   void measured(const rpc::LinkEstimate& estimate, Instant now);
   void sent(GroupId group, size_t bytes, Instant now);
+  void stalled(Instant now);
 
   const rpc::LinkEstimate& estimate() const { return estimate_; }
   bool has_carried_bulk() const { return drained_at_ != Instant::min(); }
@@ -34,7 +35,8 @@ class PeerTraffic {
   size_t share_of(Duration time) const;
 
   rpc::LinkEstimate estimate_;
-  Instant drained_at_ = Instant::min();     // when even a very slow link would have sent all bytes
+  Instant drained_at_ = Instant::min();  // when even a very slow link would have sent all bytes
+  Instant stalled_until_ = Instant::min();
   std::map<GroupId, Instant> busy_groups_;  // when each group last sent a large message
   std::map<GroupId, Instant> overtook_at_;
 };

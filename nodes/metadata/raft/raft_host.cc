@@ -70,6 +70,9 @@ void RaftHost::tick(Instant now) {
   if (hibernating()) return;
   report_space();
   report_links();
+  if (const auto* followers = core_->followers())
+    for (const auto& [member, progress] : *followers)
+      if (core_->is_stalled(member)) parts_.peers.note_stall(member.node);
   give_due_ticks(now);
 }
 
@@ -292,7 +295,10 @@ Duration RaftHost::sync_time() const {
 }
 
 void RaftHost::receive(raft::Message message) {
-  const bool of_leader = std::holds_alternative<raft::AppendRequest>(message.body);
+  const auto* request = std::get_if<raft::AppendRequest>(&message.body);
+  const bool of_leader = request != nullptr;
+  // The leader cannot tell in which direction a connection has stalled.
+  if (of_leader && request->overtakes) parts_.peers.note_stall(message.envelope.from.node);
   if (of_leader) wake();
   if (const auto* reply = std::get_if<raft::AppendReply>(&message.body))
     outdate_snapshot(reply->snapshot_above);

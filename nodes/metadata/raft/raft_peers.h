@@ -50,6 +50,8 @@ class RaftPeers {
   // To the farthest server that is connected.
   Duration round_trip() const { return round_trip_; }
   size_t piece_bytes(NodeId node) { return traffic_[node].piece_bytes(); }
+  // A connection to or from this node seems stalled, so the next heartbeats and replies are copied.
+  void note_stall(NodeId node) { traffic_[node].stalled(env_.now()); }
 
   // Best effort, in order per receiver, never waits. A message to a node without an address is
   // lost.
