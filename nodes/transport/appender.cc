@@ -574,7 +574,9 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error
   attempt.trouble = error.in(server_name(here->block.shards.front()));
   const Instant now = parts_.env.now();
   // A primary that closes its block fails the records under way, and says why at the next try.
-  const bool unreached = error.is(Code::kUnavailable);
+  const auto primary = Address::parse(here->block.shards.front().address);
+  const bool unreached = error.is(Code::kUnavailable) ||
+                         (primary && parts_.rpc.state(*primary) == rpc::PeerState::kSilent);
   if (place_ == here && !first_failure_) first_failure_ = unreached ? sent : now;
   const bool patient = first_failure_ && now - *first_failure_ < kPrimaryPatience;
   if (patient && !error.is(Code::kPrecondition)) {
