@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/crypto/signing.h"
 #include "core/env/nursery.h"
 #include "core/env/repeated_warning.h"
@@ -23,10 +24,6 @@ constexpr Duration kTrustRetryAfter = 500ms;
 constexpr Duration kReportEvery = 5s;  // so that a new leader learns who has the trust state
 // A replaced key is kept this many epochs, as a capability is valid in its own epoch and the next.
 constexpr uint64_t kEpochsOfOldKey = 2;
-
-bool may_pass(const Error& error) {
-  return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kNotLeader);
-}
 
 std::string_view rejoin_advice(Role role) {
   if (role == Role::kChunk)
@@ -150,7 +147,7 @@ Task<Result<void>> ServerTrust::join(MetadataCalls& metadata, Self self) {
     if (!joined && is_certified() && is_to_join())
       env_.log().warning("this server could not use its token: {}", joined.error().message);
     if (joined || is_certified()) break;  // run() tries again
-    if (!may_pass(joined.error())) co_return joined;
+    if (!is_transient(joined.error())) co_return joined;
     complaint.say("this server has no certificate yet: {}", joined.error().message);
   }
   co_return Result<void>();
@@ -184,7 +181,7 @@ Task<> ServerTrust::show_key(MetadataCalls& metadata, Self self) {
   request.set_only_shows_key(true);
   const auto shown =
       co_await metadata.ask(rpc::Method::kEnrol, rpc::serialize(request), kTrustCallLimit);
-  if (shown || !may_pass(shown.error())) next_showing_ = env_.now() + kReportEvery;
+  if (shown || !is_transient(shown.error())) next_showing_ = env_.now() + kReportEvery;
 }
 
 // Asks for a certificate: with a token, as a member of a cluster in mode `allow`, or to renew the
@@ -327,7 +324,7 @@ Task<> ServerTrust::catch_up(MetadataCalls& metadata, Self self, uint64_t stamp)
   const uint64_t before = trust().stamp();
   while (stamp != 0 && before != stamp && trust().stamp() == before) {
     const auto stepped = co_await step(metadata, self);
-    if (stepped || !may_pass(stepped.error()) || !is_certified()) break;
+    if (stepped || !is_transient(stepped.error()) || !is_certified()) break;
     co_await env_.sleep(kTrustRetryAfter);
   }
 }

@@ -7,6 +7,7 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "core/rpc/client.h"
@@ -405,7 +406,7 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   } else if (rpc::is_overload(error)) {
     progress.failed.insert(shard.index);
     progress.overloaded = true;
-  } else if (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) {
+  } else if (is_transient(error)) {
     progress.failed.insert(shard.index);
     progress.unreachable = error.message;
     if (error.is(Code::kUnknown) && link_to(shard).heard < parts_.env.now() - kSilentAfter)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/outcome.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
@@ -43,11 +44,9 @@ bool blames_other_group(const Error& error, GroupId asked) {
   return reports_lost_group(error) && error.group != asked.value;
 }
 
+// A server that is shutting down answers kClosed, and another server takes over.
 bool worth_another_try(const Error& error) {
-  if (error.is(ErrorReason::kEarlierSession)) return false;
-  const Code code = error.code;
-  return code == Code::kUnavailable || code == Code::kUnknown || code == Code::kNotLeader ||
-         code == Code::kDeadline || code == Code::kClosed;
+  return outcome_of(error).remedy == Remedy::kRepeat || error.is(Code::kClosed);
 }
 
 }  // namespace
@@ -183,7 +182,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
       co_await pause(search);
       continue;
     }
-    if (final) break;
+    if (final) co_return give_up(search, env_.now() - search.begun);
     if (rpc::is_overload(search.last)) {
       if (!co_await budget.back_off()) break;
       search.redirect = leader(group);

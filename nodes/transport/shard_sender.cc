@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
@@ -417,8 +418,7 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
 }
 
 bool ShardSender::worth_retrying(const Error& error, Instant since) {
-  const bool transient = error.is(Code::kUnavailable) || error.is(Code::kUnknown);
-  if (!transient) return false;
+  if (!is_transient(error)) return false;
   health_.failed(target_.server, env_.now());
   // A server that failed already is not waited for at the beginning of every block.
   if (doubted_ && upload_ == 0) return false;

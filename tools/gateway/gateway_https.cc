@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <unistd.h>
 
+#include "core/base/outcome.h"
 #include "core/http/date.h"
 #include "core/trust/https_authority.h"
 
@@ -82,8 +83,7 @@ Task<Result<void>> GatewayHttps::start(Nursery& children) {
     const auto renewed = co_await renew();
     if (renewed) break;
     const Error& error = renewed.error();
-    if (!error.is(Code::kUnavailable) && !error.is(Code::kUnknown) && !error.is(Code::kDeadline))
-      co_return fail(error.in("--tls-from-cluster"));
+    if (!is_transient(error)) co_return fail(error.in("--tls-from-cluster"));
     report_problem(error);
     co_await env_.sleep(kCertificateCheckEvery);
   }

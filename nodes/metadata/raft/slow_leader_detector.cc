@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/outcome.h"
 #include "core/env/nursery.h"
 #include "core/proto/raft.pb.h"
 
@@ -259,7 +260,7 @@ Task<> SlowLeaderDetector::ping(NodeId peer, PeerTimings& found) {
     const auto reply = co_await raft_.client().call<proto::RaftProbeReply>(
         address, rpc::Method::kRaftProbe, proto::RaftProbeRequest(), kRaftProbeLimit);
     // Only a missing reply is a failure. An older build's refusal still measures the round trip.
-    if (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown))) {
+    if (!reply && is_transient(reply.error())) {
       found.round_trips.erase(peer);
       found.syncs.erase(peer);
       co_return;
