@@ -67,6 +67,8 @@ class GroupAdmin {
 
   // What the leader says. kUnavailable when none is found.
   Task<Result<GroupView>> view();
+  // The same, but waits out an election.
+  Task<Result<GroupView>> view_of_next_leader();
   // kCorrupt, with the reasons and the next step, if servers have lost their logs to damage.
   Task<Result<void>> check_no_log_is_lost();
 
@@ -119,7 +121,6 @@ class GroupAdmin {
   Task<Result<GroupMember>> find(std::string who);
   Task<Result<GroupView>> ask(Address address, Address& leader);
   Task<> note_lost_log(Address server, std::set<std::string>& lost);
-  Task<Result<GroupView>> view_of_next_leader();
 
   Env& env_;
   rpc::Client rpc_;

@@ -65,8 +65,7 @@ Finding refused_capabilities_finding(const std::vector<std::string>& servers) {
                       "there; the root key and gateways still can",
                       fmt::join(servers, ", "),
                       singular_or_plural(servers.size(), "refuses", "refuse")),
-          "have the servers make new keys: dogfs admin certificate renew" +
-              (servers.size() == 1 ? " " + servers.front() : "")};
+          "have the servers make new keys: dogfs admin certificate renew"};
 }
 
 Finding lockout_finding(const std::vector<std::string>& servers, std::string_view reason,
@@ -94,8 +93,21 @@ Finding wrong_server_finding(const DataPath& path, const placement::ClusterMap& 
                       path.name)};
 }
 
+// Whether the leader's note on a server shows that the server is locked out.
+bool proves_lockout(KeyCause cause, bool heard, NodeId node, const DataPaths& paths) {
+  if (lockout_reason(cause).empty()) return false;
+  if (cause == KeyCause::kRevoked) return true;
+  // Anybody can be refused in a server's name, and a server that is heard has a valid key.
+  if (heard) return false;
+  // A server that is only off may hold a valid key that is not on record yet.
+  return cause != KeyCause::kUnregistered ||
+         std::ranges::any_of(paths.all, [node](const DataPath& path) {
+           return path.node == node && (path.works() || !path.refusal.empty());
+         });
+}
+
 void add_leaders_key_findings(const GroupView& group, const placement::ClusterMap& map,
-                              KeyFindings& out) {
+                              const DataPaths& paths, KeyFindings& out) {
   std::map<std::pair<KeyCause, placement::NodeKind>, std::vector<std::string>> locked_out;
   std::vector<std::string> refusing;
   for (const auto& [id, cause] : group.key_troubles) {
@@ -104,8 +116,7 @@ void add_leaders_key_findings(const GroupView& group, const placement::ClusterMa
     const std::optional<bool> heard = leader_hears(group, node);
     if (!heard) continue;
     if (cause == KeyCause::kRefusesCapabilities && *heard) refusing.push_back(node->name);
-    // Anybody can be refused in a server's name, and a server that is heard has a valid key.
-    if (!lockout_reason(cause).empty() && (cause == KeyCause::kRevoked || !*heard))
+    if (proves_lockout(cause, *heard, id, paths))
       locked_out[{cause, node->kind}].push_back(node->name);
   }
   if (!refusing.empty()) out.all.push_back(refused_capabilities_finding(refusing));
@@ -120,7 +131,7 @@ void add_leaders_key_findings(const GroupView& group, const placement::ClusterMa
 KeyFindings key_findings(const GroupView& group, const ClusterStatus& status,
                          const DataPaths& paths) {
   KeyFindings out;
-  add_leaders_key_findings(group, status.map, out);
+  add_leaders_key_findings(group, status.map, paths, out);
   for (const DataPath& path : paths.all) {
     const placement::Node* const node = status.map.find(path.node);
     if (path.occupant == DataPath::Occupant::kNoStranger || !leader_hears(group, node)) continue;

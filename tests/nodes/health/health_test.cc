@@ -282,6 +282,20 @@ TEST_CASE("status names a server that died while it was emptied") {
   CHECK(findings(cluster.group, cluster.status).front().next.ends_with("remove chunk-1 --lost"));
 }
 
+TEST_CASE("a server without a key on record is only called locked out if it runs") {
+  HealthFixture cluster;
+  cluster.group.security = trust::Mode::kRequire;
+  cluster.group.key_troubles = {{NodeId(1), proto::KeyTrouble::Cause::kUnregistered}};
+  REQUIRE(cluster.status.map.set_state(NodeId(1), placement::NodeState::kSuspect));
+  const auto lockouts = [&](DataPath::State state) {
+    const DataPaths paths{.all = {{.node = NodeId(1), .name = "chunk-1", .state = state}}};
+    return std::ranges::count(findings(cluster.group, cluster.status, paths), "SERVER_LOCKED_OUT",
+                              &Finding::code);
+  };
+  CHECK_EQ(lockouts(DataPath::State::kSilent), 0);
+  CHECK_EQ(lockouts(DataPath::State::kAnswers), 1);
+}
+
 TEST_CASE("status is not healthy while a put would fail, or lack shards") {
   HealthFixture cluster;
   placement::ClusterMap& map = cluster.status.map;

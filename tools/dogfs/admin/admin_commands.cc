@@ -126,13 +126,13 @@ void show(Output& output, const GroupView& view) {
 }
 
 Task<Result<void>> group(Session session, AdminRequest) {
-  CO_TRY(view, co_await session.admin.view());
+  CO_TRY(view, co_await session.admin.view_of_next_leader());
   show(session.output, view);
   co_return Result<void>();
 }
 
 Task<Result<void>> disks(Session session, AdminRequest) {
-  CO_TRY(view, co_await session.admin.view());
+  CO_TRY(view, co_await session.admin.view_of_next_leader());
   CO_TRY(status, co_await session.client.cluster_status());
   show_disks(session.output, std::move(view.disks), status.map);
   co_return Result<void>();
@@ -259,7 +259,7 @@ Task<Result<void>> change(Session session, AdminRequest request) {
     change.add = address;
   }
   CO_TRY(meant, co_await find_both(env, admin, change));
-  CO_TRY(view, co_await admin.view());
+  CO_TRY(view, co_await admin.view_of_next_leader());
   CO_TRY_VOID(check_meant(view, meant));
   if (change.add && view.security == trust::Mode::kRequire) {
     CO_TRY(target, find_cluster(request.cluster));
@@ -299,7 +299,7 @@ bool is_gone_chunk_server(const placement::ClusterMap& map, std::string_view nam
 Task<Result<void>> remove(Session session, AdminRequest request) {
   CO_TRY(status, co_await session.client.cluster_status());
   if (is_gone_chunk_server(status.map, request.member)) {
-    CO_TRY(view, co_await session.admin.view());
+    CO_TRY(view, co_await session.admin.view_of_next_leader());
     CO_TRY(target, find_cluster(request.cluster));
     if (view.security != trust::Mode::kOff)
       co_return co_await with_security_admin(
@@ -350,7 +350,7 @@ Task<Result<void>> upgrade(Session session, AdminRequest request) {
 }
 
 Task<Result<void>> accept_rollback(Session session, AdminRequest request) {
-  CO_TRY(view, co_await session.admin.view());
+  CO_TRY(view, co_await session.admin.view_of_next_leader());
   if (view.repair.rollback.empty())
     co_return fail(Code::kPrecondition,
                    "there is no rollback to accept; dogfs status shows the state");

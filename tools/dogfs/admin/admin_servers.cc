@@ -146,7 +146,7 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
 // listed.
 Task<Result<void>> cancel_drain(GroupAdmin& admin, Output& output,
                                 std::vector<std::string> servers) {
-  CO_TRY(group, co_await admin.view());
+  CO_TRY(group, co_await admin.view_of_next_leader());
   CO_TRY(view, co_await admin.change_servers(std::move(servers), Action::kServe));
   show_servers(output, view);
   for (const auto& server : group.disks) {
@@ -288,7 +288,7 @@ Task<Result<void>> report_removal_safety(Env& env, nodes::Client& client, GroupA
 Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, RemovalRequest request) {
   // In a secure cluster, removal revokes the server's key. So require --force if blocks depend on
   // the server, which could not simply return.
-  CO_TRY(group, co_await admin.view());
+  CO_TRY(group, co_await admin.view_of_next_leader());
   if (request.lost && !request.force && group.security != trust::Mode::kOff) {
     CO_TRY(plan, co_await admin.change_servers({request.server}, Action::kTell));
     if (plan.lost > 0) {

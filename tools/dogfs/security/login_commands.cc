@@ -88,7 +88,7 @@ Result<RootKey::KeyPair> key_of(const LoginRequest& request) {
 
 // Records all metadata servers, so that any of their addresses finds the profile later.
 Task<Result<void>> learn_cluster(Env& env, nodes::GroupAdmin& admin, Profile& profile) {
-  CO_TRY(view, co_await admin.view());
+  CO_TRY(view, co_await admin.view_of_next_leader());
   for (const auto& member : view.members)
     if (const auto address = Address::parse(member.address);
         address && std::ranges::count(profile.servers, *address) == 0)
