@@ -34,9 +34,11 @@ class NeedsCheck {
     for (const uint32_t server : by_role_[Role::kMetadata])
       if (worst_.of(server).any_of({Hindrance::kOverload})) return {"overload"};
     if (!choose_majorities()) return {"majority"};
-    if ((needs_.every_server || is_impatient()) && !is_all_well()) return {"no_time_for_failover"};
+    if (needs_.every_server && !is_all_well()) return {"named_server"};
     if (needs_.writes && !can_write()) return {"servers_for_write"};
-    return needs_.reads ? promise_of_read() : Promise();
+    Promise promise = needs_.reads ? promise_of_read() : Promise();
+    promise.needs_repeats = is_impatient() && !is_all_well();
+    return promise;
   }
 
  private:

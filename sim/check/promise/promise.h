@@ -48,6 +48,9 @@ struct Promise {
   std::vector<uint32_t> lost_servers = {};
   // More servers were lost than every block can spare, so the blocks' places decide.
   bool depends_on_blocks = false;
+  // The caller's own time limit may end before a failover does. Then one operation may fail, but
+  // the caller's operations must not fail for longer than T.
+  bool needs_repeats = false;
 
   bool holds() const { return broken_need.empty() && !depends_on_blocks; }
 };

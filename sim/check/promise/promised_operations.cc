@@ -6,15 +6,55 @@
 #include "sim/check/promise/promise.h"
 
 namespace dogfs::sim {
+namespace {
+
+// Consecutive failures of one caller's operations with the same needs.
+struct FailureStreak {
+  Instant began = kNever;
+  Instant ended{};
+  Duration waited{};  // pauses between the operations do not count
+};
+
+// Judges the callers that give up before T, and so must repeat their operations.
+void check_streaks(const UsabilityRecord& record, PromiseRule& rule,
+                   std::vector<const Sample*> samples, Violations& violations) {
+  std::ranges::sort(samples, {}, [](const Sample* one) { return std::pair(one->ended, one); });
+  std::map<std::pair<uint32_t, Needs>, FailureStreak> streaks;
+  for (const Sample* sample : samples) {
+    const uint32_t caller = record.id_of(sample->client);
+    const Needs needs = needs_of(sample->kind);
+    FailureStreak& streak = streaks[{caller, needs}];
+    const auto holds_since = [&](Instant began) {
+      return rule.promise(caller, needs, began, sample->ended).holds();
+    };
+    if (!sample->failed() || !holds_since(std::min(streak.began, sample->began))) streak = {};
+    if (!sample->failed() || !holds_since(sample->began)) continue;
+    streak.began = std::min(streak.began, sample->began);
+    streak.waited += sample->ended - std::max(sample->began, streak.ended);
+    streak.ended = sample->ended;
+    const Duration limit = rule.time_limit(caller, streak.began, streak.ended);
+    if (streak.waited <= limit) continue;
+    violations.add({.oracle = Oracle::kLiveness, .when = streak.ended, .limit = limit_text(limit)},
+                   "all that {} needs was usable, but each attempt of {} from {} ms on failed, for "
+                   "{} ms",
+                   sample->kind, sample->client, to_ms(streak.began.time_since_epoch()),
+                   to_ms(streak.waited));
+    streak = {};
+  }
+}
+
+}  // namespace
 
 Tally check_promised_operations(const UsabilityRecord& record, const std::vector<Sample>& samples,
                                 const std::vector<std::pair<Instant, Instant>>& faults,
                                 Violations& violations) {
   PromiseRule rule(record);
   uint64_t judged = 0;
+  uint64_t judged_by_repeats = 0;
   uint64_t in_faults = 0;
   uint64_t judged_in_faults = 0;
   std::map<std::string_view, uint64_t> excused;
+  std::vector<const Sample*> repeatable;
   for (const Sample& sample : samples) {
     const uint32_t caller = record.id_of(sample.client);
     const Promise& promise =
@@ -23,11 +63,13 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
       return fault.first <= sample.began && sample.began < fault.second;
     });
     in_faults += in_fault ? 1 : 0;
+    if (promise.needs_repeats || !sample.failed()) repeatable.push_back(&sample);
     if (!promise.holds()) {
       ++excused[promise.depends_on_blocks ? "shards" : promise.broken_need];
       continue;
     }
     ++judged;
+    judged_by_repeats += promise.needs_repeats ? 1 : 0;
     judged_in_faults += in_fault ? 1 : 0;
     const Duration took = sample.ended - sample.began;
     if (took <= kPromisedTimeMin) continue;
@@ -37,8 +79,10 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
           "all that it needs was usable, but {} of {}, begun at {} ms, took {} ms", sample.kind,
           sample.client, to_ms(sample.began.time_since_epoch()), to_ms(took));
   }
+  check_streaks(record, rule, std::move(repeatable), violations);
   Tally figures{{"promise.operations", samples.size()},
                 {"promise.judged", judged},
+                {"promise.judged_by_repeats", judged_by_repeats},
                 {"promise.operations_in_faults", in_faults},
                 {"promise.judged_in_faults", judged_in_faults}};
   for (const auto& [need, count] : excused)

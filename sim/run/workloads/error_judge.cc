@@ -74,7 +74,7 @@ std::function<void()> ErrorJudge::note_full_server() {
 bool ErrorJudge::is_outage_explained(Instant began, Needs needs) {
   PromiseRule rule(usability_->look());
   const Promise& promise = rule.promise(usability_->running_machine(), needs, began, now());
-  return !promise.broken_need.empty() ||
+  return !promise.broken_need.empty() || promise.needs_repeats ||
          (needs.reads && !usability_->can_read_all_without(promise.lost_servers));
 }
 

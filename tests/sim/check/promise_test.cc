@@ -117,12 +117,28 @@ TEST_CASE_FIXTURE(ForgedWorld, "voters that do not reach each other are no major
   CHECK_FALSE(promises("stat"));
 }
 
-TEST_CASE_FIXTURE(ForgedWorld, "a client with a short time limit is judged while all is well") {
+TEST_CASE_FIXTURE(ForgedWorld, "a client with a short time limit may fail for T in a failover") {
   record.set_patience(kClient, 1s);
   hinder({1});
-  CHECK(promises("put", 10s));
-  CHECK_FALSE(promises("put"));
-  CHECK(promise({}, 30s, kOtherClient).holds());
+  CHECK_FALSE(promise({}, 10s).needs_repeats);
+  CHECK(promise({}).needs_repeats);
+  CHECK_FALSE(promise({}, 30s, kOtherClient).needs_repeats);
+
+  std::vector<Sample> puts;
+  for (Instant began(30s); puts.size() < 9; began += 2s)
+    puts.push_back({"client-1", "put", began, began + 1s, Sample::End::kRefused});
+  Violations violations;
+  SUBCASE("a success ends the streak") {
+    puts[4].end = Sample::End::kDone;
+    puts.push_back({"client-1", "put", Instant(50s), Instant(51s), Sample::End::kRefused});
+    check_promised_operations(record, puts, {}, violations);
+    CHECK(violations.empty());
+  }
+  SUBCASE("a success with other needs does not") {
+    puts.push_back({"client-1", "stat", Instant(39s), Instant(39s + 1ms)});
+    check_promised_operations(record, puts, {}, violations);
+    check_sole_report(violations, Oracle::kLiveness, "from 30000 ms on failed, for 9000 ms");
+  }
 }
 
 TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time of its bytes") {
