@@ -50,6 +50,16 @@ Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHan
   co_return gone;
 }
 
+// Gives the replicas the present addresses of their servers, if the leader tells them soon.
+Task<> renew_addresses(AppendSealer::Parts parts, std::vector<metadata::PlacedShard>& replicas) {
+  Session session(parts.env, parts.calls, waits::kSearch, std::nullopt);
+  const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
+  if (!map) co_return;
+  for (const placement::Node& node : map->value.nodes)
+    for (metadata::PlacedShard& replica : replicas)
+      if (replica.node == node.id && !node.address.empty()) replica.address = node.address;
+}
+
 }  // namespace
 
 struct AppendSealer::Round {
@@ -202,6 +212,9 @@ Task<Result<bool>> AppendSealer::close(UnsealedBlock block, Duration limit) {
     if (closed) co_return true;
     if (closed.error().is(Code::kCorrupt)) co_return fail(std::move(closed).error());
     trouble += fmt::format("; {}", closed.error().in(server_name(replica)).message);
+    const auto address = Address::parse(replica.address);
+    if (address && !parts_.rpc.is_connected(*address) && parts_.env.now() < deadline)
+      co_await renew_addresses(parts_, block.replicas);
   }
   if (parts_.env.now() + kPause + kSealTryLimit > deadline)
     co_return fail(Code::kUnavailable, "append block {} is not sealed{}", block.block, trouble);

@@ -12,6 +12,7 @@
 #include "core/env/env.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
+#include "core/rpc/pending_call.h"
 #include "core/rpc/waits.h"
 #include "nodes/capability/capability.h"
 #include "nodes/transport/remote_rebuild.h"
@@ -22,6 +23,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRetryPause = 200ms;
+constexpr Duration kAskIfMovedEvery = 250ms;
 // A server that only waits for its disk still answers pings.
 constexpr Duration kSilentAfter = waits::kPingEvery * 3 / 2;
 
@@ -70,9 +72,11 @@ BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::S
       renewable_(std::ranges::any_of(
           block_.shards, [](const auto& shard) { return !shard.capability.empty(); })) {}
 
-Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range, uint64_t trace) {
+Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range, uint64_t trace,
+                                           HasMoved has_moved) {
   const Instant deadline = parts_.env.now() + parts_.limit;
-  return data_only_ ? read_part(range, deadline, trace) : perform(range, {}, deadline, trace);
+  return data_only_ ? read_part(range, deadline, trace)
+                    : perform(range, {}, deadline, trace, std::move(has_moved));
 }
 
 Task<Result<BlockBytes>> BlockReader::read_part(ec::ByteRange range, Instant deadline,
@@ -99,7 +103,8 @@ Result<ec::ReadPlan> BlockReader::plan_for(const Progress& progress,
 }
 
 Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<uint32_t> shards,
-                                              Instant deadline, uint64_t trace) {
+                                              Instant deadline, uint64_t trace,
+                                              HasMoved has_moved) {
   if (layout_.shape().k == 1 && block_.shards.size() > 1 && detours_.empty())
     co_await order_by_distance();
   ReadWindow::Slot slot(parts_.reads.window(),
@@ -111,6 +116,8 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
   Progress progress(parts_.env, range, deadline, trace);
   progress.slot = &slot;
   progress.shards = std::move(shards);
+  progress.has_moved = std::move(has_moved);
+  if (progress.has_moved) progress.next_ask_if_moved = progress.begun + waits::kAnswer;
   auto gathered = co_await gather(progress);
   for (const auto& [index, asked] : progress.under_way)
     if (asked.budgeted) parts_.health.hedges().refund(asked.range.length);
@@ -170,6 +177,7 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
     if (in_time) mark_late(progress);
     if (progress.probes.size() > probes) co_await parts_.reads.send();
     if (data_only_ && progress.troubled) co_return fail(too_few(progress));
+    if (is_at_old_addresses(progress)) co_return fail(too_few(progress));
     if (needs_other_proof(progress)) co_return fail(*progress.denial);
     if (in_time && (!progress.plan || progress.troubled)) {
       CO_TRY_VOID(ask(progress));
@@ -180,7 +188,8 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
       }
     }
     if (!progress.under_way.empty()) {
-      co_await progress.changed.wait_until(next_late(progress));
+      co_await progress.changed.wait_until(
+          std::min(next_late(progress), progress.next_ask_if_moved));
       continue;
     }
     if (progress.denial) co_return fail(*progress.denial);
@@ -204,6 +213,19 @@ bool BlockReader::begin_second_try(Progress& progress) const {
   if (!progress.met_silence || std::exchange(progress.is_second_try, true)) return false;
   progress.deadline = parts_.env.now() + kRetryPause + parts_.limit / 2;
   return true;
+}
+
+// Servers that have moved leave silence at their old addresses, and only the leader knows the new.
+bool BlockReader::is_at_old_addresses(Progress& progress) const {
+  const Instant now = parts_.env.now();
+  if (now < progress.next_ask_if_moved) return false;
+  progress.next_ask_if_moved = now + kAskIfMovedEvery;
+  const auto gets_bytes = [now](const auto& each) {
+    const rpc::PendingCall* const call = each.second.read->call();
+    return call != nullptr && call->progressed() > now - waits::kAnswer;
+  };
+  return progress.troubled && std::ranges::none_of(progress.under_way, gets_bytes) &&
+         !is_congested() && progress.has_moved();
 }
 
 // A refused capability is worked around like a failed shard, unless that means to wait: the leader

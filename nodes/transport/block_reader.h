@@ -13,6 +13,7 @@
 // Every byte was checked on arrival against a checksum from the shard's table, or from bytes that
 // the server had verified. The shard's checksum in the block's row proves that table.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -54,11 +55,15 @@ class BlockReader {
                                                      metadata::LocatedBlock block,
                                                      uint32_t cell_bytes);
 
+  // Whether the caller has learnt of other addresses for the shards. A read that gets no bytes asks
+  // several times a second, and ends with kUnavailable on true.
+  using HasMoved = std::function<bool()>;
+
   // The bytes of a range within the block. kUnavailable when too few shards can be read now;
   // kCorrupt when too few are left that ever can be. Both name the servers of the others. After
   // Parts::limit without progress, and a second try at silent servers. kDenied: the capabilities of
   // this location were refused. `trace`: the id of a request, which chunk servers log; 0: none.
-  Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0);
+  Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0, HasMoved has_moved = {});
   // The same range of each of these shards, decoded from any k. Errors as read().
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
                                                   ec::ByteRange range);
@@ -105,6 +110,8 @@ class BlockReader {
     bool met_silence = false;          // a read failed on a connection that has fallen silent
     bool is_second_try = false;
     int backoffs = 0;
+    HasMoved has_moved;
+    Instant next_ask_if_moved = kNever;
     std::map<uint32_t, UnderWay> probes;  // by shard: short reads that only measure the link
     std::multimap<uint32_t, UnderWay> under_way;                   // by shard
     std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
@@ -119,8 +126,9 @@ class BlockReader {
 
   BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout);
   Task<Result<BlockBytes>> perform(ec::ByteRange range, std::vector<uint32_t> shards,
-                                   Instant deadline, uint64_t trace);
+                                   Instant deadline, uint64_t trace, HasMoved has_moved = {});
   Task<Result<BlockBytes>> read_part(ec::ByteRange range, Instant deadline, uint64_t trace);
+  bool is_at_old_addresses(Progress& progress) const;
   bool needs_other_proof(const Progress& progress) const;
   std::optional<uint64_t> split_point(const Progress& progress) const;
   Task<Result<BlockBytes>> perform_in_parts(Progress& progress, uint64_t split);

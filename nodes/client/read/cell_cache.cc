@@ -55,13 +55,18 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   while (!wanted.range.empty()) {
     const auto data_range = find(wanted.key);
     if (!data_range) break;
-    while (!data_range->done.is_set() && env_.now() < awaited_until(*data_range, wanted))
+    while (!data_range->done.is_set() && env_.now() < awaited_until(*data_range, wanted)) {
+      if (env_.now() >= *data_range->fetched_ahead + waits::kAnswer && wanted.has_moved &&
+          !wanted.reader->is_congested() && wanted.has_moved())
+        co_return fail(Code::kUnavailable, "the shards of block {} have moved", wanted.key.block);
       co_await data_range->done.wait_until(awaited_until(*data_range, wanted));
+    }
     if (!data_range->done.is_set()) break;
     take(*data_range, wanted, out);
   }
   if (wanted.range.empty()) co_return out;
-  CO_TRY(rest, co_await wanted.reader->read(wanted.range, wanted.trace));
+  CO_TRY(rest,
+         co_await wanted.reader->read(wanted.range, wanted.trace, std::move(wanted.has_moved)));
   if (out.pieces.empty() && is_repeated(wanted.key, wanted.range.length)) {
     if (const auto kept = insert(wanted.key, wanted.range.length)) {
       // Copy, because a piece may be a slice that keeps a larger network frame alive.

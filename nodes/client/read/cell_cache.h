@@ -32,6 +32,7 @@ class CellCache {
     std::shared_ptr<BlockReader> reader;
     ec::ByteRange range;  // a range of the reader's block
     uint64_t trace = 0;
+    BlockReader::HasMoved has_moved = {};
   };
 
   // With `repeats`, a short range is kept once it is read a second time. `counts` outlives it.

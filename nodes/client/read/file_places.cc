@@ -12,7 +12,6 @@ namespace {
 
 constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
 constexpr size_t kKnownPiecesMax = 4 * limits::kBlocksPerLocation;  // for files written in place
-constexpr Duration kRefreshEvery = 5s;
 
 bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
   return offset >= extent.file_offset && offset - extent.file_offset < extent.length;
@@ -283,9 +282,9 @@ bool FilePlaces::may_have_moved(const KnownExtent& extent) const {
   return path_.env.now() - extent.when >= kRefreshEvery;
 }
 
-bool FilePlaces::take_refresh_turn() {
+bool FilePlaces::take_refresh_turn(Duration every) {
   const Instant now = path_.env.now();
-  if (gone_ || now - asked_ < kRefreshEvery) return false;
+  if (gone_ || now - asked_ < every) return false;
   asked_ = now;
   return true;
 }

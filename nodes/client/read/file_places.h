@@ -80,8 +80,9 @@ class FilePlaces {
   Task<Result<bool>> relocate(FailedPosition failed);
   // Whether the extent was located so long ago that repairs may have moved its shards since.
   bool may_have_moved(const KnownExtent& extent) const;
-  // Rate-limits the refresh of partly failed locations: returns true at most every few seconds.
-  bool take_refresh_turn();
+  // Rate-limits the refresh of partly failed locations: returns true at most once in `every`.
+  bool take_refresh_turn(Duration every);
+  static constexpr Duration kRefreshEvery = 5s;  // while the reads succeed
   // Saves memory: of many extents it forgets all but a few around this offset.
   void evict_distant_locations(uint64_t offset);
 

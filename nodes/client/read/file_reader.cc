@@ -22,6 +22,7 @@ constexpr uint64_t kFastShardBytesMax = limits::kMiB;  // a server reads no more
 constexpr size_t kPartsAheadMax = 64;
 constexpr int kRelocationsMax = 2;
 constexpr int kNewCapabilitiesMax = 8;
+constexpr Duration kRefreshWhileStalled = 1s;
 constexpr Duration kVerdictsTake = 500ms;
 constexpr Duration kDisownLimit = waits::kCommit;
 
@@ -268,7 +269,23 @@ Task<> FileReader::fetch(Part& part) {
     co_return;
   }
   part.reader = asked->reader;
+  asked->has_moved = [this, &part] { return part.has_moved = has_new_addresses(part); };
   part.bytes = co_await path_.cache.read(*std::move(asked));
+}
+
+// For a part that gets no bytes. The leader is asked in the background, since it may be away, too.
+bool FileReader::has_new_addresses(const Part& part) {
+  Walk walk{rest_};
+  const auto next = next_part(walk);
+  if (!next || !next->extent || next->extent->block != part.extent->block) return false;
+  const auto is_new = [&part](const metadata::LocatedShard& shard) {
+    return std::ranges::count(part.extent->shards, shard.address,
+                              &metadata::LocatedShard::address) == 0;
+  };
+  if (std::ranges::any_of(next->extent->shards, is_new)) return true;
+  if (places_->take_refresh_turn(kRefreshWhileStalled))
+    path_.in_background(refresh(places_, spot_of(*next)));
+  return false;
 }
 
 // Of the part that is to be delivered next.
@@ -280,6 +297,7 @@ FilePlaces::FailedPosition FileReader::spot_of(const Part& part) const {
 // named only once too few others count as sound, which takes the verdicts that this read has
 // caused.
 Task<Result<void>> FileReader::find_elsewhere(Part failed) {
+  if (failed.has_moved) co_return Result<void>();
   const Error& error = failed.bytes.error();
   if (error.is(Code::kDenied)) {
     if (++denials_ > kNewCapabilitiesMax) co_return fail(error);
@@ -320,7 +338,7 @@ Task<Result<void>> FileReader::deliver(Part& part) {
   Buffer local;
   if (part.extent) {
     series_.reached = part.stored.offset;
-    if (part.reader->troubled() && places_->take_refresh_turn())
+    if (part.reader->troubled() && places_->take_refresh_turn(FilePlaces::kRefreshEvery))
       path_.in_background(refresh(places_, spot_of(part)));
     if (part.extent->digest) CO_TRY_VOID(co_await check_digest(part));
   } else if (part.piece->is_hole) {

@@ -54,6 +54,7 @@ class FileReader {
     FilePlaces::Extent extent = {};  // null: no block has the bytes
     std::shared_ptr<BlockReader> reader = {};
     Result<BlockBytes> bytes = {};
+    bool has_moved = false;  // the leader has named other addresses since `extent`
   };
   struct PartAhead {
     PartAhead(Env& env, Part planned) : part(std::move(planned)), fetched(env) {}
@@ -72,6 +73,7 @@ class FileReader {
   Task<> copy_ahead(Nursery& children);
   Task<> fetch(Part& part);
   Task<> fetch(std::shared_ptr<PartAhead> ahead);
+  bool has_new_addresses(const Part& part);
   Task<Result<void>> find_elsewhere(Part failed);
   FilePlaces::FailedPosition spot_of(const Part& part) const;
   Result<Buffer> decrypt(const FilePiece& piece, Buffer stored);
