@@ -12,6 +12,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
+#include "nodes/client/settle_doubt.h"
 #include "nodes/transport/members/lost_log.h"
 
 namespace dogfs::nodes {
@@ -305,8 +306,13 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
   for (std::string& server : servers) request.add_servers(std::move(server));
   request.set_action(static_cast<proto::ServersAction>(action));
   request.set_lost(lost);
-  CO_TRY(answer,
-         co_await calls_.ask(rpc::Method::kChangeServers, rpc::serialize(request), kServersLimit));
+  const auto ask_leader = [&] {
+    return calls_.ask(rpc::Method::kChangeServers, rpc::serialize(request), kServersLimit);
+  };
+  // A second removal is refused because of the first.
+  CO_TRY(answer, co_await (action == ServersAction::kRemove
+                               ? ask_leader()
+                               : settle_doubt(env_, kServersLimit, ask_leader)));
   proto::ChangeServersReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
   co_return reply;

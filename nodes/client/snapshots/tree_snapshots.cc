@@ -8,6 +8,7 @@
 #include "core/namespace/api/slots.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/settle_doubt.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -20,9 +21,10 @@ Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
   CO_TRY_VOID(metadata::parse_path(wanted.path));
   CO_TRY_VOID(metadata::check_snapshot_name(wanted.name));
   const PutParts parts = client.put_parts();
-  Session patient =
-      parts.session.with_limit(parts.options.operation_limit + kTimeForSealsOfSnapshot);
-  CO_TRY(done, co_await patient.execute_for<metadata::TreeSnapshotCreated>(std::move(wanted)));
+  const Duration limit = parts.options.operation_limit + kTimeForSealsOfSnapshot;
+  Session patient = parts.session.with_limit(limit);
+  const auto create = [&] { return patient.execute_for<metadata::TreeSnapshotCreated>(wanted); };
+  CO_TRY(done, co_await settle_doubt(parts.env, limit, create));
   co_return done.value;
 }
 

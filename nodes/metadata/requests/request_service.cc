@@ -305,6 +305,7 @@ Task<> RequestService::wait_for_clock(Pending pending) {
 Task<> RequestService::take_snapshot(Pending pending) {
   auto& wanted = std::get<metadata::CreateTreeSnapshot>(pending->command.operation);
   Result<Committed> committed = fail(Code::kUnavailable, "the server stops");
+  parts_.expiry.heard(pending->command);  // the cut may wait for seals
   const auto create = [&](metadata::SnapshotCut cut) {
     wanted.cut = cut;
     parts_.expiry.heard(pending->command);
