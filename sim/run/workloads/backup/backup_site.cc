@@ -34,7 +34,10 @@ size_t count_ruled_backups(std::vector<backup::Manifest> stored, const std::stri
 BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
     : store(site.env, store_options_of(site), std::move(faults.interruption), site.violations),
       repository(site.env, store,
-                 {.pack_bytes = 2048, .chunk_bytes = 4096, .lock_silence = 400ms}) {
+                 {.notice = [this](const std::string& text) { notices += text + '\n'; },
+                  .pack_bytes = 2048,
+                  .chunk_bytes = 4096,
+                  .lock_silence = 400ms}) {
   site.proxy.inject(faults.proxy ? *faults.proxy : ProxyFault::generate(site.env.random()));
 }
 

@@ -33,6 +33,7 @@ class BackupSite {
   // One backup command's connection to the store, with the faults injected into that command.
   struct Connection {
     Connection(BackupSite& site, CommandFaults faults);
+    std::string notices;  // a line each
     InterruptedStore store;
     backup::Repository repository;
   };

@@ -308,7 +308,9 @@ class BackupSteps final : public StepFamily {
     BackupSite::Connection connection(site_, {.proxy = ProxyFault()});
     const auto verified =
         co_await backup::verify(connection.repository, {.quick = is_lost && random_.chance(1, 2)});
-    if (!verified || verified->is_intact())
+    // Another pack may hold the same blobs.
+    const bool is_unneeded = connection.notices.contains("needs the damaged object " + name);
+    if (!verified || (verified->is_intact() && !is_unneeded))
       co_return program_.report(Oracle::kBackup, "a check overlooks the damage of " + name);
     if (program_.is_alone && !verified->damaged_backups.empty()) {
       co_await program_.await_calm();
@@ -316,7 +318,7 @@ class BackupSteps final : public StepFamily {
       if ((is_lost || !is_pack) && co_await site_.prune(1))
         program_.report(Oracle::kBackup, "a prune keeps only a damaged backup");
     }
-    if (!name.starts_with("packs/data-") || random_.chance(1, 3)) {
+    if (is_unneeded || !name.starts_with("packs/data-") || random_.chance(1, 3)) {
       objects[name] = bytes;
       co_return co_await check_store();
     }
