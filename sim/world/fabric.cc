@@ -260,7 +260,13 @@ std::string Fabric::address_of(const Host& host) {
   return address;
 }
 
+uint64_t Fabric::moves_of(const Host& host) const {
+  const auto found = moves_.find(host.id());
+  return found == moves_.end() ? 0 : found->second;
+}
+
 void Fabric::change_address(const Host& host) {
+  ++moves_[host.id()];
   ++counts_.addresses_changed;
   addresses_[host.id()].clear();
   for (const auto& weak : connections_) {

@@ -91,6 +91,8 @@ class Fabric {
   // The name follows, and so do listeners on the name. The old address and its connections go
   // silent.
   void change_address(const Host& host);
+  // How often that has happened to the host.
+  uint64_t moves_of(const Host& host) const;
   // By its name or its present address; null if there is none.
   Host* host_at(const std::string& address) const;
   // Replaces what the link from `from` to `to` does to packets.
@@ -150,6 +152,7 @@ class Fabric {
   std::map<uint32_t, HostPort> ports_;
   std::map<uint32_t, NameService> name_services_;
   std::map<uint32_t, std::string> addresses_;
+  std::map<uint32_t, uint64_t> moves_;
   std::map<std::string, uint32_t> address_owners_;  // former ones, too
   HostPort loopback_;
   std::set<uint16_t> tls_ports_;

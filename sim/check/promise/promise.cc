@@ -13,8 +13,9 @@ using Role = UsabilityRecord::Role;
 // Judges the needs of one operation under the worst conditions of its span.
 class NeedsCheck {
  public:
-  NeedsCheck(const UsabilityRecord& record, Conditions worst, Needs needs)
-      : record_(record), worst_(std::move(worst)), needs_(needs) {
+  // `recent` looks back for all of T, and `worst` only for the settling time.
+  NeedsCheck(const UsabilityRecord& record, Conditions recent, Conditions worst, Needs needs)
+      : record_(record), recent_(std::move(recent)), worst_(std::move(worst)), needs_(needs) {
     for (uint32_t id = 1; id < record.machines().size(); ++id)
       by_role_[record.machines()[id].role].push_back(id);
   }
@@ -23,7 +24,7 @@ class NeedsCheck {
   Promise of(uint32_t caller, const Conditions& meanwhile) {
     if (meanwhile.is_forming) return {"forming"};
     if (meanwhile.of(caller).any_but(
-            {Hindrance::kNotStarted, Hindrance::kDown, Hindrance::kHeldUp}))
+            {Hindrance::kNotStarted, Hindrance::kDown, Hindrance::kMoved, Hindrance::kHeldUp}))
       return {"own_machine"};
     fronts_ = needs_.gateway ? by_role_[Role::kGateway] : std::vector{caller};
     for (const uint32_t gateway : needs_.gateway ? fronts_ : std::vector<uint32_t>())
@@ -37,7 +38,7 @@ class NeedsCheck {
     if (needs_.every_server && !is_all_well()) return {"named_server"};
     if (needs_.writes && !can_write()) return {"servers_for_write"};
     Promise promise = needs_.reads ? promise_of_read() : Promise();
-    promise.needs_repeats = is_impatient() && !is_all_well();
+    promise.needs_repeats = (is_impatient() && !is_all_well()) || may_have_lost_locks(caller);
     return promise;
   }
 
@@ -116,29 +117,52 @@ class NeedsCheck {
     const auto is_well = [this](uint32_t machine) {
       if (is_long_gone(machine)) return true;
       const auto parts = [&](uint32_t server) {
-        return !is_long_gone(server) && worst_.is_cut(machine, server);
+        return !is_long_gone(server) && recent_.is_cut(machine, server);
       };
-      return !worst_.of(machine).any_but({Hindrance::kNotStarted}) &&
-             !is_cut_from(machine, fronts_) &&
+      return !recent_.of(machine).any_but({Hindrance::kNotStarted, Hindrance::kHeldUp}) &&
+             !worst_.of(machine).any_of({Hindrance::kHeldUp}) &&
+             std::ranges::none_of(fronts_, parts) &&
              std::ranges::none_of(by_role_[Role::kMetadata], parts);
     };
     const auto is_gone = [this](uint32_t machine) { return is_long_gone(machine); };
     return !worst_.changes_groups && std::ranges::all_of(by_role_[Role::kMetadata], is_well) &&
-           std::ranges::all_of(by_role_[Role::kMount], is_well) &&
-           ((!needs_.reads && !needs_.writes) || std::ranges::all_of(lost_servers(), is_gone));
+           std::ranges::all_of(by_role_[Role::kMount], is_well) && !has_moved(fronts_) &&
+           ((!needs_.reads && !needs_.writes) ||
+            (std::ranges::all_of(lost_servers(), is_gone) && !has_moved(by_role_[Role::kChunk])));
+  }
+  bool has_moved(const std::vector<uint32_t>& machines) const {
+    return std::ranges::any_of(
+        machines, [this](uint32_t one) { return recent_.of(one).any_of({Hindrance::kMoved}); });
+  }
+  // A mount that was out of touch gives EIO to the programs whose locks others have taken.
+  bool may_have_lost_locks(uint32_t caller) {
+    const std::vector<uint32_t>& servers = by_role_[Role::kMetadata];
+    const auto is_cut = [&](uint32_t server) { return recent_.is_cut(caller, server); };
+    return record_.machines()[caller].role == Role::kMount &&
+           (recent_.of(caller).any_of({Hindrance::kPaused}) ||
+            std::ranges::all_of(servers, is_cut));
   }
   // Every failover from such a machine is over, but nobody can ask it.
   bool is_long_gone(uint32_t machine) const {
     return !needs_.every_server && worst_.of(machine).any_of({Hindrance::kLongDown}) &&
-           !worst_.of(machine).any_of({Hindrance::kDown});
+           !recent_.of(machine).any_of({Hindrance::kDown});
   }
 
+  bool has_moved_majority() {
+    const std::vector<uint32_t>& servers = by_role_[Role::kMetadata];
+    return 2 * std::ranges::count_if(servers, [this](uint32_t one) { return has_moved({one}); }) >
+           std::ssize(servers);
+  }
   bool can_write() {
     const auto lacks_room = [this](uint32_t one) {
       return worst_.of(one).any_of({Hindrance::kNoRoom});
     };
+    // After a move, a chunk server and the leader have T to find each other.
+    const auto takes_shards = [&](uint32_t one) {
+      return !lacks_room(one) && !has_moved({one}) && !has_moved_majority();
+    };
     const bool any_is_full = std::ranges::any_of(by_role_[Role::kChunk], lacks_room);
-    return std::ssize(usable_) - std::ranges::count_if(usable_, lacks_room) >=
+    return std::ranges::count_if(usable_, takes_shards) >=
            (any_is_full ? worst_.write_servers : worst_.stand_in_servers);
   }
 
@@ -161,6 +185,7 @@ class NeedsCheck {
   }
 
   const UsabilityRecord& record_;
+  const Conditions recent_;
   const Conditions worst_;
   const Needs needs_;
   std::map<Role, std::vector<uint32_t>> by_role_;
@@ -190,9 +215,12 @@ Conditions PromiseRule::conditions(Instant began, Instant ended) const {
 const Promise& PromiseRule::promise(uint32_t caller, Needs needs, Instant began, Instant ended) {
   const UsabilityRecord::Range whole = span(began, ended);
   const UsabilityRecord::Range own = record_.range(began, ended);
-  const auto [place, is_new] = known_.try_emplace({caller, needs, whole, own.first});
+  const UsabilityRecord::Range recent =
+      record_.range(began - promised_time(record_.at(began).round_trip), ended);
+  const auto [place, is_new] = known_.try_emplace({caller, needs, whole, own.first, recent.first});
   if (is_new)
-    place->second = NeedsCheck(record_, record_.worst(whole), needs).of(caller, record_.worst(own));
+    place->second = NeedsCheck(record_, record_.worst(recent), record_.worst(whole), needs)
+                        .of(caller, record_.worst(own));
   return place->second;
 }
 

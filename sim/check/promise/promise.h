@@ -48,8 +48,8 @@ struct Promise {
   std::vector<uint32_t> lost_servers = {};
   // More servers were lost than every block can spare, so the blocks' places decide.
   bool depends_on_blocks = false;
-  // The caller's own time limit may end before a failover does. Then one operation may fail, but
-  // the caller's operations must not fail for longer than T.
+  // The caller's own time limit may end before a failover does, or its mount may have lost locks.
+  // Then one operation may fail, but the caller's operations must not fail for longer than T.
   bool needs_repeats = false;
 
   bool holds() const { return broken_need.empty() && !depends_on_blocks; }
@@ -71,7 +71,7 @@ class PromiseRule {
   UsabilityRecord::Range span(Instant began, Instant ended) const;
 
   const UsabilityRecord& record_;
-  std::map<std::tuple<uint32_t, Needs, UsabilityRecord::Range, size_t>, Promise> known_;
+  std::map<std::tuple<uint32_t, Needs, UsabilityRecord::Range, size_t, size_t>, Promise> known_;
 };
 
 }  // namespace dogfs::sim

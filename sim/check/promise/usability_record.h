@@ -18,6 +18,7 @@ enum class Hindrance : uint8_t {
   kNotStarted,  // it has never run, so it holds nothing
   kDown,
   kLongDown,  // instead, once it has been down for T
+  kMoved,     // it has just got a new address
   kPaused,
   kSlowProcessor,
   kOverload,  // it gets more work than its sound processor can do

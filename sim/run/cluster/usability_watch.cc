@@ -153,6 +153,8 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
   const bool is_long_down = cluster_.now() - seen.ran > kPromisedTimeMin;
   found.add(is_long_down ? Hindrance::kLongDown : Hindrance::kDown,
             is_down || (has_restarted && !is_first));
+  const uint64_t moves = cluster_.world().fabric().moves_of(host);
+  found.add(Hindrance::kMoved, std::exchange(seen.moves, moves) != moves);
   found.add(Hindrance::kPaused, host.up() && host.process()->paused());
   found.add(Hindrance::kSlowProcessor, host.has_slow_processor());
   found.add(Hindrance::kHeldUp, host.is_held_up());

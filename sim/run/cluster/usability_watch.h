@@ -36,6 +36,7 @@ class UsabilityWatch {
  private:
   struct Seen {
     uint64_t boots = 0;
+    uint64_t moves = 0;
     Instant ran{};
     Instant may_hold_leases_until{};  // that nobody can recall
     Duration spent{};                 // by the processor of its last process

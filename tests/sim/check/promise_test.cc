@@ -91,6 +91,13 @@ TEST_CASE_FIXTURE(ForgedWorld, "lost chunk servers excuse only the operations th
   CHECK(promises("mkdir"));
 }
 
+TEST_CASE_FIXTURE(ForgedWorld, "a move of the chunk servers excuses writes for T, and no read") {
+  hinder({kChunk, kChunk + 1, kChunk + 2}, Hindrance::kMoved);
+  CHECK(promises("get", 62s));
+  CHECK_FALSE(promises("put", 67s));
+  CHECK(promises("put", 69s));
+}
+
 TEST_CASE_FIXTURE(ForgedWorld, "a cut excuses only the client that it cuts off") {
   SUBCASE("from all metadata servers") {
     suffer([](Conditions& world) { world.cut = {{1, kClient}, {2, kClient}, {3, kClient}}; });

@@ -143,6 +143,9 @@ MountLoad::MountLoad(const RunContext& run)
       run.simulation->usability.set_patience(host, load_.timeout);
   }
   machines_.add_checker(kMountChecker, [this](Env& env) { return checker_main(env); });
+  if (run.simulation != nullptr)  // it uses mounts, too
+    run.simulation->usability.set_patience(
+        kMountChecker, std::min(load_.timeout, scenario_.cluster.operation_limit));
 }
 
 MountLoad::~MountLoad() = default;

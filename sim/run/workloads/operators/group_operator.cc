@@ -55,7 +55,8 @@ Task<> GroupOperator::move_leadership() {
 }
 
 Task<> GroupOperator::change_members() {
-  const auto view = co_await judged_by(errors_, "a view of the members", admin_.view());
+  const auto view =
+      co_await judged_by(errors_, "a view of the members", admin_.view_of_next_leader());
   if (!view) co_return;
   // One in four asks in the middle of a change; what is refused then does no harm.
   if (!view->settled() && !env_.random().chance(1, 4)) co_return;
@@ -101,7 +102,8 @@ Task<> GroupOperator::make(Change change) {
 
 Task<> GroupOperator::bring_back(std::vector<std::string> names) {
   for (;; co_await env_.sleep(kLookAgain)) {
-    const auto view = co_await judged_by(errors_, "a view of the members", admin_.view());
+    const auto view =
+        co_await judged_by(errors_, "a view of the members", admin_.view_of_next_leader());
     if (!view) continue;
     const auto voters = of_part(*view, "voter");
     const auto missing = std::ranges::find_if(

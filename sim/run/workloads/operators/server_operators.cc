@@ -102,7 +102,6 @@ WorkloadKind server_operators_workload() {
                      {"members_added", 57},
                      {"members_removed", 57},
                      {"members_replaced", 53},
-                     {"operator_unknown", 22},
                      {"disk_drains", 22}}};
 }
 
