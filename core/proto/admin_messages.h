@@ -64,7 +64,7 @@ struct MemberStatus {
   std::string part;      // the member's role: "voter", "learner", "joining" or "leaving"
   std::string progress;  // Raft replication state: "probe", "replicate", "snapshot"; leader: ""
   LogIndex match;        // the member holds the log durably up to here
-  bool heard = false;    // the member answered within an election timeout
+  bool heard = false;    // the member answered within an election timeout, and its disk works
   uint64_t snapshot_sent = 0;
   uint64_t snapshot_bytes = 0;  // 0: no snapshot is being sent to the member
   bool short_of_space = false;  // the member's disk is full
@@ -74,6 +74,7 @@ struct MemberStatus {
   bool overloaded = false;           // the member has refused requests in the last seconds
   bool voter = false;
   std::optional<DamageReport> damage = {};  // only from the leader
+  bool disk_hangs = false;                  // likewise
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "store", store);
@@ -92,6 +93,7 @@ struct MemberStatus {
     fields(225, "overloaded", overloaded);
     fields(330, "memory_needed_bytes", memory_needed_bytes);
     fields(766, "damage", damage);
+    fields(861, "disk_hangs", disk_hangs);
   }
 };
 
@@ -158,6 +160,7 @@ struct MetadataStatusReply : RootGroupStatus {
   bool overloaded = false;                   // the server has refused requests in the last seconds
   std::vector<MasterKeyHolder> key_holders;  // servers' master keys, this server's first
   std::optional<DamageReport> damage = {};
+  bool disk_hangs = false;  // a sync of this server's log has lasted for seconds
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.utf8(2, "role", role);
@@ -185,6 +188,7 @@ struct MetadataStatusReply : RootGroupStatus {
     fields(660, "cut_off_gateways", cut_off_gateways, kAnyCount);
     fields(766, "damage", damage);
     fields(860, "key_troubles", key_troubles, kAnyCount);
+    fields(861, "disk_hangs", disk_hangs);
   }
 };
 

@@ -206,15 +206,22 @@ struct SpaceOutlookReply {
   }
 };
 
-// A chunk server's answer to a health check. The fields are those of HeartbeatRequest.
+struct ChunkStatusRequest {
+  bool probe_peers = false;  // the server first tests its paths to a few other chunk servers
+  void describe(auto& fields) { fields(1, "probe_peers", probe_peers); }
+};
+
+// A chunk server's answer to a health check. The first fields are those of HeartbeatRequest.
 struct ChunkStatusReply {
   StoreId store;
   uint64_t doubts = 0;
   bool report_due = false;
+  std::vector<NodeId> unreached = {};  // the probed peers that no data can reach
   void describe(auto& fields) {
     fields(1, "store", store);
     fields(2, "doubts", doubts);
     fields(3, "report_due", report_due);
+    fields(4, "unreached", unreached, kAnyCount);
   }
 };
 

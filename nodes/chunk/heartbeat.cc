@@ -166,15 +166,20 @@ void Heartbeat::register_with(rpc::Server& server) {
   server_ = &server;
   LinkProbes::register_with(server);
   transfer_probes_.register_with(server);
-  server.handle_directly(
-      rpc::Method::kChunkStatus, [this](const rpc::Call&, rpc::Responder respond) {
-        proto::ChunkStatusReply reply;
-        reply.store = registration_.store;
-        reply.doubts = parts_.verdicts.unsettled();
-        reply.report_due =
-            report_due() || changes_told_ < changes_ || parts_.disks.failures() > failed_disks_;
-        respond(rpc::Reply{rpc::serialize(reply), {}});
-      });
+  server.handle(rpc::Method::kChunkStatus,
+                [this](rpc::Call call) { return answer_status(std::move(call)); });
+}
+
+Task<Result<rpc::Reply>> Heartbeat::answer_status(rpc::Call call) {
+  proto::ChunkStatusRequest request;
+  CO_TRY_VOID(rpc::parse(call.message, request));
+  proto::ChunkStatusReply reply;
+  if (request.probe_peers) reply.unreached = co_await link_probes_.find_unreached_peers();
+  reply.store = registration_.store;
+  reply.doubts = parts_.verdicts.unsettled();
+  reply.report_due =
+      report_due() || changes_told_ < changes_ || parts_.disks.failures() > failed_disks_;
+  co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
 Task<Result<void>> Heartbeat::run() {

@@ -43,7 +43,9 @@ class AppendDisks;
 class Disks;
 }  // namespace dogfs::chunk
 namespace dogfs::rpc {
+struct Call;
 class Client;
+struct Reply;
 class Server;
 }  // namespace dogfs::rpc
 
@@ -139,6 +141,7 @@ class Heartbeat {
     uint64_t unknown = 0;
   };
 
+  Task<Result<rpc::Reply>> answer_status(rpc::Call call);
   Task<> keep(Nursery& children, Result<void>& ended);
   Task<Result<void>> register_again();
   Task<> count_again();

@@ -88,6 +88,8 @@ Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, 
   if (when == ProbePaths::kAlways ||
       (probed.silent.empty() && findings(health.group, health.status).empty()))
     health.paths.all = co_await probe_paths(env, admin, paths_to_probe(health, probed));
+  if (probed.silent.empty())
+    health.paths.all = co_await probe_peer_paths(env, admin, std::move(health.paths.all));
   health.paths.all =
       co_await identify_occupants(env, admin.probe_connections(), std::move(health.paths.all));
   for (const NodeId silent : probed.silent) CO_TRY_VOID(mark_unresponsive(silent, health));

@@ -207,6 +207,7 @@ std::string advice_on_unheard(const std::vector<std::string>& members, const Dat
 void check_metadata(const GroupView& group, const DataPaths& paths, const KeyFindings& keys,
                     Findings& out) {
   std::vector<std::string> silent;
+  std::vector<std::string> hung;
   std::vector<std::string> full;
   size_t voters = 0;
   size_t heard = 0;
@@ -215,6 +216,7 @@ void check_metadata(const GroupView& group, const DataPaths& paths, const KeyFin
     voters += votes;
     heard += votes && member.heard;
     if (!member.heard) silent.push_back(member.name);
+    if (member.disk_hangs) hung.push_back(member.name);
     if (member.short_of_space) full.push_back(member.name);
   }
   const bool no_margin = has_no_margin(voters, heard);
@@ -225,18 +227,34 @@ void check_metadata(const GroupView& group, const DataPaths& paths, const KeyFin
     const auto missed = static_cast<size_t>(std::ranges::count_if(other.voters, is_silent));
     return other.available && has_no_margin(other.voters.size(), other.voters.size() - missed);
   });
-  const std::string restart = unless_explained(
-      silent, keys, [&](const auto& others) { return advice_on_unheard(others, paths); });
+  std::vector<std::string> unheard = silent;
+  std::erase_if(unheard, [&](const auto& name) { return std::ranges::count(hung, name) > 0; });
+  std::vector<std::string> causes;
+  std::vector<std::string> steps;
+  if (!unheard.empty()) {
+    causes.push_back("the leader cannot reach " + joined(unheard));
+    steps.push_back(unless_explained(
+        unheard, keys, [&](const auto& others) { return advice_on_unheard(others, paths); }));
+  }
+  if (!hung.empty()) {
+    causes.push_back(fmt::format("the disk of {} hangs", joined(hung)));
+    steps.push_back(
+        fmt::format("read the kernel's log of {}; if the disk stays so, replace the "
+                    "server: dogfs admin replace",
+                    joined(hung)));
+  }
+  const std::string cause = fmt::format("{}", fmt::join(causes, ", and "));
+  const std::string restart = fmt::format("{}", fmt::join(steps, "; "));
   if (!no_margin && exposed != group.groups.end())
     out.push_back({"METADATA_NO_MARGIN", true,
-                   fmt::format("the leader cannot reach {}; if one more member of metadata group "
-                               "{} fails, its files cannot be read or changed",
-                               joined(silent), exposed->id),
+                   fmt::format("{}; if one more member of metadata group {} fails, its files "
+                               "cannot be read or changed",
+                               cause, exposed->id),
                    restart});
   else if (!silent.empty())
     out.push_back(
         {no_margin ? "METADATA_NO_MARGIN" : "METADATA_SILENT", no_margin,
-         fmt::format("the leader cannot reach {}{}", joined(silent),
+         fmt::format("{}{}", cause,
                      no_margin
                          ? "; if one more metadata server fails, nothing can be read or changed"
                          : ""),

@@ -37,7 +37,8 @@ Sentences cause_sentences(const GroupView& group, const ClusterStatus& status) {
   if (!group.repair.rollback.empty())
     all.emplace_back("The metadata were restored from an old copy, so the cluster is read-only.");
   for (const auto& member : group.members)
-    if (!member.heard) all.push_back(member.name + " does not answer.");
+    if (!member.heard)
+      all.push_back(member.name + (member.disk_hangs ? " has a hung disk." : " does not answer."));
   for (const auto& [id, node] : status.map.nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
     if (is_dead(group, node))

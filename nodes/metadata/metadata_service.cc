@@ -12,6 +12,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/echo.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/chunk_server_routing.h"
 #include "nodes/metadata/joint_exports.h"
 #include "nodes/metadata/leader/chunk_work.h"
@@ -110,6 +111,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   reply.memory_needed_bytes = parts_.memory.own().needed_bytes;
   reply.memory_limit_bytes = parts_.memory.own().limit_bytes;
   reply.overloaded = server_->is_overloaded();
+  reply.disk_hangs = parts_.group.host().sync_time() >= waits::kCommit;
   if (parts_.damage.found > 0) reply.damage = parts_.damage;
   reply.security = parts_.trust.state().mode;
   // Until the final configuration is committed, an election may still need the old voters.
@@ -190,7 +192,9 @@ void MetadataService::describe(const raft::Member& member, proto::MemberStatus& 
     row.address = node->address;
   }
   if (core.followers() == nullptr) return;
-  row.heard = core.is_heard(member);
+  // Such a member answers heartbeats, but is of no use to a majority.
+  row.disk_hangs = parts_.memory.has_hung_disk(member);
+  row.heard = core.is_heard(member) && !row.disk_hangs;
   row.short_of_space = core.is_short_of_space(member);
   const MemoryReading memory = parts_.memory.of(member);
   row.memory_bytes = memory.resident_bytes;

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "core/base/buffer.h"
+#include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/placement/outliers.h"
 #include "core/rpc/client.h"
 #include "core/rpc/echo.h"
+#include "core/rpc/paths/path_verdict.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 
@@ -92,6 +94,30 @@ std::vector<Address> LinkProbes::peers() const {
     if (auto address = Address::parse(node.address)) chosen.push_back(*std::move(address));
   }
   return chosen;
+}
+
+Task<std::vector<NodeId>> LinkProbes::find_unreached_peers() {
+  std::vector<NodeId> unreached;
+  const std::vector<Address> chosen = peers();
+  co_await nursery(env_, [&](Nursery& children) {
+    for (const auto& [id, node] : map_.nodes())
+      if (const auto address = Address::parse(node.address);
+          address && node.state != placement::NodeState::kGone &&
+          std::ranges::count(chosen, *address) > 0)
+        children.spawn(probe_path(id, *address, unreached));
+    return children.join();
+  });
+  co_return unreached;
+}
+
+Task<> LinkProbes::probe_path(NodeId peer, Address address, std::vector<NodeId>& unreached) {
+  // A slow name server says nothing about the path.
+  if (!env_.network().knows(address.host) &&
+      !co_await within(env_, kPingLimit, env_.network().resolve(address.host)))
+    co_return;
+  const Duration far = rpc_.wait(address, {});
+  const auto verdict = co_await rpc::judge_path(env_, rpc_, {.to = std::move(address), .far = far});
+  if (verdict.state != rpc::PathVerdict::State::kOpen) unreached.push_back(peer);
 }
 
 // Pings several peers at once, and stops at the first answer.

@@ -41,10 +41,13 @@ class LinkProbes {
   std::optional<Duration> round_trip() const;
   // A few chunk servers whose links are not known to be slow.
   std::vector<Address> peers() const;
+  // Tests the paths to those peers, and returns the peers that no data can reach.
+  Task<std::vector<NodeId>> find_unreached_peers();
 
  private:
   Task<> ping_peers(Nursery& children);
   Task<> ping(Address peer);
+  Task<> probe_path(NodeId peer, Address address, std::vector<NodeId>& unreached);
 
   Env& env_;
   rpc::Client& rpc_;

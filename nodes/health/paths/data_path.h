@@ -29,6 +29,8 @@ struct DataPath {
   bool doubted = false;  // the server is probably down, so its probe has a short timeout
   State state = State::kUnknown;
   bool local = false;  // both ends are on one machine; only known if some path drops packets
+  bool has_probed_peers = false;
+  std::vector<NodeId> unreached_peers{};  // chunk servers that this chunk server cannot reach
 
   // Who answers at the address, if that is not the server with a valid key (keys/occupants.h).
   enum class Occupant : uint8_t { kNoStranger, kOtherServer, kOtherCluster, kUncertified };

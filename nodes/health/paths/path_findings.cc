@@ -70,6 +70,26 @@ std::optional<Finding> gateways_finding(const GroupView& group) {
       "run dogfs status on the gateway's machine, and check its routes, firewall and MTU"};
 }
 
+// A peer counts only if it has answered this machine meanwhile. Otherwise it may just have stopped.
+std::optional<Finding> peers_finding(const DataPaths& paths) {
+  constexpr size_t kPairsNamedMax = 6;
+  std::set<std::pair<std::string, std::string>> pairs;
+  for (const DataPath& path : paths.all)
+    for (const NodeId node : path.unreached_peers)
+      if (const auto peer = std::ranges::find(paths.all, node, &DataPath::node);
+          peer != paths.all.end() && peer->has_probed_peers)
+        pairs.insert(std::minmax(path.name, peer->name));
+  if (pairs.empty()) return std::nullopt;
+  std::vector<std::string> named;
+  for (const auto& [one, other] : pairs)
+    if (named.size() < kPairsNamedMax) named.push_back(fmt::format("{} and {}", one, other));
+  return Finding{
+      "SERVERS_CUT_APART", false,
+      fmt::format("no data passes between {}{}; appends and repairs need these paths",
+                  fmt::join(named, ", "), pairs.size() > named.size() ? ", and others" : ""),
+      "check the routes, firewall and MTU between the chunk servers"};
+}
+
 }  // namespace
 
 bool reaches_no_chunk_server(const DataPaths& paths) {
@@ -117,8 +137,9 @@ std::vector<Finding> path_findings(const GroupView& group, const ClusterStatus& 
   const auto leader = std::ranges::find(paths.all, group.leader, &DataPath::node);
   if (leader != paths.all.end() && leader->state == DataPath::State::kDropsLarge)
     dropped->error = true;
-  for (const auto& found : {dropped, unreachable_finding(paths),
-                            loopback_finding(status.map, paths), gateways_finding(group)})
+  for (const auto& found :
+       {dropped, unreachable_finding(paths), loopback_finding(status.map, paths),
+        gateways_finding(group), peers_finding(paths)})
     if (found) all.push_back(*found);
   return all;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/env/nursery.h"
+#include "core/proto/cluster_messages.h"
 #include "core/rpc/echo.h"
 #include "core/rpc/paths/path_verdict.h"
 #include "core/rpc/waits.h"
@@ -77,7 +78,32 @@ class PathProber {
   Event echo_ended_;
 };
 
+// An earlier build names no peers, and a user is refused.
+Task<> ask_for_unreached_peers(rpc::Client& connections, DataPath& path) {
+  const auto address = Address::parse(path.address);
+  if (!address) co_return;
+  const Buffer request = rpc::serialize(proto::ChunkStatusRequest{.probe_peers = true});
+  const auto answer =
+      co_await connections.call(*address, rpc::Method::kChunkStatus, request, waits::kOperation);
+  proto::ChunkStatusReply reply;
+  path.has_probed_peers = answer && rpc::parse(answer->message, reply);
+  path.unreached_peers = std::move(reply.unreached);
+}
+
 }  // namespace
+
+Task<std::vector<DataPath>> probe_peer_paths(Env& env, GroupAdmin& admin,
+                                             std::vector<DataPath> paths) {
+  const auto takes_part = [](const DataPath& path) { return path.to_chunk_server && path.heard; };
+  if (std::ranges::any_of(paths, [&](const auto& one) { return takes_part(one) && !one.works(); }))
+    co_return paths;
+  co_await nursery(env, [&](Nursery& children) {
+    for (DataPath& path : paths)
+      if (takes_part(path)) children.spawn(ask_for_unreached_peers(admin.connections(), path));
+    return children.join();
+  });
+  co_return paths;
+}
 
 std::vector<DataPath> paths_in(const placement::ClusterMap& map) {
   std::vector<DataPath> paths;

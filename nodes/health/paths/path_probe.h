@@ -17,4 +17,9 @@ std::vector<DataPath> paths_in(const placement::ClusterMap& map);
 // Probes each network path, and returns the paths with `state` filled in.
 Task<std::vector<DataPath>> probe_paths(Env& env, GroupAdmin& admin, std::vector<DataPath> paths);
 
+// Lets each chunk server probe a few others, and returns the paths with `unreached_peers` filled
+// in. Asks nobody while a chunk server fails from here, since its peers would only say the same.
+Task<std::vector<DataPath>> probe_peer_paths(Env& env, GroupAdmin& admin,
+                                             std::vector<DataPath> paths);
+
 }  // namespace dogfs::nodes

@@ -31,7 +31,7 @@ Task<> MemoryWatch::run(std::function<std::vector<MetadataGroup*>()> led) {
       for (const auto& [member, asked] : others_) {
         const MemoryReading memory = of(member);
         const bool scarce = memory.limit_bytes > 0 && memory.needed_bytes > memory.limit_bytes / 3;
-        if (scarce || env_.now() >= asked.again_at) calls.spawn(ask(member));
+        if (scarce || asked.disk_hangs || env_.now() >= asked.again_at) calls.spawn(ask(member));
       }
       return calls.join();
     });
@@ -41,6 +41,11 @@ Task<> MemoryWatch::run(std::function<std::vector<MetadataGroup*>()> led) {
 bool MemoryWatch::is_overloaded(const raft::Member& member) const {
   const auto found = others_.find(member);
   return found != others_.end() && found->second.overloaded;
+}
+
+bool MemoryWatch::has_hung_disk(const raft::Member& member) const {
+  const auto found = others_.find(member);
+  return found != others_.end() && found->second.disk_hangs;
 }
 
 std::optional<proto::DamageReport> MemoryWatch::damage_of(const raft::Member& member) const {
@@ -61,6 +66,7 @@ Task<> MemoryWatch::ask(raft::Member member) {
   if (!answer || answer->message.store != member.store) co_return;
   const proto::MetadataStatusReply& said = answer->message;
   asked.overloaded = said.overloaded;
+  asked.disk_hangs = said.disk_hangs;
   asked.damage = said.damage;
   gauge_.hear(member, {said.memory_bytes, said.memory_needed_bytes, said.memory_limit_bytes});
 }

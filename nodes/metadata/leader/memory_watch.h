@@ -1,7 +1,7 @@
 #pragma once
 // MemoryWatch: asks the members of the groups that this server leads for their use of memory, and
-// tells the MemoryGauge. Their answers also say whether they are overloaded or damaged. Owned by
-// the metadata node; one thread.
+// tells the MemoryGauge. Their answers also say whether they are overloaded or damaged, or their
+// disks hang. Owned by the metadata node; one thread.
 
 #include <functional>
 #include <map>
@@ -32,6 +32,8 @@ class MemoryWatch {
   MemoryReading of(const raft::Member& member) const { return gauge_.of(member); }
   // Whether another member reported overload in its last answer.
   bool is_overloaded(const raft::Member& member) const;
+  // Whether another member's disk hung at its last answer.
+  bool has_hung_disk(const raft::Member& member) const;
   // The damage that another member reported in its last answer.
   std::optional<proto::DamageReport> damage_of(const raft::Member& member) const;
 
@@ -39,6 +41,7 @@ class MemoryWatch {
   struct Asked {
     Instant again_at = Instant::min();
     bool overloaded = false;
+    bool disk_hangs = false;
     std::optional<proto::DamageReport> damage = {};
   };
   Task<> ask(raft::Member member);

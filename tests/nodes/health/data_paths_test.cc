@@ -5,6 +5,7 @@
 #include "nodes/gateway/gateway.h"
 #include "nodes/gateway/import/s3_client.h"
 #include "nodes/health/examination.h"
+#include "nodes/metadata/metadata_node.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/operator_clients.h"
 #include "sim/world/fabric.h"
@@ -93,9 +94,42 @@ struct PathFixture {
   sim::World world{1};
   sim::Violations violations;
   sim::RaftWatch watch{world, violations};
-  sim::Cluster cluster{world, {}, watch};
+  // With a limit, the leader polls its members as a real server does.
+  sim::Cluster cluster{world, {}, watch, {.metadata = [](auto& server) {
+                         server.memory_limit_bytes = limits::kGiB;
+                       }}};
   sim::Host& desk = world.add_host("desk", {});
 };
+
+TEST_CASE("status names chunk servers that do not reach each other, and no stopped server") {
+  PathFixture stage;
+  const auto& servers = stage.cluster.chunk();
+  for (const sim::Host* peer : servers)
+    if (peer != servers[0]) stage.world.fabric().block(*servers[0], *peer);
+  CHECK(stage.status() ==
+        doctest::Contains("SERVERS_CUT_APART: no data passes between chunk-1 and"));
+  stage.world.fabric().heal();
+  stage.world.run_for(10s);
+  CHECK(stage.status() == "");
+  servers[0]->crash();
+  CHECK_FALSE(stage.status() == doctest::Contains("SERVERS_CUT_APART"));
+}
+
+TEST_CASE("status does not count a metadata server whose disk hangs") {
+  PathFixture stage;
+  const auto& members = stage.cluster.metadata();
+  sim::Host& follower = *members[members[2] == stage.cluster.leader() ? 1 : 2];
+  follower.disk_model().stall_until(stage.world.now() + 30s);
+  const auto change = [](sim::OperatorClients at) -> Task<> {
+    CHECK(co_await at.client.make_directory("/d", false, {}));
+  };
+  stage.at_desk(change);
+  stage.world.run_for(12s);
+  const auto finding = fmt::format("METADATA_NO_MARGIN: the disk of {} hangs", follower.name());
+  CHECK(stage.status() == doctest::Contains(finding.c_str()));
+  stage.world.run_for(20s);
+  CHECK(stage.status() == "");
+}
 
 TEST_CASE("status names the servers whose ports drop large packets, in either direction") {
   for (const bool inward : {true, false}) {

@@ -111,7 +111,7 @@ void show(Output& output, const GroupView& view) {
     std::string state = member.node == view.leader || !member.heard ? "" : member.progress;
     if (member.heard && member.snapshot_bytes > 0)
       state += fmt::format(" {}%", 100 * member.snapshot_sent / member.snapshot_bytes);
-    if (!member.heard) state = "silent";
+    if (!member.heard) state = member.disk_hangs ? "disk hangs" : "silent";
     if (member.short_of_space) state += state.empty() ? "disk full" : ", disk full";
     table.add({member.name, fmt::to_string(member.node.value),
                fmt::format("{:016x}", member.store.value), member.address,

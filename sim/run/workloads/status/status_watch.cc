@@ -26,7 +26,8 @@ bool bears_on_shards(const nodes::Finding& finding) {
   return std::ranges::count(kOthers, finding.code) == 0 && finding.code != "STAND_INS" &&
          finding.code != "CONVERTING" && finding.code != "GATEWAY_CUT_OFF" &&
          finding.code != "CLOCK_IN_DOUBT" && finding.code != "SNAPSHOTS_PILE_UP" &&
-         finding.code != "WEBHOOK_LAGS" && !finding.code.starts_with("MASTER_KEY_");
+         finding.code != "WEBHOOK_LAGS" && finding.code != "SERVERS_CUT_APART" &&
+         !finding.code.starts_with("MASTER_KEY_");
 }
 
 class Inspector final : public WorkloadRun {
