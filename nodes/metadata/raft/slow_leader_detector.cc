@@ -28,6 +28,8 @@ constexpr Duration kRetransmittedPing = 200ms;
 // The size limits of the ping that tests whether a successor's link could carry the leader's load.
 constexpr uint64_t kLoadedPingBytesMin = 8 * limits::kKiB;
 constexpr uint64_t kLoadedPingBytesMax = 32 * limits::kKiB;
+// A traffic shaper lets a burst through on an idle link, so a quick ping is followed by a larger.
+constexpr uint64_t kBurstBytesMax = 256 * limits::kKiB;
 
 Duration from_microseconds(uint64_t count) {
   constexpr uint64_t kMost = kRaftProbeLimit / 1us;
@@ -72,6 +74,7 @@ Task<> SlowLeaderDetector::run() {
   co_await nursery(env_, [this](Nursery& children) {
     children.spawn(port_.run());
     children.spawn(watch_port());
+    children.spawn(watch_link());
     return watch_commits();
   });
 }
@@ -133,7 +136,8 @@ Task<std::map<GroupId, SlowLeaderDetector::Successor>> SlowLeaderDetector::find_
     std::vector<NodeId> voters = voter_nodes(*host);
     const Duration time = commit_time(self(), voters, own.round_trips, own.syncs);
     if (!is_much_faster(commit_time(self(), voters, no_delay, best_syncs), time)) continue;
-    load_bytes = std::max(load_bytes, bytes_per_ms * static_cast<uint64_t>(to_ms(time)));
+    load_bytes = std::max(
+        {load_bytes, bytes_per_ms * static_cast<uint64_t>(to_ms(time)), queued_bytes(time)});
     std::erase_if(voters, [&](NodeId voter) {
       return !own.round_trips.contains(voter) || own.unfit.contains(voter) ||
              !is_much_faster(own.syncs.at(voter), time);
@@ -170,6 +174,30 @@ Task<std::map<GroupId, SlowLeaderDetector::Successor>> SlowLeaderDetector::find_
   co_return heirs;
 }
 
+std::set<NodeId> SlowLeaderDetector::other_voters_heard(const std::vector<RaftHost*>& hosts) {
+  std::set<NodeId> peers;
+  for (const RaftHost* host : hosts) {
+    if (!host->started() || !host->leading()) continue;
+    for (const raft::Member& voter : host->core().configuration().voters)
+      if (voter != host->core().self() && !host->core().is_silent(voter)) peers.insert(voter.node);
+  }
+  return peers;
+}
+
+Task<> SlowLeaderDetector::hand_over_to_any(std::set<NodeId> heirs, Successor how) {
+  co_await nursery(env_, [&](Nursery& children) {
+    for (RaftHost* host : raft_.groups().hosts()) {
+      std::vector<NodeId> voters;
+      for (const NodeId voter : other_voters_heard({host}))
+        if (heirs.contains(voter)) voters.push_back(voter);
+      if (voters.empty()) continue;
+      how.node = voters[env_.random().below(voters.size())];
+      children.spawn(hand_over(*host, how));
+    }
+    return children.join();
+  });
+}
+
 // Raft abandons a leadership transfer after an election timeout. That may be less than the
 // successor needs to confirm the last entries over slow links, so the transfer is renewed.
 Task<> SlowLeaderDetector::hand_over(RaftHost& host, Successor heir) {
@@ -181,6 +209,11 @@ Task<> SlowLeaderDetector::hand_over(RaftHost& host, Successor heir) {
     env_.log().warning(
         "this server hands group {} to node {}, because its own link drops large packets; compare "
         "this machine's MTU with that of its switch port",
+        group_id(host), heir.node);
+  else if (heir.cause == Cause::kLink)
+    env_.log().warning(
+        "this server hands group {} to node {}, because its replies fill its link and that node's "
+        "link is much wider; check the speed of this server's network link",
         group_id(host), heir.node);
   else if (heir.cause == Cause::kProcessor)
     env_.log().warning(
@@ -208,6 +241,8 @@ Task<bool> SlowLeaderDetector::would_be_slow(RaftHost& host, NodeId successor) {
   const std::vector<NodeId> voters = voter_nodes(host);
   const PeerTimings own = co_await measure_peers(peers);
   if (own.were_slow.contains(successor) && co_await has_slow_processor(successor)) co_return true;
+  if (own.were_slow.contains(successor) && co_await has_narrow_link(successor, peers))
+    co_return true;
   if (own.unfit.contains(successor)) {
     const std::set<NodeId> asked{successor};
     if (co_await port_.blocked_among(asked) == asked) co_return true;
@@ -297,13 +332,15 @@ Task<> SlowLeaderDetector::ask_round_trips(NodeId server, std::set<NodeId> peers
 Task<Duration> SlowLeaderDetector::transfer_time(uint64_t bytes, ServerTimes round_trips) {
   if (bytes < kLoadedPingBytesMin || round_trips.empty()) co_return Duration();
   const auto nearest = std::ranges::min_element(round_trips, {}, &ServerTimes::value_type::second);
-  const uint64_t sample = std::min(bytes, kLoadedPingBytesMax);
-  const Instant sent = env_.now();
-  // Ignore the result: only the time counts, and a refusal takes just as long.
-  (void)co_await raft_.client().call(raft_.peers().address(nearest->first), rpc::Method::kRaftProbe,
-                                     Buffer(), kRaftProbeLimit,
-                                     Buffer::take(std::string(sample, '0')));
-  const Duration extra = std::max(env_.now() - sent - nearest->second, Duration());
+  uint64_t sample = 0;
+  Duration extra{};
+  for (const uint64_t most : {kLoadedPingBytesMax, kBurstBytesMax}) {
+    if (sample == bytes || extra >= kSlowLeaderMargin) break;
+    sample = std::min(bytes, most);
+    ServerTimes took;
+    co_await time_ping(nearest->first, sample, took);
+    extra = std::max(took.at(nearest->first) - nearest->second, Duration());
+  }
   co_return from_microseconds(in_microseconds(extra) * std::min<uint64_t>(bytes, limits::kGiB) /
                               sample);
 }

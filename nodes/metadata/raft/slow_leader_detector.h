@@ -1,7 +1,8 @@
 #pragma once
 // SlowLeaderDetector: hands a group over when another voter would commit several times faster than
-// this leader, or has a much faster processor, or when this server's port drops large packets. It
-// also answers the probes of other servers (README.md). Owned by the metadata node; one thread.
+// this leader, or has a much faster processor, or a much wider link for the replies, or when this
+// server's port drops large packets. It also answers the probes of other servers (README.md). Owned
+// by the metadata node; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -37,11 +38,15 @@ class SlowLeaderDetector {
     ServerTimes round_trips;
     ServerTimes syncs;
     std::set<NodeId> unfit;
-    std::set<NodeId> were_slow;  // peers that lately gave up leadership for a slow processor
+    std::set<NodeId> were_slow;  // peers that lately gave up leadership for their processor or link
   };
-  enum class Cause : uint8_t { kCommitTime, kProcessor, kPort };
+  struct PingPair {
+    Duration queue;   // how long the empty ping waited
+    Duration spread;  // how much longer the loaded ping took
+  };
+  enum class Cause : uint8_t { kCommitTime, kProcessor, kPort, kLink };
   struct Successor {
-    NodeId node;
+    NodeId node{};
     Duration leader_time;
     Cause cause = Cause::kCommitTime;
   };
@@ -49,6 +54,9 @@ class SlowLeaderDetector {
   Task<> watch_commits();
   Task<std::map<GroupId, Successor>> find_heirs(std::vector<RaftHost*> hosts);
   Task<> hand_over(RaftHost& host, Successor heir);
+  // Hands each group to one of its voters among `heirs`, which is drawn as the node of `how`.
+  Task<> hand_over_to_any(std::set<NodeId> heirs, Successor how);
+  static std::set<NodeId> other_voters_heard(const std::vector<RaftHost*>& hosts);
   Task<PeerTimings> measure_peers(std::set<NodeId> peers);
   Task<> ping_all(Nursery& children, std::set<NodeId> peers, PeerTimings& found);
   Task<> ping(NodeId peer, PeerTimings& found);
@@ -63,6 +71,16 @@ class SlowLeaderDetector {
   // The checks for dropped large packets, defined in slow_leader_detector_port.cc.
   Task<> watch_port();
   Task<> check_port();
+  // The checks for a narrow link, defined in slow_leader_detector_link.cc.
+  Task<> watch_link();
+  uint64_t reply_bytes() const;
+  uint64_t queued_bytes(Duration wait) const;
+  Task<std::optional<Duration>> congested_link_time(std::set<NodeId> peers);
+  Task<PingPair> ping_in_pairs(std::set<NodeId> peers, uint64_t bytes);
+  Task<> time_ping(NodeId peer, uint64_t bytes, ServerTimes& times, Duration after = {});
+  Task<ServerTimes> link_times(std::set<NodeId> servers, std::set<NodeId> peers);
+  Task<> transfer_to_wider_link(std::set<NodeId> peers, Duration own_time);
+  Task<bool> has_narrow_link(NodeId server, std::set<NodeId> peers);
   // The checks for a slow processor, defined in slow_leader_detector_processor.cc.
   Task<> check_processor();
   Task<std::set<NodeId>> faster_processors(std::set<NodeId> peers);
@@ -70,7 +88,7 @@ class SlowLeaderDetector {
   Task<bool> has_slow_processor(NodeId peer);
   Task<> test_processor(NodeId server, ServerTimes& times);
   Task<Duration> test_own_processor();
-  // Whether this server has lately given up leadership because its processor is slow.
+  // Whether this server has lately given up leadership for a slow processor or a narrow link.
   bool was_slow() const;
   NodeId self() const { return raft_.identity().node; }
 
@@ -81,8 +99,10 @@ class SlowLeaderDetector {
   PortCheck port_{env_, raft_};
   std::set<NodeId> blocked_peers_;  // empty unless this server's port drops large packets
   uint64_t handovers_ = 0;
+  Instant found_narrow_ = Instant::min();  // when replies last filled this server's narrow link
+  Duration long_reply_time_{};             // on that link
   Instant next_processor_test_ = Instant::min();
-  std::optional<Instant> left_for_processor_;
+  std::optional<Instant> left_as_slow_;
   Duration processor_pause_{};  // the pause in speed tests after a handover for a slow processor
 };
 

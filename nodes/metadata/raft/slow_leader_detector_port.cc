@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/env/nursery.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/raft/slow_leader_detector.h"
 
@@ -16,16 +15,6 @@ constexpr Duration kLookAtPortEvery = 1s;
 constexpr Duration kPauseAfterPortCheck = 4s;
 // Healthy connections close all the time, so closures trigger a check of the port only this often.
 constexpr Duration kClosedConnectionsCountEvery = 60s;
-
-std::set<NodeId> other_voters_heard(const std::vector<RaftHost*>& hosts) {
-  std::set<NodeId> peers;
-  for (const RaftHost* host : hosts) {
-    if (!host->started() || !host->leading()) continue;
-    for (const raft::Member& voter : host->core().configuration().voters)
-      if (voter != host->core().self() && !host->core().is_silent(voter)) peers.insert(voter.node);
-  }
-  return peers;
-}
 
 }  // namespace
 
@@ -62,19 +51,10 @@ Task<> SlowLeaderDetector::check_port() {
   if (blocked.empty() || other_voters_heard(raft_.groups().hosts()).empty()) co_return;
 
   const PeerTimings found = co_await measure_peers(blocked);
-  co_await nursery(env_, [&](Nursery& children) {
-    for (RaftHost* host : raft_.groups().hosts()) {
-      std::vector<NodeId> heirs;
-      for (const NodeId voter : other_voters_heard({host}))
-        if (found.round_trips.contains(voter) && !found.unfit.contains(voter))
-          heirs.push_back(voter);
-      if (heirs.empty()) continue;
-      children.spawn(hand_over(*host, {.node = heirs[env_.random().below(heirs.size())],
-                                       .leader_time = waits::kOpinion,
-                                       .cause = Cause::kPort}));
-    }
-    return children.join();
+  std::erase_if(blocked, [&](NodeId voter) {
+    return !found.round_trips.contains(voter) || found.unfit.contains(voter);
   });
+  co_await hand_over_to_any(blocked, {.leader_time = waits::kOpinion, .cause = Cause::kPort});
 }
 
 }  // namespace dogfs::nodes

@@ -31,7 +31,7 @@ bool computes_much_faster(const ServerTimes& times, NodeId fast, NodeId slow) {
 }  // namespace
 
 bool SlowLeaderDetector::was_slow() const {
-  return left_for_processor_ && env_.now() - *left_for_processor_ < kSlowProcessorMemory;
+  return left_as_slow_ && env_.now() - *left_as_slow_ < kSlowProcessorMemory;
 }
 
 Task<> SlowLeaderDetector::check_processor() {
@@ -54,9 +54,9 @@ Task<> SlowLeaderDetector::check_processor() {
   });
   next_processor_test_ = env_.now() + kPauseAfterComparison;
   if (handovers_ == before) co_return;
-  processor_pause_ =
-      was_slow() ? std::min(2 * processor_pause_, kSlowProcessorMemory / 2) : kPauseAfterSpeedTest;
-  left_for_processor_ = env_.now();
+  processor_pause_ = std::clamp(was_slow() ? 2 * processor_pause_ : Duration(),
+                                kPauseAfterSpeedTest, kSlowProcessorMemory / 2);
+  left_as_slow_ = env_.now();
   next_processor_test_ = env_.now() + processor_pause_;
 }
 
