@@ -16,12 +16,18 @@ constexpr Duration kHeadStart = RelayRace::kSlow / 2;
 constexpr int kRivalPings = 2;
 constexpr int kWinningFactor = 4;
 
+}  // namespace
+
+Buffer relayed_ping(const Address& target) {
+  proto::FindLeaderRequest request;
+  request.set_silent(target.to_string());
+  return rpc::serialize(request);
+}
+
 bool reached_server(const Result<rpc::Reply>& outcome) {
   proto::FindLeaderReply reply;
   return outcome && rpc::parse(outcome->message, reply) && reply.reaches();
 }
-
-}  // namespace
 
 RelayRace::RelayRace(Env& env, rpc::Client& rpc, RaceRoute course, std::function<void()> wake)
     : env_(env),
@@ -37,10 +43,9 @@ RelayRace::RelayRace(Env& env, rpc::Client& rpc, RaceRoute course, std::function
 
 std::unique_ptr<rpc::PendingCall> RelayRace::ping(const Address& server,
                                                   std::function<void()> ended) {
-  proto::FindLeaderRequest request;
-  if (server != course_.target) request.set_silent(course_.target.to_string());
-  auto call = rpc_.start(server, rpc::Method::kFindLeader, rpc::serialize(request), waits::kAnswer,
-                         std::move(ended));
+  auto call = rpc_.start(server, rpc::Method::kFindLeader,
+                         server == course_.target ? Buffer() : relayed_ping(course_.target),
+                         waits::kAnswer, std::move(ended));
   if (!call) return nullptr;
   return *std::move(call);
 }

@@ -18,6 +18,11 @@
 
 namespace dogfs::nodes {
 
+// The message of Method::kFindLeader that pings `target` through another server, and whether the
+// outcome says that it was reached.
+Buffer relayed_ping(const Address& target);
+bool reached_server(const Result<rpc::Reply>& outcome);
+
 class RelayRace {
  public:
   // A route whose round trip is no longer than this is never replaced.

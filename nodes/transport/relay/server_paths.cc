@@ -11,6 +11,7 @@
 #include "core/rpc/relay.h"
 #include "core/rpc/waits.h"
 #include "nodes/transport/relay/relay_race.h"
+#include "nodes/transport/relay/reply_race.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -31,6 +32,8 @@ constexpr Duration kDirectPingLimit = waits::kAnswer;
 constexpr int kQuickPingsToReturn = 2;
 
 constexpr Duration kRaceEvery = 3s;
+// Small pings pass a narrow route quickly, so only a long reply can test it again.
+constexpr Duration kNarrowRouteAvoidedFor = 1min;
 static_assert(RelayRace::kSlow >= kPatienceMin, "a way that lost a race must not count as quick");
 
 bool can_take_detour(rpc::Method method) { return rpc::may_be_relayed(method); }
@@ -39,6 +42,10 @@ bool can_take_detour(rpc::Method method) { return rpc::may_be_relayed(method); }
 bool is_lost_with_leadership(rpc::Method method) {
   return method == rpc::Method::kMetadataExecute || method == rpc::Method::kMetadataQuery ||
          method == rpc::Method::kHeartbeat;
+}
+
+bool is_query(rpc::Method method) {
+  return method == rpc::Method::kMetadataQuery || method == rpc::Method::kMetadataStaleQuery;
 }
 
 // No session numbers these commands, so a copy that arrives late could undo a later command.
@@ -62,13 +69,30 @@ struct ServerPaths::Attempt {
   std::shared_ptr<ReachabilityProbe> inquiry;
   std::unique_ptr<rpc::PendingCall> call;
   std::unique_ptr<RelayRace> race;
+  std::unique_ptr<ReplyRace> reply_race;
+  std::unique_ptr<rpc::PendingCall> relay_ping;
   bool behind_transfers = false;
+  // The last look before bytes began to arrive, and the connection's count of bytes then.
+  Instant quiet_until{};
+  std::optional<uint64_t> received_before{};
 
   bool goes_on(const ServerPaths& ways);
+  std::optional<RelayRace::RaceRoute> choose_rival(ServerPaths& ways);
+  std::function<void()> waker(ServerPaths& ways);
   void begin_race_if_due(ServerPaths& ways);
+  bool waits_for_long_replies(const ServerPaths& ways) const;
+  bool avoids_narrow_route(Instant now) const {
+    return server.detour && server.detour->pinged > now;
+  }
+  bool is_on_abandoned_route(const ServerPaths& ways) const;
+  bool keeps_relay(ServerPaths& ways);
+  void begin_reply_race_if_due(ServerPaths& ways);
+  bool is_answered_by_rival(ServerPaths& ways);
   void end_race(ServerPaths& ways, bool served);
-  Instant next_look(Instant latest) const {
-    const Instant until = std::min(latest, deadline);
+  // Nothing wakes an attempt when its reply begins to arrive, so a query looks for itself.
+  Instant next_look(Instant now, Instant latest) const {
+    const Instant until =
+        std::min({latest, deadline, is_query(request.method) ? now + RelayRace::kSlow : kNever});
     return race ? race->next_look(until) : until;
   }
 };
@@ -95,24 +119,100 @@ bool ServerPaths::Attempt::goes_on(const ServerPaths& ways) {
   return !call->outcome() && ways.env_.now() < deadline;
 }
 
-// Starts comparing the route with another relay, if it is slow. This shares `next_search` with the
-// search after a failed connection: a search postpones the next comparison, but not the reverse.
-void ServerPaths::Attempt::begin_race_if_due(ServerPaths& ways) {
-  if (ways.usual_latency_ <= RelayRace::kSlow || begun < server.next_search + kRaceEvery ||
-      !can_take_detour(request.method))
-    return;
-  server.next_search = begun;
+// Races share `next_search` with the search after a failed connection: a search postpones the next
+// race, but not the reverse.
+std::optional<RelayRace::RaceRoute> ServerPaths::Attempt::choose_rival(ServerPaths& ways) {
+  server.next_search = ways.env_.now();
   std::vector<Address> rivals = ways.helpers_();
   std::erase(rivals, request.to);
   if (relay) std::erase(rivals, *relay);
-  if (rivals.empty()) return;
-  RelayRace::RaceRoute course{.target = request.to,
+  if (rivals.empty()) return std::nullopt;
+  return RelayRace::RaceRoute{.target = request.to,
                               .present = relay.value_or(request.to),
                               .rival = rivals[ways.next_helper_++ % rivals.size()]};
-  race = std::make_unique<RelayRace>(ways.env_, ways.rpc_, std::move(course), [this, &ways] {
+}
+
+std::function<void()> ServerPaths::Attempt::waker(ServerPaths& ways) {
+  return [this, &ways] {
     ended.notify();
     if (inquiry) ways.inquiries_.wake();
-  });
+  };
+}
+
+// Starts comparing the route with another relay, if it is slow. While long replies fill the route,
+// pings say nothing, and the turn is left to a ReplyRace.
+void ServerPaths::Attempt::begin_race_if_due(ServerPaths& ways) {
+  if (ways.usual_latency_ <= RelayRace::kSlow || begun < server.next_search + kRaceEvery ||
+      !can_take_detour(request.method) ||
+      ways.rpc_.estimate(relay.value_or(request.to)).congested > begun - RelayRace::kSlow)
+    return;
+  if (auto course = choose_rival(ways))
+    race = std::make_unique<RelayRace>(ways.env_, ways.rpc_, *std::move(course), waker(ways));
+}
+
+bool ServerPaths::Attempt::waits_for_long_replies(const ServerPaths& ways) const {
+  const Instant lately = ways.env_.now() - RelayRace::kSlow;
+  return begun <= lately && ways.rpc_.estimate(relay.value_or(request.to)).congested > lately;
+}
+
+// Whether another request has found this route narrow, and this request should follow it.
+bool ServerPaths::Attempt::is_on_abandoned_route(const ServerPaths& ways) const {
+  return avoids_narrow_route(ways.env_.now()) && server.detour->relay != relay &&
+         can_take_detour(request.method) && !is_harmful_when_late(request.method) &&
+         waits_for_long_replies(ways);
+}
+
+// Whether a late request stays with its relay, although the server answers a direct ping. A narrow
+// route always does that, so the relay must first fail a ping of its own.
+bool ServerPaths::Attempt::keeps_relay(ServerPaths& ways) {
+  if (!avoids_narrow_route(ways.env_.now())) return false;
+  if (relay_ping && !(relay_ping->outcome() && reached_server(*relay_ping->outcome())))
+    return false;
+  auto ping = ways.rpc_.start(*relay, rpc::Method::kFindLeader, relayed_ping(request.to),
+                              waits::kAnswer, [] {});
+  if (ping) relay_ping = *std::move(ping);
+  return ping.has_value();
+}
+
+// The rate is measured here: that of the LinkEstimate still averages in the time before a slowdown.
+void ServerPaths::Attempt::begin_reply_race_if_due(ServerPaths& ways) {
+  if (reply_race || !is_query(request.method)) return;
+  const Instant now = ways.env_.now();
+  const uint64_t received = ways.rpc_.estimate(relay.value_or(request.to)).received_bytes;
+  if (!received_before) received_before = received;
+  if (received == received_before) quiet_until = now;
+  const bool has_turn = race || now >= server.next_search + kRaceEvery;
+  if (!has_turn || now == quiet_until || !waits_for_long_replies(ways)) return;
+  race.reset();
+  auto course = choose_rival(ways);
+  if (!course) return;
+  ReplyRace::Query query{.method = request.method,
+                         .message = request.message,
+                         .limit = std::min<Duration>(request.limit, limits::kCallDeadlineMax),
+                         .begun = begun,
+                         .rate = (received - *received_before) * 1000 /
+                                 static_cast<uint64_t>(1 + to_ms(now - quiet_until))};
+  reply_race = std::make_unique<ReplyRace>(ways.env_, ways.rpc_, *std::move(course),
+                                           std::move(query), waker(ways));
+}
+
+// If the copy of the query has been answered first, it takes the place of the call.
+bool ServerPaths::Attempt::is_answered_by_rival(ServerPaths& ways) {
+  if (!reply_race) return false;
+  std::unique_ptr<rpc::PendingCall> copy = reply_race->advance();
+  if (!copy) {
+    if (reply_race->is_over()) reply_race.reset();
+    return false;
+  }
+  call = std::move(copy);
+  relay = reply_race->rival();
+  if (!reply_race->is_much_quicker((*call->outcome())->message.size())) return true;
+  ways.env_.log().info(
+      "the route to the metadata server {} is slow; through {} a long reply takes {} ms",
+      request.to.to_string(), relay->to_string(), to_ms(reply_race->rival_took()));
+  server.detour.reset();
+  server.detour = RelayRoute{.relay = *relay, .pinged = ways.env_.now() + kNarrowRouteAvoidedFor};
+  return true;
 }
 
 void ServerPaths::Attempt::end_race(ServerPaths& ways, bool served) {
@@ -176,6 +276,7 @@ Task<ServerPaths::Outcome> ServerPaths::call(Request request) {
   Outcome outcome = finish(
       attempt, started ? *std::move(attempt.call->outcome()) : fail(std::move(started).error()));
   attempt.call.reset();
+  attempt.reply_race.reset();
   attempt.end_race(*this, outcome.reply.has_value());
   // Credit no transit time for a failed connection, or slow failures would extend the limit for
   // ever.
@@ -228,6 +329,9 @@ Task<std::optional<Address>> ServerPaths::watch(Attempt& attempt) {
   attempt.inquiry = inquiries_.find({.silent = request.to, .group = request.group});
   while (attempt.goes_on(*this)) {
     if (attempt.race) attempt.race->advance();
+    if (attempt.is_answered_by_rival(*this)) break;
+    if (attempt.is_on_abandoned_route(*this)) co_return request.to;
+    attempt.begin_reply_race_if_due(*this);
     const Instant last_sign = std::max(attempt.moved, attempt.server.heard);
     Instant unresponsive_at = last_sign + patience();
     if (env_.now() >= unresponsive_at)
@@ -236,7 +340,7 @@ Task<std::optional<Address>> ServerPaths::watch(Attempt& attempt) {
     if (attempt.moved >= attempt.begun + kPatienceMin && env_.now() < attempt.moved + patience())
       attempt.inquiry.reset();
     if (!attempt.inquiry && env_.now() < unresponsive_at) {
-      co_await attempt.ended.wait_until(attempt.next_look(unresponsive_at));
+      co_await attempt.ended.wait_until(attempt.next_look(env_.now(), unresponsive_at));
       continue;
     }
     if (!attempt.inquiry || attempt.inquiry->expired()) attempt.inquiry = inquire(request, true);
@@ -247,7 +351,8 @@ Task<std::optional<Address>> ServerPaths::watch(Attempt& attempt) {
       while (attempt.goes_on(*this)) co_await attempt.ended.wait_until(attempt.deadline);
       break;
     }
-    if (attempt.inquiry) co_await inquiries_.wait(attempt.next_look(attempt.inquiry->next_look()));
+    if (attempt.inquiry)
+      co_await inquiries_.wait(attempt.next_look(env_.now(), attempt.inquiry->next_look()));
   }
   co_return std::nullopt;
 }
@@ -263,7 +368,7 @@ std::optional<Address> ServerPaths::conclude(Attempt& attempt) {
   const rpc::LinkEstimate link = rpc_.estimate(hop);
   const bool repairing =
       std::max(link.delivered, link.congested) > env_.now() - waits::kOpinion - rpc_.wait(hop, {});
-  if (found.answers && attempt.relay && !repairing) {
+  if (found.answers && attempt.relay && !repairing && !attempt.keeps_relay(*this)) {
     end_detour(request.to);
     return request.to;
   }
