@@ -59,7 +59,7 @@ struct MetadataNode::Parts {
         groups({env, options, group, raft->peers(), directory, keys, pace, raft->client()},
                raft->groups(), state),
         root(groups.root()),
-        relay(env, *raft, directory, options.relayed),
+        relay(env, *raft, directory, options.relayed, [this] { pace.note_doubt(); }),
         others(env, root, directory),
         directions(env, options.groups, root, directory, raft->peers()),
         chunk_calls(env, groups, trust),

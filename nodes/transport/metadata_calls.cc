@@ -39,6 +39,17 @@ constexpr Duration kAskMembersEvery = 2s;
 constexpr Duration kAskMembersEveryMax = 10min;
 // With a shorter round trip, requests queue because of the server and not because of the link.
 constexpr Duration kDistantLeader = 10ms;
+// A caller with at least this time limit waits for as long as promise P8 allows.
+constexpr Duration kPromisedTimeMin = 8s;
+constexpr int kPromisedRoundTrips = 16;
+
+// The voters' round trips to each other are not known here. The farthest voter stands for them.
+Duration farthest_round_trip(const rpc::Client& rpc, const std::vector<Address>& servers) {
+  Duration farthest{};
+  for (const Address& server : servers)
+    farthest = std::max(farthest, rpc.estimate(server).round_trip_min);
+  return farthest;
+}
 
 bool blames_other_group(const Error& error, GroupId asked) {
   return reports_lost_group(error) && error.group != asked.value;
@@ -66,6 +77,7 @@ struct MetadataCalls::Search {
   Instant attempted{};     // when the last attempt began
   int new_ways = 0;        // leaders and relays that inquiries have named since the last pause
   int doubtful_attempts = 0;
+  Duration attempt_limit_min{};
   bool refused = true;  // nothing but refused connections so far
   std::optional<Address> redirect;
   std::optional<Address> silent;  // did not answer last
@@ -76,6 +88,12 @@ struct MetadataCalls::Search {
   KnownWorld::Asked world = {};  // when the last attempt began
 
   Instant end() const { return refused ? refused_deadline : deadline; }
+  // A transaction between distant voters takes many round trips, and starts anew in each attempt.
+  void allow_for(Duration round_trip) {
+    const Duration promised = kPromisedTimeMin + kPromisedRoundTrips * round_trip;
+    if (deadline - begun >= kPromisedTimeMin) deadline = std::max(deadline, begun + promised);
+    attempt_limit_min = 2 * kPromisedRoundTrips * round_trip;
+  }
   void postpone(Duration transit) {
     if (transit < kDistantLeader || ++postponements > kPostponementsMax) return;
     begun += transit;
@@ -321,6 +339,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
         rpc_.estimate(to).heard > search.attempted + limit / 2) {
       rpc_.note_answer_time(to, limit);
       search.outlasted = true;
+      search.allow_for(farthest_round_trip(rpc_, members_->all()));
     }
     // The refusal of a query for want of a right comes as an answer.
     if (search.only_reads && outcome.reply.error().is(Code::kDenied))
@@ -408,7 +427,7 @@ Duration MetadataCalls::limit_of_attempt(const Search& search, const Address& se
   const Duration left = search.deadline - env_.now();
   const Duration stretched = std::min({2 * rpc_.estimate(server).slow_answer, waits::kOperation,
                                        search.doubtful_attempts > 0 ? left / 2 : left});
-  return std::min(std::max(options_.attempt_limit, stretched), left);
+  return std::min(std::max({options_.attempt_limit, search.attempt_limit_min, stretched}), left);
 }
 
 void MetadataCalls::note_answer(const Search& search, const Address& server) {

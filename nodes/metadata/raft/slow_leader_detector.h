@@ -11,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "core/env/event.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/commit_time.h"
 #include "nodes/metadata/raft/port_check.h"
@@ -30,6 +31,8 @@ class SlowLeaderDetector {
 
   // Whether `successor` would lead this group so slowly that it would hand the group back.
   Task<bool> would_be_slow(RaftHost& host, NodeId successor);
+  // A caller doubts that this server answers. Its request may be stuck in this server's port.
+  void note_doubt() { doubted_.set(); }
   uint64_t handovers() const { return handovers_; }
 
  private:
@@ -97,6 +100,7 @@ class SlowLeaderDetector {
   const std::function<bool()> unfit_;
   const rpc::Server* server_ = nullptr;
   PortCheck port_{env_, raft_};
+  Event doubted_{env_};
   std::set<NodeId> blocked_peers_;  // empty unless this server's port drops large packets
   uint64_t handovers_ = 0;
   Instant found_narrow_ = Instant::min();  // when replies last filled this server's narrow link

@@ -12,13 +12,13 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kLookAtPortEvery = 1s;
-constexpr Duration kPauseAfterPortCheck = 4s;
+constexpr Duration kPauseAfterPortCheck = 2s;
 // Healthy connections close all the time, so closures trigger a check of the port only this often.
 constexpr Duration kClosedConnectionsCountEvery = 60s;
 
 }  // namespace
 
-// Checks the port after signs of dropped packets: connections that time out, or that callers close.
+// Checks the port after signs of dropped packets: doubts, and connections that time out or close.
 Task<> SlowLeaderDetector::watch_port() {
   const auto has_grown = [this](rpc::Reason reason, uint64_t& known) {
     const uint64_t count =
@@ -28,13 +28,15 @@ Task<> SlowLeaderDetector::watch_port() {
   uint64_t silent = 0;
   uint64_t closed = 0;
   for (Instant checked = env_.now();;) {
-    co_await env_.sleep(kLookAtPortEvery);
-    const bool suspect = has_grown(rpc::Reason::kSilent, silent) || !blocked_peers_.empty() ||
+    const bool is_doubted = co_await doubted_.wait_for(kLookAtPortEvery);
+    const bool suspect = has_grown(rpc::Reason::kSilent, silent) || is_doubted ||
+                         !blocked_peers_.empty() ||
                          (env_.now() - checked >= kClosedConnectionsCountEvery &&
                           has_grown(rpc::Reason::kLost, closed));
     if (!suspect) continue;
     co_await check_port();
     checked = env_.now();
+    doubted_.reset();
     co_await env_.sleep(kPauseAfterPortCheck);
   }
 }

@@ -13,11 +13,12 @@
 namespace dogfs::nodes {
 
 RelayService::RelayService(Env& env, RaftServer& raft, const GroupDirectory& directory,
-                           std::function<void()> relayed)
+                           std::function<void()> relayed, std::function<void()> pinged)
     : env_(env),
       raft_(raft),
       directory_(directory),
       on_relayed_(std::move(relayed)),
+      on_pinged_(std::move(pinged)),
       client_(env, raft.identity()),
       inquiries_(env, client_, true) {}
 
@@ -32,6 +33,7 @@ void RelayService::register_with(rpc::Server& server) {
                         proto::FindLeaderRequest request;
                         if (!rpc::parse(call.message, request) || !request.silent().empty())
                           return std::nullopt;
+                        if (request.members_digest() == 0) on_pinged_();
                         return rpc::Reply{rpc::serialize(locally_known_state(request)), {}};
                       });
   server.set_leads([this] {

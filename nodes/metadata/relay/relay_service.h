@@ -30,8 +30,9 @@ namespace dogfs::nodes {
 class RelayService {
  public:
   // `relayed` may be empty. It is called for each request that the target has answered.
+  // `pinged` is called for each ping, which callers send only to a server that is silent or slow.
   RelayService(Env& env, RaftServer& raft, const GroupDirectory& directory,
-               std::function<void()> relayed);
+               std::function<void()> relayed, std::function<void()> pinged);
 
   void register_with(rpc::Server& server);
   // Drives the relay's connections until cancelled.
@@ -55,6 +56,7 @@ class RelayService {
   RaftServer& raft_;
   const GroupDirectory& directory_;
   const std::function<void()> on_relayed_;
+  const std::function<void()> on_pinged_;
   rpc::Client client_;
   ReachabilityProbes inquiries_;
   uint64_t relayed_ = 0;

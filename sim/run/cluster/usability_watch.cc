@@ -146,6 +146,9 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
   Hindrances found;
   if (role == MachineRole::kMetadata || role == MachineRole::kChunk)
     found = hindrances_of_server(host);
+  // A server learns of new space only from a disk that answers.
+  found.add(Hindrance::kNoRoom, seen.lacked_room && found.any_of({Hindrance::kDisk}));
+  seen.lacked_room = found.any_of({Hindrance::kNoRoom});
   const bool has_restarted = std::exchange(seen.boots, host.boots()) != host.boots();
   const bool is_first = host.boots() == 1;
   const bool is_down = !host.up() || host.process()->ended() || host.process()->is_terminating();

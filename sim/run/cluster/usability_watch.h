@@ -42,6 +42,7 @@ class UsabilityWatch {
     Duration spent{};                 // by the processor of its last process
     bool is_overloaded = false;
     bool is_drained = false;
+    bool lacked_room = false;
   };
 
   void look_regularly();
