@@ -183,6 +183,8 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
       .refused_deadline = env_.now() + std::min(deadline - env_.now(), options_.refused_limit),
       .next_server = first_server_,
       .redirect = leader(group)};
+  if (method == rpc::Method::kMetadataExecute && routes_.partitioned())
+    search.allow_for(farthest_round_trip(rpc_, members_->preferred()));
   const uint64_t history = world_->history();
   const auto is_outdated = [&] {
     return (outdated && outdated()) || (world_->history() != history && !routes_.knows(group));

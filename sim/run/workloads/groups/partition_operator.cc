@@ -4,12 +4,12 @@
 
 #include "core/proto/group_status.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "sim/run/workloads/error_judge.h"
 
 namespace dogfs::sim {
 namespace {
 
-constexpr Duration kGroupsCallLimit = 10s;
 constexpr Duration kGroupsRetryPause = 100ms;
 // Caps automatic splits, which would hardly stop with the tiny split thresholds of a run.
 constexpr uint32_t kAutomaticGroupsMax = 3;
@@ -24,8 +24,10 @@ proto::ChangeGroupsRequest groups_request(proto::ChangeGroupsRequest::Action act
 
 Task<Result<proto::ChangeGroupsReply>> ask_about_groups(nodes::MetadataCalls& calls,
                                                         proto::ChangeGroupsRequest request) {
-  CO_TRY(answer,
-         co_await calls.ask(rpc::Method::kChangeGroups, rpc::serialize(request), kGroupsCallLimit));
+  // The limits of the command line.
+  const bool splits = request.action == proto::ChangeGroupsRequest::Action::kSplit;
+  const Duration limit = splits ? waits::kProcedure : waits::kOperation;
+  CO_TRY(answer, co_await calls.ask(rpc::Method::kChangeGroups, rpc::serialize(request), limit));
   proto::ChangeGroupsReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
   co_return reply;
