@@ -208,6 +208,11 @@ void Core::receive(const Envelope& envelope, const AppendReply& reply) {
       progress && reply.match <= log_.last().index && reply.read_round <= leader.reads.last_round;
   if (!possible) return ignore();
 
+  // Copies that are answered in two ticks of one stall show a lost packet, not a paused follower.
+  // The next stall may hold up the copies, too, so the timeout must outlast a retransmission.
+  if (reply.overtakes && is_stalled(envelope.from) &&
+      progress->heard_at > progress->heard_directly_at && progress->heard_at < now_)
+    progress->delay.stalled(options_.election_ticks / 2, now_);
   progress->active = true;
   progress->heard_at = now_;
   if (!reply.overtakes) progress->heard_directly_at = now_;

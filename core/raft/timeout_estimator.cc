@@ -51,6 +51,12 @@ void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
   latest_ = now - sent_at;
 }
 
+void HeartbeatDelay::stalled(uint64_t ticks, uint64_t now) {
+  if (ticks < lasting_) return;
+  lasting_ = ticks;
+  lasting_at_ = now;
+}
+
 void HeartbeatDelay::decay(uint64_t now) {
   if (now - answered_at_ > latest_ + kMemoryTicks) latest_ = 0;
   if (now - lasting_at_ > kMemoryTicks) lasting_ = 0;

@@ -34,6 +34,8 @@ class TimeoutEstimator {
 class HeartbeatDelay {
  public:
   void answered(uint64_t sent_at, uint64_t now);
+  // A stall has held up heartbeats to a follower that is alive. Remembers a delay of `ticks`.
+  void stalled(uint64_t ticks, uint64_t now);
   bool measured() const { return sent_at_ != 0; }
   // Call it at every tick: the delay also decays, and is forgotten, while no answer arrives.
   void decay(uint64_t now);

@@ -21,7 +21,6 @@ class PeerTraffic {
   void stalled(Instant now);
 
   const rpc::LinkEstimate& estimate() const { return estimate_; }
-  bool has_carried_bulk() const { return drained_at_ != Instant::min(); }
   // One group's share of the link.
   raft::Link link(Duration tick) const;
   size_t piece_bytes() const;

@@ -78,9 +78,8 @@ void RaftPeers::measure(const raft::Configuration& configuration) {
                   (address(there->identity.node) != to && client_.expect(to, node)));
     traffic.measured(connected ? client_.estimate(to) : rpc::LinkEstimate(), now);
     round_trip_ = std::max(round_trip_, traffic.estimate().round_trip);
-    // A handshake would take too long once the link is full.
-    if (connected && traffic.has_carried_bulk() && overtaking_.expect(to, node))
-      overtaking_.prepare(to);
+    // A handshake would take too long once the link is full, or loses packets.
+    if (connected && overtaking_.expect(to, node)) overtaking_.prepare(to);
   }
 }
 

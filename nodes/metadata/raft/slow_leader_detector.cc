@@ -199,7 +199,8 @@ Task<> SlowLeaderDetector::hand_over_to_any(std::set<NodeId> heirs, Successor ho
 }
 
 // Raft abandons a leadership transfer after an election timeout. That may be less than the
-// successor needs to confirm the last entries over slow links, so the transfer is renewed.
+// successor needs to confirm the last entries over slow links, so the transfer is renewed. On a
+// link that loses packets, one exchange may stall for far longer than the probes did.
 Task<> SlowLeaderDetector::hand_over(RaftHost& host, Successor heir) {
   if (!is_stable_leader(&host)) co_return;
   const std::vector<raft::Member> voters = host.core().configuration().voters;
@@ -228,7 +229,7 @@ Task<> SlowLeaderDetector::hand_over(RaftHost& host, Successor heir) {
   ++handovers_;
   host.note_slow_handover();
   const Term term = host.core().term();
-  const Instant until = env_.now() + heir.leader_time + kSlowLeaderMargin;
+  const Instant until = env_.now() + std::max(heir.leader_time + kSlowLeaderMargin, waits::kAnswer);
   while (host.leading() && host.core().term() == term && env_.now() < until) {
     host.transfer_leadership(*member);
     co_await env_.sleep_until(std::max(host.next_tick(), env_.now() + kLagSample));

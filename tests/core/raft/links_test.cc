@@ -204,6 +204,15 @@ TEST_CASE("a leader forgets the delay of a follower that no longer answers") {
   CHECK_EQ(delay.ticks(), 0);
 }
 
+TEST_CASE("a stall outlasts quick answers, and is forgotten like any delay") {
+  HeartbeatDelay delay;
+  delay.stalled(5, 10);
+  delay.answered(11, 11);
+  CHECK_EQ(delay.ticks(), 5);
+  delay.decay(11 + kMemoryTicks);
+  CHECK_EQ(delay.ticks(), 0);
+}
+
 TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
   TimeoutEstimator patience(10);
   const TimeoutEstimator::RoundTrip queued{.likely = 0, .longest = 30};
