@@ -84,7 +84,8 @@ Task<> BlockWriter::send_all(Nursery& children) {
   co_await children.join();
 }
 
-// A spare that the block can do without gets `lag` more than the other servers needed.
+// A spare that the block can do without is left if it is slow while the link has room. Otherwise it
+// gets `lag` more than the other servers needed.
 void BlockWriter::give_up_silent() {
   for (const auto& sender : senders_) {
     // The round trip of a slow server may include its own queue.
@@ -92,8 +93,9 @@ void BlockWriter::give_up_silent() {
     const Duration time = env_.now() - begun_ - lag_ - distance;
     if (env_.now() - silent_since(*sender) >= lag_)
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
-    else if (time > Duration() &&
-             bytes_within(time, format_.dispensable_below_rate) > sender->length())
+    else if (format_.dispensable_below_rate != 0 && time > Duration() &&
+             (is_slow(*sender) ||
+              bytes_within(time, format_.dispensable_below_rate) > sender->length()))
       sender->give_up_laggard({Code::kUnavailable, "it was too slow"});
   }
 }

@@ -47,7 +47,11 @@ OtherServers BlockWriter::others_than(const ShardSender* sender) const {
     servers.push_back(
         {other->server(), link.round_trip_min, link.delivered > begun_ ? link.send_rate : 0});
   }
-  return health_.uplink().among(servers, begun_);
+  OtherServers others = health_.uplink().among(servers, begun_);
+  // Spares are compared with the servers that took the block's other shards.
+  if (others.reached_rate == 0)
+    others.reached_rate = format_.dispensable_below_rate * format_.policy.width();
+  return others;
 }
 
 uint64_t BlockWriter::rate_per_server() const {
@@ -61,8 +65,10 @@ bool BlockWriter::loses_to_detour(const ShardSender& sender, uint64_t bytes, Dur
   // may be left in a block that has ended, so one is believed, if only this shard is at stake.
   const bool waits_for_disk = ended_ && bytes <= sender.length() &&
                               sender.link().delivered + waits::kHedge < sender.last_progress();
-  const auto straggler = waits_for_disk ? pace->second.latest(sender.bytes_left())
-                                        : pace->second.steady(sender.bytes_left());
+  // One period is also enough for a server that failed or lagged a moment ago.
+  const bool is_doubted = sender.patience() < lag_;
+  const auto straggler = waits_for_disk || is_doubted ? pace->second.latest(sender.bytes_left())
+                                                      : pace->second.steady(sender.bytes_left());
   if (!straggler) return false;
   const OtherServers others = others_than(&sender);
   return is_detour_quicker(

@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/env/run_concurrently.h"
 #include "core/rpc/client.h"
-#include "core/rpc/echo.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/links/echo_probe.h"
 #include "nodes/transport/links/pace.h"
 #include "nodes/transport/server_health.h"
 
@@ -15,25 +14,20 @@ namespace {
 
 constexpr Duration kPackLookEvery = 250ms;
 constexpr Duration kPackPacePeriod = 500ms;
-constexpr size_t kEchoesPerProbe = 3;
 
-Task<> send_echo(rpc::Client* rpc, Address server, Buffer padding, uint64_t* echoed) {
-  const auto reply = co_await rpc->call(std::move(server), rpc::Method::kEcho, Buffer(),
-                                        waits::kOpinion, std::move(padding));
-  if (reply) *echoed += reply->bulk.size();
-}
-
-// A record travels on one connection, which cannot show whether the link could carry more.
-// `echoed` counts the bytes of all simultaneous probes.
-Task<> probe_uplink(Env* env, rpc::Client* rpc, ServerHealth* health, metadata::PlacedShard replica,
-                    uint64_t* echoed) {
-  const auto address = Address::parse(replica.address);
-  if (!address) co_return;
-  const Instant begun = env->now();
-  co_await run_concurrently(*env, kEchoesPerProbe, kEchoesPerProbe, [&](size_t) {
-    return send_echo(rpc, *address, rpc::echo_padding(), echoed);
-  });
-  health->uplink().note(replica.node, rpc->estimate(*address), {begun, env->now(), *echoed});
+// Notes the rates of the other replicas, and returns those that did not keep up with the quickest.
+Task<std::vector<NodeId>> probe_uplink(Env* env, rpc::Client* rpc, ServerHealth* health,
+                                       std::vector<metadata::PlacedShard> replicas) {
+  replicas.erase(replicas.begin());
+  std::vector<NodeId> laggards;
+  const auto probed = co_await probe_with_echoes(env, rpc, std::move(replicas), waits::kShardLag);
+  for (const Echoes& echoes : probed) {
+    health->uplink().note(echoes.node, rpc->estimate(echoes.server),
+                          {echoes.begun, echoes.ended, echoes.link_bytes});
+    if (!echoes.complete) laggards.push_back(echoes.node);
+  }
+  if (laggards.size() == probed.size()) laggards.clear();
+  co_return laggards;
 }
 
 OtherServers other_replicas(const rpc::Client& rpc, ServerHealth& health,
@@ -56,6 +50,7 @@ Task<> await_slow_pack(Env* env, rpc::Client* rpc, ServerHealth* health,
   Instant delivered = begun;
   uint64_t carried = 0;
   uint64_t best_rate = 0;
+  std::vector<NodeId> laggards;
   Pace pace(begun, {carried, health->written_bytes()});
   for (;;) {
     co_await env->sleep(kPackLookEvery);
@@ -85,14 +80,16 @@ Task<> await_slow_pack(Env* env, rpc::Client* rpc, ServerHealth* health,
                         waits::kShardLag + distance_allowance(others.round_trip)};
     if (is_detour_quicker(*straggler, upload)) {
       health->stalled_appends(replicas.front().node, now);
-      health->failed(replicas.front().node, now);
+      // A shard would wait behind the bytes that are already on their way to these servers.
+      laggards.push_back(replicas.front().node);
+      for (const NodeId server : laggards) {
+        health->failed(server, now);
+        health->was_missed(server, now);
+      }
       co_return;
     }
-    uint64_t echoed = 0;
     if (others.reached_rate == 0 && health->uplink().take_probe_turn(straggler->link_rate, now))
-      co_await run_concurrently(*env, replicas.size(), replicas.size() - 1, [&](size_t i) {
-        return probe_uplink(env, rpc, health, replicas[i + 1], &echoed);
-      });
+      laggards = co_await probe_uplink(env, rpc, health, replicas);
   }
 }
 
