@@ -24,7 +24,8 @@ constexpr Duration kReplicaLimit = waits::kDiskAnswer;
 constexpr Duration kStragglerLimit =
     waits::kQuickHedge;  // for the others, once a quorum has answered
 constexpr Duration kCatchUpLimit = waits::kProcedure;
-constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
+constexpr Duration kSpareLogLimit = waits::kHedge;  // to copy records that nobody was promised
+constexpr Duration kPause = 200ms;                  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = waits::kQuickHedge;
 constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
@@ -107,13 +108,17 @@ struct AppendSealer::Round {
       if (held >= length) indexes.push_back(index);
     return indexes;
   }
-  // Goes on as if the longest log had not answered, if the others are a full quorum of sound logs:
+  // Too few replicas have all of the longest log, and the others are a full quorum of sound logs:
   // one of those has every acknowledged record, too.
-  bool pass_over_longest() {
+  bool can_spare_longest() const {
     const auto sound = [&](const auto& held) { return !damaged.contains(held.first); };
-    if (lengths.size() <= metadata::append_seal_quorum(begun.block.shards.size()) ||
-        !std::ranges::all_of(lengths, sound))
-      return false;
+    return holders().size() < quorum() &&
+           lengths.size() > metadata::append_seal_quorum(begun.block.shards.size()) &&
+           std::ranges::all_of(lengths, sound);
+  }
+  // Goes on as if the longest log had not answered, if it can be spared.
+  bool pass_over_longest() {
+    if (!can_spare_longest()) return false;
     lengths.erase(longest().index);
     length = lengths.at(longest().index);
     return true;
@@ -164,6 +169,7 @@ struct AppendSealer::Round {
   std::set<uint32_t> without;  // whose servers have lost the log
   std::set<NodeId> gone;       // servers that have left the cluster, if too few replicas answered
   size_t answers = 0;          // errors included
+  size_t catching_up = 0;      // replicas that copy from the longest log
   uint64_t length = 0;         // that was chosen
   uint64_t acknowledged = UINT64_MAX;  // the primary's commit mark, if it has one
   Event changed;
@@ -265,7 +271,7 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   // Writers wait for the seal, so a replica that fails slowly is not asked again.
   const Instant retries_end = parts_.env.now() + kReplicaLimit;
   co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
-  if (round->holders().size() < round->quorum() && round->pass_over_longest())
+  if (round->pass_over_longest())
     co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
   const size_t all = round->begun.block.shards.size();
   for (int retry = 0; retry < kCopyRetries && round->lacks_copies() && round->answers == all;
@@ -335,25 +341,32 @@ Task<> AppendSealer::ask(std::shared_ptr<Round> round, metadata::PlacedShard rep
 }
 
 Task<> AppendSealer::catch_up_all(Nursery& children, std::shared_ptr<Round> round) {
+  round->catching_up = 0;
   for (const auto& replica : round->begun.block.shards) {
     const auto held = round->lengths.find(replica.index);
-    if (held != round->lengths.end() && held->second < round->length)
-      children.spawn(catch_up(round, replica));
+    if (held == round->lengths.end() || held->second >= round->length) continue;
+    ++round->catching_up;
+    children.spawn(catch_up(round, replica));
   }
+  // The longest log may be that of a slow primary, which its writers are about to leave.
+  const Instant until = parts_.env.now() + kSpareLogLimit;
+  while (round->can_spare_longest() && round->catching_up > 0)
+    if (!co_await round->changed.wait_until(until)) co_return;
   co_await children.join();
 }
 
 Task<> AppendSealer::catch_up(std::shared_ptr<Round> round, metadata::PlacedShard replica) {
   const metadata::PlacedShard& source = round->longest();
-  const auto address = Address::parse(replica.address);
-  if (!address) co_return;
+  const Address address = Address::parse(replica.address).value_or(Address());
   proto::AppendCatchUpRequest request;
   *request.mutable_replica() = round->name(replica);
   *request.mutable_source() = round->name(source);
   request.set_source_address(source.address);
   request.set_length(round->length);
   auto answer = co_await parts_.rpc.call<proto::AppendCatchUpReply>(
-      *address, rpc::Method::kAppendCatchUp, std::move(request), kCatchUpLimit);
+      address, rpc::Method::kAppendCatchUp, std::move(request), kCatchUpLimit);
+  --round->catching_up;
+  round->changed.notify();
   if (answer)
     round->lengths[replica.index] = answer->message.length();
   else

@@ -69,7 +69,7 @@ Instant last_delivery(const rpc::Client& rpc, const std::vector<metadata::Placed
   return last;
 }
 
-using RecordAnswer = Result<rpc::Answer<proto::AppendRecordReply>>;
+using RecordAnswer = Result<rpc::Reply>;
 
 Task<> keep_record_answer(Task<RecordAnswer> call, RecordAnswer& answer, Event& ended) {
   answer = co_await std::move(call);
@@ -132,6 +132,7 @@ Appender::Appender(const Parts& parts, std::string path, AppendOptions options)
       path_(std::move(path)),
       options_(std::move(options)),
       sealer_({parts.env, parts.rpc, parts.calls}),
+      watch_(parts.env, parts.rpc, parts.health),
       writer_(parts.env.random().next()),
       changed_(parts.env) {}
 
@@ -359,6 +360,15 @@ void Appender::note_pace(const Place& here, Duration took) {
   close(here);
 }
 
+void Appender::leave_slow_primary(const Place& here) {
+  if (place_ != here) return;
+  const metadata::PlacedShard& primary = here->block.shards.front();
+  parts_.env.log().info("append block {} is to be sealed: {} is far slower than its other servers",
+                        here->block.block, server_name(primary));
+  parts_.health.stalled_appends(primary.node, parts_.env.now());
+  close(here);
+}
+
 // One of these servers held up a block. The suspects are the servers that all such blocks share.
 void Appender::suspect(const std::vector<metadata::PlacedShard>& replicas) {
   const Instant now = parts_.env.now();
@@ -467,6 +477,7 @@ Task<> Appender::try_once(Attempt& attempt) {
   }
   const Instant sent = parts_.env.now();
   auto reply = co_await send(attempt, here);
+  if (watch_.is_slow(here->block.block)) leave_slow_primary(here);
   if (!reply && reply.error().is(Code::kDenied))
     co_return after_denial(attempt, here, reply.error());
   if (!reply && options_.anew && reply.error().is(Code::kDeadline))
@@ -521,10 +532,12 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   const bool may_stall = attempt.record.size() > kPaceRecordBytesMax &&
                          parts_.rpc.own_link().round_trip >= rpc::kWideAreaRoundTrip;
   const Duration silence = may_stall ? waits::kOperation : kRecordLimit;
-  auto call = parts_.rpc.call<proto::AppendRecordReply>(*address, rpc::Method::kAppendRecord,
-                                                        std::move(request), std::min(silence, left),
-                                                        attempt.record);
-  // A small file has another way to go.
+  const Duration call_limit = std::min(silence, left);
+  // A pack stays at a slow primary, because a small file has another way to go.
+  auto call = options_.anew ? parts_.rpc.call(*address, rpc::Method::kAppendRecord,
+                                              rpc::serialize(request), call_limit, attempt.record)
+                            : watch_.send(&here->block, {*address, rpc::serialize(request),
+                                                         attempt.record, call_limit});
   if (options_.anew && attempt.record.size() > kPaceRecordBytesMax)
     call = unless_slow(parts_.env, std::move(call),
                        await_slow_pack(&parts_.env, &parts_.rpc, &parts_.health, here->block.shards,
@@ -533,7 +546,10 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   // Only progress lets a call outlast its limit.
   const Instant moved = reply ? parts_.rpc.estimate(*address).delivered : sent;
   attempt.deadline += std::max({sent, moved, parts_.env.now() - silence}) - sent;
-  co_return reply;
+  if (!reply) co_return fail(std::move(reply).error());
+  rpc::Answer<proto::AppendRecordReply> answer;
+  CO_TRY_VOID(rpc::parse(reply->message, answer.message));
+  co_return answer;
 }
 
 // Opening the block again gives a new capability, if the user still has the right. A primary that
@@ -572,6 +588,7 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error
     co_return;
   }
   attempt.trouble = error.in(server_name(here->block.shards.front()));
+  if (watch_.is_slow(here->block.block)) co_return;
   const Instant now = parts_.env.now();
   // A primary that closes its block fails the records under way, and says why at the next try.
   const auto primary = Address::parse(here->block.shards.front().address);

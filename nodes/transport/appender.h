@@ -21,6 +21,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/transport/append_sealer.h"
+#include "nodes/transport/links/primary_watch.h"
 #include "nodes/transport/overload/space_wait.h"
 
 namespace dogfs::proto {
@@ -108,6 +109,7 @@ class Appender {
   Task<Result<void>> find_sealing();
   void close(const Place& place);
   void suspect(const std::vector<metadata::PlacedShard>& replicas);
+  void leave_slow_primary(const Place& here);
   void note_pace(const Place& here, Duration took);
   Duration limit() const;
   void begin_anew(Attempt& attempt, const metadata::AppendOpened& here);
@@ -125,6 +127,7 @@ class Appender {
   const std::string path_;
   const AppendOptions options_;
   AppendSealer sealer_;
+  PrimaryWatch watch_;
   const uint64_t writer_;
   uint64_t last_request_ = 0;
   std::set<uint64_t> under_way_;

@@ -1,4 +1,4 @@
-// Compares a get and a put beside slow chunk servers with the same transfers beside dead servers.
+// Compares a get, a put and appends beside slow chunk servers with the same beside dead servers.
 // Each death happens in a twin: a world of the same seed, which is the same until that moment.
 #include <algorithm>
 #include <array>
@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "core/env/nursery.h"
+#include "core/env/run_concurrently.h"
+#include "nodes/client/appender.h"
 #include "sim/check/content.h"
 #include "sim/check/slowdown.h"
 #include "sim/run/faults/random_faults.h"
@@ -31,33 +33,37 @@ Task<> strike_after(Env& env, Duration delay, Strike fault) {
 
 enum class SlowPart : uint8_t { kPorts, kPathsToClient, kSitesPath, kDisks };
 enum class Victims : uint8_t { kSlow, kDead };
+enum class SlowedWork : uint8_t { kGet, kPut, kAppends };
 
 struct SlowedTransfer {
-  bool puts = false;
+  SlowedWork work = SlowedWork::kGet;
   uint64_t bytes = 0;
+  uint64_t record_bytes = 0;  // of appends
+  uint32_t records_at_once = 1;
   HostLink link;  // the client's
   SlowPart part = SlowPart::kPorts;
   uint64_t rate = 0;  // of a slow link
   uint32_t disk_factor = 1;
   uint32_t victims = 1;
-  uint32_t first_victim = 0;  // of a put; a get loses the servers of its first shards
+  uint32_t first_victim = 0;  // of a put; other work loses the servers of its first shards
   Duration after{};           // from the start of the client to the fault
 };
 
 struct SlowdownPlan {
   WireCluster cluster;
-  SlowedTransfer get;
-  SlowedTransfer put;
+  std::array<SlowedTransfer, 3> transfers;  // one after the other
+
+  const SlowedTransfer& get() const { return transfers.front(); }
 };
 
-SlowedTransfer generate_slowed_transfer(Random& random, bool puts, uint32_t victims_max) {
+SlowedTransfer generate_slowed_transfer(Random& random, SlowedWork work, uint32_t victims_max) {
   constexpr std::array<uint64_t, 5> kLinkKilobits = {3000, 6000, 20'000, 100'000, 1'000'000};
   constexpr std::array<uint64_t, 5> kSlowKilobits = {50, 100, 200, 600, 2000};
   const uint64_t link_rate = kLinkKilobits.at(random.below(kLinkKilobits.size())) * kBytesInKilobit;
-  const bool packed = random.chance(1, 5);
+  const bool is_small = random.chance(1, 5) || work == SlowedWork::kAppends;
   SlowedTransfer transfer{
-      .puts = puts,
-      .bytes = limits::kKiB * (packed ? random.between(100, 1000) : random.between(1100, 5000)),
+      .work = work,
+      .bytes = limits::kKiB * (is_small ? random.between(100, 1000) : random.between(1100, 5000)),
       .link = {link_rate, link_rate, generate_duration(random, 1ms, 20ms)},
       .part = static_cast<SlowPart>(random.below(4)),
       .rate = kSlowKilobits.at(random.below(kSlowKilobits.size())) * kBytesInKilobit,
@@ -68,6 +74,10 @@ SlowedTransfer generate_slowed_transfer(Random& random, bool puts, uint32_t vict
     transfer.after =
         12 * transfer.link.latency +
         1us * static_cast<int64_t>(random.below(transfer.bytes * 1'000'000 / link_rate));
+  if (work == SlowedWork::kAppends) {
+    transfer.record_bytes = 4 * limits::kKiB << 2 * random.below(5);
+    transfer.records_at_once = random.chance(1, 3) ? 8 : 1;
+  }
   return transfer;
 }
 
@@ -87,9 +97,17 @@ SlowdownPlan generate_slowdown_plan(uint64_t seed, bool secure) {
                                                {"rep-2", 3, 1, 1}}};
   Random random = Random(seed).fork("slowdown drill");
   const Layout& layout = kLayouts.at(random.below(kLayouts.size()));
-  return {{.metadata = 1, .chunk = layout.servers, .policy = layout.policy, .secure = secure},
-          generate_slowed_transfer(random, false, layout.get_victims_max),
-          generate_slowed_transfer(random, true, layout.put_victims_max)};
+  // A log of three replicas can be sealed without one server only.
+  SlowdownPlan plan{
+      {.metadata = 1, .chunk = layout.servers, .policy = layout.policy, .secure = secure},
+      {generate_slowed_transfer(random, SlowedWork::kGet, layout.get_victims_max),
+       generate_slowed_transfer(random, SlowedWork::kPut, layout.put_victims_max),
+       generate_slowed_transfer(random, SlowedWork::kAppends, 1)}};
+  // Without a spare server, each new log has a replica on the slow server, and waits for it to
+  // begin. So the limit holds there only if the servers reach each other quickly.
+  if (layout.servers <= limits::kAppendReplicas)
+    plan.transfers.back().part = SlowPart::kPathsToClient;
+  return plan;
 }
 
 std::string describe_slowed(const SlowedTransfer& transfer, const WireCluster& cluster) {
@@ -99,12 +117,16 @@ std::string describe_slowed(const SlowedTransfer& transfer, const WireCluster& c
           ? fmt::format("disks {} times slower", transfer.disk_factor)
           : fmt::format("{} at {} kbit/s", kParts.at(static_cast<size_t>(transfer.part)),
                         transfer.rate / kBytesInKilobit);
+  const std::string work = transfer.work == SlowedWork::kAppends
+                               ? fmt::format("run of appends ({} at once, records of {} bytes)",
+                                             transfer.records_at_once, transfer.record_bytes)
+                               : (transfer.work == SlowedWork::kPut ? "put" : "get");
   return fmt::format(
       "a {} of {} bytes ({}, {} kbit/s, round trip {} ms) beside {} of {} servers with {} after {} "
       "ms",
-      transfer.puts ? "put" : "get", transfer.bytes, cluster.policy,
-      transfer.link.up_bytes_per_second / kBytesInKilobit, to_ms(2 * transfer.link.latency),
-      transfer.victims, cluster.chunk, slowness, to_ms(transfer.after));
+      work, transfer.bytes, cluster.policy, transfer.link.up_bytes_per_second / kBytesInKilobit,
+      to_ms(2 * transfer.link.latency), transfer.victims, cluster.chunk, slowness,
+      to_ms(transfer.after));
 }
 
 // One world of the drill. Each transfer has a new client.
@@ -117,18 +139,23 @@ class SlowdownWorld {
 
   // Starts the cluster, and stores the file of the get.
   bool start() {
-    return fixture_.start() && demand(run({.puts = true, .bytes = plan_.get.bytes, .link = {}},
-                                          kFileToGet, [] { return true; }),
-                                      "the first put");
+    const SlowedTransfer put{.work = SlowedWork::kPut, .bytes = plan_.get().bytes, .link = {}};
+    return fixture_.start() && demand(run(put, kFileToGet, [] { return true; }), "the first put");
   }
 
   // A new client passes over a dead replica without any wait, since it connects to all replicas
   // first. No slowness shows so early, so replicas die only when the get has begun to read them.
   WireRecord measure(const SlowedTransfer& transfer, Victims fate) {
+    if (transfer.work == SlowedWork::kAppends) {
+      // Opens the block whose primary is the victim.
+      const SlowedTransfer first{.work = transfer.work, .bytes = 1, .record_bytes = 1, .link = {}};
+      if (WireRecord opened = run(first, file_of(first), [] { return true; }); opened.refusal)
+        return opened;
+    }
     const std::vector<Host*> victims = victims_of(transfer);
-    const bool awaits_read =
-        fate == Victims::kDead && !transfer.puts && block_to_get().policy.data_shards() == 1;
-    WireRecord record = run(transfer, transfer.puts ? "new" : kFileToGet, [&] {
+    const bool awaits_read = fate == Victims::kDead && transfer.work == SlowedWork::kGet &&
+                             first_block(transfer).policy.data_shards() == 1;
+    WireRecord record = run(transfer, file_of(transfer), [&] {
       if (awaits_read && !is_read_from(victims)) return false;
       fate == Victims::kDead ? cut_off(victims) : slow_down(victims, transfer);
       return true;
@@ -158,18 +185,25 @@ class SlowdownWorld {
 
   // All connections of the client go silent in the middle of a get, and new ones work.
   bool get_at_new_address() {
-    const uint64_t rate = 2 * plan_.get.bytes;
+    const uint64_t rate = 2 * plan_.get().bytes;
     const auto move_client = [this] {
       drill().world().fabric().change_address(client());
       return true;
     };
-    return demand(run({.bytes = plan_.get.bytes, .link = {rate, rate}, .after = 250ms}, kFileToGet,
-                      move_client),
+    return demand(run({.bytes = plan_.get().bytes, .link = {rate, rate}, .after = 250ms},
+                      kFileToGet, move_client),
                   "a get whose client gets a new address");
   }
 
  private:
   static constexpr const char* kFileToGet = "old";
+
+  static const char* file_of(const SlowedTransfer& transfer) {
+    return std::array{kFileToGet, "new", "log"}.at(static_cast<size_t>(transfer.work));
+  }
+  static std::string path_of(std::string_view name) {
+    return fmt::format("{}/{}", kMovedDirectory, name);
+  }
 
   Host& client() { return *drill().cluster().clients().back(); }
 
@@ -180,8 +214,8 @@ class SlowdownWorld {
     return drill().violations().empty();
   }
 
-  metadata::LocatedBlock block_to_get() {
-    const auto file = drill().state().locate(fmt::format("{}/{}", kMovedDirectory, kFileToGet), {});
+  metadata::LocatedBlock first_block(const SlowedTransfer& transfer) {
+    const auto file = drill().state().locate(path_of(file_of(transfer)), {});
     CHECK(file.has_value() && !file->blocks.empty());
     return file->blocks.front();
   }
@@ -195,12 +229,12 @@ class SlowdownWorld {
   std::vector<Host*> victims_of(const SlowedTransfer& transfer) {
     const std::vector<Host*>& servers = drill().cluster().chunk();
     std::vector<Host*> victims;
-    if (transfer.puts) {
+    if (transfer.work == SlowedWork::kPut) {
       for (uint32_t i = 0; i < transfer.victims; ++i)
         victims.push_back(servers[(transfer.first_victim + i) % servers.size()]);
       return victims;
     }
-    const metadata::LocatedBlock block = block_to_get();
+    const metadata::LocatedBlock block = first_block(transfer);
     for (const metadata::LocatedShard& shard : block.shards)
       if (victims.size() < transfer.victims) victims.push_back(drill().cluster().find(shard.name));
     return victims;
@@ -245,6 +279,8 @@ class SlowdownWorld {
     Result<void> outcome;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(strike_after(env, transfer.after, fault));
+      if (transfer.work == SlowedWork::kAppends)
+        return append_by_client(env, transfer, name, outcome);
       return move_by_client(env, transfer, name, outcome);
     });
     co_return outcome;
@@ -259,28 +295,58 @@ class SlowdownWorld {
 
   Task<Result<void>> move_file(FileMover& mover, SlowedTransfer transfer, std::string name) {
     const Buffer bytes = make_bytes(transfer.bytes, 1);
-    if (transfer.puts) co_return co_await mover.put(name, bytes);
+    if (transfer.work == SlowedWork::kPut) co_return co_await mover.put(name, bytes);
     CO_TRY(is_right, co_await mover.get(name, bytes));
     if (!is_right)
       drill().violations().add(Oracle::kWrongBytes, "{} has other bytes than were stored", name);
     co_return Result<void>();
   }
 
+  Task<> append_by_client(Env& env, SlowedTransfer transfer, std::string name,
+                          Result<void>& outcome) {
+    nodes::Client appending(env, fixture_.client_options());
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(appending.run());
+      return append_all(env, appending, transfer, name, outcome);
+    });
+  }
+
+  Task<> append_all(Env& env, nodes::Client& appending, SlowedTransfer transfer, std::string name,
+                    Result<void>& outcome) {
+    auto appender = co_await appending.open_append(path_of(name), {});
+    if (!appender) {
+      outcome = fail(std::move(appender).error());
+      co_return;
+    }
+    const Buffer bytes = make_bytes(transfer.bytes, 1);
+    const uint64_t size = transfer.record_bytes;
+    co_await run_concurrently(
+        env, transfer.records_at_once, (bytes.size() + size - 1) / size, [&](size_t i) {
+          const uint64_t length = std::min(size, bytes.size() - i * size);
+          return append_one(**appender, bytes.slice(i * size, length), outcome);
+        });
+  }
+
+  static Task<> append_one(nodes::Appender& appender, Buffer record, Result<void>& outcome) {
+    if (auto stored = co_await appender.append(std::move(record)); !stored)
+      outcome = fail(std::move(stored).error());
+  }
+
   const SlowdownPlan& plan_;
   WireFixture fixture_;
 };
 
-// Measures the get beside dead servers, or else the put that follows the slowed get.
-WireRecord measure_in_twin(uint64_t seed, const SlowdownPlan& plan, bool puts, uint64_t& events) {
+// Measures one transfer beside dead servers, after the slowed transfers before it.
+WireRecord measure_in_twin(uint64_t seed, const SlowdownPlan& plan, size_t step, uint64_t& events) {
   const RunOptions unobserved;
   SlowdownWorld twin(seed, plan, unobserved);
   WireRecord record;
   if (twin.start()) {
-    if (puts) {
-      twin.measure(plan.get, Victims::kSlow);
+    for (size_t earlier = 0; earlier < step; ++earlier) {
+      twin.measure(plan.transfers.at(earlier), Victims::kSlow);
       twin.recover();
     }
-    record = twin.measure(puts ? plan.put : plan.get, Victims::kDead);
+    record = twin.measure(plan.transfers.at(step), Victims::kDead);
   }
   const RunResult result = twin.drill().result();
   if (!result.ok()) record.refusal = result.violations.front().text;
@@ -293,8 +359,9 @@ WireRecord measure_in_twin(uint64_t seed, const SlowdownPlan& plan, bool puts, u
 RunResult run_slowdown_drill(uint64_t seed, bool secure, const RunOptions& options) {
   const SlowdownPlan plan = generate_slowdown_plan(seed, secure);
   uint64_t events = 0;
-  const WireRecord dead_get = measure_in_twin(seed, plan, false, events);
-  const WireRecord dead_put = measure_in_twin(seed, plan, true, events);
+  std::vector<WireRecord> when_dead;
+  for (size_t step = 0; step < plan.transfers.size(); ++step)
+    when_dead.push_back(measure_in_twin(seed, plan, step, events));
   SlowdownWorld world(seed, plan, options);
   DrillFixture& drill = world.drill();
   const auto compare = [&](const SlowedTransfer& transfer, const WireRecord& dead) {
@@ -307,8 +374,10 @@ RunResult run_slowdown_drill(uint64_t seed, bool secure, const RunOptions& optio
     world.recover();
     return drill.violations().empty();
   };
-  if (world.start() && compare(plan.get, dead_get) && compare(plan.put, dead_put))
-    world.get_at_new_address();
+  bool sound = world.start();
+  for (size_t step = 0; sound && step < plan.transfers.size(); ++step)
+    sound = compare(plan.transfers.at(step), when_dead.at(step));
+  if (sound) world.get_at_new_address();
   RunResult result = drill.result();
   result.events += events;
   return result;
