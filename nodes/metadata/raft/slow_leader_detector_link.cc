@@ -152,6 +152,12 @@ Task<> SlowLeaderDetector::transfer_to_wider_link(std::set<NodeId> peers, Durati
     return !times.contains(peer) || !is_much_faster(times.at(peer), own_time) ||
            !is_much_faster(found.syncs.at(peer), own_time);
   });
+  if (wider.empty()) co_return;
+  // All links may have become wide again since this server measured its own.
+  const PingPair again = co_await ping_in_pairs(peers, kTrailingPingBytes);
+  if (again.queue < kNotableQueue &&
+      long_reply_time(kTrailingPingBytes, again.spread) < kNarrowLinkTime)
+    co_return;
   const uint64_t before = handovers_;
   co_await hand_over_to_any(wider, {.leader_time = kNarrowTransferLasts, .cause = Cause::kLink});
   if (handovers_ != before) left_as_slow_ = env_.now();
