@@ -292,15 +292,14 @@ BlockReader::Progress::UnderWay BlockReader::send_read(Progress& progress,
                               .capability = place.capability,
                               .checksum_hidden = place.checksum_hidden};
   const Instant now = parts_.env.now();
-  // A slow server's own answers raise the usual time, so the pace of a long read is judged earlier.
+  // A slow server's own answers raise the usual time, so the pace is judged earlier.
   const Duration usual = parts_.health.hedge_after(parts_.hedge);
-  const bool is_long = range.length > limits::kSharedReadBytesMax;
   return {.range = range,
           .begun = now,
           .read = std::make_unique<ShardReads::Read>(parts_.reads, std::move(request),
                                                      progress.changed),
           .received = received,
-          .next_look = now + (is_long ? std::min(usual, waits::kQuickHedge) : usual)};
+          .next_look = now + std::min(usual, waits::kQuickHedge)};
 }
 
 // Takes the outcomes that have come.
@@ -318,8 +317,11 @@ void BlockReader::collect(Progress& progress) {
         const rpc::LinkEstimate link = parts_.reads.rpc().estimate(asked.read->server());
         parts_.reads.window().delivered(asked.range.length,
                                         link.local ? Duration() : link.round_trip_min);
-        note_rate(index, asked);
       }
+      // Short reads measure the link, too, if several of them have shared it.
+      if (received_from(asked.read->server()).link - asked.received.link >
+          limits::kSharedReadBytesMax)
+        note_rate(index, asked);
       fetched(progress, index, asked.range, std::move(**bytes));
     } else if (bytes) {
       failed(progress, *shard(index), bytes->error());

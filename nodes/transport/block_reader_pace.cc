@@ -20,6 +20,8 @@ constexpr size_t kForgivenFailuresPerShard = 3;
 // The probes of a read together fetch this share of its length, or the minimum each.
 constexpr uint64_t kBytesPerProbed = 20;
 constexpr uint64_t kProbeBytesMin = 16 * limits::kKiB;
+// A finished read counts as slow only if other shards would have saved this much time.
+constexpr Duration kSavedTimeMin = 100ms;
 
 // Before its first handshake, a server is taken to be as far away as the last that answered.
 bool is_wide_area(rpc::Client& rpc, const Address& server) {
@@ -98,11 +100,23 @@ Pace::Bytes BlockReader::received_from(const Address& server) const {
   return {rpc.estimate(server).received_bytes, rpc.stats().bytes_received};
 }
 
+// A small read ends before its pace is known. So it is judged afterwards, for the next reads.
 void BlockReader::note_rate(uint32_t index, const Progress::UnderWay& asked) {
-  const rpc::Client& rpc = parts_.reads.rpc();
-  parts_.health.downlink().note(
-      shard(index)->node, rpc.estimate(asked.read->server()),
-      {asked.begun, parts_.env.now(), rpc.stats().bytes_received - asked.received.link});
+  const Instant now = parts_.env.now();
+  const rpc::LinkEstimate link = link_to(*shard(index));
+  const uint64_t link_bytes = parts_.reads.rpc().stats().bytes_received - asked.received.link;
+  parts_.health.downlink().note(shard(index)->node, link, {asked.begun, now, link_bytes});
+  if (link.congested <= asked.begun) return;
+  const Duration took = now - std::max(asked.begun, link.connected);
+  const OtherServers others = others_than(index, asked.begun);
+  const Straggler read{.bytes_left = asked.range.length,
+                       .rate = rate_of(asked.range.length, took),
+                       .link_rate = rate_of(link_bytes, took)};
+  const Detour decoding{.bytes = layout_.shape().k * asked.range.length,
+                        .reached_rate = others.reached_rate,
+                        .delay = kSavedTimeMin + distance_allowance(std::max(link.round_trip_min,
+                                                                             others.round_trip))};
+  if (is_detour_quicker(read, decoding)) parts_.health.was_slow(shard(index)->node, now);
 }
 
 OtherServers BlockReader::others_than(uint32_t index, Instant since) const {
@@ -151,8 +165,10 @@ bool BlockReader::is_slow(Progress& progress, uint32_t index, Progress::UnderWay
   asked.pace.update(parts_.env.now(), received,
                     Pace::period(parts_.health.hedge_after(parts_.hedge) / 4,
                                  link_to(*shard(index)).round_trip_min, others));
-  const auto straggler =
-      asked.pace.steady(bytes_left_of(asked.range.length, received.own - asked.received.own));
+  const uint64_t left = bytes_left_of(asked.range.length, received.own - asked.received.own);
+  // A short read may arrive in two records of TLS, and a mistake about it costs little.
+  const bool is_short = asked.range.length <= limits::kSharedReadBytesMax;
+  const auto straggler = is_short ? asked.pace.latest(left) : asked.pace.steady(left);
   if (!straggler) return false;
   if (!has_spare_capacity(straggler->link_rate, others.reached_rate))
     probe_link(progress, asked, straggler->link_rate);
