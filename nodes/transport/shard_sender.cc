@@ -33,6 +33,8 @@ constexpr int kResumptionsMax = 3;
 constexpr size_t kQueueBytesMax = 12 * limits::kMiB;
 constexpr Duration kCountedEvery = 100ms;  // see count_carried_bytes()
 constexpr Duration kCallLimit = waits::kShardWork;
+// A server that only waits for its disk still answers pings.
+constexpr Duration kQuietConnection = waits::kPingEvery + waits::kOpinion;
 constexpr Duration kAbortLimit = waits::kOpinion;
 constexpr Duration kRetryPause = 100ms;
 constexpr Duration kRenewalLimit = waits::kShardWork;
@@ -42,6 +44,15 @@ constexpr int kRenewalsMax = 5;
 constexpr Duration kDoubtedPatience = waits::kDoubtedServer;
 static_assert(kWindowBytes >= 2 * kPieceBytes && kWindowBytes >= limits::kCellBytesMax &&
               kWindowBytes + limits::kCellBytesMax <= limits::kUploadWindowBytes);
+
+// A quiet connection may be dead while its server is not, as when this client has a new address. An
+// unanswered echo lets its detector judge, and a silent connection then gets a successor.
+Task<> replace_if_silent(Env& env, rpc::Client& rpc, Address server) {
+  if (!rpc.is_connected(server) || rpc.estimate(server).heard > env.now() - kQuietConnection)
+    co_return;
+  co_await rpc.call(server, rpc::Method::kEcho, Buffer(), waits::kGlance);
+  rpc.prepare(server);
+}
 
 }  // namespace
 
@@ -382,8 +393,13 @@ Task<Result<rpc::Reply>> ShardSender::call_once(rpc::Method method, Buffer messa
     const rpc::PendingCall* call;
     ~Leave() { std::erase(sender.calls_, call); }
   } const leave{*this, calls_.emplace_back(pending.get())};
-  while (!pending->outcome() && env_.now() < pending->due())
-    co_await done.wait_until(pending->due());
+  // The call is left only for a newer connection that works, since its server may just have paused.
+  while (!pending->outcome() && env_.now() < pending->due()) {
+    if (co_await done.wait_until(std::min(pending->due(), env_.now() + waits::kGlance))) break;
+    if (link().connected > pending->moved())
+      co_return fail(pending->give_up(env_.now() - pending->moved()));
+    co_await replace_if_silent(env_, rpc_, target_.address);
+  }
   if (pending->outcome()) co_return std::move(*pending->outcome());
   co_return fail(pending->give_up(kCallLimit));
 }
@@ -396,8 +412,10 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
   const bool writes = method == rpc::Method::kShardWrite;
   const uint64_t written_before = health_.written_bytes();
   bool announces = writes && !rpc_.is_connected(target_.address);
+  bool has_changed_connection = false;
   for (int refusals = 0, resumptions = 0;;) {
     chunk::CheckedBytes sent = announces ? chunk::CheckedBytes() : bulk;
+    const Instant connected = link().connected;
     auto reply = co_await call_once(method, message, std::move(sent));
     if (std::exchange(announces, false) && (reply || reply.error().is(Code::kInvalid))) continue;
     if (!reply && resumptions++ < kResumptionsMax)
@@ -408,6 +426,12 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
     if (!reply && rpc::is_overload(reply.error()) &&
         env_.now() - std::max(begun, last_progress_) < kCallLimit) {
       co_await env_.sleep(rpc::overload_backoff(env_.random(), ++refusals));
+      continue;
+    }
+    // A server that has answered a newer connection has not failed.
+    if (!reply && reply.error().is(Code::kUnknown) && rpc_.is_connected(target_.address) &&
+        link().connected > connected && !std::exchange(has_changed_connection, true)) {
+      announces = writes;
       continue;
     }
     const bool again = !reply && worth_retrying(reply.error(), std::max(begun, last_progress_));
