@@ -85,7 +85,7 @@ Task<> BlockWriter::send_all(Nursery& children) {
 }
 
 // A spare that the block can do without is left if it is slow while the link has room. Otherwise it
-// gets `lag` more than the other servers needed.
+// gets `lag` more than the other servers needed. stand_in_due() judges the spares that it needs.
 void BlockWriter::give_up_silent() {
   for (const auto& sender : senders_) {
     // The round trip of a slow server may include its own queue.
@@ -93,7 +93,8 @@ void BlockWriter::give_up_silent() {
     const Duration time = env_.now() - begun_ - lag_ - distance;
     if (env_.now() - silent_since(*sender) >= lag_)
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
-    else if (format_.dispensable_below_rate != 0 && time > Duration() &&
+    else if (format_.dispensable_below_rate != 0 && format_.stand_in_servers == 0 &&
+             time > Duration() &&
              (is_slow(*sender) ||
               bytes_within(time, format_.dispensable_below_rate) > sender->length()))
       sender->give_up_laggard({Code::kUnavailable, "it was too slow"});

@@ -161,7 +161,8 @@ Instant BlockWriter::stand_in_due() const {
       of_awaited = std::max(of_awaited, silent_since(*sender));
     }
   }
-  if (others < format_.stand_in_servers) return kNever;
+  // The owner of spares has counted the block's other servers.
+  if (others < format_.stand_in_servers && !format_.spares) return kNever;
   return (some_are_slow ? of_awaited : std::max(of_awaited, of_others)) + lag_;
 }
 

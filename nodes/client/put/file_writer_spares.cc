@@ -45,16 +45,18 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
 }
 
 // Writes the oldest block's late shards. If the spare servers fail or are late, too, it is
-// committed without them, and repaired. kUnavailable: too few shards are left for that.
+// committed without them, and repaired. kUnavailable: too few shards are left for that, or
+// stand-ins would store the block sooner than the spares that it needs.
 Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
                                                metadata::CommittedBlock& settled) {
   Block& block = blocks_.front();
   if (block.spares && block.kept) {
     BlockFormat format = block.writer->format();
-    format.stand_in_servers = 0;
+    const bool has_enough = settled.shards.size() >= block.writer->required();
+    if (has_enough || settled.shards.size() < format.stand_in_servers) format.stand_in_servers = 0;
     format.needed = 1;
     format.spares = true;
-    if (settled.shards.size() >= block.writer->required())
+    if (has_enough || format.stand_in_servers != 0)
       format.dispensable_below_rate = block.writer->rate_per_server();
     const Duration lag = parts_.options.shard_lag;
     const auto writer = std::make_shared<BlockWriter>(sender_parts(), lag, std::move(format),
@@ -64,7 +66,9 @@ Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
     writer->stop();
     if (written)
       settled.shards.insert(settled.shards.end(), written->shards.begin(), written->shards.end());
-
+    if (settled.shards.size() < block.writer->required())
+      for (const NodeId server : writer->failed_servers())
+        parts_.health.was_missed(server, parts_.env.now());
     std::ranges::sort(settled.shards, {}, &metadata::DurableShard::index);
   }
   if (settled.shards.size() >= block.writer->required()) co_return Result<void>();
