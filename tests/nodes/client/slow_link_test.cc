@@ -1,5 +1,6 @@
 #include "core/env/run_concurrently.h"
 #include "nodes/transport/links/hedge_budget.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/nodes/local_cluster.h"
 
@@ -173,6 +174,123 @@ TEST_CASE("a slow site costs a get or a put at most three times as much as a dea
                3 * to_ms(time_beside_bad_site(puts, true, client_rate)));
     }
 }
+
+// The client reaches the first `victims` servers at `rate`; with 0, not at all.
+void impair_servers(LocalCluster& cluster, int victims, uint64_t rate) {
+  sim::Fabric& fabric = cluster.world.fabric();
+  const auto impair = [&](const sim::Host& from, const sim::Host& to) {
+    if (rate == 0) return fabric.block(from, to);
+    fabric.set_trouble(from, to, {.bottlenecks = {std::make_shared<sim::Bottleneck>(rate, 300ms)}});
+  };
+  for (int server = 1; server <= victims; ++server) {
+    impair(cluster.client_host, cluster.chunk(server));
+    impair(cluster.chunk(server), cluster.client_host);
+  }
+}
+
+int64_t ms_to_run(LocalCluster& cluster, LocalCluster::Script script) {
+  const Instant begun = cluster.world.now();
+  REQUIRE(cluster.run(std::move(script), 120s));
+  return to_ms(cluster.world.now() - begun);
+}
+
+int64_t ms_of_small_gets(size_t at_once, int victims, uint64_t rate) {
+  constexpr size_t kFiles = 80;
+  const std::string bytes = pattern(100 * limits::kKiB, 1);
+  LocalCluster cluster(with_default_layout("rs-4-2"));
+  const auto move_all = [&](auto move_one) {
+    return ms_to_run(cluster, [&](Env& env, Client& client) {
+      return run_concurrently(env, at_once, kFiles,
+                              [&](size_t i) { return move_one(client, i, &bytes); });
+    });
+  };
+  move_all(put_at_full_width);
+  cluster.world.fabric().set_link(cluster.client_host, {12'500'000, 12'500'000, 1ms});
+  impair_servers(cluster, victims, rate);
+  return move_all(get_and_compare);
+}
+
+TEST_CASE("slow servers cost gets of small files at most three times as much as dead servers") {
+  for (const size_t at_once : {1U, 16U})
+    for (const int victims : {1, 2}) {
+      const int64_t when_dead = ms_of_small_gets(at_once, victims, 0);
+      for (const uint64_t rate : {6'000U, 25'000U, 160'000U}) {
+        CAPTURE(at_once);
+        CAPTURE(victims);
+        CAPTURE(rate);
+        CHECK_LE(ms_of_small_gets(at_once, victims, rate), 3 * when_dead);
+      }
+    }
+}
+
+// The leader knows two of six servers as slow. So one gets a shard, and the other is its spare.
+int64_t ms_of_put_beside_marked_servers(uint64_t rate) {
+  const std::string bytes = pattern(4 * limits::kMiB, 1);
+  LocalCluster cluster(with_default_layout("rs-4-2"));
+  const placement::ClusterMap map = cluster.metadata.machine.cluster_map();
+  for (const auto& [id, node] : map.nodes())
+    if (node.name == "chunk-1" || node.name == "chunk-2")
+      REQUIRE(cluster.metadata.apply(metadata::SetNodeState{
+          .node = id, .state = placement::NodeState::kLive, .slow = placement::Slowness::kLinks}));
+  cluster.world.fabric().set_link(cluster.client_host, {2'500'000, 2'500'000, 1ms});
+  impair_servers(cluster, 2, rate);
+  return ms_to_run(cluster, [&](Env&, Client& client) -> Task<> {
+    MemorySource source(bytes);
+    REQUIRE((co_await client.put("/0", source, {})).has_value());
+  });
+}
+
+TEST_CASE("a put leaves a slow spare server for stand-ins") {
+  const int64_t when_dead = ms_of_put_beside_marked_servers(0);
+  for (const uint64_t rate : {6'000U, 25'000U, 60'000U}) {
+    CAPTURE(rate);
+    CHECK_LE(ms_of_put_beside_marked_servers(rate), 3 * when_dead);
+  }
+}
+
+// The time from a change of the client's address to the end of its second put, which began `ahead`
+// of that change.
+int64_t ms_of_put_at_new_address(Duration ahead) {
+  const std::string bytes = pattern(4 * limits::kMiB, 1);
+  LocalCluster cluster(with_default_layout("rs-4-2"));
+  cluster.world.fabric().set_link(cluster.client_host, {12'500'000, 12'500'000, 1ms});
+  bool is_connected = false;
+  cluster.start([&](Env& env, Client& client) -> Task<> {
+    co_await put_at_full_width(client, 0, &bytes);
+    is_connected = true;
+    co_await env.sleep(10ms);
+    MemorySource source(bytes);
+    REQUIRE((co_await client.put("/1", source, {})).has_value());
+    co_await get_and_compare(client, 1, &bytes);
+  });
+  while (!is_connected) cluster.world.run_for(1ms);
+  cluster.world.run_for(ahead);
+  cluster.world.fabric().change_address(cluster.client_host);
+  const Instant changed = cluster.world.now();
+  REQUIRE(cluster.finish(60s));
+  return to_ms(cluster.world.now() - changed);
+}
+
+TEST_CASE("a put goes on at its client's new address before the old connections count as dead") {
+  for (const Duration ahead : {0ms, 100ms, 300ms}) {
+    CAPTURE(to_ms(ahead));
+    CHECK_LT(ms_of_put_at_new_address(ahead), 7000);
+  }
+}
+
+#ifdef DOGFS_MUTANTS
+TEST_CASE("the times of small transfers find their mutants") {
+  mutation::plant("M8670");
+  CHECK_GT(ms_of_small_gets(16, 1, 25'000), 3 * ms_of_small_gets(16, 1, 0));
+  mutation::plant("M8671");
+  CHECK_GT(ms_of_small_gets(1, 1, 160'000), 3 * ms_of_small_gets(1, 1, 0));
+  mutation::plant("M8672");
+  CHECK_GT(ms_of_put_beside_marked_servers(25'000), 3 * ms_of_put_beside_marked_servers(0));
+  mutation::plant("M8673");
+  CHECK_GE(ms_of_put_at_new_address(100ms), 7000);
+  mutation::plant("");
+}
+#endif
 
 TEST_CASE("hedges that never win add a fortieth to the bytes that are read") {
   HedgeBudget budget;
