@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/rpc/echo.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/raft/slow_leader_detector.h"
 
@@ -15,6 +16,15 @@ constexpr Duration kLookAtPortEvery = 1s;
 constexpr Duration kPauseAfterPortCheck = 2s;
 // Healthy connections close all the time, so closures trigger a check of the port only this often.
 constexpr Duration kClosedConnectionsCountEvery = 60s;
+
+// A slow link explains a caller's doubt, and echoes would only fill that link further.
+Task<bool> has_quick_link(Env& env, RaftServer& raft, std::set<NodeId> voters) {
+  if (voters.size() < 2) co_return false;
+  const Address voter = raft.peers().address(*voters.begin());
+  const Duration usual = raft.client().estimate(voter).round_trip_min;
+  const Duration limit = waits::kRoundTrips * usual + waits::kSilentLeader;
+  co_return !voter.host.empty() && co_await rpc::probe_with_hello(env, voter, limit);
+}
 
 }  // namespace
 
@@ -28,7 +38,13 @@ Task<> SlowLeaderDetector::watch_port() {
   uint64_t silent = 0;
   uint64_t closed = 0;
   for (Instant checked = env_.now();;) {
-    const bool is_doubted = co_await doubted_.wait_for(kLookAtPortEvery);
+    bool is_doubted = co_await doubted_.wait_for(kLookAtPortEvery);
+    if (is_doubted &&
+        !co_await has_quick_link(env_, raft_, other_voters_heard(raft_.groups().hosts()))) {
+      is_doubted = false;
+      co_await env_.sleep(kPauseAfterPortCheck);
+      doubted_.reset();
+    }
     const bool suspect = has_grown(rpc::Reason::kSilent, silent) || is_doubted ||
                          !blocked_peers_.empty() ||
                          (env_.now() - checked >= kClosedConnectionsCountEvery &&
