@@ -24,7 +24,7 @@ constexpr Duration kReplicaLimit = waits::kDiskAnswer;
 constexpr Duration kStragglerLimit =
     waits::kQuickHedge;  // for the others, once a quorum has answered
 constexpr Duration kCatchUpLimit = waits::kProcedure;
-constexpr Duration kSpareLogLimit = waits::kHedge;  // to copy records that nobody was promised
+constexpr Duration kSpareLogLimit = waits::kHedge;  // for copies that nobody was promised
 constexpr Duration kPause = 200ms;                  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = waits::kQuickHedge;
@@ -115,6 +115,11 @@ struct AppendSealer::Round {
     return holders().size() < quorum() &&
            lengths.size() > metadata::append_seal_quorum(begun.block.shards.size()) &&
            std::ranges::all_of(lengths, sound);
+  }
+  // As many sound logs have all of it as an acknowledgement needs.
+  bool can_spare_copies() const {
+    return damaged.empty() &&
+           holders().size() >= metadata::append_quorum(begun.block.shards.size());
   }
   // Goes on as if the longest log had not answered, if it can be spared.
   bool pass_over_longest() {
@@ -348,10 +353,15 @@ Task<> AppendSealer::catch_up_all(Nursery& children, std::shared_ptr<Round> roun
     ++round->catching_up;
     children.spawn(catch_up(round, replica));
   }
-  // The longest log may be that of a slow primary, which its writers are about to leave.
+  // The longest log may be that of a slow primary, which its writers are about to leave. A replica
+  // that is slow to catch up is left out like a dead replica.
   const Instant until = parts_.env.now() + kSpareLogLimit;
-  while (round->can_spare_longest() && round->catching_up > 0)
-    if (!co_await round->changed.wait_until(until)) co_return;
+  while (round->catching_up > 0) {
+    if (!round->can_spare_longest() && !round->can_spare_copies())
+      co_await round->changed.wait();
+    else if (!co_await round->changed.wait_until(until))
+      co_return;
+  }
   co_await children.join();
 }
 

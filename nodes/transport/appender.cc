@@ -69,9 +69,10 @@ Instant last_delivery(const rpc::Client& rpc, const std::vector<metadata::Placed
   return last;
 }
 
-using RecordAnswer = Result<rpc::Reply>;
+Error slow_pack() { return {Code::kDeadline, "the servers of its pack are slower than an upload"}; }
 
-Task<> keep_record_answer(Task<RecordAnswer> call, RecordAnswer& answer, Event& ended) {
+template <typename T>
+Task<> keep_pack_answer(Task<Result<T>> call, Result<T>& answer, Event& ended) {
   answer = co_await std::move(call);
   ended.set();
 }
@@ -81,16 +82,21 @@ Task<> end_when_slow(Task<> slowness, Event& ended) {
   ended.set();
 }
 
-Task<> await_record_end(Event& ended) { co_await ended.wait(); }
+Task<> await_pack_answer(Event& ended) { co_await ended.wait(); }
+
+Task<> await_pack_deadline(Env& env, Instant deadline) {
+  co_await env.sleep(std::max(deadline - env.now(), Duration()));
+}
 
 // The call's answer, or kDeadline if `slowness` returns first.
-Task<RecordAnswer> unless_slow(Env& env, Task<RecordAnswer> call, Task<> slowness) {
-  RecordAnswer answer = fail(Code::kDeadline, "the servers of its pack are slower than an upload");
+template <typename T>
+Task<Result<T>> unless_slow(Env& env, Task<Result<T>> call, Task<> slowness) {
+  Result<T> answer = fail(slow_pack());
   Event ended(env);
   co_await nursery(env, [&](Nursery& children) {
-    children.spawn(keep_record_answer(std::move(call), answer, ended));
+    children.spawn(keep_pack_answer(std::move(call), answer, ended));
     children.spawn(end_when_slow(std::move(slowness), ended));
-    return await_record_end(ended);
+    return await_pack_answer(ended);
   });
   co_return answer;
 }
@@ -197,7 +203,12 @@ Task<Result<void>> Appender::find_place(Instant deadline) {
 Task<Result<void>> Appender::seal_closed(Instant deadline) {
   if (!closed_) co_return Result<void>();
   const Instant began = parts_.env.now();
-  CO_TRY_VOID(co_await sealer_.close(*closed_, deadline - began));
+  auto sealing = sealer_.close(*closed_, deadline - began);
+  // A seal may outlast its limit. A small file is uploaded then, and the leader has the seal ended.
+  if (options_.anew)
+    sealing =
+        unless_slow(parts_.env, std::move(sealing), await_pack_deadline(parts_.env, deadline));
+  CO_TRY_VOID(co_await std::move(sealing));
   if (closed_ && parts_.env.now() - began >= kHeldUp) suspect(closed_->replicas);
   closed_.reset();
   co_return Result<void>();
@@ -363,6 +374,14 @@ void Appender::note_pace(const Place& here, Duration took) {
 void Appender::leave_slow_primary(const Place& here) {
   if (place_ != here) return;
   const metadata::PlacedShard& primary = here->block.shards.front();
+  // A pack stays open, because a small file has another way to go.
+  if (options_.anew) {
+    parts_.health.stalled_appends(primary.node, parts_.env.now());
+    // A shard would wait behind the records that are already on their way.
+    parts_.health.failed(primary.node, parts_.env.now());
+    parts_.health.was_missed(primary.node, parts_.env.now());
+    return;
+  }
   parts_.env.log().info("append block {} is to be sealed: {} is far slower than its other servers",
                         here->block.block, server_name(primary));
   parts_.health.stalled_appends(primary.node, parts_.env.now());
@@ -477,7 +496,10 @@ Task<> Appender::try_once(Attempt& attempt) {
   }
   const Instant sent = parts_.env.now();
   auto reply = co_await send(attempt, here);
-  if (watch_.is_slow(here->block.block)) leave_slow_primary(here);
+  if (watch_.is_slow(here->block.block)) {
+    leave_slow_primary(here);
+    if (!reply && options_.anew) co_return attempt.fail_with(slow_pack());
+  }
   if (!reply && reply.error().is(Code::kDenied))
     co_return after_denial(attempt, here, reply.error());
   if (!reply && options_.anew && reply.error().is(Code::kDeadline))
@@ -533,12 +555,13 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
                          parts_.rpc.own_link().round_trip >= rpc::kWideAreaRoundTrip;
   const Duration silence = may_stall ? waits::kOperation : kRecordLimit;
   const Duration call_limit = std::min(silence, left);
-  // A pack stays at a slow primary, because a small file has another way to go.
-  auto call = options_.anew ? parts_.rpc.call(*address, rpc::Method::kAppendRecord,
-                                              rpc::serialize(request), call_limit, attempt.record)
-                            : watch_.send(&here->block, {*address, rpc::serialize(request),
-                                                         attempt.record, call_limit});
-  if (options_.anew && attempt.record.size() > kPaceRecordBytesMax)
+  // A large file of a pack is judged by its own pace. Other records count by their total wait.
+  const bool is_judged_alone = options_.anew && attempt.record.size() > kPaceRecordBytesMax;
+  auto call = is_judged_alone ? parts_.rpc.call(*address, rpc::Method::kAppendRecord,
+                                                rpc::serialize(request), call_limit, attempt.record)
+                              : watch_.send(&here->block, {*address, rpc::serialize(request),
+                                                           attempt.record, call_limit});
+  if (is_judged_alone)
     call = unless_slow(parts_.env, std::move(call),
                        await_slow_pack(&parts_.env, &parts_.rpc, &parts_.health, here->block.shards,
                                        attempt.record.size()));
