@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
@@ -190,14 +191,26 @@ bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   return has_come(watched.since + (block.activation == 0 ? kUnusedAfter : kOpenAfter), watched);
 }
 
-// It was opened while servers were away or full, and they are back.
+// It was opened while servers were away, full or slow, and they are back.
 bool AppendTasks::could_be_wider(const AppendBlock& block) const {
   const auto& state = group_.state();
   if (block.shards.size() >= limits::kAppendReplicas) return false;
   const auto row = state.tables().block(block.block);
   if (!row || !repair::is_underreplicated_log(*row)) return false;
-  return placement::servers_with_space(state.cluster_map(), limits::kBlockBytesMin) >
-         block.shards.size();
+  if (placement::servers_with_space(state.cluster_map(), limits::kBlockBytesMin) <=
+      block.shards.size())
+    return false;
+  if (!has_cluster_version(state.tables(), metadata::kNeededDataVersion)) return true;
+  placement::Choice one_more{.count = 1,
+                             .exclude = {},
+                             .seed = block.block.value,
+                             .shard_bytes = limits::kBlockBytesMin,
+                             .only_with_room = true};
+  for (const auto& [id, node] : state.cluster_map().nodes())
+    if (is_slow(id)) one_more.exclude.push_back(id);
+  if (one_more.exclude.empty()) return true;
+  for (const auto& shard : block.shards) one_more.exclude.push_back(shard.node);
+  return !placement_strategy(state.tables()).choose(state.cluster_map(), one_more).empty();
 }
 
 // A block that was opened now would lie on fewer slow servers.

@@ -59,7 +59,7 @@ std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choi
   auto chosen = placement_strategy(tables).choose(map, choice);
   if (chosen.size() == choice.count) return chosen;
   choice.count -= static_cast<uint32_t>(chosen.size());
-  choice.exclude = chosen;
+  choice.exclude.insert(choice.exclude.end(), chosen.begin(), chosen.end());
   for (const NodeId node : placement_strategy(tables).choose(tables.map(), choice))
     chosen.push_back(node);
   return chosen;
@@ -198,6 +198,33 @@ uint32_t replicas_needed(const FileRow& row) {
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
+// The live servers that the writer avoids and the leader has found slow. Neither judges alone.
+std::vector<NodeId> avoided_slow_servers(const Tables& tables, const std::vector<NodeId>& avoid) {
+  std::vector<NodeId> slow;
+  if (!has_cluster_version(tables, kNeededDataVersion)) return slow;
+  for (const NodeId server : avoid) {
+    const placement::Node* node = tables.map().find(server);
+    if (node != nullptr && node->kind == placement::NodeKind::kChunk &&
+        node->state == NodeState::kLive && node->slow != placement::Slowness::kNone &&
+        std::ranges::count(slow, server) == 0)
+      slow.push_back(server);
+  }
+  return slow;
+}
+
+// A log takes records only when all its replicas have begun. So a cluster without a spare server
+// leaves slow servers out like dead servers, but never goes down to a single replica for them.
+std::optional<std::vector<NodeId>> place_without_slow(const Tables& tables, const FileRow& row,
+                                                      placement::Choice choice,
+                                                      const std::vector<NodeId>& avoid) {
+  choice.exclude = avoided_slow_servers(tables, avoid);
+  const size_t live = tables.map().count(placement::NodeKind::kChunk, NodeState::kLive);
+  if (choice.exclude.empty() || live >= choice.count + choice.exclude.size()) return std::nullopt;
+  auto servers = reachable_first(tables, choice, avoid);
+  if (servers.size() < std::max(2u, replicas_needed(row))) return std::nullopt;
+  return servers;
+}
+
 // Full servers are left out as long as enough others remain. Else the writer hears from them. A log
 // with fewer replicas may be sealed with a single copy, so only a small cluster goes on with fewer.
 std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
@@ -207,6 +234,7 @@ std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                            .seed = seed,
                            .shard_bytes = limits::kBlockBytesMin,
                            .only_with_room = true};
+  if (auto quick = place_without_slow(tables, row, choice, avoid)) return *std::move(quick);
   auto servers = reachable_first(tables, choice, avoid);
   const bool small =
       tables.map().count(placement::NodeKind::kChunk, NodeState::kLive) <= choice.count;

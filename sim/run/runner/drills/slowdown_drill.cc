@@ -103,9 +103,9 @@ SlowdownPlan generate_slowdown_plan(uint64_t seed, bool secure) {
       {generate_slowed_transfer(random, SlowedWork::kGet, layout.get_victims_max),
        generate_slowed_transfer(random, SlowedWork::kPut, layout.put_victims_max),
        generate_slowed_transfer(random, SlowedWork::kAppends, 1)}};
-  // Without a spare server, each new log has a replica on the slow server, and waits for it to
-  // begin. So the limit holds there only if the servers reach each other quickly.
-  if (layout.servers <= limits::kAppendReplicas)
+  // Without a spare server, new logs wait for the slow server until the leader has found it slow.
+  // For a narrow port that takes too long to keep the limit.
+  if (layout.servers <= limits::kAppendReplicas && plan.transfers.back().part == SlowPart::kPorts)
     plan.transfers.back().part = SlowPart::kPathsToClient;
   return plan;
 }
