@@ -195,12 +195,12 @@ int64_t ms_to_run(LocalCluster& cluster, LocalCluster::Script script) {
 }
 
 int64_t ms_of_small_gets(size_t at_once, int victims, uint64_t rate) {
-  constexpr size_t kFiles = 80;
+  constexpr size_t kSmallFiles = 80;
   const std::string bytes = pattern(100 * limits::kKiB, 1);
   LocalCluster cluster(with_default_layout("rs-4-2"));
   const auto move_all = [&](auto move_one) {
     return ms_to_run(cluster, [&](Env& env, Client& client) {
-      return run_concurrently(env, at_once, kFiles,
+      return run_concurrently(env, at_once, kSmallFiles,
                               [&](size_t i) { return move_one(client, i, &bytes); });
     });
   };
