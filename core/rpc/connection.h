@@ -66,6 +66,7 @@ class Connection {
   void consumed(uint64_t cost);
   uint64_t held() const { return options_.window - reader_.credit() - owed_; }
   const std::shared_ptr<InboundMeter>& inflow() const { return reader_.inflow(); }
+  std::optional<Frame> arriving() { return reader_.arriving(); }
   // Sends a pong. False: too many control frames wait, or run() does not run.
   bool pong(Pong kind, uint64_t call = 0);
 

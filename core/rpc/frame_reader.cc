@@ -61,6 +61,14 @@ std::optional<Ending> FrameReader::came(error_code error, size_t count) {
   return std::nullopt;
 }
 
+std::optional<Frame> FrameReader::arriving() {
+  if (!unfinished_ || unfinished_->message.filled == 0 || unfinished_->message.missing() > 0)
+    return std::nullopt;
+  Part& message = unfinished_->message;
+  const ByteView bytes(message.bytes.data(), message.filled);
+  return Frame{unfinished_->header, Buffer::copy(bytes), {}};
+}
+
 std::optional<Ending> FrameReader::take(const FrameHeader& header) {
   const uint64_t cost = takes_credit(header.type) ? frame_cost(header) : 0;
   if (cost > credit_)

@@ -32,6 +32,9 @@ class FrameReader {
   asio::mutable_buffer room();
   std::optional<Ending> came(error_code error, size_t count);
   bool has_read_ahead() const { return begin_ < end_; }
+  // The header and the message of a frame whose bulk is still arriving. The checksum of the
+  // message has not been compared yet.
+  std::optional<Frame> arriving();
   // What the peer may still send. A frame that costs more is refused unread; none before a grant.
   uint64_t credit() const { return credit_; }
   void grant(uint64_t bytes) { credit_ += bytes; }

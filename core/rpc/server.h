@@ -74,6 +74,11 @@ class Server {
   void handle_directly(Method method, DirectHandler handler);
   void add_shortcut(Method method, Shortcut shortcut);
   void handle_one_way(Method method, OneWayHandler handler);
+  // Tells the handler again and again of a request whose bulk is slow to arrive. The call has only
+  // its message, whose checksum has not been compared yet, so it is no more than a hint.
+  void on_arriving(Method method, OneWayHandler handler) {
+    arrival_handlers_[method] = std::move(handler);
+  }
   // For a handler that moves bytes to or from other servers, and limits their silence itself. The
   // time of its calls stands still while `link` is congested. The link outlives serve().
   void wait_for_transfers(Method method, const OwnLink& link) { transferring_[method] = &link; }
@@ -137,6 +142,7 @@ class Server {
   std::map<Method, DirectHandler> direct_handlers_;
   std::map<Method, Shortcut> shortcuts_;
   std::map<Method, OneWayHandler> one_way_handlers_;
+  std::map<Method, OneWayHandler> arrival_handlers_;
   std::map<Method, const OwnLink*> transferring_;
 };
 

@@ -77,6 +77,12 @@ std::optional<Ending> Session::receive(Frame frame) {
 
 void Session::congested() {
   connection_.pong(Pong::kReceiving, std::exchange(reported_request_, last_request_));
+  if (server_.arrival_handlers_.empty()) return;
+  auto frame = connection_.arriving();
+  if (!frame || frame->header.type != FrameType::kRequest) return;
+  const auto handler = server_.arrival_handlers_.find(static_cast<Method>(frame->header.method));
+  if (handler != server_.arrival_handlers_.end() && admit(handler->first))
+    handler->second({.method = handler->first, .peer = peer_, .message = frame->message});
 }
 
 const Peer& Session::caller_of(const Frame& frame) const {

@@ -44,7 +44,8 @@ inline constexpr Duration kDiskAnswer = 3s;
 inline constexpr Duration kActivation = 4s;
 // The timeout for an answer that waits for further servers and their disks.
 inline constexpr Duration kCommit = 5s;
-// The timeout for all attempts of an operation, with time for several elections.
+// The timeout for all attempts of an operation, with time for several elections. A working
+// metadata leader gets at least 8 s plus 16 round trips to the farthest metadata server.
 inline constexpr Duration kOperation = 10s;
 // The timeout for several operations in a row, such as sealing an append block.
 inline constexpr Duration kProcedure = 20s;
@@ -65,7 +66,8 @@ inline constexpr Duration kQuickHedge = 200ms;
 inline constexpr Duration kHedge = 1s;
 // The wait before a writer goes on without an unresponsive server that it can spare.
 inline constexpr Duration kShardLag = 3s;
-// The timeout of a client's read, with time to ask every other shard.
+// The timeout of a client's read, with time to ask every other shard. A silent server then gets a
+// second try of half as long.
 inline constexpr Duration kShardRead = 6s;
 // The timeout of a repair's read, which yields to the reads of clients.
 inline constexpr Duration kRepairRead = 15s;

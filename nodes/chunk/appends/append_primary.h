@@ -78,6 +78,8 @@ class AppendPrimary {
 
   // Answers through `respond`, now or later.
   void append(Record record, rpc::Responder respond);
+  // A record is arriving, so the block is not idle.
+  void expect_record() { last_record_ = parts_.env.now(); }
   // What a quorum has. kPrecondition: it is closed.
   static Task<Result<uint64_t>> committed_length(std::shared_ptr<AppendPrimary> self);
 

@@ -32,6 +32,7 @@ void AppendService::register_with(rpc::Server& server) {
   server.handle_directly(Method::kAppendRecord, [this](Call call, rpc::Responder respond) {
     record(std::move(call), std::move(respond));
   });
+  server.on_arriving(Method::kAppendRecord, [this](const Call& call) { expect_record(call); });
   server.handle<proto::AppendLengthRequest>(
       Method::kAppendLength, [this](proto::AppendLengthRequest request, Call call) {
         return length({parts_.env.trust(), call.peer.principal}, std::move(request));
@@ -147,6 +148,16 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
                   .data = std::move(call.bulk),
                   .receipt_for = request.receipt_wanted() ? client : std::nullopt},
                  std::move(respond));
+}
+
+// On a narrow link a record may take longer than a block stays open without a record.
+void AppendService::expect_record(const rpc::Call& call) {
+  proto::AppendRecordRequest request;
+  if (!rpc::parse(call.message, request)) return;
+  const capability::CapabilityGuard guard(parts_.env.trust(), call.peer.principal);
+  const auto place =
+      allowed_place(guard, capability::Operation::kAppend, request.primary(), request);
+  if (const auto leader = place ? primary(*place) : nullptr) leader->expect_record();
 }
 
 // Null when the block is known with another epoch, or none can be begun now.

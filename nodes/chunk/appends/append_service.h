@@ -52,6 +52,7 @@ class AppendService {
   using Answered = Task<Result<rpc::Answer<Message>>>;
 
   void record(rpc::Call call, rpc::Responder respond);
+  void expect_record(const rpc::Call& call);
   std::shared_ptr<AppendPrimary> primary(const AppendPrimary::Place& place);
   Task<> lead(std::shared_ptr<AppendPrimary> primary);
   void forget_closed();

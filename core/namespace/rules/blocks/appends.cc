@@ -148,10 +148,12 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   TRY_VOID(
       check_access(entry.asker, row->attributes, EntryKind::kFile, Access::kWrite, operation.path));
   TRY_VOID(check_ordinary_file(*row, operation.path, "appended to"));
-  if (!row->pieces.empty())
-    return fail(Code::kPrecondition,
-                "{} was written in place by a mount; append to it through a mount",
-                shown(operation.path));
+  if (!row->pieces.empty()) {
+    const bool overtaken = operation.continues && has_cluster_version(tables, kNeededDataVersion);
+    return fail(
+        Code::kPrecondition, overtaken ? ErrorReason::kChangedMeanwhile : ErrorReason::kNone,
+        "{} was written in place by a mount; append to it through a mount", shown(operation.path));
+  }
   Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
   // A writer goes on only in a version that appends have made.
   const bool goes_on = operation.continues && out.row.appends > 0;
