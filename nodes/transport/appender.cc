@@ -118,9 +118,9 @@ struct Appender::Attempt {
   // Whatever refuses the last attempt says nothing of those before.
   void fail_with(Error error) {
     if (doubtful) {
-      const bool is_file_gone = error.is(Code::kNotFound);
+      const bool overtaken = error.is(Code::kNotFound) || error.is(ErrorReason::kChangedMeanwhile);
       error = next_step(std::move(error), RequestKind::kAppliedOnce, Applied::kMaybe).report;
-      if (is_file_gone) error.reason = ErrorReason::kChangedMeanwhile;
+      if (overtaken) error.reason = ErrorReason::kChangedMeanwhile;
       error = error.in(
           "the record may be stored; look at the end of the file before you append it again");
     }
