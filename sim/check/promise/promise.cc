@@ -225,12 +225,12 @@ const Promise& PromiseRule::promise(uint32_t caller, Needs needs, Instant began,
 }
 
 Duration PromiseRule::time_limit(uint32_t caller, Instant began, Instant ended) const {
-  Duration bytes_time{};
-  for (uint32_t id = 1; id < record_.machines().size(); ++id)
-    if (const Role role = record_.machines()[id].role;
-        id == caller || (role != Role::kClient && role != Role::kMount))
-      bytes_time = std::max(bytes_time, record_.busy_time(id, began, ended));
-  return promised_time(record_.at(began).round_trip) + bytes_time;
+  const auto may_carry_its_bytes = [&](uint32_t machine) {
+    const Role role = record_.machines()[machine].role;
+    return machine == caller || (role != Role::kClient && role != Role::kMount);
+  };
+  return promised_time(record_.at(began).round_trip) +
+         record_.busy_time(may_carry_its_bytes, began, ended);
 }
 
 }  // namespace dogfs::sim

@@ -46,9 +46,7 @@ void UsabilityRecord::note(Instant now, const Conditions& conditions) {
 }
 
 void UsabilityRecord::note_busy_link(uint32_t machine, Instant now, Duration time) {
-  if (machine >= busy_.size()) busy_.resize(machine + 1);
-  std::vector<BusyUntil>& busy = busy_[machine];
-  busy.push_back({now, time + (busy.empty() ? Duration() : busy.back().total)});
+  busy_.push_back({now, time, machine});
 }
 
 UsabilityRecord::Range UsabilityRecord::range(Instant from, Instant until) const {
@@ -65,13 +63,17 @@ Conditions UsabilityRecord::worst(Range range) const {
   return worst;
 }
 
-Duration UsabilityRecord::busy_time(uint32_t machine, Instant from, Instant until) const {
-  if (machine >= busy_.size()) return {};
-  const auto total_at = [&busy = busy_[machine]](Instant when) {
-    const auto later = std::ranges::upper_bound(busy, when, {}, &BusyUntil::when);
-    return later == busy.begin() ? Duration() : std::prev(later)->total;
-  };
-  return total_at(until) - total_at(from);
+Duration UsabilityRecord::busy_time(const std::function<bool(uint32_t)>& counts, Instant from,
+                                    Instant until) const {
+  Duration total{};
+  Instant counted = from;
+  for (auto busy = std::ranges::upper_bound(busy_, from, {}, &BusyLink::until);
+       busy != busy_.end() && busy->until <= until; ++busy) {
+    if (busy->until == counted || !counts(busy->machine)) continue;
+    total += busy->time;
+    counted = busy->until;
+  }
+  return total;
 }
 
 }  // namespace dogfs::sim

@@ -4,6 +4,7 @@
 // their hosts. Pure.
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -100,21 +101,24 @@ class UsabilityRecord {
   Range range(Instant from, Instant until) const;
   Conditions worst(Range range) const;
   const Conditions& at(Instant when) const { return periods_[range(when, when).first].conditions; }
-  Duration busy_time(uint32_t machine, Instant from, Instant until) const;
+  // The time for which the link of at least one machine that `counts` was busy.
+  Duration busy_time(const std::function<bool(uint32_t)>& counts, Instant from,
+                     Instant until) const;
 
  private:
   struct Period {
     Instant from, until;
     Conditions conditions;
   };
-  struct BusyUntil {
-    Instant when;
-    Duration total;
+  struct BusyLink {
+    Instant until;
+    Duration time;
+    uint32_t machine;
   };
 
   std::vector<Machine> machines_{1};
   std::vector<Period> periods_;
-  std::vector<std::vector<BusyUntil>> busy_;  // by machine
+  std::vector<BusyLink> busy_;  // in the order of their times
 };
 
 }  // namespace dogfs::sim

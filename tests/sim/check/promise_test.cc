@@ -168,5 +168,16 @@ TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time 
   check_sole_report(violations, Oracle::kLiveness, "put of client-1, begun at 5000 ms, took 9601");
 }
 
+TEST_CASE_FIXTURE(ForgedWorld, "links busy in turn add up, and links busy at once do not") {
+  record.note(Instant(1ms), sound);
+  record.note_busy_link(1, Instant(12s), 2s);
+  record.note_busy_link(2, Instant(12s), 2s);
+  record.note_busy_link(2, Instant(15s), 3s);
+  record.note_busy_link(kClient, Instant(16s), 1s);
+  const auto is_server = [](uint32_t machine) { return machine != kClient; };
+  CHECK_EQ(record.busy_time(is_server, Instant(10s), Instant(20s)), 5s);
+  CHECK_EQ(record.busy_time(is_server, Instant(12s), Instant(20s)), 3s);
+}
+
 }  // namespace
 }  // namespace dogfs::sim
