@@ -29,7 +29,7 @@ GameRecorder::GameRecorder(Cluster& cluster, RaftWatch& watch, Injector& injecto
     disturbed_ = true;
     sample_soon();
   });
-  world_.fabric().on_send([this](const Transmission& bytes) { messages_.sent(bytes); });
+  world_.fabric().on_send(this, [this](const Transmission& bytes) { messages_.sent(bytes); });
   watch.on_step([this](const std::string& host, const raft::Core& core) {
     if (raft_.stepped(host, core)) sample_soon();
   });
@@ -40,7 +40,7 @@ GameRecorder::GameRecorder(Cluster& cluster, RaftWatch& watch, Injector& injecto
 GameRecorder::~GameRecorder() {
   world_.trace().set_listener({});
   world_.on_life({});
-  world_.fabric().on_send({});
+  world_.fabric().forget_listener(this);
   watch_.on_step({});
 }
 

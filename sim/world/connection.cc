@@ -169,12 +169,13 @@ void Connection::send(Side to, Kind kind, std::string bytes) {
   target.path->traffic.bytes_sent += bytes.size();
   // First in, first out, whatever latency was drawn.
   target.last_arrival = std::max(target.last_arrival, fabric_.arrival(*target.path, bytes.size()));
-  if (fabric_.sent_ && kind == Kind::kBytes)
-    fabric_.sent_({.from_host = source.process->host_id(),
-                   .to_host = target.process->host_id(),
-                   .bytes = bytes,
-                   .arrives = target.last_arrival,
-                   .blocked = target.path->blocked || severed_});
+  if (kind == Kind::kBytes)
+    for (const auto& [listener, sent] : fabric_.send_listeners_)
+      sent({.from_host = source.process->host_id(),
+            .to_host = target.process->host_id(),
+            .bytes = bytes,
+            .arrives = target.last_arrival,
+            .blocked = target.path->blocked || severed_});
   Flow* flow = flow_to(to);
   if (flow != nullptr && kind == Kind::kBytes) return flow->write(bytes);
   if (flow != nullptr && kind == Kind::kReset) flow->discard_unsent();

@@ -111,8 +111,14 @@ class DiskModel {
   void clear_trap() { trap_ = nullptr; }
   bool trap_is_set() const { return trap_ != nullptr; }
   uint64_t traps_sprung() const { return traps_sprung_; }
+  // Called when a process begins an operation, which happens later.
+  using Begun = std::function<void(DiskOperation, std::string_view path)>;
+  void on_begin(Begun begun) { begun_ = std::move(begun); }
 
   // For SimDisk.
+  void note_begin(DiskOperation operation, std::string_view path) const {
+    if (begun_) begun_(operation, path);
+  }
   struct Fate {
     bool happens = true;
     bool misdirected = false;
@@ -153,6 +159,7 @@ class DiskModel {
   uint64_t trap_at_ = 0;
   uint64_t traps_sprung_ = 0;
   Trap trap_;
+  Begun begun_;
   std::function<void()> changed_;
   Random timing_random_;
   Random fault_random_;

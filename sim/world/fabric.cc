@@ -396,6 +396,30 @@ bool Fabric::reset_one(Random& random) {
   return true;
 }
 
+uint64_t Fabric::reset_between(const Host& one, const Host& other) {
+  const std::set<uint32_t> hosts{one.id(), other.id()};
+  std::vector<std::shared_ptr<Connection>> between;
+  for (const auto& weak : connections_) {
+    const auto connection = weak.lock();
+    if (connection && connection->open() &&
+        hosts == std::set{connection->process(Connection::Side::kClient).host_id(),
+                          connection->process(Connection::Side::kServer).host_id()})
+      between.push_back(connection);
+  }
+  for (const auto& connection : between) connection->reset_both();
+  counts_.resets += between.size();
+  return between.size();
+}
+
+void Fabric::on_send(const void* listener, std::function<void(const Transmission&)> sent) {
+  forget_listener(listener);
+  send_listeners_.emplace_back(listener, std::move(sent));
+}
+
+void Fabric::forget_listener(const void* listener) {
+  std::erase_if(send_listeners_, [listener](const auto& each) { return each.first == listener; });
+}
+
 void Fabric::heal() {
   name_services_.clear();
   for (auto& [pair, state] : paths_) {

@@ -73,7 +73,9 @@ class Fabric {
 
   void set_options(const NetworkOptions& options) { options_ = options; }
   void reseed(Random random) { random_ = random; }
-  void on_send(std::function<void(const Transmission&)> sent) { sent_ = std::move(sent); }
+  // Each listener has one callback, which a later call replaces.
+  void on_send(const void* listener, std::function<void(const Transmission&)> sent);
+  void forget_listener(const void* listener);
 
   // Directed: what `from` sends does not reach `to`.
   void block(const Host& from, const Host& to);
@@ -103,6 +105,8 @@ class Fabric {
   void forward(const Address& from, const Address& to) { forwards_[from] = to; }
   // Resets one connection at random (both ends see it); false if there is none.
   bool reset_one(Random& random);
+  // Resets all connections between two hosts, and returns their number.
+  uint64_t reset_between(const Host& one, const Host& other);
   // Heals all links and the name server.
   void heal();
 
@@ -146,7 +150,7 @@ class Fabric {
   NetworkOptions options_;
   Random random_;
   NetworkFaultCounts counts_;
-  std::function<void(const Transmission&)> sent_;
+  std::vector<std::pair<const void*, std::function<void(const Transmission&)>>> send_listeners_;
   // These four are by the ids of hosts.
   std::map<std::pair<uint32_t, uint32_t>, Path> paths_;
   std::map<uint32_t, HostPort> ports_;

@@ -119,6 +119,7 @@ class SimDisk::Queue : public std::enable_shared_from_this<Queue> {
 
 void SimDisk::Queue::begin(Request request) {
   if (dead_) return;
+  model.note_begin(request.operation, request.path);
   Instant& busy = *std::ranges::min_element(busy_until_);
   const Instant start = std::max(scheduler_.now(), busy);
   Instant when =

@@ -9,6 +9,7 @@ What a fenced block holds is named behind its fence:
               comment says `exit code 6`. The lines below are what it prints; `...` stands for what
               differs each time. A command that only looks is run again until it prints that.
               So is a `dogfs admin` that meets an election or a stalled metadata server.
+              A command with `<<'END'` goes on to the line `END`.
               A block with the comment `needs FUSE` is left out where the user cannot mount.
     sh        takes long, or needs a machine of its own: its words and options are looked up.
 
@@ -87,6 +88,8 @@ class Block:
                 command = Command(number, prompt.group(2), prompt.group(1))
             elif command and command.text.endswith("\\"):
                 command.text = command.text[:-1] + line.lstrip()
+            elif command and "<<'END'" in command.text and not command.text.endswith("\nEND"):
+                command.text += "\n" + line
             elif command:
                 command.prints.append(line)
             else:

@@ -1,6 +1,6 @@
-"""The simulator's commands as processes: campaigns, and rehearsals beside a real cluster.
+"""The simulator's commands as processes: campaigns, explorations, and rehearsals.
 
-    python3 tests/process/simulator_test.py PROGRAM [Campaigns | Rehearsals]
+    python3 tests/process/simulator_test.py PROGRAM [Campaigns | Explorations | Rehearsals]
 """
 
 import json
@@ -260,6 +260,48 @@ class Campaigns(Case):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("7 passed, 0 failed", done.stdout)
         self.assertEqual(self.seeds_in("a {} b"), list(range(1, 8)))
+
+
+class Explorations(Case):
+    def scenario(self, *later_steps, **members):
+        path = self.place / "mine.json"
+        path.write_text(json.dumps({
+            "name": "a directory is made",
+            "cluster": {"metadata": 1, "chunk": 1, "policy": "rep-1"},
+            "steps": [{"at": "2s", "mkdir": "/a", "expect": "ok"}, *later_steps],
+            "faults_until": "3s", "until": "3s"} | members))
+        return path
+
+    def explore(self, scenario, *options, exit_code=0):
+        return self.dogfs("sim", "explore", scenario, *options, exit_code=exit_code)[-1]
+
+    def trials_run(self):
+        return sum(file.read_text().count('"violations"')
+                   for file in self.place.glob("explored/*/runs-*"))
+
+    def test_parts_add_up_and_no_trial_runs_twice(self):
+        scenario = self.scenario()
+        half = self.explore(scenario, "--single", "--part", "1/2")
+        self.assertFalse(half["complete"])
+        self.assertEqual(self.trials_run(), half["single_faults"]["tried"])
+        whole = self.explore(scenario, "--single")
+        self.assertTrue(whole["complete"])
+        self.assertGreater(whole["single_faults"]["tried"], half["single_faults"]["tried"])
+        self.assertEqual(self.trials_run(), whole["single_faults"]["planned"])
+
+    def test_a_failure_is_saved_as_a_scenario_that_fails_again(self):
+        scenario = self.scenario(expect={"heals_within": "1ms"})
+        result = self.explore(scenario, "--single", exit_code=1)
+        saved = list(self.place.glob("explored/*/*.json"))
+        self.assertEqual(len(saved), result["causes"])
+        self.dogfs("sim", "run", saved[0], exit_code=1)
+
+    def test_a_scenario_that_fails_by_itself_is_refused(self):
+        scenario = self.scenario({"at": "2500ms", "stat": "/b", "expect": "ok"})
+        done = subprocess.run([PROGRAM, "sim", "explore", scenario], cwd=self.place, text=True,
+                              capture_output=True, timeout=PATIENCE, check=False)
+        self.assertIn("fails without any further fault", done.stderr)
+        self.assertNotEqual(done.returncode, 0)
 
 
 class Rehearsals(Case):

@@ -43,7 +43,7 @@ dogfs_batch(tool_mount      LIGHT)
 # Simulator and benchmarks.
 dogfs_batch(sim_check       LIGHT   WITH sim_record sim_durability sim_mutants)
 dogfs_batch(sim_run         ROUGH   WITH sim_scenario sim_cluster sim_faults sim_workloads sim_shrink
-                                         sim_play sim_rehearsal)
+                                         sim_explore sim_play sim_rehearsal)
 dogfs_batch(sim             ROUGH   WITH view)
 dogfs_batch(c_sim           LIGHT)
 dogfs_batch(dogfs-sim       NONE)

@@ -5,6 +5,7 @@
 #include "tools/dogfs/cli/program.h"
 #include "tools/sim/campaign/campaign_command.h"
 #include "tools/sim/costs_command.h"
+#include "tools/sim/explore/explore_command.h"
 #include "tools/sim/failures/failure_commands.h"
 #include "tools/sim/planning/planning_commands.h"
 #include "tools/sim/play/play_command.h"
@@ -26,6 +27,7 @@ void add_commands(CLI::App& app, dogfs::tool::Output& output) {
   dogfs::tool::add_view_command(app, output);
   dogfs::tool::add_serve_command(app, output);
   dogfs::tool::add_campaign_command(app, output);
+  dogfs::tool::add_explore_command(app, output);
   dogfs::tool::add_durability_command(app, output);
   dogfs::tool::add_costs_command(app, output);
   dogfs::tool::add_zone_loss_command(app, output);

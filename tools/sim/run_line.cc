@@ -41,6 +41,24 @@ json violation_json(const sim::Violation& violation) {
   return out;
 }
 
+json points_json(const sim::MergedPoints& points) {
+  json kept = json::array();
+  for (const auto& [point, at, step, state] : points.kept)
+    kept.push_back(
+        {point.node, point.to, point.event, point.nth, at.time_since_epoch().count(), step, state});
+  return {{"seen", points.seen}, {"kept", std::move(kept)}};
+}
+
+sim::MergedPoints read_points(const json& from) {
+  sim::MergedPoints points{.seen = from.at("seen")};
+  for (const json& each : from.at("kept"))
+    points.kept.push_back({.point = {each.at(0), each.at(1), each.at(2), each.at(3)},
+                           .at = Instant(Duration(each.at(4).get<int64_t>())),
+                           .step = each.at(5),
+                           .state = each.at(6)});
+  return points;
+}
+
 RunLine read(const json& from) {
   RunLine line;
   sim::RunResult& result = line.result;
@@ -56,6 +74,7 @@ RunLine read(const json& from) {
   if (from.contains("service")) result.service = service_from(from.at("service"));
   line.mutant_visits = from.value("mutant_visits", uint64_t{0});
   line.mutants_reached = from.value("mutants_reached", line.mutants_reached);
+  if (from.contains("points")) line.points = read_points(from.at("points"));
   return line;
 }
 
@@ -78,6 +97,7 @@ std::string format_run(const RunLine& line) {
   if (result.service.runs > 0) out["service"] = service_json(result.service);
   if (line.mutant_visits > 0) out["mutant_visits"] = line.mutant_visits;
   if (!line.mutants_reached.empty()) out["mutants_reached"] = line.mutants_reached;
+  if (line.points.seen > 0) out["points"] = points_json(line.points);
   return out.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/error.h"
+#include "sim/explore/merged_points.h"
 #include "sim/run/runner/run.h"
 
 namespace dogfs::tool {
@@ -17,6 +18,7 @@ struct RunLine {
   uint64_t mutant_visits = 0;  // only in the mutation build
   // Likewise: how often a run without a planted bug has reached the line of each.
   std::map<std::string, uint64_t, std::less<>> mutants_reached = {};
+  sim::MergedPoints points = {};  // only in `dogfs sim explore`
 };
 
 std::string format_run(const RunLine& line);

@@ -81,6 +81,7 @@ bool has_disk_faults(const sim::Scenario& scenario) {
 
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program) {
+  if (fault.point) return "a message or a disk operation is seen too late";
   if (fault.kind == FaultKind::kSlowNames) return "staged hosts have addresses and no names";
   if (fault.kind == FaultKind::kFirewall) return "staged hosts have no packet filter";
   if (fault.kind == FaultKind::kNewAddress) return "staged hosts keep their addresses";

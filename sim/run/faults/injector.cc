@@ -155,8 +155,12 @@ void Injector::inject(const Fault& fault, const std::string& victim,
   }
   if (fault.kind == FaultKind::kReset) {
     tell_of_instant(fault, nullptr);
-    for (uint64_t i = 0; i < fault.amount; ++i)
-      if (world_.fabric().reset_one(random_)) add(injected_, "reset", 1);
+    if (const auto& point = fault.point; point && !point->to.empty())
+      add(injected_, "reset",
+          world_.fabric().reset_between(world_.host(point->node), world_.host(point->to)));
+    else
+      for (uint64_t i = 0; i < fault.amount; ++i)
+        if (world_.fabric().reset_one(random_)) add(injected_, "reset", 1);
     note_disturbance();
     return;
   }

@@ -67,6 +67,7 @@ class Run {
     cluster_.master_key_files().on_keyless([this] { injector_.note_by_hand(); });
     if (options.trace) trace_with_marks();
     configure_network(world_, scenario);
+    steps_.list_points(options.points_from_step, options.on_point);
     // Other scenarios may break the cluster for good.
     if (scenario.within_budget || !scenario.expect.service.empty()) admissions_.follow(injector_);
   }
@@ -181,6 +182,7 @@ class Run {
   }
 
   void end_faults() {
+    steps_.end_faults();
     injector_.heal();
     workloads_.faults_end();
   }
@@ -246,7 +248,8 @@ class Run {
     note_missing_evidence(result.tally, record);
     for (size_t i = 0; i < result.steps.size(); ++i) {
       const StepResult& step = result.steps[i];
-      if (step.error && !step.client.empty() && scenario_.steps[i].expect.empty())
+      const bool is_noted = !step.client.empty() || scenario_.steps[i].fault.point;
+      if (step.error && is_noted && scenario_.steps[i].expect.empty())
         record.misses.push_back(fmt::format("step {}, {}, ended with {}", i + 1,
                                             describe(scenario_.steps[i]),
                                             code_name(step.error->code)));

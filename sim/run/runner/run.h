@@ -38,6 +38,7 @@ struct Divergence {
 };
 
 struct RunResult;
+struct SeenPoint;
 
 struct RunOptions {
   Trace::Sink trace;  // gets every line of the run, if given
@@ -59,6 +60,9 @@ struct RunOptions {
   // Calls its argument in a copy of this process, and returns the violations and the tally; a crash
   // is a violation. Without it, admission is not probed (admission_watch.h).
   std::function<RunResult(const std::function<RunResult()>&)> branch = {};
+  // Gets each point (witness/point_watch.h) from the beginning of the step with this index on.
+  std::function<void(const SeenPoint&)> on_point = {};
+  size_t points_from_step = 0;
 };
 
 struct RunResult {

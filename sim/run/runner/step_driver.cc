@@ -36,14 +36,45 @@ void StepDriver::schedule_next() {
 void StepDriver::begin_next() {
   const size_t index = queue_.take();
   const ScenarioStep& step = scenario_.steps[index];
+  if (listener_ && index == listed_from_) points().listen(listener_);
   if (step.kind == StepKind::kHeal) return queue_.end_fault(index, injector_.heal(step.nodes));
-  if (step.kind == StepKind::kFault) {
-    injector_.inject_now(faults_.emplace_back(step.fault));
-    return queue_.end_fault(index, std::exchange(struck_, {}));
-  }
+  if (step.kind == StepKind::kFault) return step.fault.point ? await_point(index) : strike(index);
+  if (points_) points_->note_step(index);
   std::vector<std::string> hosts;
   for (const Host* host : injector_.victims(step.nodes)) hosts.push_back(host->name());
   queue_.dispatch(index, std::move(hosts));
+}
+
+void StepDriver::strike(size_t index) {
+  injector_.inject_now(faults_.emplace_back(scenario_.steps[index].fault));
+  queue_.end_fault(index, std::exchange(struck_, {}));
+}
+
+// The fault comes when all events of the point's instant have run. By then the message has not
+// arrived, and the disk operation has not happened.
+void StepDriver::await_point(size_t index) {
+  awaiting_.insert(index);
+  points().listen([this, index](const SeenPoint& seen) {
+    if (seen.point != scenario_.steps[index].fault.point) return;
+    world_.look_at(world_.now(), [this, index] {
+      if (awaiting_.erase(index) > 0) strike(index);
+    });
+  });
+}
+
+PointWatch& StepDriver::points() {
+  if (!points_) points_ = std::make_unique<PointWatch>(world_);
+  return *points_;
+}
+
+void StepDriver::list_points(size_t step, PointWatch::Listener listener) {
+  listed_from_ = step;
+  listener_ = std::move(listener);
+}
+
+void StepDriver::end_faults() {
+  points_.reset();
+  for (const size_t index : std::exchange(awaiting_, {})) queue_.end_missed_fault(index);
 }
 
 }  // namespace dogfs::sim

@@ -88,6 +88,12 @@ std::vector<Duration> times_of(const Fault& fault, Duration faults_until) {
   return times;
 }
 
+std::string describe(const Point& point) {
+  const std::string nth = point.nth > 1 ? fmt::format(" (no. {})", point.nth) : "";
+  if (point.to.empty()) return fmt::format("{} begins {:?}{}", point.node, point.event, nth);
+  return fmt::format("{} sends {:?} to {}{}", point.node, point.event, point.to, nth);
+}
+
 std::string describe(const Fault& fault) {
   std::string text = fmt::format("{}ms {} {}", to_ms(fault.at), fault_label(fault.kind),
                                  fault.victim.empty() ? "anywhere" : fault.victim);
@@ -98,6 +104,7 @@ std::string describe(const Fault& fault) {
   if (fault.backwards) text += " back";
   for (const auto& [step, delay] : fault.after)
     text += fmt::format(" {}us after the next {}", delay.count() / 1000, step_name(step));
+  if (fault.point) text += " when " + describe(*fault.point);
   if (fault.duration) text += fmt::format(" for {}ms", to_ms(*fault.duration));
   if (fault.every) text += fmt::format(" every {}ms", to_ms(*fault.every));
   if (fault.times) text += ", " + counted(*fault.times, "time");

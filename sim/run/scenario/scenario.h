@@ -333,6 +333,15 @@ inline bool is_of_transaction(FaultStep step) {
 }
 inline bool is_role_of_step(std::string_view victim) { return victim.starts_with("step:"); }
 
+// A message or a disk operation of a run, for which the fault of a step can wait.
+struct Point {
+  std::string node;     // the sender, or the owner of the disk
+  std::string to = {};  // the receiver; empty for a disk operation
+  std::string event;    // "shard_write", "reply to shard_write", "sync raft/log-#"
+  uint64_t nth = 1;     // of these events, counted from the beginning of the step
+  auto operator<=>(const Point&) const = default;
+};
+
 struct Fault {
   Duration at{};
   FaultKind kind = FaultKind::kKill;
@@ -348,7 +357,8 @@ struct Fault {
   std::optional<Duration> every = {};
   std::optional<uint32_t> times = {};
   std::optional<Duration> until = {};
-  bool backwards = false;  // of a clock's jump
+  bool backwards = false;           // of a clock's jump
+  std::optional<Point> point = {};  // only in a step
   bool operator==(const Fault&) const = default;
 };
 
@@ -373,6 +383,7 @@ enum class StepKind : uint8_t {
   kSnapshot,
   kAdmin,  // `target` is "split", "drain", "undrain" or "transfer"
   kWait,   // holds the later steps back; `target` is "answers" or "repair"
+  kAppend,
 };
 
 // One timed action of a scenario (steps.h).
@@ -385,7 +396,7 @@ struct ScenarioStep {
   std::string nodes = {};     // of a heal or of an administrator's command
   std::string client = {};    // empty: the first client of the steps
   std::string snapshot = {};  // the name that a snapshot gets, or from which a get reads
-  uint64_t size = 0;          // of a put without `bytes`, whose bytes are generated
+  uint64_t size = 0;          // of an append, or of a put without `bytes`
   std::optional<std::string> bytes = {};  // that a put stores, or that a get or a read must return
   std::string expect = {};                // "ok", "fails" or an error code; empty: any outcome
   std::optional<Duration> within = {};    // the step must end so soon
@@ -461,6 +472,7 @@ struct Scenario {
   Duration restore_every{};        // a generated program takes 25 steps in this time
   Drill drill = Drill::kNone;
   std::vector<std::string> catches;  // the planted bugs that it is meant to find
+  Duration explore_from{};           // `dogfs sim explore` leaves the steps before this time alone
   Duration faults_until = 40s;       // then everything heals
   Duration until = 60s;              // at least
   bool within_budget = false;        // a fault that would exceed the budget is left out
@@ -485,6 +497,8 @@ Duration loads_until(const Scenario& scenario);
 
 // "3s kill metadata:leader for 5s", for traces.
 std::string describe(const Fault& fault);
+// client-1 sends "shard_write" to chunk-2 (no. 3)
+std::string describe(const Point& point);
 // "killed", "slow links (200 ms)": what the victim suffers, for pictures.
 std::string fault_in_words(const Fault& fault);
 

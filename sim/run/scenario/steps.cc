@@ -16,6 +16,7 @@ std::string describe(const ScenarioStep& step) {
   for (const std::string* part : {&step.fault.victim, &step.target, &step.to, &step.nodes})
     if (!part->empty()) text += ' ' + *part;
   if (!step.snapshot.empty()) text += " @" + step.snapshot;
+  if (step.fault.point) text += " when " + describe(*step.fault.point);
   return text;
 }
 

@@ -21,10 +21,13 @@ inline constexpr uint64_t kStepBytesMax = uint64_t{256} << 20U;  // of all puts 
 inline constexpr size_t kStepBytesKeptMax = size_t{256} << 10U;
 inline constexpr Duration kStepWaitDefault = 120s;
 
+// Steps append only to files of this directory, which have an oracle of their own.
+inline constexpr std::string_view kAppendedFiles = "/appended/";
+
 // The JSON key of each StepKind, in the enum's order. A fault has the key of its own kind.
-inline constexpr std::string_view kStepKeys[] = {"",     "heal",  "put",      "get",   "stat",
-                                                 "list", "mkdir", "rename",   "copy",  "remove",
-                                                 "open", "read",  "snapshot", "admin", "wait"};
+inline constexpr std::string_view kStepKeys[] = {
+    "",     "heal",   "put",  "get",  "stat",     "list",  "mkdir", "rename",
+    "copy", "remove", "open", "read", "snapshot", "admin", "wait",  "append"};
 inline std::string_view step_key(StepKind kind) { return kStepKeys[static_cast<size_t>(kind)]; }
 
 struct StepResult {

@@ -265,6 +265,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs sim run", "dogfs sim run --seeds 1..100\n"
                       "dogfs sim run scenarios/power-loss-of-every-machine.json --seeds 1..2"},
     {"dogfs sim campaign", "dogfs sim campaign --dir night --seeds 1..10000", "tasks/campaigns.md"},
+    {"dogfs sim explore", "dogfs sim explore mine.json --time 5m", "tasks/explore.md"},
     {"dogfs sim mutants", "dogfs sim mutants --only M1,M5"}}},
   {"Understand a failure", "tasks/simulator.md", {
     {"dogfs sim shrink", "dogfs sim shrink mine.json --seed 1 -o small.json"},

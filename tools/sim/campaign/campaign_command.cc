@@ -1,6 +1,5 @@
 #include "tools/sim/campaign/campaign_command.h"
 
-#include <charconv>
 #include <memory>
 #include <set>
 
@@ -13,6 +12,7 @@
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/quantity.h"
+#include "tools/sim/campaign/campaign_part.h"
 #include "tools/sim/campaign/campaign_report.h"
 #include "tools/sim/guarded_runs.h"
 #include "tools/sim/selected_run.h"
@@ -32,30 +32,6 @@ struct CampaignRequest {
   std::optional<std::string> shrink_time;
   std::optional<uint64_t> jobs;
   std::vector<std::string> merged;
-};
-
-// One share of the seeds. Part 2 of 8 has those with seed % 8 == 1, so all parts take equally long.
-struct CampaignPart {
-  uint64_t number = 1;
-  uint64_t of = 1;
-
-  static Result<CampaignPart> parse(std::string_view text, bool from_zero) {
-    CampaignPart part;
-    if (text.empty()) return part;
-    const auto first = std::from_chars(text.begin(), text.end(), part.number);
-    if (from_zero) ++part.number;
-    if (first.ec == std::errc() && first.ptr != text.end() && *first.ptr == '/') {
-      const auto second = std::from_chars(first.ptr + 1, text.end(), part.of);
-      if (second.ec == std::errc() && second.ptr == text.end() && part.number >= 1 &&
-          part.number <= part.of)
-        return part;
-    }
-    return fail(Code::kInvalid,
-                "--part is {:?}; write {}/8 for the second of eight parts, counted from {}", text,
-                from_zero ? 1 : 2, from_zero ? 0 : 1);
-  }
-  bool has(uint64_t seed) const { return seed % of == number - 1; }
-  std::string name() const { return fmt::format("{}-of-{}", number, of); }
 };
 
 // Shows progress: one updating line on a terminal, and otherwise a new line each minute.

@@ -58,7 +58,7 @@ Result<void> Ledger::read_line(const std::string& text, const std::string& where
       return merge_parameters({line.at("scenario"), line.at("mutant"), seeds}, where);
     }
     if (const auto run = parse_run(text); run && terms_) {
-      Entry entry{line.at("time"), line.at("build"), run->result.violations};
+      Entry entry{line.at("time"), line.at("build"), run->result.violations, run->points};
       if (!counts_ || counts_(run->result.seed, entry))
         add(*run, std::move(entry));
       else

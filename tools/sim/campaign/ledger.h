@@ -32,6 +32,7 @@ class Ledger {
     int64_t time = 0;  // milliseconds since 1970
     std::string build;
     std::vector<sim::Violation> violations;
+    sim::MergedPoints points = {};  // of a trial of `dogfs sim explore`
 
     // Whether the kernel or a person killed the worker, so that the seed must run again.
     bool was_interrupted() const;

@@ -38,7 +38,7 @@ void CostMeter::attach(Cluster& cluster, RaftWatch& watch) {
   for (const Host* host : cluster.metadata()) metadata_hosts_.insert(host->id());
   for (const Host* host : cluster.chunk()) chunk_hosts_.insert(host->id());
   cluster.world().fabric().on_send(
-      [this](const Transmission& transmission) { sent(transmission); });
+      this, [this](const Transmission& transmission) { sent(transmission); });
   watch.on_commit([this](GroupId, const raft::Entry& entry) { committed(entry); });
 }
 

@@ -163,7 +163,7 @@ class TrafficRun {
       host.boot();
     }
     ShardFiles last = shard_files();
-    fixture_.world().fabric().on_send([this](const Transmission& sent) { count(sent); });
+    fixture_.world().fabric().on_send(this, [this](const Transmission& sent) { count(sent); });
     // Counts deleted shards by a scan every second, which sees each during its grace period.
     for (Duration passed{}; passed < kTrafficMeasured; passed += 1s) {
       fixture_.world().run_for(1s);
@@ -171,7 +171,7 @@ class TrafficRun {
       for (const auto& file : last) figures_.shards_deleted += now.contains(file) ? 0 : 1;
       last = std::move(now);
     }
-    fixture_.world().fabric().on_send({});
+    fixture_.world().fabric().forget_listener(this);
     for (const auto& [host, server] : counted_) figures_.servers.push_back(server);
   }
 

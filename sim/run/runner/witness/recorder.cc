@@ -38,7 +38,7 @@ Recorder::Recorder(Cluster& cluster, RaftWatch& watch)
   });
   world.on_life(
       [this](const Host& host) { recording_.set_running(host.name(), cluster_.now(), host.up()); });
-  world.fabric().on_send([this](const Transmission& transmission) { sent(transmission); });
+  world.fabric().on_send(this, [this](const Transmission& transmission) { sent(transmission); });
   watch.on_step([this](const std::string& host, const raft::Core& core) { stepped(host, core); });
   sampling_loop();
 }
@@ -46,7 +46,7 @@ Recorder::Recorder(Cluster& cluster, RaftWatch& watch)
 void Recorder::detach() {
   cluster_.world().trace().set_listener({});
   cluster_.world().on_life({});
-  cluster_.world().fabric().on_send({});
+  cluster_.world().fabric().forget_listener(this);
   watch_.on_step({});
 }
 

@@ -399,6 +399,7 @@ void course_members(Fields field, Scenario& scenario) {
   field("restore_every", scenario.restore_every);
   field("event_every", scenario.event_every);
   field.choice("drill", scenario.drill, kDrills);
+  field("explore_from", scenario.explore_from);
   field("faults_until", scenario.faults_until);
   field("until", scenario.until);
 }

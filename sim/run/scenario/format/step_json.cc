@@ -20,8 +20,9 @@ namespace {
 using nlohmann::ordered_json;
 
 // Every other member of a step names its action.
-constexpr std::string_view kStepDetails[] = {"at",   "expect", "within", "client", "for",   "to",
-                                             "node", "name",   "size",   "text",   "base64"};
+constexpr std::string_view kStepDetails[] = {
+    "at",   "expect", "within", "client", "for",    "to",
+    "node", "name",   "size",   "text",   "base64", "point"};
 
 StepKind kind_of_step(const ordered_json& from) {
   if (from.value("admin", "") == "upgrade") return StepKind::kFault;
@@ -32,11 +33,12 @@ StepKind kind_of_step(const ordered_json& from) {
 
 std::vector<std::string_view> details_of_step(StepKind kind) {
   switch (kind) {
-    case StepKind::kFault: return {"at", "expect", "for"};
+    case StepKind::kFault: return {"at", "expect", "for", "point"};
     case StepKind::kHeal: return {"at", "expect"};
     case StepKind::kWait: return {"at", "expect", "within"};
     case StepKind::kAdmin: return {"at", "expect", "within", "node"};
     case StepKind::kPut: return {"at", "expect", "within", "client", "size", "text", "base64"};
+    case StepKind::kAppend: return {"at", "expect", "within", "client", "size"};
     case StepKind::kGet: return {"at", "expect", "within", "client", "text", "base64", "snapshot"};
     case StepKind::kRead: return {"at", "expect", "within", "client", "text", "base64"};
     case StepKind::kRename:
@@ -105,7 +107,8 @@ void action_members(Fields field, ScenarioStep& step) {
         .text({"a name of letters, digits, - and _", "^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$"});
   else
     describe_snapshot(field("snapshot", step.snapshot));
-  if (step.kind == StepKind::kPut && !step.bytes) field.size("size", step.size);
+  if ((step.kind == StepKind::kPut && !step.bytes) || step.kind == StepKind::kAppend)
+    field.size("size", step.size);
   field("client", step.client).text(kNodeName);
   field("expect", step.expect)
       .one_of(
@@ -123,6 +126,24 @@ void bytes_members(Fields field, std::optional<std::string>& bytes) {
   if (base64) bytes = s3::from_base64(*base64);
 }
 
+void point_members(Fields field, Point& point) {
+  field("node", point.node).text(kNodeName).required();
+  if (!point.to.empty() || field.needs("to")) field("to", point.to).text(kNodeName);
+  field("event", point.event).text({"a message or a disk operation", "^[ -~]{1,200}$"}).required();
+  field("nth", point.nth);
+}
+
+void point_member(Fields field, std::optional<Point>& point) {
+  if (const ordered_json* from = field.input("point"))
+    point_members(Fields::reading(*from), point.emplace());
+  if (ordered_json* into = point ? field.output("point") : nullptr)
+    point_members(Fields::writing(*into), *point);
+  field.describe("point").object([](Fields inner) {
+    Point described;
+    point_members(inner, described);
+  });
+}
+
 }  // namespace
 
 std::optional<Mismatch> find_misplaced_member(const ordered_json& steps) {
@@ -135,6 +156,7 @@ ScenarioStep step_from(const ordered_json& from) {
   ScenarioStep step{.kind = kind_of_step(from)};
   Fields::reading(from)("at", step.at);
   if (step.kind == StepKind::kFault) step.fault = fault_from(from);
+  point_member(Fields::reading(from), step.fault.point);
   bytes_members(Fields::reading(from), step.bytes);
   action_members(Fields::reading(from), step);
   return step;
@@ -156,6 +178,7 @@ ordered_json step_json(const ScenarioStep& step) {
   for (const auto& [name, member] : all.items())
     if (!member.is_string() || !member.get<std::string>().empty()) kept[name] = member;
   bytes_members(Fields::writing(kept), copy.bytes);
+  point_member(Fields::writing(kept), copy.fault.point);
   return kept;
 }
 
@@ -169,6 +192,7 @@ void describe_step(Fields field) {
     action_members(field, step);
   }
   bytes_members(field, step.bytes);
+  point_member(field, step.fault.point);
 }
 
 }  // namespace dogfs::sim

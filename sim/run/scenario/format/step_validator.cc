@@ -8,6 +8,8 @@
 
 #include <fmt/ranges.h>
 
+#include "core/base/limits.h"
+#include "sim/check/appends.h"
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/scenario/node_names.h"
 #include "sim/run/scenario/steps.h"
@@ -37,15 +39,38 @@ std::optional<Mismatch> find_bad_step_path(const std::string& file, const std::s
   return std::nullopt;
 }
 
+// The clients of `appending` number their files.
+bool is_file_of_append_steps(const std::string& file) {
+  if (!file.starts_with(kAppendedFiles) || file.size() > kStepPathBytesMax) return false;
+  const std::string_view name = std::string_view(file).substr(kAppendedFiles.size());
+  const auto is_letter = [](char byte) { return byte >= 'a' && byte <= 'z'; };
+  return !name.empty() && std::ranges::all_of(name, is_letter);
+}
+
+std::optional<Mismatch> find_mistake_in_append(const ScenarioStep& step, const std::string& path) {
+  if (!is_file_of_append_steps(step.target))
+    return Mismatch{path + ".append", R"(a path like "/appended/log")", "another path",
+                    "the name behind /appended/ has only small letters"};
+  if (step.size < kRecordBytesMin || step.size > limits::kAppendRecordBytesMax)
+    return Mismatch{path, fmt::format("a size from {}B to 1MiB", kRecordBytesMin),
+                    step.size == 0 ? "none" : fmt::format("{}B", step.size)};
+  return std::nullopt;
+}
+
 std::optional<Mismatch> find_mistake_in_operation(const Scenario& scenario,
                                                   const ScenarioStep& step,
                                                   const std::string& path) {
   using enum StepKind;
   const bool takes_root = step.kind == kList || step.kind == kStat || step.kind == kSnapshot;
-  if (!takes_root || step.target != "/")
+  const bool gets_records = step.kind == kGet && !step.bytes && step.snapshot.empty() &&
+                            is_file_of_append_steps(step.target);
+  if (step.kind == kAppend) {
+    if (auto found = find_mistake_in_append(step, path)) return found;
+  } else if (!gets_records && (!takes_root || step.target != "/")) {
     if (auto found =
             find_bad_step_path(step.target, fmt::format("{}.{}", path, step_key(step.kind))))
       return found;
+  }
   if (step.kind == kRename || step.kind == kCopy)
     if (auto found = find_bad_step_path(step.to, path + ".to")) return found;
   if (step.kind == kSnapshot && step.snapshot.empty())

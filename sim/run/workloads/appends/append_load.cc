@@ -3,19 +3,17 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <tuple>
 
 #include "core/env/nursery.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
-#include "nodes/client/memory_stream.h"
 #include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/pause.h"
 
 namespace dogfs::sim {
 namespace {
 
-constexpr Duration kAppendPause = 200ms;
-constexpr uint32_t kCheckerNumber = 0;
 constexpr const char* kAppendChecker = "append-checker";
 
 Appending draw_appending(Random random) {
@@ -72,22 +70,9 @@ void AppendLoad::verify() {
   if (!verified_) machines_.boot(kAppendChecker);
 }
 
-void AppendLoad::find_violations(const RunEvidence&) {
-  if (!run_.scenario.expect.durable || !verified_) {
-    if (run_.scenario.expect.linearizable) check_append_reads(history_, run_.violations);
-    return;
-  }
-  check_appends(history_, last_reads_, run_.violations, [this](const std::string& file) {
-    return run_.simulation != nullptr ? run_.simulation->lookout.lost_at({}, file) : std::nullopt;
-  });
-}
+void AppendLoad::find_violations(const RunEvidence&) { appends_.find_violations(verified_); }
 
-void AppendLoad::count(Tally& tally) const {
-  tally["appends"] = history_.done();
-  tally["append_reads"] = history_.reads.size();
-  for (const AppendedOperation& append : history_.appends)
-    tally["appends_unknown"] += append.outcome == Outcome::kUnknown ? 1 : 0;
-}
+void AppendLoad::count(Tally& tally) const { appends_.count(tally); }
 
 std::string AppendLoad::path(uint64_t file) const { return fmt::format("{}/{}", kDirectory, file); }
 
@@ -98,19 +83,6 @@ Task<> AppendLoad::client_main(Env& env, uint32_t number) {
     children.spawn(client.run());
     return run_lanes(env, client, number);
   });
-}
-
-template <class Answer>
-Task<Answer> AppendLoad::timed(uint32_t number, std::string verb, std::string path,
-                               Task<Answer> task) {
-  const Instant began = machines_.now();
-  const size_t logged =
-      run_.operations.begin({host(number), "append_other", false, verb + ' ' + path});
-  Answer answer = co_await std::move(task);
-  answer ? run_.operations.end(logged, Sample::End::kDone)
-         : run_.operations.end(logged, answer.error());
-  if (stranded_.has(path, began)) run_.operations.leave_out(logged);
-  co_return answer;
 }
 
 Task<> AppendLoad::run_lanes(Env& env, nodes::Client& client, uint32_t number) {
@@ -125,72 +97,26 @@ Task<> AppendLoad::run_lanes(Env& env, nodes::Client& client, uint32_t number) {
 
 Task<> AppendLoad::run_lane(Env& env, nodes::Client& client, uint32_t number, uint32_t lane) {
   Random random = env.random().fork("append", lane);
+  const JudgedAppends::Caller caller{number, hosts_[number - 1]};
   std::map<std::string, std::unique_ptr<nodes::Appender>> open;
   while (!stopping_ && machines_.now() < Instant(load_.until)) {
     const std::string file = path(random.below(load_.files));
     if (random.chance(1, 8)) {
-      co_await read(client, number, file, history_.reads);
+      std::ignore = co_await appends_.read(client, caller, file);
     } else {
       auto& appender = open[file];
       if (!appender) {
-        auto opened = co_await timed(number, "open", file, client.open_append(file, {}));
+        auto opened = co_await appends_.open(client, caller, file);
         if (opened) appender = std::move(*opened);
       }
       const auto size = random.between(kRecordBytesMin, load_.size_max);
-      if (appender) co_await append(*appender, number, file, size);
+      if (appender) std::ignore = co_await appends_.append(*appender, caller, file, size);
       if (random.chance(1, 16)) appender.reset();
     }
     const Duration pause(
         static_cast<int64_t>(random.below(2 * static_cast<uint64_t>(load_.think.count()) + 1)));
     co_await pause_unless(env, pause, [this] { return stopping_; });
   }
-}
-
-// Of unknown outcome until it is answered, also when its client dies.
-Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::string path,
-                          uint64_t size) {
-  const RecordName name{number, ++last_number_};
-  const size_t index = history_.appends.size();
-  const size_t logged = run_.operations.begin(
-      {host(number), "append", true, fmt::format("append record {} to {}", name.number, path)});
-  history_.appends.push_back({.path = std::move(path),
-                              .name = name,
-                              .outcome = Outcome::kUnknown,
-                              .offset = 0,
-                              .ended = {},
-                              .began = machines_.now()});
-  const auto offset = co_await appender.append(make_record(name, size));
-  AppendedOperation& told = history_.appends[index];
-  told.ended = machines_.now();
-  if (stranded_.has(told.path, told.began)) run_.operations.leave_out(logged);
-  if (offset) {
-    told.outcome = Outcome::kDone;
-    told.offset = *offset;
-    run_.operations.end(logged, Sample::End::kDone, fmt::format("at offset {}", *offset));
-    if (run_.simulation != nullptr) run_.simulation->census.follow();
-  } else {
-    run_.errors.judge("an append", told.began, offset.error());
-    const bool unknown = offset.error().is(Code::kUnknown);
-    run_.operations.end(logged, unknown ? Sample::End::kUnknown : Sample::End::kRefused);
-    if (!unknown) told.outcome = Outcome::kRefused;
-  }
-}
-
-Task<bool> AppendLoad::read(nodes::Client& client, uint32_t number, std::string path,
-                            std::vector<AppendedRead>& reads) {
-  AppendedRead read{
-      .path = path, .began = machines_.now(), .ended = {}, .wrong = {}, .records = {}};
-  nodes::MemorySink sink;
-  const auto got = co_await timed(number, "get", path, client.get(path, sink, {}));
-  if (!got && !got.error().is(Code::kNotFound)) co_return false;
-  read.ended = machines_.now();
-  uint64_t where = 0;
-  if (auto records = take_apart(sink.bytes, where))
-    read.records = std::move(*records);
-  else
-    read.wrong = fmt::format("no record of anybody at {} of {} bytes", where, sink.bytes.size());
-  reads.push_back(std::move(read));
-  co_return true;
 }
 
 Task<> AppendLoad::checker_main(Env& env) {
@@ -203,16 +129,8 @@ Task<> AppendLoad::checker_main(Env& env) {
 }
 
 Task<> AppendLoad::check_all(Env& env, nodes::Client& client) {
-  for (uint64_t file = 0; file < load_.files; ++file) {
-    for (bool done = false; !done; co_await env.sleep(kAppendPause)) {
-      auto appender = co_await client.open_append(path(file), {});
-      if (!appender) continue;
-      co_await append(**appender, kCheckerNumber, path(file), kRecordBytesMin);
-      done = history_.appends.back().outcome == Outcome::kDone;
-    }
-    while (!co_await read(client, kCheckerNumber, path(file), last_reads_))
-      co_await env.sleep(kAppendPause);
-  }
+  for (uint64_t file = 0; file < load_.files; ++file)
+    co_await appends_.check(env, client, path(file));
   verified_ = true;
 }
 

@@ -10,23 +10,19 @@
 
 #include "core/env/task.h"
 #include "nodes/client/client.h"
-#include "sim/check/appends.h"
-#include "sim/run/workloads/appends/stranded_files.h"
+#include "sim/run/workloads/appends/judged_appends.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs {
 class Env;
 }
-namespace dogfs::nodes {
-class Appender;
-}  // namespace dogfs::nodes
 
 namespace dogfs::sim {
 
 class AppendLoad final : public WorkloadRun {
  public:
   // The directory of the files; the others keep out of it.
-  static constexpr const char* kDirectory = "/appended";
+  static constexpr const char* kDirectory = JudgedAppends::kDirectory;
 
   explicit AppendLoad(const RunContext& run);
 
@@ -45,32 +41,20 @@ class AppendLoad final : public WorkloadRun {
   Task<> client_main(Env& env, uint32_t number);
   Task<> run_lanes(Env& env, nodes::Client& client, uint32_t number);
   Task<> run_lane(Env& env, nodes::Client& client, uint32_t number, uint32_t lane);
-  Task<> append(nodes::Appender& appender, uint32_t number, std::string path, uint64_t size);
-  // False: it was refused.
-  Task<bool> read(nodes::Client& client, uint32_t number, std::string path,
-                  std::vector<AppendedRead>& reads);
-  // Logs a request that needs the end of the file, unless that end is stranded.
-  template <class Answer>
-  Task<Answer> timed(uint32_t number, std::string verb, std::string path, Task<Answer> task);
   Task<> checker_main(Env& env);
   Task<> check_all(Env& env, nodes::Client& client);
   std::string path(uint64_t file) const;
-  // Empty for the checker.
-  std::string host(uint32_t number) const { return number == 0 ? "" : hosts_[number - 1]; }
 
   const RunContext& run_;
   Machines& machines_;
   const nodes::ClientOptions options_;
   const Appending load_;
   std::vector<std::string> hosts_;
-  AppendHistory history_;
-  std::vector<AppendedRead> last_reads_;
   std::vector<bool> over_;  // clients that have ended
   uint32_t running_ = 0;
-  uint64_t last_number_ = 0;
   bool stopping_ = false;
   bool verified_ = false;
-  StrandedFiles stranded_{run_, [] { return std::vector<std::string>{kDirectory}; }};
+  JudgedAppends appends_{run_};
 };
 
 }  // namespace dogfs::sim

@@ -154,6 +154,7 @@ Task<> Load::checker_loop(OperatorClients clients) {
       co_await env.sleep(kRetryPause);
   }
   if (steps_) co_await steps_->cancel_drains(clients);
+  if (steps_) co_await steps_->check_appended_files(clients);
   if (unseen) co_await checker.make_directories();
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);

@@ -97,6 +97,7 @@ void count_rarer_acts(const History& history, Tally& tally) {
 }  // namespace
 
 void Load::find_violations(const RunEvidence& evidence) {
+  if (steps_) steps_->find_violations(verified_);
   if (run_.simulation == nullptr) return judge_history(record_.history, evidence);
   const Simulation& simulation = *run_.simulation;
   Violations& violations = run_.violations;

@@ -101,6 +101,13 @@ Task<Result<void>> StepClients::act(Machine& machine, ScenarioStep step, StepRes
     if (!done && done.error().is(Code::kDeadline)) done.error().code = Code::kUnknown;
     co_return done;
   }
+  if (step.kind == StepKind::kAppend) co_return co_await append(machine, step, result);
+  if (step.target.starts_with(kAppendedFiles)) {
+    CO_TRY(bytes, co_await appends_.read(machine.clients.client, {machine.number, result.client},
+                                         step.target));
+    result.bytes = std::move(bytes);
+    co_return Result<void>();
+  }
   const bool keeps = step.kind == StepKind::kOpen || step.kind == StepKind::kSnapshot;
   if (!keeps && step.kind != StepKind::kRead && step.snapshot.empty())
     co_return co_await operate(machine, step, result);
@@ -136,6 +143,33 @@ Task<Result<void>> StepClients::operate(Machine& machine, ScenarioStep step, Ste
   if (step.kind == StepKind::kStat)
     result.answer = told.is_directory ? "a directory" : size_in_words(told.length);
   co_return Result<void>();
+}
+
+Task<Result<void>> StepClients::append(Machine& machine, ScenarioStep step, StepResult& result) {
+  const JudgedAppends::Caller caller{machine.number, result.client};
+  if (appended_.empty()) {
+    const ScenarioStep make{.kind = StepKind::kMkdir, .target = JudgedAppends::kDirectory};
+    CO_TRY_VOID(co_await operate(machine, make, result));
+  }
+  std::unique_ptr<nodes::Appender> appender;
+  if (auto idle = machine.idle_appenders.extract(step.target)) {
+    appender = std::move(idle.mapped());
+  } else {
+    CO_TRY(opened, co_await appends_.open(machine.clients.client, caller, step.target));
+    appender = std::move(opened);
+    appended_.insert(step.target);
+  }
+  const auto offset = co_await appends_.append(*appender, caller, step.target, step.size);
+  machine.idle_appenders.emplace(step.target, std::move(appender));
+  if (!offset) co_return fail(offset.error());
+  result.answer = fmt::format("at offset {}", *offset);
+  co_return Result<void>();
+}
+
+Task<> StepClients::check_appended_files(OperatorClients clients) {
+  if (!run_.scenario.expect.durable) co_return;
+  for (const std::string& file : appended_)
+    co_await appends_.check(clients.env, clients.client, file);
 }
 
 // Opens a file or takes a snapshot. No content is certain if a change begins meanwhile.

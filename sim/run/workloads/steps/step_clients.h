@@ -1,7 +1,7 @@
 #pragma once
 // StepClients: the machines that perform a scenario's operations, commands and waits. Operations
-// enter the history of the native clients, so the same oracles judge them. Reads of an open file or
-// of a snapshot are judged here. Owned by Load, outlives the processes; one thread.
+// enter the history of the native clients, so the same oracles judge them. Appends, and reads of an
+// open file or of a snapshot, are judged here. Owned by Load, outlives the processes; one thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +12,10 @@
 #include <vector>
 
 #include "core/env/nursery.h"
+#include "nodes/client/appender.h"
 #include "nodes/client/open_file.h"
 #include "sim/run/cluster/operator_clients.h"
+#include "sim/run/workloads/appends/judged_appends.h"
 #include "sim/run/workloads/files/user.h"
 #include "sim/run/workloads/steps/step_queue.h"
 #include "sim/run/workloads/workload.h"
@@ -27,6 +29,9 @@ class StepClients {
   void start();
   // Ends the drains that steps began, so that the final checks find a whole cluster.
   Task<> cancel_drains(OperatorClients clients);
+  // Appends once more to each file that steps have appended to, and reads the file.
+  Task<> check_appended_files(OperatorClients clients);
+  void find_violations(bool verified) { appends_.find_violations(verified); }
 
  private:
   // The contents that files are certain to have had at one moment, by path.
@@ -41,6 +46,7 @@ class StepClients {
     uint32_t number;
     StepQueue::Inbox inbox;
     std::map<std::string, Opened> opened = {};
+    std::multimap<std::string, std::unique_ptr<nodes::Appender>> idle_appenders = {};
   };
 
   Machines::Main main_of(std::string host, uint32_t number);
@@ -49,6 +55,7 @@ class StepClients {
   Task<> perform(Machine& machine, size_t index);
   Task<Result<void>> act(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> operate(Machine& machine, ScenarioStep step, StepResult& result);
+  Task<Result<void>> append(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> keep_moment(Machine& machine, ScenarioStep step);
   Task<Result<void>> read_moment(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> administer(OperatorClients clients, std::string command,
@@ -62,6 +69,8 @@ class StepClients {
   std::set<Content> stored_;  // by any put that has begun
   std::set<std::string> drained_;
   uint64_t changes_begun_ = 0;
+  JudgedAppends appends_{run_};
+  std::set<std::string> appended_;  // the files that an append step has opened
 };
 
 }  // namespace dogfs::sim

@@ -62,6 +62,12 @@ void StepQueue::end_fault(size_t index, std::vector<std::string> nodes) {
   end(index, std::move(result));
 }
 
+void StepQueue::end_missed_fault(size_t index) {
+  StepResult result = results_[index];
+  result.error = Error{Code::kDeadline, "the point has not come before the end of the faults"};
+  end(index, std::move(result));
+}
+
 void StepQueue::end(size_t index, StepResult result) {
   result.ended = clock_.now();
   results_[index] = std::move(result);

@@ -52,6 +52,8 @@ class StepQueue {
   void dispatch(size_t index, std::vector<std::string> nodes);
   // Ends a fault or a heal that has reached these hosts.
   void end_fault(size_t index, std::vector<std::string> nodes);
+  // Ends a fault whose point has not come, with kDeadline.
+  void end_missed_fault(size_t index);
   // Ends a step, and judges its expectations.
   void end(size_t index, StepResult result);
   void on_end(std::function<void(size_t index)> ended) { ended_ = std::move(ended); }
