@@ -290,7 +290,11 @@ class Explorations(Case):
         self.assertEqual(self.trials_run(), whole["single_faults"]["planned"])
 
     def test_a_failure_is_saved_as_a_scenario_that_fails_again(self):
-        scenario = self.scenario(expect={"heals_within": "1ms"})
+        repeated_stat = {"node": "client-1", "to": "meta-1", "event": "stat", "nth": 2}
+        scenario = self.scenario(
+            {"at": "2200ms", "put": "/b", "size": "9KiB"},
+            {"at": "2400ms", "lost_disk": "chunk-1", "for": "100ms", "point": repeated_stat},
+            {"at": "2500ms", "stat": "/b"}, explore_from="2500ms")
         result = self.explore(scenario, "--single", exit_code=1)
         saved = list(self.place.glob("explored/*/*.json"))
         self.assertEqual(len(saved), result["causes"])
