@@ -233,11 +233,11 @@ Task<Result<void>> GroupService::note_wanted(raft::Member member, bool wanted) {
 Task<Result<void>> GroupService::record(proto::GroupMember member) {
   const placement::Node* known = group_.state().cluster_map().find(NodeId(member.node()));
   const bool same_server = known != nullptr && known->store.value == member.store();
-  // An operator does not say which build runs there, nor in which zone.
+  // An operator does not say which build runs there, nor in which zone. A removed server may have
+  // got another build meanwhile, and says its build again as a member.
   const std::string zone =
       member.newest_version() == 0 && same_server ? known->zone : member.zone();
-  const uint32_t version =
-      member.newest_version() == 0 && same_server ? known->newest_version : member.newest_version();
+  const uint32_t version = member.newest_version();
   if (same_server && known->address == member.address() && known->name == member.name() &&
       known->newest_version == version && known->zone == zone)
     co_return Result<void>();
@@ -432,6 +432,9 @@ Task<Result<rpc::Reply>> GroupService::transfer(rpc::Call call) {
                      : fmt::format("{} leads in term {}; {} is brought up to date and takes over",
                                    name(core().self()), core().term(), name(*heir)));
   if (request.dry_run() || *heir == core().self()) co_return answer(group_.host().applied(), reply);
+  if (group_.leases().outwaits_earlier_term())
+    co_return fail(Code::kUnavailable,
+                   "a change waits for the lease of a mount to run out; try again in a moment");
   const raft::Member member = *heir;
   group_.host().transfer_leadership(member);
   const Duration limit = group_.host().stretched(kTransferLimit, round_trips::kGroupCall);

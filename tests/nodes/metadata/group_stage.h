@@ -68,18 +68,20 @@ struct Stage {
 
   explicit Stage(
       uint64_t seed = 1, metadata::RaftObserver* watches = nullptr,
-      Tune tune = [](RaftServerOptions&) {})
-      : world(seed), observer(watches), tuned(tune) {
+      Tune tune = [](RaftServerOptions&) {}, std::optional<uint32_t> first_build = {})
+      : world(seed), observer(watches), tuned(tune), build(first_build) {
     for (uint32_t number = 1; number <= kFirstServers; ++number) start(number);
   }
 
   sim::Host& server(uint32_t number) { return world.host(name_of(number)); }
   // A new machine, or one that is down. `founds` only at the first start of all.
-  void start(uint32_t number) {
+  void start(uint32_t number, std::optional<Address> moved_to = {}) {
     const bool known = std::ranges::any_of(
         world.hosts(), [&](const auto& host) { return host->name() == name_of(number); });
     sim::Host& host = known ? server(number) : world.add_host(name_of(number), {});
     auto options = options_of(number, !known && number <= kFirstServers);
+    options.listen = moved_to.value_or(options.listen);
+    options.newest_version = build;
     options.raft.observer = observer;
     tuned(options.raft);
     host.set_main([options](Env& env) { return serve(env, options); });
@@ -150,6 +152,7 @@ struct Stage {
   sim::World world;
   metadata::RaftObserver* observer;
   Tune tuned;
+  std::optional<uint32_t> build;  // the newest cluster version of the servers that start next
   int plays = 0;
   Env* env = nullptr;
   std::optional<Client> client;

@@ -1,5 +1,6 @@
 // Who belongs to the metadata servers' group: they join, come back, are removed, replaced and made
 // to lead, by themselves or by an operator.
+#include "core/namespace/api/cluster_version.h"
 #include "core/proto/cluster_messages.h"
 #include "sim/world/disk_model.h"
 
@@ -159,6 +160,32 @@ Task<> changes_by_an_operator(Stage& stage) {
 
 TEST_CASE("an operator adds, removes and replaces servers, and who was removed stays out") {
   Stage().play(changes_by_an_operator);
+}
+
+Task<> returns_after_an_upgrade(Stage& stage) {
+  stage.start(4);
+  co_await stage.settled({1, 2, 3, 4});
+  CHECK((co_await stage.admin->change({.add = {}, .remove = "meta-4"})).has_value());
+  stage.build.reset();
+  for (const uint32_t number : {1U, 2U, 3U}) {
+    co_await stage.settled({1, 2, 3});
+    stage.server(number).crash();
+    stage.start(number);
+  }
+  while (!co_await stage.admin->upgrade(false)) co_await stage.env->sleep(1s);
+
+  const Address moved{name_of(4), 7002};
+  stage.server(4).crash();
+  stage.start(4, moved);
+  co_await stage.env->sleep(2s);
+  const auto added = co_await stage.admin->change({.add = moved, .remove = ""});
+  REQUIRE_MESSAGE(added.has_value(), added.error().message);
+  co_await stage.settled({1, 2, 3, 4});
+}
+
+TEST_CASE("a server that was removed before an upgrade is added again with its new build") {
+  const uint32_t older = metadata::newest_cluster_version() - 1;
+  Stage(1, nullptr, [](RaftServerOptions&) {}, older).play(returns_after_an_upgrade);
 }
 
 // Cuts a newcomer in its own former place off from the leader that has just written that it joins.
