@@ -288,6 +288,7 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
 Task<> GroupReplica::hand_over(NodeId successor) {
   const raft::Core& core = group.host().core();
   if (core.term() == handover_term_ && shared_.env.now() < next_handover_) co_return;
+  if (group.leases().outwaits_earlier_term()) co_return;
   const std::vector<raft::Member> voters = core.configuration().voters;
   const auto voter = std::ranges::find(voters, successor, &raft::Member::node);
   if (voter == voters.end() || !core.is_heard(*voter)) co_return;

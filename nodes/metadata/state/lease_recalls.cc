@@ -91,6 +91,13 @@ Task<> LeaseRecalls::recall(std::vector<metadata::RecalledLease> leases, Instant
     if (!co_await changed_.wait_until(deadline)) co_return;
 }
 
+bool LeaseRecalls::outwaits_earlier_term() {
+  follow_term();
+  return env_.now() < elected_ + lease_silence(group_) + kLeaseEndRetry &&
+         std::ranges::any_of(
+             holders_, [](const auto& known) { return known.second.owes_confirmation(); });
+}
+
 // A holder that has not confirmed loses all its leases, since no later leader could tell it which
 // lease has ended.
 metadata::EndDirectoryLeases LeaseRecalls::due_ends(Instant& next_due) {

@@ -29,6 +29,10 @@ class LeaseRecalls {
   // or at the deadline.
   Task<> recall(std::vector<metadata::RecalledLease> leases, Instant deadline);
 
+  // Whether a writer still waits for the leases of an earlier term to run out. Another leader would
+  // begin that wait anew, so a hand-over that can wait should.
+  bool outwaits_earlier_term();
+
   // The remaining methods require that this server leads, and has passed a read barrier since the
   // query arrived.
 
