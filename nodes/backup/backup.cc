@@ -156,6 +156,10 @@ class BackupRun {
     CO_TRY_VOID(co_await repository_.put_document("pending/" + name, bytes));
     const auto confirmed = co_await lock_.confirm();
     if (confirmed) CO_TRY_VOID(co_await repository_.put_manifest("backups/" + name, bytes));
+    // If the lock was broken meanwhile, this run's catalog may have replaced a newer catalog.
+    if (confirmed && !co_await lock_.confirm() && co_await repository_.manifests("pending") &&
+        co_await repository_.manifests())
+      (void)co_await repository_.put_catalog();
     (void)co_await repository_.store().remove("pending/" + name);
     co_return confirmed;
   }

@@ -183,6 +183,8 @@ Task<Result<void>> Repository::put_document(std::string name, std::string plain)
 Task<Result<void>> Repository::put_catalog() {
   Encoder names;
   for (const std::string& name : catalog_) names.text(name);
+  for (const std::string& name : announced_)
+    if (std::ranges::count(catalog_, name) == 0) names.text(name);
   return put_document(kCatalogObject, std::move(names).take());
 }
 
@@ -274,7 +276,8 @@ Task<Result<Manifests>> Repository::manifests(std::string folder) {
     std::ranges::sort(*group, {}, &Manifest::object);
     for (const Manifest& manifest : *group) names.push_back(manifest.object);
   }
-  if (has_catalog) catalog_ = std::move(names);
+  for (std::string& name : names) name.replace(0, name.find('/'), "backups");
+  (has_catalog ? catalog_ : announced_) = std::move(names);
   co_return out;
 }
 

@@ -83,7 +83,8 @@ class Repository {
   // Under the lock, after manifests() and load_index(): enters a new backup in the catalog, stores
   // its manifest, and tops up the reserve.
   Task<Result<void>> put_manifest(std::string name, std::string plain);
-  // Under the lock: stores the names of the backups that manifests() has found last.
+  // Under the lock: stores the names of the backups that manifests() has found last. Pending
+  // backups count, since a backup whose lock was broken may still store its manifest.
   Task<Result<void>> put_catalog();
 
   // Whether to index the packs that a prune has marked for deletion. A new backup must ignore them.
@@ -127,7 +128,8 @@ class Repository {
   std::list<std::shared_ptr<Window>> windows_;  // most recently used first
   uint64_t bytes_read_ = 0;
   std::vector<std::string> catalog_;
-  bool lacks_cache_ = false;  // a listed object of index/ is missing
+  std::vector<std::string> announced_;  // the names that pending manifests are to get
+  bool lacks_cache_ = false;            // a listed object of index/ is missing
   bool may_use_reserve_ = false;
   bool has_put_ = false;
 };
