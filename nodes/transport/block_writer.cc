@@ -183,6 +183,7 @@ Task<Result<void>> BlockWriter::wait_for_room() {
     if (std::ranges::none_of(senders_, full)) co_return Result<void>();
     co_await changed_.wait_for(look_interval());
     measure_paces();
+    renew_move();
     if (move_) co_await move_late(laggards(since, kLateWithoutRoom));
     if (env_.now() >= stand_in_due())
       for (const auto& sender : senders_) {
@@ -246,13 +247,23 @@ Task<> BlockWriter::move_late(std::vector<ShardSender*> late) {
     // Only the shard of a doubtful server may go to a spare that spreads the block less well.
     if (too_few && is_slow(*sender)) sender->doubt();
   }
-  const MoveShards move = std::exchange(move_, nullptr);
+  MoveShards move = std::exchange(move_, nullptr);
   const std::vector<uint32_t> moved = co_await move(std::move(indexes), too_few);
+  if (moved.empty() && too_few && format_.stand_in_servers == 0) {
+    refused_move_ = std::move(move);
+    refused_at_ = env_.now();
+  }
   for (ShardSender* sender : late) {
     if (std::ranges::count(moved, sender->index()) == 0) continue;
     sender->withdraw();
     ++moved_;
   }
+}
+
+// A block that needs a late server has no other way out, and a spare may have come back meanwhile.
+void BlockWriter::renew_move() {
+  if (refused_move_ && env_.now() >= refused_at_ + lag_ / 2)
+    move_ = std::exchange(refused_move_, nullptr);
 }
 
 // Too few senders are left. If none is, the cause lies with this client, and spares do not help.
@@ -272,6 +283,7 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
     if (!check_enough()) CO_TRY_VOID(co_await move_failed());
     if (count(ShardSender::State::kSending) == 0) break;
     measure_paces();
+    renew_move();
     Instant until = move_ ? late_at() : waited_for_until();
     if (env_.now() >= until) until = all_excused_until(move_ ? waits::kAnswer : lag_);
     if (env_.now() < until) {

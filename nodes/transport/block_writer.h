@@ -60,10 +60,10 @@ class BlockWriter {
   // Until stop(): the block was settled, or is given up.
   static Task<> run(std::shared_ptr<BlockWriter> self);
 
-  // `move` is called at most once, with the indexes of shards that hold the others up or have
-  // failed, and with whether the block needs them. It gives the indexes that no longer belong to
-  // their servers. Those shards are not written or committed here, and count as the owner's task:
-  // settle() may then give fewer than required().
+  // `move` is called with the indexes of shards that hold the others up or have failed, and with
+  // whether the block needs them. It gives the indexes that no longer belong to their servers.
+  // Those shards are not written or committed here, and count as the owner's task: settle() may
+  // then give fewer than required(). It is called again only if it has moved nothing.
   using MoveShards = std::function<Task<std::vector<uint32_t>>(std::vector<uint32_t>, bool)>;
   void on_late(MoveShards move) { move_ = std::move(move); }
 
@@ -122,6 +122,7 @@ class BlockWriter {
   void give_up_laggards(Instant since);
   std::vector<ShardSender*> laggards(Instant since, Duration patience) const;
   Task<> move_late(std::vector<ShardSender*> late);
+  void renew_move();
   Task<Result<void>> move_failed();
   Instant durable_at(size_t shards) const;
   Instant late_at() const;
@@ -147,7 +148,9 @@ class BlockWriter {
   Instant measured_at_ = begun_;
   Instant ended_at_;
   bool ended_ = false;
-  MoveShards move_;  // empty once it was called
+  MoveShards move_;          // empty once it was called
+  MoveShards refused_move_;  // found no spare for a needed shard
+  Instant refused_at_;
   size_t moved_ = 0;
 };
 
