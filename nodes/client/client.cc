@@ -121,7 +121,8 @@ struct Client::Parts {
               {.servers = options.metadata,
                .refused_limit = options.refused_limit,
                .stale = options.stale,
-               .members = std::make_shared<KnownMembers>(options.metadata, options.saved)}),
+               .members = std::make_shared<KnownMembers>(options.metadata, options.saved),
+               .idle_max = options.idle_max}),
         reads({env, rpc, calls}, health, options),
         keys(env) {}
 

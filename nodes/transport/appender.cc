@@ -13,6 +13,7 @@
 #include "core/rpc/waits.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/links/slow_pack.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
@@ -420,6 +421,9 @@ Task<Result<Appended>> Appender::store(Buffer record) {
     co_return fail(Code::kTooLarge, "the record has {} bytes; at most {} are allowed",
                    record.size(), limits::kAppendRecordBytesMax);
   while (under_way_.size() >= limits::kRecordsInFlightMax) co_await changed_.wait();
+  // The log of a block that was sealed long ago is gone, and could not tell of a record in doubt.
+  const Duration idle = parts_.env.now() - std::exchange(last_record_, parts_.env.now());
+  if (idle >= parts_.calls.idle_max() && under_way_.empty() && !options_.anew) place_.reset();
   Attempt attempt{.record = std::move(record),
                   .request = ++last_request_,
                   .deadline = parts_.env.now() + limit()};

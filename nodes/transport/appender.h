@@ -130,6 +130,7 @@ class Appender {
   PrimaryWatch watch_;
   const uint64_t writer_;
   uint64_t last_request_ = 0;
+  Instant last_record_ = parts_.env.now();
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
   Place place_;                          // the open block; null until it is looked up

@@ -63,6 +63,8 @@ struct MetadataCallOptions {
   std::shared_ptr<KnownMembers> members{};
   // To share with the other callers of a client. Null: its own.
   std::shared_ptr<KnownWorld> world{};
+  // A session or an append block that was unused for longer may have ended.
+  Duration idle_max = waits::kSessionSilence / 2;
 };
 
 struct MetadataAnswer {
@@ -93,6 +95,7 @@ class MetadataCalls {
   // any of the servers says so. Errors of plurality_cluster_id.
   Task<Result<void>> choose_cluster(Duration limit);
 
+  Duration idle_max() const { return options_.idle_max; }
   void set_attempt_limit(Duration limit) { options_.attempt_limit = limit; }
 
   // The server that answered as leader last, or was found to succeed it; none at first.

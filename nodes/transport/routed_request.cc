@@ -58,6 +58,8 @@ Duration RoutedRequest::left() const {
   return begun_ ? std::max(deadline() - calls_.env().now(), kStepLimitMin) : limit_;
 }
 
+bool RoutedRequest::has_time() const { return left() > kStepLimitMin; }
+
 Task<Result<MetadataAnswer>> RoutedRequest::ask(rpc::Method method, std::string message) {
   const Duration limit = left();
   begun_ = true;

@@ -33,6 +33,7 @@ class RoutedRequest {
   Task<bool> wait(Event& event);
   // The limit for the next step.
   Duration left() const;
+  bool has_time() const;
   // Whether the last route is from before a recovery or an import. The next route is not.
   bool is_from_other_history() const { return history_ != calls_.world()->history(); }
   GroupId group() const { return group_; }

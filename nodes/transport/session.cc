@@ -140,6 +140,7 @@ Task<Result<void>> Session::open(Duration limit) {
   shared_->registered = std::make_shared<Registered>();
   shared_->registered->client = opened->client;
   shared_->registered->inline_bytes = opened->inline_bytes;
+  shared_->registered->opened = env_.now();
   co_return Result<void>();
 }
 
@@ -176,6 +177,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
   if (snapshot_ != 0)
     co_return fail(Code::kDenied, "a snapshot is read-only; restore its files to change them");
   RoutedRequest way(calls_, limit_);
+  bool has_settled = false;
   for (int expiries = 0;;) {
     if (way.is_from_other_history()) expiries = 0;  // the tries were counted for other groups
     CO_TRY(registered, co_await this->registered(way));
@@ -198,6 +200,10 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
                      "status",
                      calls_.leader_in_words(way.group()), to_ms(limit_));
     }
+    if (env_.now() - std::max(lane.used, registered->opened) >= calls_.idle_max()) {
+      CO_TRY_VOID(co_await try_idle(registered, lane, route, way));
+      continue;
+    }
     Request request(*this, registered, lane);
     if (watcher_) watcher_(request.numbers(route));
     const Incarnation incarnation = history_ ? world.incarnation(way.group()) : Incarnation();
@@ -208,6 +214,15 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
       if (watcher_) watcher_(std::nullopt);
       continue;
     }
+    // A refusal that does not come from the log leaves earlier attempts in doubt. The log can tell.
+    if (!answer && may_be_applied(answer.error()) && way.has_time() &&
+        !way.is_from_other_history() && !std::exchange(has_settled, true)) {
+      const auto stored = co_await settle(request.numbers(route), way.left());
+      if (stored && !*stored && !way.is_from_other_history()) {
+        if (watcher_) watcher_(std::nullopt);
+        continue;
+      }
+    }
     if (!answer) co_return fail(std::move(answer).error());
     auto decoded = proto::decode_response(answer->body.text());
     if (decoded && way.follow_redirect(*decoded)) {
@@ -215,6 +230,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
       continue;
     }
     note(answer->index);
+    lane.used = env_.now();
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
     metadata::Response& response = *decoded;
     if (response) co_return At<metadata::Reply>{answer->index, std::move(*response)};
@@ -228,9 +244,21 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
   }
 }
 
+// A change that meets an expired session after a lost attempt stays unknown. So a session that may
+// have expired is first tried with a request that changes nothing.
+Task<Result<void>> Session::try_idle(std::shared_ptr<Registered> registered, Lane& lane,
+                                     std::optional<metadata::Route> route, RoutedRequest& way) {
+  const Request request(for_nobody(*this), registered, lane);
+  const auto stored = co_await settle(request.numbers(route), way.left());
+  if (!stored && !may_be_applied(stored.error())) co_return fail(stored.error());
+  lane.used = env_.now();
+  if (!stored && !route && shared_->registered == registered) shared_->registered.reset();
+  co_return Result<void>();
+}
+
 // Sends the request's numbers again, with an operation that needs no right and no space, and that
 // never succeeds. So this works at every cluster version.
-Task<Result<metadata::Response>> Session::settle(SentRequest sent) {
+Task<Result<metadata::Response>> Session::settle(SentRequest sent, Duration limit) {
   metadata::Command command{.client = sent.client,
                             .request = sent.request,
                             .acknowledged_below = sent.acknowledged_below,
@@ -240,7 +268,7 @@ Task<Result<metadata::Response>> Session::settle(SentRequest sent) {
   if (sent.is_routed) command.route = metadata::Route{sent.group, sent.seen};
   const auto answer =
       co_await calls_.ask(rpc::Method::kMetadataExecute,
-                          Buffer::take(proto::encode_command(command)), limit_, sent.group);
+                          Buffer::take(proto::encode_command(command)), limit, sent.group);
   if (!answer) {
     // An import may have replaced the cluster by one that lacks the group.
     const bool is_final = answer.error().is(Code::kDenied) ||

@@ -6,7 +6,7 @@
 // within their limit. Answers are confirmed for each group, so a lost group holds up no other.
 //
 // An expired session is replaced: by the next change, and at once when the request surely never
-// arrived before.
+// arrived before. A session that has long been idle is tried before it carries a change.
 //
 // Several callers may share one session: each has a view of it, which notes its own answers.
 
@@ -72,7 +72,7 @@ class Session {
   // Fetches the stored answer to a request of a process that has died. A request that has not been
   // executed gets a refusal or a referral now, so a late copy has no effect. Errors: kUnavailable,
   // ask again; kUnknown, the cluster has forgotten the answer or the session.
-  Task<Result<metadata::Response>> settle(SentRequest sent);
+  Task<Result<metadata::Response>> settle(SentRequest sent) { return settle(sent, limit_); }
   // Makes a group refuse that request and all earlier requests of its session, and forget the
   // earlier answers. Fails only with kUnavailable.
   Task<Result<void>> fence(SentRequest last);
@@ -107,12 +107,14 @@ class Session {
   struct Lane {
     explicit Lane(Env& env) : room(env) {}
     RequestWindow window;
-    Event room;  // a request has ended
+    Event room;                     // a request has ended
+    Instant used = Instant::min();  // when the log last answered
   };
   // One registration at the metadata leader. Requests keep the one that they began with.
   struct Registered {
     ClientId client;
     uint32_t inline_bytes = 0;
+    Instant opened;
     RequestId last_request;
     std::map<GroupId, Lane> lanes;
 
@@ -130,6 +132,9 @@ class Session {
 
   Task<Result<std::shared_ptr<Registered>>> registered(RoutedRequest& way);
   Task<Result<void>> open(Duration limit);
+  Task<Result<void>> try_idle(std::shared_ptr<Registered> registered, Lane& lane,
+                              std::optional<metadata::Route> route, RoutedRequest& way);
+  Task<Result<metadata::Response>> settle(SentRequest sent, Duration limit);
   void note(LogIndex answered_at);
 
   Env& env_;

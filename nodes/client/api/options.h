@@ -56,6 +56,8 @@ struct ClientOptions {
   // If not 0, the client reads this tree snapshot, as with Client::at_snapshot().
   uint64_t snapshot = 0;
   SavedMembers saved = {};  // servers known from earlier runs, in case `metadata` is outdated
+  // A session or an append block that was unused for longer may have ended, and is checked first.
+  Duration idle_max = waits::kSessionSilence / 2;
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with

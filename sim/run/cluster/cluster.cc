@@ -300,6 +300,8 @@ nodes::ClientOptions Cluster::client_options() const {
   options.metadata = metadata_addresses();
   options.cluster = kCluster;
   options.operation_limit = shape_.operation_limit;
+  options.idle_max =
+      std::min(shape_.session_silence, shape_.append_idle + shape_.deletion_grace) / 2;
   options.pack = shape_.pack;
   options.copy_step_blocks = shape_.copy_step_blocks;
   return options;

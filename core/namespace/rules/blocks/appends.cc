@@ -438,6 +438,14 @@ void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, File
   release_extents(tables, entry, file.file, {last}, ReferredBlocks({}), Waste::kRemoved);
 }
 
+// The next block takes the ordinal of an empty block. So its primary knows that a record which was
+// first tried there is new, although the log of the last block with bytes may be gone.
+void leave_empty(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
+  if (!row.pack && row.appends > 1 && has_cluster_version(tables, kNeededDataVersion))
+    --row.appends;
+  leave_file(tables, entry, file, std::move(row));
+}
+
 // --- Conversion ---
 
 ConversionBegun begun(const Tables& tables, BlockId id, const BlockRow& block) {
@@ -618,7 +626,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& opera
   if (found.block.state == BlockState::kSealed) return Done{};
   AppendRow& append = *found.block.append;
   if (!append.begun) {
-    leave_file(tables, entry, operation.file, std::move(found.row));
+    leave_empty(tables, entry, operation.file, std::move(found.row));
     return Done{};
   }
   if (found.block.state == BlockState::kAppending) {
@@ -642,7 +650,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   count_change(tables, operation.file, row);
   if (!changes_protected_date(tables, row, entry.wall, kAppendWriter)) row.modified = entry.wall;
   if (operation.length == 0) {
-    leave_file(tables, entry, operation.file, std::move(row));
+    leave_empty(tables, entry, operation.file, std::move(row));
     return Done{};
   }
   found.block.state = BlockState::kSealed;
