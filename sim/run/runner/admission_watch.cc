@@ -78,6 +78,7 @@ RunResult AdmissionWatch::probe_in_branch(bool traced) {
   const bool wipes = waiting_.contains(OperatorStep::kMove);
   heal_();
   for (const auto& host : world_.hosts()) {
+    host->disk_image().remove_foreign_bytes();
     // The security operator hands out the tokens.
     if (cluster_.keyring().servers().contains(host->name()))
       host->disk_image().set_capacity(HostOptions().disk_bytes);

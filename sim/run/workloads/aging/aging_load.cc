@@ -156,7 +156,8 @@ class AgingLoad final : public WorkloadRun {
   void keep_full() {
     if (!stays_full_) return;
     limit_free_space(0);
-    cluster_.world().after(20ms, [this] { keep_full(); });
+    // As a look, this ends in a probe of admission, which gives the servers room.
+    cluster_.world().look_at(cluster_.now() + 20ms, [this] { keep_full(); });
   }
 
   uint64_t raw_bytes() const {
