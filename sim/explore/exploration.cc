@@ -62,8 +62,8 @@ Result<Exploration> Exploration::of(Scenario scenario, bool merges) {
     if (at < scenario.faults_until) scenario.steps = {{at, StepKind::kStat, {}, "/"}};
     scenario.step_clients = std::max(scenario.step_clients, 1U);
   }
-  const auto first = std::ranges::lower_bound(scenario.steps, scenario.explore_from, {},
-                                              &ScenarioStep::at);
+  const auto first =
+      std::ranges::lower_bound(scenario.steps, scenario.explore_from, {}, &ScenarioStep::at);
   if (first == scenario.steps.end())
     return fail(Code::kInvalid,
                 "nothing happens between explore_from ({}) and faults_until ({}); make "

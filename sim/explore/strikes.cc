@@ -41,8 +41,8 @@ bool survives_lost_disk(const Scenario& scenario, const std::string& node) {
   const auto has_used_budget = [is_metadata](const Fault& fault) {
     const bool of_chunk = fault.victim.starts_with("chunk") || fault.victim.starts_with("shard");
     const bool of_metadata = fault.victim.starts_with("meta");
-    return destroys_data(fault) && (fault.victim.contains(',') ||
-                                    (is_metadata ? !of_chunk : !of_metadata));
+    return destroys_data(fault) &&
+           (fault.victim.contains(',') || (is_metadata ? !of_chunk : !of_metadata));
   };
   return std::ranges::none_of(timed_faults(scenario), has_used_budget) &&
          std::ranges::none_of(scenario.lasting, has_used_budget);

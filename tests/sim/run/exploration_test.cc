@@ -7,6 +7,7 @@
 
 #include "sim/run/runner/run.h"
 #include "sim/run/scenario/format/scenario_json.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {

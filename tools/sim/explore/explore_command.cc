@@ -104,9 +104,8 @@ class Explorer {
     build_ = std::move(build);
     TRY_VOID(file_.open(directory_, part.name()));
     TRY_VOID(ledger_.read(directory_));
-    return file_.write(CampaignParameters{sim::format_scenario(exploration_.scenario_of({})),
-                                          request_.subject.mutant,
-                                          {}});
+    return file_.write(CampaignParameters{
+        sim::format_scenario(exploration_.scenario_of({})), request_.subject.mutant, {}});
   }
 
   Result<void> run_round(const std::vector<sim::Trial>& trials, size_t faults,

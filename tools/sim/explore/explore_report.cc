@@ -123,13 +123,12 @@ void ExploreReport::finish(std::string_view rest) {
     return fmt::format("{} of {} ({} %)", round.tried, round.planned,
                        100 * round.tried / round.planned);
   };
-  output_.line(fmt::format(
-      "{}; {} single and {} double faults tried; {}; {} of CPU time", counted(points_, "point"),
-      share(singles), share(doubles),
-      failed == 0
-          ? "none broke a promise"
-          : fmt::format("{} BROKE A PROMISE, from {}", failed, counted(causes_.size(), "cause")),
-      seconds_in_words(seconds)));
+  output_.line(fmt::format("{}; {} single and {} double faults tried; {}; {} of CPU time",
+                           counted(points_, "point"), share(singles), share(doubles),
+                           failed == 0 ? "none broke a promise"
+                                       : fmt::format("{} BROKE A PROMISE, from {}", failed,
+                                                     counted(causes_.size(), "cause")),
+                           seconds_in_words(seconds)));
   if (!complete) output_.line(rest);
   if (failed > 0) output_.set_exit_code(kFailed);
 }

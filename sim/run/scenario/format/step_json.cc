@@ -20,9 +20,9 @@ namespace {
 using nlohmann::ordered_json;
 
 // Every other member of a step names its action.
-constexpr std::string_view kStepDetails[] = {
-    "at",   "expect", "within", "client", "for",    "to",
-    "node", "name",   "size",   "text",   "base64", "point"};
+constexpr std::string_view kStepDetails[] = {"at",   "expect", "within", "client",
+                                             "for",  "to",     "node",   "name",
+                                             "size", "text",   "base64", "point"};
 
 StepKind kind_of_step(const ordered_json& from) {
   if (from.value("admin", "") == "upgrade") return StepKind::kFault;
