@@ -24,9 +24,9 @@ constexpr Duration kReleasedAfterMax = 90s;
 constexpr uint64_t kHandshakeBytesMax = 8 * limits::kKiB;
 
 // Begins a fault, or returns false if it is too early for it.
-using Strike = std::function<bool()>;
+using Slowing = std::function<bool()>;
 
-Task<> strike_after(Env& env, Duration delay, Strike fault) {
+Task<> strike_after(Env& env, Duration delay, Slowing fault) {
   co_await env.sleep(delay);
   while (!fault()) co_await env.sleep(1ms);
 }
@@ -270,12 +270,13 @@ class SlowdownWorld {
     }
   }
 
-  WireRecord run(const SlowedTransfer& transfer, const std::string& name, const Strike& fault) {
+  WireRecord run(const SlowedTransfer& transfer, const std::string& name, const Slowing& fault) {
     return fixture_.measure({.link = transfer.link},
                             [&](Env& env) { return run_client(env, transfer, name, fault); });
   }
 
-  Task<Result<void>> run_client(Env& env, SlowedTransfer transfer, std::string name, Strike fault) {
+  Task<Result<void>> run_client(Env& env, SlowedTransfer transfer, std::string name,
+                                Slowing fault) {
     Result<void> outcome;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(strike_after(env, transfer.after, fault));
