@@ -11,6 +11,7 @@ namespace dogfs::nodes {
 namespace {
 constexpr Duration kPieceLimit = waits::kOperation;
 constexpr size_t kQueuesKept = 16;  // empty, for their memory
+constexpr Duration kClaimProvedWithin = waits::kOperation;
 constexpr Duration kMeasureLinksEvery = 100ms;
 }  // namespace
 
@@ -101,14 +102,17 @@ void RaftPeers::note_claim(const raft::Member& member, Address claimed, bool vou
     env_.log().info("node {} has moved from {} to {}", member.node, known.to_string(),
                     claimed.to_string());
   }
-  claims_[member.node] = {member.store, std::move(claimed)};
+  claims_[member.node] = {member.store, std::move(claimed), env_.now()};
 }
 
 void RaftPeers::trust_directory(const raft::Configuration& configuration) {
   trusts_directory_ = true;
   std::erase_if(claims_, [&](const auto& entry) {
     const auto& [node, claim] = entry;
-    return !configuration.contains({node, claim.store}) ||
+    // The member may have moved again, and the directory then never agrees with this claim.
+    const bool is_disproved =
+        env_.now() >= claim.made + kClaimProvedWithin && !client_.is_connected(claim.address);
+    return is_disproved || !configuration.contains({node, claim.store}) ||
            std::ranges::count(configuration.members(), node, &raft::Member::node) > 1 ||
            (directory_ && directory_(node) == claim.address.to_string());
   });

@@ -39,7 +39,8 @@ class RaftPeers {
   // that is not `vouched` for is also ignored while its node is connected with another store.
   void note_claim(const raft::Member& member, Address claimed, bool vouched);
   // Call whenever the directory is up to date. From then on it outranks the given addresses. Drops
-  // the claims that it confirms, and those of members that are being replaced or have left.
+  // the claims that it confirms, those at which nobody answers, and those of members that are being
+  // replaced or have left.
   void trust_directory(const raft::Configuration& configuration);
   bool trusts_directory() const { return trusts_directory_; }
 
@@ -86,6 +87,7 @@ class RaftPeers {
   struct Claim {
     StoreId store;
     Address address;
+    Instant made;
   };
   void flush();
   void overtake(NodeId node, std::span<const raft::Message> messages);
