@@ -32,7 +32,9 @@ class TreeSteps {
     Error cause = done.error();
     const bool is_conflict =
         cause.is(Code::kPrecondition) || cause.is(Code::kExists) || cause.is(Code::kNotFound);
-    if (is_conflict && cause.is(ErrorReason::kNone)) cause.reason = ErrorReason::kChangedMeanwhile;
+    // The reason of the last step, such as kNotEmpty, would say that nothing was applied.
+    if (is_conflict && !cause.is(ErrorReason::kWeakerBlocks))
+      cause.reason = ErrorReason::kChangedMeanwhile;
     co_return fail(Code::kUnknown, cause, "only a part of {} is done: {}", metadata::shown(from),
                    cause.message);
   }
