@@ -34,6 +34,16 @@ bool still_covers(const metadata::LocatedBlock& now, const metadata::LocatedBloc
          ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
 }
 
+void renew_addresses(FilePlaces::Extent& extent, const placement::MapChanges& map) {
+  KnownExtent renewed = *extent;
+  for (metadata::LocatedShard& shard : renewed.shards) {
+    const auto server = std::ranges::find(map.nodes, shard.node, &placement::Node::id);
+    if (server != map.nodes.end() && !server->address.empty()) shard.address = server->address;
+  }
+  if (!same_locations(renewed, *extent))
+    extent = std::make_shared<const KnownExtent>(std::move(renewed));
+}
+
 Error changed_meanwhile(std::string_view how) {
   return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how),
           ErrorReason::kChangedMeanwhile};
@@ -272,6 +282,25 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
   co_return now && !same_locations(*now, *failed);
 }
 
+// The leader no longer locates a version that was replaced. Its blocks stay for a while, and the
+// cluster map says where their servers are.
+Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
+  if (!gone_) {
+    const auto moved = co_await relocate(std::move(stalled));
+    if (moved || !is_changed_meanwhile(moved.error())) co_return;
+  }
+  Session session(path_.env, session_.calls(), waits::kSearch, std::nullopt);
+  const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
+  if (!map) co_return;
+  for (auto& [offset, extent] : extents_) renew_addresses(extent, map->value);
+  for (auto& [offset, piece] : pieces_) {
+    FilePiece renewed = *piece;
+    for (Extent& extent : renewed.extents) renew_addresses(extent, map->value);
+    if (renewed.extents != piece->extents)
+      piece = std::make_shared<const FilePiece>(std::move(renewed));
+  }
+}
+
 bool FilePlaces::last_block_is_open() const {
   if (in_pieces_) return false;
   const Extent last = known(length_ - 1);
@@ -284,7 +313,7 @@ bool FilePlaces::may_have_moved(const KnownExtent& extent) const {
 
 bool FilePlaces::take_refresh_turn(Duration every) {
   const Instant now = path_.env.now();
-  if (gone_ || now - asked_ < every) return false;
+  if (now - asked_ < every) return false;
   asked_ = now;
   return true;
 }

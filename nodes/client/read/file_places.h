@@ -78,6 +78,8 @@ class FilePlaces {
   // Asks the leader again; true if the locations have changed. kUnavailable: the file was changed
   // and has lost these bytes, or no leader answers.
   Task<Result<bool>> relocate(FailedPosition failed);
+  // Like relocate(), for a read that gets no bytes. It also serves a version that was replaced.
+  Task<> find_new_addresses(FailedPosition stalled);
   // Whether the extent was located so long ago that repairs may have moved its shards since.
   bool may_have_moved(const KnownExtent& extent) const;
   // Rate-limits the refresh of partly failed locations: returns true at most once in `every`.

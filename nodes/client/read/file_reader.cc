@@ -72,6 +72,10 @@ Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::FailedPosition sp
   (void)co_await places->relocate(std::move(spot));
 }
 
+Task<> refresh_stalled(std::shared_ptr<FilePlaces> places, FilePlaces::FailedPosition spot) {
+  co_await places->find_new_addresses(std::move(spot));
+}
+
 // After an error the read that needs the places asks again.
 Task<> locate_piece(std::shared_ptr<FilePlaces> places, ec::ByteRange plain) {
   (void)co_await places->find_piece(plain);
@@ -284,7 +288,7 @@ bool FileReader::has_new_addresses(const Part& part) {
   };
   if (std::ranges::any_of(next->extent->shards, is_new)) return true;
   if (places_->take_refresh_turn(kRefreshWhileStalled))
-    path_.in_background(refresh(places_, spot_of(*next)));
+    path_.in_background(refresh_stalled(places_, spot_of(*next)));
   return false;
 }
 
@@ -338,7 +342,8 @@ Task<Result<void>> FileReader::deliver(Part& part) {
   Buffer local;
   if (part.extent) {
     series_.reached = part.stored.offset;
-    if (part.reader->troubled() && places_->take_refresh_turn(FilePlaces::kRefreshEvery))
+    if (part.reader->troubled() && !places_->gone() &&
+        places_->take_refresh_turn(FilePlaces::kRefreshEvery))
       path_.in_background(refresh(places_, spot_of(part)));
     if (part.extent->digest) CO_TRY_VOID(co_await check_digest(part));
   } else if (part.piece->is_hole) {
