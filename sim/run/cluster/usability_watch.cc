@@ -36,6 +36,7 @@ bool was_damaged(Host& host) {
 
 UsabilityWatch::UsabilityWatch(Cluster& cluster, const RaftWatch& raft, CensusTaker& census)
     : cluster_(cluster), raft_(raft), census_(census) {
+  record_.set_patience(0, cluster.shape().operation_limit);  // a step outside any process
   now_.is_forming = true;
   cluster.world().look_at(cluster.now() + kLookAtWorldEvery, [this] { look_regularly(); });
 }

@@ -44,7 +44,9 @@ Task<> overtake_a_backup(Env& env, size_t& found) {
   OmittingStore store;
   Repository held_up(env, store, {});
   const std::string name = "0000000001-" + held_up.new_name();
-  const std::string manifest = encode_manifest({.number = 1, .path = "/"});
+  Manifest saved{.number = 1, .path = "/"};
+  saved.root.image.is_directory = true;
+  const std::string manifest = encode_manifest(saved);
   CHECK(co_await held_up.put_document("pending/" + name, manifest));
 
   Repository pruning(env, store, {});

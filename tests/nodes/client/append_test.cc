@@ -261,7 +261,8 @@ TEST_CASE("an append that ran out of time says what it last waited for") {
     const auto second = co_await (*appender)->append(Buffer::copy("second"));
     trouble = second ? "none" : second.error().message;
   }));
-  CHECK_NE(trouble.find("did not answer append_record"), std::string::npos);
+  INFO(trouble);
+  CHECK_NE(trouble.find("is not sealed: too few of the chunk servers"), std::string::npos);
   CHECK_EQ(trouble.find(" 0 ms"), std::string::npos);
   CHECK_MESSAGE(trouble.starts_with("the record may be stored"), trouble);
 }

@@ -55,6 +55,10 @@ ScenarioStep random_game_step(Random& random, Duration at) {
     step.target = step.kind == StepKind::kMkdir ? "/d" : any({"/a", "/a", "/b", "/d/a"});
     step.client = any({"client-1", "client-2"});
   }
+  if (step.kind == StepKind::kAppend) {
+    step.target = "/appended/log";
+    step.size = random.between(24, 4'000);
+  }
   if (step.kind == StepKind::kPut) step.size = random.below(40'000);
   if (step.kind == StepKind::kRename || step.kind == StepKind::kCopy) step.to = any({"/b", "/d/a"});
   if (step.kind == StepKind::kSnapshot) step.target = "/";
