@@ -111,7 +111,12 @@ TEST_CASE("a disk that fails in use takes down its shards, and its server goes o
   fs::rename(server / "data-2" / "shards", server / "shards-of-a-dead-disk");
   write_file(server / "data-2" / "shards", "not a directory");
   for (int i = 0; i < 8; ++i) put();
-  REQUIRE(eventually([&] { return lists_both() && disks.at("data-2").failed; }));
+  // Only a use shows the failure, and the puts so far may all have chosen the other disk.
+  REQUIRE(eventually([&] {
+    if (lists_both() && disks.at("data-2").failed) return true;
+    put();
+    return false;
+  }));
   CHECK_FALSE(disks.at("data").failed);
   CHECK_GT(disks.at("data").shards, 0u);
   CHECK_EQ(disks.at("data-2").capacity, 0u);
