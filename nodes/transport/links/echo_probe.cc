@@ -53,7 +53,7 @@ struct EchoProbe {
   Instant until;
   const Instant begun = env.now();
   Event changed{env};
-  std::vector<Echoes> servers{};
+  std::vector<Echoes> servers;
   size_t answered = 0;
   uint64_t link_bytes = 0;
 };
@@ -63,7 +63,7 @@ struct EchoProbe {
 Task<std::vector<Echoes>> probe_with_echoes(Env* env, rpc::Client* rpc,
                                             std::vector<metadata::PlacedShard> servers,
                                             Duration limit) {
-  EchoProbe probe{*env, *rpc, env->now() + limit};
+  EchoProbe probe{.env = *env, .client = *rpc, .until = env->now() + limit};
   for (const metadata::PlacedShard& server : servers)
     if (const auto address = Address::parse(server.address))
       probe.servers.push_back({.server = *address, .node = server.node});

@@ -73,8 +73,8 @@ struct ServerPaths::Attempt {
   std::unique_ptr<rpc::PendingCall> relay_ping;
   bool behind_transfers = false;
   // The last look before bytes began to arrive, and the connection's count of bytes then.
-  Instant quiet_until{};
-  std::optional<uint64_t> received_before{};
+  Instant quiet_until;
+  std::optional<uint64_t> received_before;
 
   bool goes_on(const ServerPaths& ways);
   std::optional<RelayRace::RaceRoute> choose_rival(ServerPaths& ways);
@@ -170,8 +170,9 @@ bool ServerPaths::Attempt::keeps_relay(ServerPaths& ways) {
     return false;
   auto ping = ways.rpc_.start(*relay, rpc::Method::kFindLeader, relayed_ping(request.to),
                               waits::kAnswer, [] {});
-  if (ping) relay_ping = *std::move(ping);
-  return ping.has_value();
+  if (!ping) return false;
+  relay_ping = *std::move(ping);
+  return true;
 }
 
 // The rate is measured here: that of the LinkEstimate still averages in the time before a slowdown.

@@ -11,7 +11,7 @@ namespace {
 // Consecutive failures of one caller's operations with the same needs.
 struct FailureStreak {
   Instant began = kNever;
-  Instant ended{};
+  Instant ended;
   Duration waited{};  // pauses between the operations do not count
 };
 

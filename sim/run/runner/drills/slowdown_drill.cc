@@ -361,6 +361,7 @@ RunResult run_slowdown_drill(uint64_t seed, bool secure, const RunOptions& optio
   const SlowdownPlan plan = generate_slowdown_plan(seed, secure);
   uint64_t events = 0;
   std::vector<WireRecord> when_dead;
+  when_dead.reserve(plan.transfers.size());
   for (size_t step = 0; step < plan.transfers.size(); ++step)
     when_dead.push_back(measure_in_twin(seed, plan, step, events));
   SlowdownWorld world(seed, plan, options);
