@@ -34,7 +34,7 @@ bool still_covers(const metadata::LocatedBlock& now, const metadata::LocatedBloc
          ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
 }
 
-void renew_addresses(FilePlaces::Extent& extent, const placement::MapChanges& map) {
+void take_addresses_of_map(FilePlaces::Extent& extent, const placement::MapChanges& map) {
   KnownExtent renewed = *extent;
   for (metadata::LocatedShard& shard : renewed.shards) {
     const auto server = std::ranges::find(map.nodes, shard.node, &placement::Node::id);
@@ -292,10 +292,10 @@ Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
   Session session(path_.env, session_.calls(), waits::kSearch, std::nullopt);
   const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
   if (!map) co_return;
-  for (auto& [offset, extent] : extents_) renew_addresses(extent, map->value);
+  for (auto& [offset, extent] : extents_) take_addresses_of_map(extent, map->value);
   for (auto& [offset, piece] : pieces_) {
     FilePiece renewed = *piece;
-    for (Extent& extent : renewed.extents) renew_addresses(extent, map->value);
+    for (Extent& extent : renewed.extents) take_addresses_of_map(extent, map->value);
     if (renewed.extents != piece->extents)
       piece = std::make_shared<const FilePiece>(std::move(renewed));
   }

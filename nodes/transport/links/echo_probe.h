@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/env/env.h"
+#include "core/env/network.h"
 #include "core/env/task.h"
 #include "core/namespace/api/operations/blocks.h"
 

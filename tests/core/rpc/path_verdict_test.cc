@@ -35,10 +35,10 @@ struct PathCase {
   std::string_view name;
   void (*prepare)(Nodes&) = [](Nodes&) {};
   PathVerdict::State state = PathVerdict::State::kOpen;
-  std::string_view refusal{};
+  std::string_view refusal;
   bool fills_link = false;
   bool serves_echo = true;
-  StoreId store{};
+  StoreId store;
 };
 
 constexpr PathCase kPathCases[] = {
