@@ -422,8 +422,8 @@ Task<> ClusterCalls::fence_requests(uint32_t slot, nodes::SentRequest last) {
 }
 
 void ClusterCalls::settle_caches_soon(const InodePointer& inode) {
-  if ((inode->open || parts_.options.takes_over) &&
-      inode->foreign_changes != inode->invalidated_changes)
+  if ((inode->open || parts_.inodes.generation().is_inherited()) &&
+      inode->outdatings() != inode->invalidated_changes)
     parts_.spawn(settle_caches(inode));
 }
 
@@ -434,7 +434,7 @@ void ClusterCalls::settle_caches_soon(const metadata::Listing& page) {
 }
 
 Task<> ClusterCalls::settle_caches(InodePointer inode) {
-  const uint64_t seen = inode->foreign_changes;
+  const uint64_t seen = inode->outdatings();
   if (inode->invalidated_changes >= seen) co_return;
   ++parts_.counts.invalidations;
   const NodeNumber node = parts_.inodes.number_of(*inode);

@@ -95,9 +95,7 @@ Task<Result<void>> FileSystem::attach() {
   parts_.inodes.accept(*root, std::move(found.value.status), asked);
   if (!co_await take_over_writes())
     co_return fail(Code::kUnavailable, "the writes of the last worker wait for the cluster");
-  if (parts_.options.takes_over)
-    parts_.handover.other_names_until =
-        parts_.env.now() + parts_.options.cache_for + PathRetries::kTargetFollowsWithin;
+  parts_.inodes.generation().start_serving(parts_.env.now());
   co_return Result<void>();
 }
 

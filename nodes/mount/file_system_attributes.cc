@@ -53,7 +53,7 @@ Task<MountResult<>> FileSystem::renew_status(InodePointer inode) {
 // Obstacle::kChanged: the file exists, but the kernel must look its path up again.
 Task<MountResult<>> FileSystem::renew_refused_mode(Caller caller, InodePointer inode) {
   const Instant begun = parts_.env.now();
-  const bool is_current = parts_.inodes.is_leased(*inode) && begun >= inode->suspect_until;
+  const bool is_current = parts_.inodes.is_leased(*inode) && begun >= inode->suspect_until();
   if (parts_.options.keep_for > Duration() || is_current) co_return MountResult<>();
   // On a user's mount the kernel checks only what it checks for root.
   const uint32_t rights = doubtful_rights(needs_kernel_checks() ? caller.uid : 0, stat_of(*inode),
@@ -68,7 +68,7 @@ Task<MountResult<>> FileSystem::renew_refused_mode(Caller caller, InodePointer i
   // The name may have passed to a file with another mode.
   if (call.opens() && (found.status.links == 0 || !found.moved_name.empty()))
     co_return refuse(ESTALE);
-  if (call.opens() && !inode->is_directory() && begun < inode->suspect_until &&
+  if (call.opens() && !inode->is_directory() && begun < inode->suspect_until() &&
       co_await expire_former_names(parts_, calls_, inode, begun) &&
       retries_.begin_retry(caller.thread, parts_.inodes.number_of(*inode)))
     co_return refuse(metadata::Obstacle::kChanged);

@@ -111,7 +111,7 @@ Task<bool> FileSystem::may_open_unasked(InodePointer inode, OpenMode mode, bool 
   if (parts_.may_be_user()) co_return false;
   const RequestTime begun = parts_.inodes.now();
   co_await leases_.resume(inode);
-  if (!parts_.inodes.is_leased(*inode) || (begun.when < inode->suspect_until && !retry) ||
+  if (!parts_.inodes.is_leased(*inode) || (begun.when < inode->suspect_until() && !retry) ||
       (mode.writes && !parts_.leased.has_layout(*inode)))
     co_return false;
   if (mode.reads) inode->last_open = begun;
@@ -155,7 +155,7 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
   }
   // Force a fresh lookup if a name or the mode may have changed: the kernel used its cached ones.
   const bool is_suspect = !found->moved_name.empty() || found->status.links < links ||
-                          found->status.links == 0 || begun.when < inode->suspect_until;
+                          found->status.links == 0 || begun.when < inode->suspect_until();
   if (is_suspect && !retry) co_return retries_.retry_open(caller.thread, inode->file.file.value);
   if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);

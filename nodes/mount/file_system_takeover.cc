@@ -58,7 +58,8 @@ Task<MountResult<>> FileSystem::take_over_writes() {
 
 // Queries with a temporary inode, so that the id enters the table only if it is a directory.
 Task<MountResult<InodePointer>> FileSystem::recall_directory(InodeId id) {
-  const auto guess = std::make_shared<Inode>(Inode{.file = {InodeId(), id}, .own_path = "/"});
+  const auto guess = std::make_shared<Inode>(parts_.inodes.new_inode({InodeId(), id}));
+  guess->own_path = "/";
   const RequestTime asked = parts_.inodes.now();
   auto found = co_await calls_.inspect(guess);
   CO_TRY_VOID(found);
@@ -86,7 +87,7 @@ Task<MountResult<>> FileSystem::recall_file(NodeRecord record) {
       (handles.empty() || handles.back().is_encrypted))
     co_return refuse(ESTALE);
   // The kernel's name and mode of the file are from before the crash.
-  inode->suspect_until = parts_.env.now() + parts_.options.cache_for;
+  inode->changed_until = parts_.env.now() + parts_.options.cache_for;
   if (inode->lookups == 0) parts_.inodes.hold(inode);
   for (const HandleRecord& handle : handles) {
     if (!inode->open) claims_.open(inode).writer = handle.writer;

@@ -128,7 +128,6 @@ struct Handover {
   bool is_evicted = false;
   Incarnation incarnation;        // the root group's, in which the open files were last confirmed
   bool has_voided_locks = false;  // any batch may rely on a lock that has left `locks`
-  Instant other_names_until;      // until then a request may rest on any name from before a crash
   std::array<TicketRecord, kRecordsMax> tickets;  // by slot of `handles`; only with a user's key
 };
 

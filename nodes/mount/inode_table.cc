@@ -13,6 +13,11 @@ constexpr size_t kCachedXattrBytesMax = 1024;  // per inode
 
 }  // namespace
 
+Instant Inode::suspect_until() const {
+  if (generations_lived() == 0) return changed_until;
+  return std::max(changed_until, generation->older_answers_until());
+}
+
 std::string Inode::path() const { return parent ? parent->path_of(name) : own_path; }
 
 std::string Inode::path_of(std::string_view child) const {
@@ -45,17 +50,20 @@ InodePointer InodeTable::find(InodeId id) const {
   return found == known_->end() ? nullptr : found->second.lock();
 }
 
+Inode InodeTable::new_inode(metadata::FileHandle file) const {
+  Inode inode{.file = file, .generation = generation_};
+  // After a worker's crash, the kernel may have pages with lost writes, and another name or mode.
+  const bool may_be_inherited = generation_->is_inherited() && !inode.is_directory();
+  inode.first_generation = may_be_inherited ? 0 : generation_->number();
+  return inode;
+}
+
 InodePointer InodeTable::get(metadata::FileHandle file) {
   if (InodePointer inode = find(file.file)) return inode;
-  InodePointer inode(new Inode{.file = file}, [known = known_](Inode* gone) {
+  InodePointer inode(new Inode(new_inode(file)), [known = known_](Inode* gone) {
     known->erase(gone->file.file);
     delete gone;
   });
-  // After a worker's crash, the kernel may have pages with lost writes, and another name or mode.
-  if (takes_over_ && !inode->is_directory()) {
-    inode->foreign_changes = 1;
-    inode->suspect_until = started_ + cache_for_;
-  }
   (*known_)[file.file] = inode;
   return inode;
 }
@@ -91,16 +99,17 @@ void InodeTable::place(Inode& inode, const InodePointer& parent, std::string nam
 
 void InodeTable::find_at(Inode& inode, const InodePointer& parent, std::string name) {
   if (inode.status && (inode.parent != parent || inode.name != name))
-    inode.suspect_until = env_.now() + cache_for_;
+    inode.changed_until = env_.now() + cache_for_;
   place(inode, parent, std::move(name));
 }
 
 void InodeTable::note_foreign_change(Inode& inode) {
   ++inode.foreign_changes;
-  inode.suspect_until = env_.now() + cache_for_;
+  inode.changed_until = env_.now() + cache_for_;
 }
 
 void InodeTable::forget_answers() {
+  generation_->raise(env_.now());
   invalidate_all();
   drop_cached();
   for (const auto& [id, known] : *known_) {
@@ -118,8 +127,6 @@ void InodeTable::doubt_states() {
     if (!inode.status) continue;
     inode.may_be_lost = true;
     inode.has_unknown_end = false;
-    ++inode.foreign_lock_uses;
-    note_foreign_change(inode);
   }
 }
 
@@ -148,7 +155,7 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, RequestTime 
     if ((!is_same && !may_be_own) || (is_same && status.length != known->length))
       note_foreign_change(inode);
     // The kernel may still have the name that the file has lost.
-    if (status.links < known->links) inode.suspect_until = env_.now() + cache_for_;
+    if (status.links < known->links) inode.changed_until = env_.now() + cache_for_;
     if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
   }
   if (!inode.status && asked.own_changes < forgotten_change_) inode.doubted_until = env_.now();
@@ -239,7 +246,7 @@ Duration InodeTable::extended_cache_ttl(Instant asked) const {
 
 bool InodeTable::keeps(const Inode& inode, RequestTime asked) const {
   if (extended_cache_ttl(asked.when) == Duration() || inode.removed) return false;
-  if (asked.when + cache_for_ < inode.suspect_until) return false;
+  if (asked.when + cache_for_ < inode.suspect_until()) return false;
   return asked.own_changes >= inode.own_change;
 }
 

@@ -13,6 +13,7 @@
 #include "core/env/env.h"
 #include "nodes/mount/caches/directory_lease.h"
 #include "nodes/mount/errors.h"
+#include "nodes/mount/kernel/kernel_generation.h"
 #include "nodes/mount/requests.h"
 
 namespace dogfs::mount {
@@ -30,7 +31,7 @@ struct KernelView {
   WallTime modified;
   uint64_t length = 0;
   std::array<uint32_t, 3> rights = {};  // mode, owner and group
-  uint64_t foreign_changes = 0;    // Inode::foreign_changes when the kernel got these attributes
+  uint64_t outdatings = 0;              // Inode::outdatings() when the kernel got these attributes
   uint64_t sparing_replies = 0;    // replies that may still hide a new mtime, to keep pages cached
   bool has_suspect_pages = false;  // the pages may be stale; the next new mtime must drop them
   bool may_have_last_page = false;
@@ -38,6 +39,8 @@ struct KernelView {
 
 struct Inode {
   metadata::FileHandle file;
+  std::shared_ptr<const KernelGeneration> generation = nullptr;  // the mount's
+  uint64_t first_generation = 0;  // the earliest in which the kernel may have heard of the inode
   // The last known parent. A directory that another client has moved has `own_path` instead.
   std::shared_ptr<Inode> parent = nullptr;
   std::string name = {};
@@ -55,11 +58,9 @@ struct Inode {
   std::string target = {};                   // the target, if the inode is a symbolic link
   std::optional<WallTime> unsent_time = {};  // unsent mtime of a directory that spans groups
 
-  // Counts the changes by other clients: those seen, and those that the kernel's caches reflect.
-  uint64_t foreign_changes = 0;
-  uint64_t invalidated_changes = 0;
-  // Until this time the kernel may open the file with a stale name, mode or length.
-  Instant suspect_until = {};
+  uint64_t foreign_changes = 0;      // by other clients, as far as the mount has seen them
+  uint64_t invalidated_changes = 0;  // the outdatings() that the kernel's caches reflect
+  Instant changed_until = {};        // suspect_until(), as far as changes of this inode cause it
   KernelView in_kernel = {};
   std::optional<RequestTime> last_open = {};  // the last open for reading that the cluster allowed
   Instant files_renewed = {};   // when a listing last refreshed its files (caches/kept_opens.h)
@@ -73,15 +74,21 @@ struct Inode {
   std::vector<metadata::Label> xattrs = {};  // the "user.*" attributes, if `xattrs_asked` is set
   std::optional<RequestTime> xattrs_asked = {};
 
-  uint64_t lock_changes = 0;  // the file's count of lock changes after this mount's last one
-  // How often other mounts may have used its locks, and how many of those uses the caches reflect.
-  uint64_t foreign_lock_uses = 1;
-  uint64_t settled_lock_uses = 0;
+  uint64_t lock_changes = 0;       // the file's count of lock changes after this mount's last one
+  uint64_t foreign_lock_uses = 1;  // how often other mounts may have used its locks
+  uint64_t settled_lock_uses = 0;  // the lock_uses() that the caches reflect
 
   uint64_t lookups = 0;
   std::shared_ptr<OpenState> open = nullptr;  // while it is open, or has changes to commit
 
   bool is_directory() const { return !file.home; }
+  // The beliefs about the kernel. Compare with these, since a new generation ends each of them.
+  uint64_t generations_lived() const { return generation->number() - first_generation; }
+  uint64_t outdatings() const { return foreign_changes + generations_lived(); }
+  uint64_t lock_uses() const { return foreign_lock_uses + generations_lived(); }
+  // Until this time the kernel may open the file with a stale name, mode or length.
+  Instant suspect_until() const;
+
   std::string path() const;
   std::string path_of(std::string_view child) const;
   metadata::InodeName full_name() const;
@@ -94,12 +101,13 @@ class InodeTable {
       : env_(env),
         cache_for_(options.cache_for),
         keep_for_(options.keep_for),
-        takes_over_(options.takes_over),
+        generation_(std::make_shared<KernelGeneration>(options.cache_for, options.takes_over)),
         on_lease_use_(options.on_lease_use) {}
   ~InodeTable();
   InodeTable(const InodeTable&) = delete;
   InodeTable& operator=(const InodeTable&) = delete;
 
+  KernelGeneration& generation() const { return *generation_; }
   void set_root(InodePointer root) { root_ = std::move(root); }
   // Returns the inode with this node number, or ESTALE if the kernel holds no reference to it.
   MountResult<InodePointer> held(NodeNumber node) const;
@@ -108,6 +116,8 @@ class InodeTable {
   InodePointer find(InodeId id) const;
   // Finds or creates the inode. It lives while the kernel references it, or it is open or a parent.
   InodePointer get(metadata::FileHandle file);
+  // An inode that the table does not list.
+  Inode new_inode(metadata::FileHandle file) const;
   size_t size() const { return known_->size(); }
 
   void hold(const InodePointer& inode);
@@ -139,7 +149,7 @@ class InodeTable {
   void accept_xattrs(Inode& inode, std::vector<metadata::Label> xattrs, RequestTime asked) const;
 
   // --- When the world changes (world_changes.h) ---
-  // Ends every cached answer.
+  // Ends every cached answer, and begins a new generation.
   void forget_answers();
   // Lets the next status of each inode replace the known status, also if it seems older.
   void doubt_states();
@@ -171,8 +181,7 @@ class InodeTable {
   Env& env_;
   const Duration cache_for_;
   const Duration keep_for_;
-  const bool takes_over_;
-  const Instant started_ = env_.now();
+  const std::shared_ptr<KernelGeneration> generation_;
   const MountOptions::LeaseObserver on_lease_use_;
   std::function<void(Inode&)> on_lost_state_;
   // All inodes in memory, by id. Each removes its entry when it is destroyed.

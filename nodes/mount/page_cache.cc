@@ -17,7 +17,7 @@ std::array<uint32_t, 3> rights_in(const Stat& stat) { return {stat.mode, stat.ui
 bool withholds_time(Inode& inode, const Stat& stat) {
   KernelView& view = inode.in_kernel;
   if (view.sparing_replies == 0 || inode.lookups == 0 || stat.modified == view.modified ||
-      view.foreign_changes != inode.foreign_changes || view.rights != rights_in(stat))
+      view.outdatings != inode.outdatings() || view.rights != rights_in(stat))
     return false;
   --view.sparing_replies;
   return true;
@@ -30,7 +30,7 @@ Stat PageCache::after_change(Inode& inode, Stat stat) {
   view = {.modified = stat.modified,
           .length = stat.length,
           .rights = rights_in(stat),
-          .foreign_changes = inode.foreign_changes,
+          .outdatings = inode.outdatings(),
           .may_have_last_page = view.may_have_last_page};
   return stat;
 }
@@ -59,7 +59,7 @@ void PageCache::drop_cached_pages(Inode& inode) {
 }
 
 bool PageCache::hides_remote_change(const Inode& inode) {
-  return inode.open && inode.invalidated_changes != inode.foreign_changes &&
+  return inode.open && inode.invalidated_changes != inode.outdatings() &&
          (inode.status->length != inode.in_kernel.length ||
           inode.status->modified != inode.in_kernel.modified);
 }

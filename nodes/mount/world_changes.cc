@@ -45,7 +45,6 @@ void WorldChanges::forget(nodes::WorldChange change) {
   // Mappings and sendfile(2) use the kernel's pages without asking.
   for (const auto& [id, inode] : claims_.open_files()) {
     inode->open->places = nullptr;
-    ++inode->foreign_changes;
     calls_.settle_caches_soon(inode);
   }
   parts_.doubts_user = true;

@@ -16,7 +16,7 @@ constexpr uint32_t kRenewedSiblingsMax = 256;
 // replaced file would exclude nobody.
 bool keeps_last_open(const MountParts& parts, const Inode& inode) {
   return inode.last_open && parts.inodes.keeps(inode, *inode.last_open) &&
-         parts.inodes.is_fresh(inode) && parts.env.now() >= inode.suspect_until &&
+         parts.inodes.is_fresh(inode) && parts.env.now() >= inode.suspect_until() &&
          inode.lock_changes == 0 && !inode.status->appending &&
          (!inode.open || inode.open->batches.empty());
 }

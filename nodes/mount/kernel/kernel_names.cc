@@ -17,7 +17,6 @@ NodeRecord record_of_name(metadata::FileHandle file, const KernelName& name) {
 
 KernelNames::KernelNames(Handover& handover, Instant valid_until) : handover_(handover) {
   handover.nodes.for_each([&](uint32_t slot, const NodeRecord& record) {
-    inherited_until_ = valid_until;
     const NodeNumber node = record.file.file.value;
     Held& held = held_[node] = {record.file, slot, {}};
     const auto [target, is_new] =

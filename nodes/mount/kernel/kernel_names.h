@@ -29,8 +29,6 @@ class KernelNames {
   // Call it when the kernel no longer holds the node.
   void forget(NodeNumber node);
 
-  // Until then the kernel may use names and attributes that a crashed worker gave it.
-  Instant inherited_until() const { return inherited_until_; }
   // 0 if the kernel does not have the name.
   NodeNumber node_of(const KernelName& name) const;
   // The node's names that were still valid at `time`, each with its expiry.
@@ -52,7 +50,6 @@ class KernelNames {
   };
 
   Handover& handover_;
-  Instant inherited_until_ = Instant::min();
   Targets targets_;
   std::map<NodeNumber, Held> held_;
 };

@@ -237,7 +237,8 @@ Task<bool> PathRetries::is_any_gone(std::map<KernelName, Instant> names, InodePo
 // That is wrong if the source is a cached name from which another client has moved the inode.
 Task<bool> PathRetries::may_mislead_rename(Lookup lookup, InodePointer inode) {
   const NodeNumber node = parts_.inodes.number_of(*inode);
-  const bool follows_crash = lookup.asked < parts_.handover.other_names_until;
+  const bool follows_crash =
+      lookup.asked < parts_.inodes.generation().inherited_answers_until() + kTargetFollowsWithin;
   auto others = parts_.kernel_names.names_of(
       node, follows_crash ? Instant() : lookup.asked - kTargetFollowsWithin);
   others.erase(lookup.name);

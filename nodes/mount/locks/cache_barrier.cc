@@ -66,7 +66,8 @@ Task<> CacheBarrier::pass(InodePointer current) {
     return children.join();
   });
   // Names that a crashed worker gave the kernel are not in `cached_`, so they have to expire.
-  if (const Instant until = parts_.kernel_names.inherited_until() + kKernelCacheSlack;
+  if (const Instant until =
+          parts_.inodes.generation().inherited_answers_until() + kKernelCacheSlack;
       parts_.env.now() < until)
     co_await parts_.env.sleep_until(until);
 }

@@ -44,7 +44,7 @@ void FileLocks::take_answer(const Request& request, metadata::InodeChanged answe
   // may be so for a lock file, which each holder makes anew, and for a file that another mount
   // wrote.
   if (answer.copied == 1 && inode.own_change > 0 && answer.status.length > kLockFileBytesMax)
-    inode.settled_lock_uses = inode.foreign_lock_uses;
+    inode.settled_lock_uses = inode.lock_uses();
   if (answer.copied > 0)
     parts_.cluster_version = std::max(parts_.cluster_version, metadata::kRegainedLocksVersion);
   parts_.inodes.accept(inode, std::move(answer.status), asked);
@@ -151,7 +151,7 @@ Task<MountResult<>> FileLocks::try_lock(Request request) {
   CO_TRY_VOID(co_await send(request));
   const std::vector<FileLock> before = holder->believed;
   table_.record_lock_as_held(holder, lock);
-  if (const uint64_t uses = inode->foreign_lock_uses; uses > inode->settled_lock_uses) {
+  if (const uint64_t uses = inode->lock_uses(); uses > inode->settled_lock_uses) {
     co_await barrier_.pass(inode);
     inode->settled_lock_uses = std::max(inode->settled_lock_uses, uses);
   }
