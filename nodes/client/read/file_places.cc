@@ -285,6 +285,7 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
 // The leader no longer locates a version that was replaced. Its blocks stay for a while, and the
 // cluster map says where their servers are.
 Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
+  const BlockId block = stalled.extent->block;
   if (!gone_) {
     const auto moved = co_await relocate(std::move(stalled));
     if (moved || !is_changed_meanwhile(moved.error())) co_return;
@@ -292,6 +293,7 @@ Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
   Session session(path_.env, session_.calls(), waits::kSearch, std::nullopt);
   const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
   if (!map) co_return;
+  untracked_ = block;
   for (auto& [offset, extent] : extents_) take_addresses_of_map(extent, map->value);
   for (auto& [offset, piece] : pieces_) {
     FilePiece renewed = *piece;

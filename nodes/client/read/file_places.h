@@ -55,6 +55,8 @@ class FilePlaces {
   bool last_block_is_open() const;
   // The leader said that the file was removed or replaced.
   bool gone() const { return gone_; }
+  // Whether find_new_addresses() has found that the leader no longer locates this block.
+  bool has_lost_track_of(BlockId block) const { return block == untracked_; }
   const Session& session() const { return session_; }
 
   // Builds the request that pins this version of the file.
@@ -117,6 +119,7 @@ class FilePlaces {
   std::map<uint64_t, Piece> pieces_;  // by plain offset; no two overlap
   Instant asked_;
   bool gone_ = false;
+  BlockId untracked_;
   std::optional<Error> unknown_end_;
 };
 

@@ -273,7 +273,13 @@ Task<> FileReader::fetch(Part& part) {
     co_return;
   }
   part.reader = asked->reader;
-  asked->has_moved = [this, &part] { return part.has_moved = has_new_addresses(part); };
+  // The leader does not say where repair has moved the shards of a former version. Such a read ends
+  // with the error that the file has changed, and waits for no dead server.
+  asked->has_moved = [this, &part] {
+    part.has_moved = has_new_addresses(part);
+    return part.has_moved ||
+           (places_->has_lost_track_of(part.extent->block) && part.reader->misplaced());
+  };
   part.bytes = co_await path_.cache.read(*std::move(asked));
 }
 
