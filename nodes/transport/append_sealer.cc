@@ -29,8 +29,6 @@ constexpr Duration kPause = 200ms;                  // doubled each time: each t
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = waits::kQuickHedge;
 constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
-constexpr int kCopyRetries = 4;                       // for a replica whose disk fails now and then
-constexpr Duration kCopyRetryPause = 25ms;
 
 // Those of the block's servers that have left the cluster; none if the leader does not say soon.
 Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHandle file,
@@ -128,22 +126,15 @@ struct AppendSealer::Round {
     length = lengths.at(longest().index);
     return true;
   }
-  // Of an even number of replicas, a seal needs fewer than an acknowledgement. A record that only
-  // those have would stay in the file, and its retry would be acknowledged with too few copies.
-  bool lacks_copies() const {
-    const size_t count = holders().size();
-    return count >= quorum() && count < metadata::append_quorum(begun.block.shards.size()) &&
-           begun.quorum == 0 && damaged.empty() && without.empty();
-  }
-  // The longest stretch that is on as many replicas as an acknowledgement needs. If all replicas
-  // have answered, it holds every acknowledged record.
-  void cut_to_shared() {
-    if (lengths.size() < begun.block.shards.size()) return;
-    std::vector<uint64_t> held;
-    held.reserve(lengths.size());
-    for (const auto& [index, bytes] : lengths) held.push_back(bytes);
-    std::ranges::sort(held, std::greater());
-    length = std::min(length, held[metadata::append_quorum(held.size()) - 1]);
+  // For a log of two replicas whose row does not own its length, as before cluster version 20: an
+  // end that both replicas have, after every acknowledged record. Its primary has stored each entry
+  // first, and raised its commit mark last. So either replica alone can tell such an end.
+  std::optional<uint64_t> end_on_both() const {
+    if (begun.block.shards.size() != 2 || begun.quorum > 0 || !damaged.empty() || !without.empty())
+      return std::nullopt;
+    const auto second = lengths.find(1);
+    if (second == lengths.end()) return commit_mark;
+    return lengths.contains(0) ? std::min(lengths.at(0), second->second) : second->second;
   }
   // The servers that did not say that they have all of it.
   std::string lacking() const {
@@ -176,7 +167,7 @@ struct AppendSealer::Round {
   size_t answers = 0;          // errors included
   size_t catching_up = 0;      // replicas that copy from the longest log
   uint64_t length = 0;         // that was chosen
-  uint64_t acknowledged = UINT64_MAX;  // the primary's commit mark, if it has one
+  std::optional<uint64_t> commit_mark;  // of the primary
   Event changed;
 };
 
@@ -272,29 +263,19 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                    block, left, round->begun.block.shards.size(), round->quorum(),
                    round->lacking());
   }
-  round->length = round->lengths.at(round->longest().index);
-  // Writers wait for the seal, so a replica that fails slowly is not asked again.
-  const Instant retries_end = parts_.env.now() + kReplicaLimit;
-  co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
-  if (round->pass_over_longest())
+  metadata::FixAppend fix{
+      .file = file, .block = block, .epoch = round->begun.epoch, .length = 0, .holders = {0, 1}};
+  if (const auto end = round->end_on_both()) {
+    fix.length = *end;
+  } else {
+    round->length = round->lengths.at(round->longest().index);
     co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
-  const size_t all = round->begun.block.shards.size();
-  for (int retry = 0; retry < kCopyRetries && round->lacks_copies() && round->answers == all;
-       ++retry) {
-    if (parts_.env.now() >= retries_end) break;
-    co_await parts_.env.sleep(kCopyRetryPause);
-    round->answers = 0;
-    co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
-    co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
+    if (round->pass_over_longest())
+      co_await nursery(parts_.env,
+                       [&](Nursery& children) { return catch_up_all(children, round); });
+    fix.length = round->length;
+    fix.holders = round->holders();
   }
-  if (round->lacks_copies()) round->cut_to_shared();
-  // The absent replica has every acknowledged record, so it can serve a block that ends there.
-  if (round->lacks_copies()) round->length = std::min(round->length, round->acknowledged);
-  metadata::FixAppend fix{.file = file,
-                          .block = block,
-                          .epoch = round->begun.epoch,
-                          .length = round->length,
-                          .holders = round->holders()};
   if (fix.holders.size() < round->quorum()) co_return fail(round->too_few());
   CO_TRY_VOID(co_await execute_openly(parts_.calls, std::move(fix), limit));
   co_return Result<void>();
@@ -335,7 +316,7 @@ Task<> AppendSealer::ask(std::shared_ptr<Round> round, metadata::PlacedShard rep
     auto& others = lost ? round->cut : round->lengths;
     auto& lengths = answer->message.damaged() ? round->damaged : others;
     lengths[replica.index] = answer->message.length();
-    if (answer->message.has_acknowledged()) round->acknowledged = answer->message.acknowledged();
+    if (answer->message.has_acknowledged()) round->commit_mark = answer->message.acknowledged();
   } else {
     parts_.env.log().info("append block {}, sealing: replica {} at {}: {}",
                           round->begun.block.block, replica.index, server_name(replica),

@@ -10,6 +10,8 @@
 // that is damaged counts when there are too few others; one that was judged damaged, and opened
 // again since, only when no replica is left that has not spoken.
 //
+// A block whose row owns its length needs none of this: the first entry seals it.
+//
 // Users are not trusted with these steps. They ask one of the block's servers to take them.
 
 #include <map>

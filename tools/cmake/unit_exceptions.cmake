@@ -74,7 +74,7 @@ set(DOGFS_ALONE
 dogfs_private_names(core/chunk/append_file.cc                        checksum_of)
 dogfs_private_names(core/chunk/store_identity.cc                     kMagic)
 dogfs_private_names(core/ec/codec.cc                                 product)
-dogfs_private_names(core/namespace/rules/blocks/appends.cc           Found is_gone)
+dogfs_private_names(core/namespace/rules/blocks/open_logs.cc         Found is_gone)
 dogfs_private_names(core/namespace/rules/blocks/known_blocks.cc      serves)
 dogfs_private_names(core/namespace/rules/cluster/cluster.cc          check_known)
 dogfs_private_names(core/namespace/rules/invariants.cc               check_derived)

@@ -134,6 +134,8 @@ inline constexpr uint32_t kEventsVersion = 19;
 
 // From this version on, whatever deletes or weakens data later asks again who needs the data.
 inline constexpr uint32_t kNeededDataVersion = 20;
+// From this version on, the row of a log of two replicas owns its acknowledged length.
+inline constexpr uint32_t kAcknowledgedLengthVersion = 20;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

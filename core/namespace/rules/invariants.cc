@@ -263,6 +263,10 @@ Result<> check_append(BlockId id, const BlockRow& block) {
        (block.state == BlockState::kSealed && append.claimed > block.length))) {
     return broken("files have bytes of block {} up to {}", id, append.claimed);
   }
+  if (append.acknowledged.value_or(0) > (append.begun ? append.capacity : 0)) {
+    return broken("block {} in state {} cannot have {} acknowledged bytes", id,
+                  static_cast<int>(block.state), *append.acknowledged);
+  }
   const bool shared = block.shared && !block.pack;
   if (block.unsealed() && (!block.has_log() || block.length != 0 || shared)) {
     return broken("block {} takes appends at generation {}, with {} bytes", id, block.generation,

@@ -11,22 +11,44 @@
 
 namespace dogfs::metadata {
 
+// Each clause of a check has its own count.
 enum class StaleWork : uint8_t {
-  kRepair,
+  kRepairGeneration,
+  kRepairPlacement,
   kRepairTarget,
-  kOrphanOrder,
-  kDeletionOrder,
-  kMoveSource,
+  kOrphanAdopted,
+  kOrphanNeeded,
+  kDeletionDone,
+  kDeletionOrdered,
+  kMoveSourceGone,
+  kMoveSourceRecoded,
+  kMoveSourcePolicy,
   kMovedFile,
   kMovedInlineBytes,
-  kConversionEnd,
-  kHeldBlock,
+  kConversionEnded,
+  kConversionReplaced,
+  kHeldBlockFreed,
+  kHeldBlockReferred,
   kEncryption,
 };
 // In the order of StaleWork.
-inline constexpr std::string_view kStaleWorkNames[] = {
-    "repair",     "repair_target",      "orphan_order",   "deletion_order", "move_source",
-    "moved_file", "moved_inline_bytes", "conversion_end", "held_block",     "encryption"};
+inline constexpr std::string_view kStaleWorkNames[] = {"repair.generation",
+                                                       "repair.placement",
+                                                       "repair_target",
+                                                       "orphan_order.adopted",
+                                                       "orphan_order.needed",
+                                                       "deletion_order.done",
+                                                       "deletion_order.ordered",
+                                                       "move_source.gone",
+                                                       "move_source.recoded",
+                                                       "move_source.policy",
+                                                       "moved_file",
+                                                       "moved_inline_bytes",
+                                                       "conversion_end.ended",
+                                                       "conversion_end.replaced",
+                                                       "held_block.freed",
+                                                       "held_block.referred",
+                                                       "encryption"};
 static_assert(std::size(kStaleWorkNames) == static_cast<size_t>(StaleWork::kEncryption) + 1);
 
 inline constinit thread_local std::array<uint64_t, std::size(kStaleWorkNames)> stale_work_counts{};

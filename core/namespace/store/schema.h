@@ -260,6 +260,9 @@ struct AppendRow {
   uint64_t claimed = 0;           // of a pack: up to here bytes are, or were, files'
   std::optional<NextRow> next;    // only of a sealed log
   std::vector<FormerRow> former;  // by generation
+  // The length that every replica has, and beyond which no record was acknowledged. Absent if a
+  // majority of the replicas owns that length (rules/blocks/open_logs.h).
+  std::optional<uint64_t> acknowledged = {};
   bool is_log(Generation generation) const;
   // Of a generation that is no log.
   placement::Policy policy_of(Generation generation) const;

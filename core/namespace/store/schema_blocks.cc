@@ -70,6 +70,9 @@ uint32_t read_small(RowReader& in, uint32_t most = UINT32_MAX) {
 
 // --- What blocks of appends carry ---
 
+constexpr uint8_t kBegunBit = 1;
+constexpr uint8_t kAcknowledgedBit = 2;
+
 void put_append(Encoder& out, const AppendRow& append) {
   put_id(out, append.file.home);
   put_id(out, append.file.file);
@@ -80,7 +83,9 @@ void put_append(Encoder& out, const AppendRow& append) {
   put_number(out, append.target_cell_bytes);
   put_number(out, append.epoch.value);
   out.u64(append.activation);
-  out.u8(append.begun ? 1 : 0);
+  out.u8(static_cast<uint8_t>((append.begun ? kBegunBit : 0) |
+                              (append.acknowledged ? kAcknowledgedBit : 0)));
+  if (append.acknowledged) put_number(out, *append.acknowledged);
   put_number(out, append.claimed);
   out.u8(append.next ? 1 : 0);
   if (append.next) {
@@ -129,7 +134,11 @@ AppendRow read_append(RowReader& in) {
   append.target_cell_bytes = read_small(in, limits::kCellBytesMax);
   append.epoch = Epoch(in.number());
   append.activation = in.plain().u64();
-  append.begun = read_flag(in);
+  const uint8_t flags = in.plain().u8();
+  if (flags > (kBegunBit | kAcknowledgedBit)) in.refuse();
+  append.begun = (flags & kBegunBit) != 0;
+  if ((flags & kAcknowledgedBit) != 0)
+    append.acknowledged = in.number_up_to(limits::kBlockBytesMax);
   append.claimed = in.number_up_to(limits::kBlockBytesMax);
   if (read_flag(in)) {
     NextRow& next = append.next.emplace();

@@ -21,6 +21,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kActivationLimit = waits::kActivation;
+constexpr Duration kAcknowledgeLimit = waits::kActivation;
 constexpr Duration kRequestsLimit = waits::kActivation;
 constexpr Duration kNextHolderAfter = waits::kQuickHedge;
 constexpr Duration kStoreLimit = waits::kAnswer;
@@ -142,8 +143,7 @@ Task<> AppendPrimary::live(Nursery& children) {
   }
   for (const auto& replica : replicas_) children.spawn(feed(replica));
   children.spawn(watch());
-  earlier_copies_.emplace(parts_.env, parts_.metadata, place_.file, active_);
-  children.spawn(earlier_copies_->run());
+  if (owner_ != LengthOwner::kMajority) children.spawn(acknowledge());
   co_await begin();
   while (!closed_) {
     while (!closed_ && wants_entry()) make_entry();
@@ -160,6 +160,8 @@ Task<Result<void>> AppendPrimary::activate() {
   requests_ = co_await requests_before(active_.previous);
   for (const auto& shard : active_.block.shards)
     replicas_.push_back(std::make_shared<Replica>(Replica{shard, 0, parts_.env.now()}));
+  if (replicas_.size() % 2 == 0)
+    owner_ = active_.row_owns_length ? LengthOwner::kBlockRow : LengthOwner::kCommitMark;
   requests_.hand_over_to(active_.ordinal);
   if (requests_.size() > limits::kAppendRequestsMax / 2)
     requests_ = chunk::AppendRequests(active_.ordinal);
@@ -263,10 +265,7 @@ void AppendPrimary::make_entry() {
     if (!data.empty() && end - length_ + bytes > limits::kAppendRecordBytesMax) break;
     auto known = requests_.find(head.writer, head.request);
     if (!known) known = requests_.find(next.record.alias, head.request);
-    if (known && !earlier_copies_->suffice(*known)) {
-      for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kBusy);
-      next.responders.clear();
-    } else if (known) {
+    if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
     } else if (!requests_.is_new(head.writer, head.request, next.record.first_tried)) {
@@ -333,15 +332,14 @@ void AppendPrimary::push_entry(Buffer bytes, uint64_t end, std::vector<Waiter> w
 // Gives one replica the entries that it lacks, in order, as many at a time as have come together.
 Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
   while (!closed_) {
-    const bool marks = owes_mark(*replica);
-    std::vector<Buffer> entries = marks ? std::vector<Buffer>() : entries_for(*replica);
-    if (entries.empty() && !marks) {
+    std::vector<Buffer> entries = entries_for(*replica);
+    if (entries.empty()) {
       co_await changed_.wait();
       replica->last_progress = parts_.env.now();
       continue;
     }
     const size_t count = entries.size();
-    auto stored = co_await (marks ? mark_and_commit() : store(*replica, std::move(entries)));
+    auto stored = co_await store(*replica, std::move(entries));
     if (closed_) co_return;  // what was under way is nobody's any more
     replica->failing = !stored;
     if (stored) {
@@ -361,7 +359,7 @@ Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
 }
 
 std::vector<Buffer> AppendPrimary::entries_for(const Replica& replica) const {
-  const bool follows = is_pair() && replica.shard.node != parts_.node;
+  const bool follows = owner_ == LengthOwner::kCommitMark && replica.shard.node != parts_.node;
   // The first entry has no records, so both logs may begin at once.
   const uint64_t end =
       follows ? std::max<uint64_t>(replicas_.front()->stored, 1) - first_entry_ : entries_.size();
@@ -371,20 +369,6 @@ std::vector<Buffer> AppendPrimary::entries_for(const Replica& replica) const {
        bytes += entries_[i++].bytes.size())
     entries.push_back(entries_[i].bytes);
   return entries;
-}
-
-bool AppendPrimary::owes_mark(const Replica& replica) const {
-  return is_pair() && replica.shard.node == parts_.node &&
-         committed_ < std::min(replica.stored, replicas_.back()->stored);
-}
-
-Task<Result<void>> AppendPrimary::mark_and_commit() {
-  const uint64_t shared = replicas_.back()->stored;
-  const uint64_t length = entries_[shared - 1 - first_entry_].end;
-  CO_TRY(log, co_await parts_.logs.find(origin().identity.name));
-  CO_TRY_VOID(co_await log->mark_committed(length));
-  if (!closed_) commit(shared);
-  co_return Result<void>();
 }
 
 Task<Result<void>> AppendPrimary::store(Replica& replica, std::vector<Buffer> entries) {
@@ -440,13 +424,50 @@ void AppendPrimary::commit(uint64_t entries) {
   }
 }
 
-// Commits what a quorum has, unless that needs a commit mark.
-void AppendPrimary::advance() {
+uint64_t AppendPrimary::stored_by_quorum() const {
   std::vector<uint64_t> stored;
   for (const auto& replica : replicas_) stored.push_back(replica->stored);
   std::ranges::sort(stored, std::greater());
-  if (!is_pair()) commit(stored[metadata::append_quorum(stored.size()) - 1]);
-  while (first_entry_ < std::min(stored.back(), committed_)) {
+  return stored[metadata::append_quorum(stored.size()) - 1];
+}
+
+// All entries that are stored meanwhile share the next request to the owner.
+Task<> AppendPrimary::acknowledge() {
+  while (!closed_) {
+    const uint64_t entries = stored_by_quorum();
+    if (entries <= committed_) {
+      co_await changed_.wait();
+      continue;
+    }
+    const auto told = co_await tell_owner(entries_[entries - 1 - first_entry_].end);
+    if (!told) close(fmt::format("its length was not recorded: {}", told.error()));
+    if (closed_) co_return;
+    commit(entries);
+    advance();
+  }
+}
+
+Task<Result<void>> AppendPrimary::tell_owner(uint64_t length) {
+  if (owner_ == LengthOwner::kCommitMark) {
+    CO_TRY(log, co_await parts_.logs.find(origin().identity.name));
+    co_return co_await log->mark_committed(length);
+  }
+  if (length == committed_length_) co_return Result<void>();
+  CO_TRY_VOID(co_await execute_openly(parts_.metadata,
+                                      metadata::AcknowledgeAppend{.file = place_.file,
+                                                                  .block = place_.block,
+                                                                  .node = parts_.node,
+                                                                  .activation = activation_,
+                                                                  .length = length},
+                                      kAcknowledgeLimit));
+  co_return Result<void>();
+}
+
+// Forgets the entries that are acknowledged and on every replica.
+void AppendPrimary::advance() {
+  if (owner_ == LengthOwner::kMajority) commit(stored_by_quorum());
+  const uint64_t everywhere = std::ranges::min(replicas_, {}, &Replica::stored)->stored;
+  while (first_entry_ < std::min(everywhere, committed_)) {
     entry_bytes_ -= entries_.front().bytes.size();
     entries_.pop_front();
     ++first_entry_;
@@ -488,7 +509,7 @@ const AppendPrimary::Replica* AppendPrimary::note_laggards() {
   if (closed_) return nullptr;
   const Replica* first = nullptr;
   for (const auto& replica : replicas_) {
-    const bool behind = replica->stored < first_entry_ + entries_.size() || owes_mark(*replica);
+    const bool behind = replica->stored < first_entry_ + entries_.size();
     if (!behind || parts_.env.now() - replica->last_progress < kReplicaLag || keeps_pace(*replica))
       continue;
     laggards_.push_back(replica->shard.node);

@@ -9,8 +9,7 @@
 // replica that fails or lags, a refusal, no more room, or a while without records. Then the block
 // is to be sealed; what was not yet given to any replica is surely not stored.
 //
-// Either of two replicas may be sealed alone, and must not keep a record that the other lacks. So
-// such a pair stores an entry here, then there, and then raises the commit mark here.
+// A writer is answered only when the owner of the acknowledged length has the entry's end.
 //
 // Bounded: kAppendQueueBytesMax of records wait and as much is kept for replicas that lag.
 
@@ -28,7 +27,6 @@
 #include "core/env/event.h"
 #include "core/namespace/api/commands.h"
 #include "core/rpc/server.h"
-#include "nodes/chunk/appends/earlier_copies.h"
 
 namespace dogfs {
 class Nursery;
@@ -80,7 +78,7 @@ class AppendPrimary {
   void append(Record record, rpc::Responder respond);
   // A record is arriving, so the block is not idle.
   void expect_record() { last_record_ = parts_.env.now(); }
-  // What a quorum has. kPrecondition: it is closed.
+  // The acknowledged length. kPrecondition: it is closed.
   static Task<Result<uint64_t>> committed_length(std::shared_ptr<AppendPrimary> self);
 
   const Place& place() const { return place_; }
@@ -90,6 +88,13 @@ class AppendPrimary {
   struct Waiter;
   struct Entry;
   struct Replica;
+  enum class LengthOwner : uint8_t {
+    kMajority,  // of the replicas
+    kBlockRow,  // core/namespace/rules/blocks/open_logs.h
+    // Of two replicas, while the cluster version has no such rows. The other replica gets an entry
+    // after this one, and the commit mark of this one follows (nodes/README.md).
+    kCommitMark
+  };
 
   Task<> live(Nursery& children);
   Task<Result<void>> activate();
@@ -98,10 +103,9 @@ class AppendPrimary {
   Task<> resume();
   Task<chunk::AppendRequests> requests_before(std::optional<metadata::AppendLog> previous);
   Task<> feed(std::shared_ptr<Replica> replica);
-  bool is_pair() const { return replicas_.size() == 2; }
-  bool owes_mark(const Replica& replica) const;
   std::vector<Buffer> entries_for(const Replica& replica) const;
-  Task<Result<void>> mark_and_commit();
+  Task<> acknowledge();
+  Task<Result<void>> tell_owner(uint64_t length);
   Task<Result<void>> store(Replica& replica, std::vector<Buffer> entries);
   chunk::AppendOrigin origin() const;
   Task<Result<void>> store_here(std::vector<Buffer> entries, bool beginning);
@@ -112,6 +116,7 @@ class AppendPrimary {
   void push_entry(Buffer bytes, uint64_t end, std::vector<Waiter> waiters);
   void answer_known(std::vector<Waiter> waiters);
   void refuse_waiting();
+  uint64_t stored_by_quorum() const;
   void advance();
   void commit(uint64_t entries);
   bool is_full(size_t record_bytes) const;
@@ -124,19 +129,19 @@ class AppendPrimary {
   const Place place_;
   const uint64_t activation_;
   metadata::AppendActivated active_;  // once activated
+  LengthOwner owner_ = LengthOwner::kMajority;
   bool activated_ = false;
   bool draining_ = false;  // no more entries; closed when all are committed
   bool closed_ = false;
   std::vector<NodeId> laggards_;  // for which it was closed
   chunk::AppendRequests requests_;
-  std::optional<EarlierCopies> earlier_copies_;  // once activated
   std::vector<std::shared_ptr<Replica>> replicas_;
   std::deque<Waiter> waiting_;  // records that are in no entry yet
   size_t waiting_bytes_ = 0;
   std::deque<Entry> entries_;  // not yet on every replica
   size_t entry_bytes_ = 0;
   uint64_t first_entry_ = 0;  // number of entries_.front()
-  uint64_t committed_ = 0;    // entries that a quorum has
+  uint64_t committed_ = 0;    // entries that are acknowledged
   uint64_t length_ = 0;       // of the block, with what is under way
   uint64_t committed_length_ = 0;
   Instant last_record_;

@@ -16,7 +16,6 @@
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/leader_replies.h"
-#include "nodes/metadata/requests/absent_replica.h"
 #include "nodes/metadata/requests/memory_admission.h"
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/capability_issuer.h"
@@ -58,7 +57,6 @@ struct RequestService::Execution {
   int authorisations = 0;
   bool was_held = false;
   bool awaited_clock = false;
-  bool judged_absent = false;  // see absent_replica.h
   std::optional<Instant> locked_since;
   std::optional<ProposalBacklog::Entry> proposed;
   std::vector<metadata::RecalledRange> recalled;
@@ -67,7 +65,6 @@ struct RequestService::Execution {
   void decode_again() {
     command = *proto::decode_command(call.message.text());
     if (!recalled.empty()) std::get<metadata::Concatenate>(command.operation).recalled = recalled;
-    if (judged_absent) name_both_replicas(std::get<metadata::FixAppend>(command.operation));
   }
 };
 
@@ -165,11 +162,7 @@ void RequestService::execute(Pending pending) {
     if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
     return children_->spawn(take_snapshot(std::move(pending)));
   }
-  if (!pending->judged_absent && children_ != nullptr)
-    if (auto verdict = verdict_on_absent_replica(state.tables(), command.operation))
-      return children_->spawn(judge_absent_replica(std::move(pending), *std::move(verdict)));
-  if (!command.clearance && pending->recalled.empty() && !pending->judged_absent)
-    return propose(std::move(pending), {});
+  if (!command.clearance && pending->recalled.empty()) return propose(std::move(pending), {});
   command.wall = parts_.group.time();
   auto entry = entry_for_user(command, pending->call.peer);
   if (!entry) return refuse(std::move(pending), std::move(entry).error());
@@ -326,13 +319,6 @@ Task<> RequestService::recall(Pending pending, std::vector<metadata::RecalledRan
   pending->recalled = *std::move(read);
   pending->current = pending->was_held = false;
   pending->locked_since.reset();
-  execute_again(std::move(pending));
-}
-
-Task<> RequestService::judge_absent_replica(Pending pending, metadata::JudgeShards verdict) {
-  if (auto judged = co_await parts_.group.propose(std::move(verdict)); !judged)
-    co_return pending->respond(redirect_or(std::move(judged).error()));
-  pending->judged_absent = true;
   execute_again(std::move(pending));
 }
 

@@ -95,7 +95,6 @@ class RequestService {
   Task<> wait_for_leases(Pending pending, std::vector<metadata::RecalledLease> leases);
   Task<> take_snapshot(Pending pending);
   Task<> recall(Pending pending, std::vector<metadata::RecalledRange> ranges);
-  Task<> judge_absent_replica(Pending pending, metadata::JudgeShards verdict);
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
   void finish(Pending pending, Result<Committed> committed);
 

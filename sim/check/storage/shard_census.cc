@@ -276,6 +276,10 @@ void ShardCensus::check_packed(BlockId id, const BlockRow& row, uint64_t end) {
 uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
   uint32_t excused = 0;
   std::vector<std::string> contents;
+  // An acknowledgement needs the row if that owns the length, and otherwise both of two replicas.
+  const size_t of_two = row.shards.size() == 2 && row.durable_shards() == 2 ? 1 : 0;
+  const size_t unfenced_max = row.append->acknowledged ? row.shards.size() : of_two;
+  size_t unfenced = 0;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const metadata::ShardRow& shard = row.shards[i];
     excused += shard.lost;
@@ -295,7 +299,7 @@ uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
                       log ? fmt::format("{} bytes, not {}", log->bytes.size(), row.length)
                           : log.error().message);
     // Only with that does it refuse a primary that does not know of the end.
-    if (log && log->sealed < row.append->epoch)
+    if (log && log->sealed < row.append->epoch && ++unfenced > unfenced_max)
       violations_.add(Oracle::kPersistence,
                       "the log of {} on node {} is sealed at epoch {}, not {}",
                       chunk::describe(name), shard.node, log->sealed, row.append->epoch);

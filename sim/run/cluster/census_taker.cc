@@ -119,11 +119,18 @@ bool CensusTaker::is_damaged(const HeldShard& shard) {
 void CensusTaker::follow() {
   shadow_.follow();
   const auto& commands = shadow_.commands();
+  const auto row_owns_length = [this](BlockId block) {
+    const auto row = shadow_.state_of_slot(slot_of(block)).tables().block(block);
+    return row && row->append && row->append->acknowledged;
+  };
   for (; seen_ < commands.size(); ++seen_) {
     const CommittedCommand& committed = commands[seen_];
     replacements_.follow(committed, disks_, violations_);
     if (const auto* fix = std::get_if<metadata::FixAppend>(&committed.command.operation))
       ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_sealed(fix->block);
+    if (const auto* seal = std::get_if<metadata::BeginSeal>(&committed.command.operation);
+        seal != nullptr && row_owns_length(seal->block))
+      ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_sealed(seal->block);
     if (const auto* judge = std::get_if<metadata::JudgeShards>(&committed.command.operation)) {
       count_lost_logs(*judge);
       ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_verdicts(*judge);
@@ -141,7 +148,7 @@ void CensusTaker::follow() {
 // What became of a block since is not asked: the shadow is ahead by little.
 void CensusTaker::count_lost_logs(const metadata::JudgeShards& judge) {
   for (const metadata::ShardVerdict& verdict : judge.shards) {
-    const auto row = shadow_.state().tables().block(verdict.block);
+    const auto row = shadow_.state_of_slot(slot_of(verdict.block)).tables().block(verdict.block);
     logs_lost_ += row && row->append && row->append->is_log(verdict.generation);
   }
 }

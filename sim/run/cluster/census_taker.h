@@ -41,6 +41,11 @@ class CensusTaker {
     follow();
     return shadow_.state();
   }
+  // Cheaper than state(), which joins the rows of all groups after each entry.
+  const placement::ClusterMap& cluster_map() {
+    follow();
+    return shadow_.shadow(kRootGroup).state().cluster_map();
+  }
   const MergedLog& log() {
     follow();
     return shadow_;

@@ -233,15 +233,42 @@ TEST_CASE("a block that not all replicas have begun has no records, and is given
   CHECK_FALSE(first(fs.opened("/f")));
 }
 
-TEST_CASE("of two replicas either alone has what was acknowledged, of three any two") {
+AcknowledgeAppend acknowledgement_of(const AppendOpened& log, uint64_t length) {
+  return {log.file, log.block.block, log.block.shards[0].node, 77, length};
+}
+
+TEST_CASE("a log of two replicas is sealed at the length in its row, on both replicas") {
   Appends fs(2, "rep-2");
   const auto block = fs.begun("/log");
-  CHECK_EQ(block.block.shards.size(), 2u);
-  REQUIRE_EQ(outcome(fs.seal(block)), "ok");
+  AcknowledgeAppend of_other_run = acknowledgement_of(block, 30);
+  ++of_other_run.activation;
+  CHECK_EQ(outcome(fs.lead(of_other_run)), "precondition");
+  CHECK_EQ(outcome(fs.lead(acknowledgement_of(block, block.capacity + 1))), "invalid");
+  REQUIRE_EQ(outcome(fs.lead(acknowledgement_of(block, 10))), "ok");
+  REQUIRE_EQ(outcome(fs.lead(acknowledgement_of(block, 5))), "ok");
+  fs.check_sound();
+  REQUIRE(std::holds_alternative<Done>(*fs.seal(block)));
+  CHECK_EQ(outcome(fs.lead(acknowledgement_of(block, 20))), "precondition");
+  CHECK_EQ(fs.last_block("/log").length, 10);
+  CHECK_EQ(fs.last_block("/log").shards.size(), 2u);
+  fs.check_sound();
+}
+
+TEST_CASE("after a recovery the replicas of a log of two say its length, and either will do") {
+  Appends fs(2, "rep-2");
+  const auto block = fs.begun("/log");
+  REQUIRE_EQ(outcome(fs.lead(acknowledgement_of(block, 5))), "ok");
+  REQUIRE_EQ(outcome(fs.lead(RaiseIncarnation{})), "ok");
+  REQUIRE(std::holds_alternative<SealBegun>(*fs.seal(block)));
   CHECK_EQ(outcome(fs.fix(block, 10, {})), "precondition");
   REQUIRE_EQ(outcome(fs.fix(block, 10, {1})), "ok");
-  CHECK_EQ(fs.last_block("/log").shards.size(), 1u);
+  CHECK_EQ(fs.last_block("/log").length, 10);
   fs.check_sound();
+}
+
+TEST_CASE("the row of a log of three replicas takes no length") {
+  Appends fs;
+  CHECK_EQ(outcome(fs.lead(acknowledgement_of(fs.begun("/log"), 10))), "precondition");
 }
 
 TEST_CASE("a length is fixed once, at the epoch of the seal, with a quorum of the replicas") {

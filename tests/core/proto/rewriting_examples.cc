@@ -19,6 +19,8 @@ Examples<metadata::Operation> rewriting_operation_examples() {
           {"convert_blocks", metadata::ConvertBlocks{{BlockId(1), BlockId(2)}, policy, true}},
           {"cancel_conversion", metadata::CancelConversion{"/directory"}},
           {"cancel_postponed", metadata::CancelPostponed{1, InodeId(2)}},
+          {"acknowledge_append",
+           metadata::AcknowledgeAppend{kExampleMove.file, BlockId(1), NodeId(2), 3, 4}},
           {"withdraw_marks", metadata::WithdrawMarks{InodeId(1), {BlockId(2)}}},
           {"check_demands", metadata::CheckDemands{BlockId(1)}},
           {"finish_conversion", metadata::FinishConversion{InodeId(1), 2, 3, 4}}};

@@ -76,10 +76,30 @@ struct ActivateAppend {
   bool operator==(const ActivateAppend&) const = default;
 };
 
+// Raises the acknowledged length in the row of a block, if that row owns the length
+// (AppendActivated::row_owns_length). The primary sends this when every replica has `length` bytes
+// durably, and answers its writers afterwards. A lower length changes nothing. Errors as for
+// ActivateAppend; kInvalid: beyond the block's capacity.
+struct AcknowledgeAppend {
+  FileHandle file;
+  BlockId block;
+  NodeId node;  // the sender
+  uint64_t activation = 0;
+  uint64_t length = 0;
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields(2, "block", block);
+    fields(3, "node", node);
+    fields.fixed(4, "activation", activation);
+    fields(5, "length", length);
+  }
+  bool operator==(const AcknowledgeAppend&) const = default;
+};
+
 // Starts to seal an append block: raises its epoch, which stops appends. For a block that is
 // already sealing, the answer repeats its epoch. A block that was not begun has no records, and
-// becomes garbage at once. kNotFound: the file or its block is gone. Answer: SealBegun; Done if the
-// block is already sealed, or this entry made it garbage.
+// becomes garbage at once. A block whose row owns its length is sealed at once. kNotFound: the file
+// or its block is gone. Answer: SealBegun; Done if nothing is left to do.
 struct BeginSeal {
   FileHandle file;
   BlockId block;

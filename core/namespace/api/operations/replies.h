@@ -135,6 +135,7 @@ struct AppendActivated {
   uint64_t capacity = 0;
   bool first = false;                 // no earlier block has a record of this file
   std::optional<AppendLog> previous;  // the file's preceding append block, if its logs still exist
+  bool row_owns_length = false;       // no record is acknowledged before AcknowledgeAppend
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "epoch", epoch);
@@ -142,6 +143,7 @@ struct AppendActivated {
     fields(4, "capacity", capacity);
     fields(5, "previous", previous);
     fields(6, "first", first);
+    fields(7, "row_owns_length", row_owns_length);
   }
   bool operator==(const AppendActivated&) const = default;
 };

@@ -4,8 +4,9 @@
 #include <set>
 
 #include "core/namespace/api/cluster_version.h"
-#include "core/namespace/rules/blocks/appends.h"
+#include "core/namespace/rules/blocks/conversions.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/open_logs.h"
 #include "core/namespace/rules/rewriting/recoding.h"
 #include "core/namespace/store/recoded_generation.h"
 

@@ -8,9 +8,10 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
-#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/open_logs.h"
 #include "core/namespace/rules/blocks/pack_space.h"
 #include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/blocks/reachable_servers.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/events/key_events.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -19,9 +20,6 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
-#include "core/namespace/rules/posix/removed_files.h"
-#include "core/namespace/rules/rewriting/recoding.h"
-#include "core/namespace/rules/rewriting/weakening.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -34,44 +32,13 @@
 namespace dogfs::metadata {
 namespace {
 
-using placement::NodeKind;
 using placement::NodeState;
-
-// --- Placement ---
-
-Result<> check_avoided(const std::vector<NodeId>& avoid) {
-  if (avoid.size() <= limits::kShardsMax) return {};
-  return fail(Code::kTooLarge,
-              "the request names {} chunk servers to avoid; at most {} are allowed", avoid.size(),
-              limits::kShardsMax);
-}
-
-// At most `count` live servers, those that the sender reaches first: a primary is among the first.
-std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choice,
-                                    const std::vector<NodeId>& avoid) {
-  if (avoid.empty()) return placement_strategy(tables).choose(tables.map(), choice);
-  placement::ClusterMap map = tables.map();
-  for (const NodeId node : avoid) {
-    const auto* known = map.find(node);
-    if (known == nullptr || known->state != NodeState::kLive) continue;
-    CHECK(map.set_state(node, NodeState::kSuspect).has_value());
-  }
-  auto chosen = placement_strategy(tables).choose(map, choice);
-  if (chosen.size() == choice.count) return chosen;
-  choice.count -= static_cast<uint32_t>(chosen.size());
-  choice.exclude.insert(choice.exclude.end(), chosen.begin(), chosen.end());
-  for (const NodeId node : placement_strategy(tables).choose(tables.map(), choice))
-    chosen.push_back(node);
-  return chosen;
-}
 
 placement::Policy replicas(size_t count) {
   const auto policy = placement::Policy::parse(fmt::format("rep-{}", count));
   CHECK(policy.has_value());
   return *policy;
 }
-
-// --- Opening ---
 
 // The file that is appended to, and where its name is.
 struct Target {
@@ -301,242 +268,8 @@ BlockRow new_block(const Tables& tables, const FileRow& row, const std::vector<N
                            .epoch = Epoch(1),
                            .next = {},
                            .former = {}};
+  if (needs_length_in_row(tables, servers.size())) block.append->acknowledged = 0;
   return block;
-}
-
-// --- A block that was opened ---
-
-struct Found {
-  FileRow row;
-  BlockRow block;
-};
-
-// The block, if it was made for appends to that file and is in use. A sealed one may be another
-// file's by now, and has none here.
-Result<Found> find_block(const Tables& tables, FileHandle file, BlockId id) {
-  auto block = tables.block(id);
-  if (!block || block->is_garbage()) {
-    return fail(Code::kNotFound, "block {} was removed with its file, or had no bytes", id);
-  }
-  if (block->state == BlockState::kSealed) return Found{.row = {}, .block = *std::move(block)};
-  if (!block->unsealed() || block->append->file != file) {
-    return fail(Code::kNotFound,
-                "block {} does not belong to the end of file {}; open the file again", id,
-                file.file);
-  }
-  auto row = tables.file(file);
-  if (!row || !row->readable()) {
-    return fail(Code::kNotFound, "file {} was removed or replaced", file.file);
-  }
-  CHECK(row->unsealed() && row->extents.back().block == id, "block {} is not the last of its file",
-        id);
-  return Found{.row = *std::move(row), .block = *std::move(block)};
-}
-
-Result<> check_activation(const BlockRow& block, const ActivateAppend& operation) {
-  if (operation.activation == 0) {
-    return fail(Code::kInvalid, "the request lacks its activation number");
-  }
-  if (block.state != BlockState::kAppending) {
-    return fail(Code::kPrecondition, "block {} is closed for appends; open the file again",
-                operation.block);
-  }
-  if (block.append->epoch != operation.epoch) {
-    return fail(Code::kPrecondition, "block {} was reopened meanwhile: it is at epoch {}, not {}",
-                operation.block, block.append->epoch, operation.epoch);
-  }
-  if (block.shards[0].node != operation.node) {
-    return fail(Code::kPrecondition, "appends to block {} go through node {}, not through {}",
-                operation.block, block.shards[0].node, operation.node);
-  }
-  const uint64_t known = block.append->activation;
-  if (known == 0 || known == operation.activation) return {};
-  return fail(
-      Code::kPrecondition,
-      "node {} has restarted since it took appends to block {}; the block has to be sealed first",
-      operation.node, operation.block);
-}
-
-// A sealed log of two replicas, of which one was away or is damaged.
-bool has_lone_copy(const Tables& tables, const BlockRow& log) {
-  return fixes_protection(tables) && log.shards.size() == 2 && log.durable_shards() == 1;
-}
-
-// Those of the block before that a primary must know; nothing when it or its logs are gone.
-std::optional<AppendLog> previous_log(const Tables& tables, const AppendRow& append) {
-  if (!append.previous) return std::nullopt;
-  const auto before = tables.block(append.previous);
-  if (!before) return std::nullopt;
-  auto log = append_log(append.previous, *before);
-  // The primary counts the holders as copies. The durable replica comes first.
-  if (log && before->has_log() && has_lone_copy(tables, *before)) log->holders.resize(1);
-  return log;
-}
-
-bool is_gone(const Tables& tables, const ShardRow& replica) {
-  const auto* node = tables.map().find(replica.node);
-  return node == nullptr || node->state == NodeState::kGone;
-}
-
-// A quorum is asked because one of it has every acknowledged record. Of a pack, the row itself says
-// how far files' bytes go: when too many servers are gone, those that are left will do. Otherwise
-// 0.
-uint32_t smaller_seal_quorum(const Tables& tables, const BlockRow& block) {
-  if (!block.pack || tables.settings().settings.cluster_version < kPlacementsVersion) return 0;
-  uint32_t left = 0;
-  for (const ShardRow& replica : block.shards) left += !is_gone(tables, replica);
-  return left < append_seal_quorum(block.shards.size()) ? left : 0;
-}
-
-Result<> check_holders(const Tables& tables, const BlockRow& block, const FixAppend& operation) {
-  for (size_t i = 0; i < operation.holders.size(); ++i) {
-    const uint32_t index = operation.holders[i];
-    const bool ascending = i == 0 || operation.holders[i - 1] < index;
-    if (ascending && index < block.shards.size() && block.shards[index].node) continue;
-    return fail(Code::kInvalid,
-                "block {} does not have a replica {}, or the request names it twice",
-                operation.block, index);
-  }
-  const size_t smaller = smaller_seal_quorum(tables, block);
-  const size_t quorum = smaller > 0 ? smaller : append_seal_quorum(block.shards.size());
-  if (operation.holders.size() >= quorum) return {};
-  return fail(Code::kPrecondition, "only {} replicas of block {} have all its bytes; {} are needed",
-              operation.holders.size(), operation.block, quorum);
-}
-
-Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend& operation) {
-  if (block.state != BlockState::kSealing || block.append->epoch != operation.epoch) {
-    return fail(Code::kPrecondition,
-                "block {} is not being sealed at epoch {}; ask for its state again",
-                operation.block, operation.epoch);
-  }
-  if (operation.length > block.append->capacity) {
-    return fail(Code::kInvalid, "block {} cannot have {} bytes: it holds at most {}",
-                operation.block, operation.length, block.append->capacity);
-  }
-  if (operation.length < block.append->claimed) {
-    return fail(Code::kPrecondition, "block {} cannot end after {} bytes: files use it up to {}",
-                operation.block, operation.length, block.append->claimed);
-  }
-  return check_holders(tables, block, operation);
-}
-
-// Stores the row of a file whose open block has ended. A removed file counts for no directory, but
-// may count for quotas while it is open.
-void store_sealed(Tables& tables, FileHandle file, FileRow row) {
-  if (row.state == FileState::kPublished)
-    return tables.resize(tables.directory_of_unsealed(file), file, row);
-  if (!row.posix.charged_quotas.empty()) charge_removed_file(tables, {}, row);
-  tables.put(file, row);
-}
-
-// Ends a block that is no more of its file: one that got no bytes, or one of a pack.
-void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  const Extent last = row.extents.back();
-  row.extents.pop_back();
-  store_sealed(tables, file, std::move(row));
-  release_extents(tables, entry, file.file, {last}, ReferredBlocks({}), Waste::kRemoved);
-}
-
-// The next block takes the ordinal of an empty block. So its primary knows that a record which was
-// first tried there is new, although the log of the last block with bytes may be gone.
-void leave_empty(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  if (!row.pack && row.appends > 1 && has_cluster_version(tables, kNeededDataVersion))
-    --row.appends;
-  leave_file(tables, entry, file, std::move(row));
-}
-
-// --- Conversion ---
-
-ConversionBegun begun(const Tables& tables, BlockId id, const BlockRow& block) {
-  const AppendRow& append = *block.append;
-  ConversionBegun out{.log = append_log(id, block).value_or(AppendLog()),
-                      .policy = append.policy_of(append.next->generation),
-                      .cell_bytes = cell_bytes_of(tables, append.target_cell_bytes),
-                      .next = {.block = id,
-                               .generation = append.next->generation,
-                               .file_offset = 0,
-                               .length = block.length,
-                               .shards = {}}};
-  for (uint32_t i = 0; i < append.next->nodes.size(); ++i) {
-    const NodeId node = append.next->nodes[i];
-    if (node) out.next.shards.push_back({.index = i, .node = node, .address = {}});
-  }
-  return out;
-}
-
-Result<BlockRow> convertible(const Tables& tables, const BeginConversion& operation) {
-  auto block = tables.block(operation.block);
-  if (!block || block->is_garbage()) {
-    return fail(Code::kNotFound, "block {} was removed", operation.block);
-  }
-  if (operation.attempt == 0) return fail(Code::kInvalid, "the request lacks its attempt number");
-  const bool due =
-      block->state == BlockState::kSealed && (block->has_log() || block->is_to_be_recoded());
-  if (due && block->generation == operation.generation) return *std::move(block);
-  return fail(Code::kPrecondition,
-              "block {} is at generation {}; only a sealed append log can be converted, and this "
-              "was to be one of generation {}",
-              operation.block, block->generation, operation.generation);
-}
-
-Result<std::vector<NodeId>> place_next(const Tables& tables, const BlockRow& block,
-                                       Generation generation, const BeginConversion& operation) {
-  const placement::Policy& target = block.append->target;
-  const uint64_t seed = operation.block.value + (generation.value << kCounterBits);
-  auto nodes = reachable_first(tables,
-                               {.count = target.width(),
-                                .exclude = {},
-                                .seed = seed,
-                                .shard_bytes = block.length / target.data_shards()},
-                               operation.avoid);
-  if (nodes.size() < target.min_shards()) {
-    return fail(Code::kUnavailable,
-                "too few chunk servers for {}: {} needed and {} live; start more and try again",
-                target.text(), target.min_shards(), nodes.size());
-  }
-  nodes.resize(target.width());
-  return nodes;
-}
-
-std::vector<uint32_t> lost_replicas(const BlockRow& block) {
-  std::vector<uint32_t> lost;
-  for (uint32_t i = 0; i < block.shards.size(); ++i)
-    if (block.shards[i].lost) lost.push_back(i);
-  return lost;
-}
-
-// Those that have all of the block are durable. One that was judged damaged stays lost beside a
-// sound one: it has the bytes, but not all of them can be read.
-void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& holders) {
-  const auto is_sound = [&](uint32_t index) { return !shards[index].lost; };
-  const bool any_sound = std::ranges::any_of(holders, is_sound);
-  for (uint32_t i = 0; i < shards.size(); ++i) {
-    const bool holds = std::ranges::find(holders, i) != holders.end();
-    shards[i].lost = shards[i].lost && holds && any_sound;
-    shards[i].durable = holds && !shards[i].lost;
-  }
-}
-
-// The shards of the next generation as they will stand in the row.
-Result<std::vector<ShardRow>> committed(const AppendRow& append, const CommitConversion& operation,
-                                        uint32_t needed) {
-  std::vector<ShardRow> shards;
-  for (const NodeId node : append.next->nodes) shards.push_back({.node = node});
-  uint32_t durable = 0;
-  for (const DurableShard& shard : operation.shards) {
-    if (shard.index >= shards.size() || !shards[shard.index].node || shards[shard.index].durable) {
-      return fail(Code::kInvalid,
-                  "block {} does not have a server for shard {}, or the request names it twice",
-                  operation.block, shard.index);
-    }
-    shards[shard.index].durable = true;
-    shards[shard.index].checksum = shard.checksum;
-    ++durable;
-  }
-  if (durable >= needed) return shards;
-  return fail(Code::kPrecondition, "only {1} shards of block {0} are stored safely; {2} needs {3}",
-              operation.block, durable, append.policy_of(operation.generation).text(), needed);
 }
 
 }  // namespace
@@ -602,146 +335,6 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
     tables.resize(target.place.parent(), target.file, row);
   }
   return opened(row, target.file, id, block);
-}
-
-Response apply(Tables& tables, const EntryContext&, const ActivateAppend& operation) {
-  TRY(found, find_block(tables, operation.file, operation.block));
-  TRY_VOID(check_activation(found.block, operation));
-  AppendRow& append = *found.block.append;
-  if (append.activation == 0 || append.begun < operation.begun) {
-    append.activation = operation.activation;
-    append.begun = append.begun || operation.begun;
-    tables.put(operation.block, found.block);
-  }
-  return AppendActivated{.block = placed(operation.block, found.block, found.row.length()),
-                         .epoch = append.epoch,
-                         .ordinal = append.ordinal,
-                         .capacity = append.capacity,
-                         .first = !append.previous,
-                         .previous = previous_log(tables, append)};
-}
-
-Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& operation) {
-  TRY(found, find_block(tables, operation.file, operation.block));
-  if (found.block.state == BlockState::kSealed) return Done{};
-  AppendRow& append = *found.block.append;
-  if (!append.begun) {
-    leave_empty(tables, entry, operation.file, std::move(found.row));
-    return Done{};
-  }
-  if (found.block.state == BlockState::kAppending) {
-    found.block.state = BlockState::kSealing;
-    append.epoch = append.epoch.next();
-    tables.put(operation.block, found.block);
-  }
-  return SealBegun{.epoch = append.epoch,
-                   .block = placed(operation.block, found.block, found.row.length()),
-                   .ordinal = append.ordinal,
-                   .capacity = append.capacity,
-                   .lost = lost_replicas(found.block),
-                   .quorum = smaller_seal_quorum(tables, found.block)};
-}
-
-Response apply(Tables& tables, const EntryContext& entry, const FixAppend& operation) {
-  TRY(found, find_block(tables, operation.file, operation.block));
-  if (found.block.state == BlockState::kSealed) return Done{};
-  TRY_VOID(check_fix(tables, found.block, operation));
-  FileRow& row = found.row;
-  count_change(tables, operation.file, row);
-  if (!changes_protected_date(tables, row, entry.wall, kAppendWriter)) row.modified = entry.wall;
-  if (operation.length == 0) {
-    leave_empty(tables, entry, operation.file, std::move(row));
-    return Done{};
-  }
-  found.block.state = BlockState::kSealed;
-  found.block.length = operation.length;
-  mark_holders(found.block.shards, operation.holders);
-  // Readers turn to lost replicas last. These may come back, and be needed if the few are damaged.
-  if (smaller_seal_quorum(tables, found.block) > 0 || has_lone_copy(tables, found.block)) {
-    for (ShardRow& replica : found.block.shards) replica.lost = !replica.durable;
-  }
-  tables.put(operation.block, found.block);
-  row.last_append = operation.block;
-  if (row.pack) {
-    leave_file(tables, entry, operation.file, std::move(row));
-    return Done{};
-  }
-  row.extents.back().length = operation.length;
-  store_sealed(tables, operation.file, std::move(row));
-  return Done{};
-}
-
-Response apply(Tables& tables, const EntryContext&, const BeginConversion& operation) {
-  TRY_VOID(check_avoided(operation.avoid));
-  TRY(block, convertible(tables, operation));
-  AppendRow& append = generations_of(block);
-  if (append.next && append.next->attempt == operation.attempt) {
-    return begun(tables, operation.block, block);
-  }
-  if (append.former.size() >= limits::kFormerGenerationsMax) {
-    return fail(Code::kUnavailable,
-                "{} abandoned copies of block {} still have to be deleted; try again later",
-                append.former.size(), operation.block);
-  }
-  if (!block.has_log()) {
-    TRY_VOID(begin_recoding(tables, operation, block));
-    tables.put(operation.block, block);
-    return begun(tables, operation.block, block);
-  }
-  const Generation generation =
-      append.next ? append.next->generation.next() : block.generation.next();
-  TRY(nodes, place_next(tables, block, generation, operation));
-  give_up_next(tables, append);
-  append.next =
-      NextRow{.generation = generation, .attempt = operation.attempt, .nodes = std::move(nodes)};
-  tables.put(operation.block, block);
-  return begun(tables, operation.block, block);
-}
-
-Response apply(Tables& tables, const EntryContext&, const CommitConversion& operation) {
-  return commit_conversion(tables, operation, std::nullopt);
-}
-
-Response commit_conversion(Tables& tables, const CommitConversion& operation,
-                           std::optional<uint32_t> needed) {
-  auto block = tables.block(operation.block);
-  if (!block || block->is_garbage()) {
-    return fail(Code::kNotFound, "block {} was removed", operation.block);
-  }
-  const bool sealed = block->state == BlockState::kSealed;
-  if (sealed && !block->has_log() && block->generation == operation.generation) return Done{};
-  if (!block->append || !block->append->next ||
-      block->append->next->generation != operation.generation) {
-    return fail(Code::kPrecondition,
-                "block {}, at generation {}, is not being converted to generation {}",
-                operation.block, block->generation, operation.generation);
-  }
-  AppendRow& append = *block->append;
-  const placement::Policy policy = append.policy_of(operation.generation);
-  TRY(shards, committed(append, operation, needed.value_or(policy.min_shards())));
-  if (!block->has_log() && !needed)
-    TRY_VOID(check_present(tables, shards, shards_to_replace(tables, *block, policy)));
-  if (!needed && !block->has_log() && block->converts_to == policy &&
-      policy.is_weaker_than(block->unmarked_policy()) && weakenings_ask_again(tables) &&
-      !confirm_weakening(tables, operation.block, *block))
-    return StepTaken{.entries = block->unchecked_from ? 0U : 1U, .more = true};
-  block->stands_in_for.reset();
-  if (block->converts_to == policy) {
-    block->converts_to.reset();
-    block->unchecked_from.reset();
-  }
-  append.former.insert(append.former.begin(), FormerRow{.generation = block->generation,
-                                                        .ordered = false,
-                                                        .shards = std::move(block->shards),
-                                                        .clock = garbage_clock(tables)});
-  append.next.reset();
-  block->policy = policy;
-  block->cell_bytes = append.target_cell_bytes;
-  block->generation = operation.generation;
-  block->placement_version = block->placement_version.next();
-  block->shards = std::move(shards);
-  tables.put(operation.block, *block);
-  return Done{};
 }
 
 }  // namespace dogfs::metadata

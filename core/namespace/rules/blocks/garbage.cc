@@ -7,8 +7,8 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
+#include "core/namespace/rules/blocks/open_logs.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
@@ -407,7 +407,8 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
     auto block = tables.block(id);
     // Looked at again here: since the leader proposed it the block may have gone, and what a file
     // refers to is never deleted.
-    if (is_stale(StaleWork::kDeletionOrder, !block || block->state != BlockState::kGarbage))
+    if (is_stale(StaleWork::kDeletionDone, !block) ||
+        is_stale(StaleWork::kDeletionOrdered, block->state != BlockState::kGarbage))
       continue;
     if (has_referrers(tables, id)) continue;
     block->state = BlockState::kOrdered;

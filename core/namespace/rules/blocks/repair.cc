@@ -16,10 +16,11 @@ Result<BlockRow> repairable_block_row(const Tables& tables, const CommitRepair& 
   if (!row || row->is_garbage()) {
     return fail(Code::kNotFound, "block {} was removed", operation.block);
   }
-  const bool same = row->state == BlockState::kSealed && !row->has_log() &&
-                    row->generation == operation.generation &&
-                    row->placement_version == operation.placement;
-  if (!is_stale(StaleWork::kRepair, !same)) return *std::move(row);
+  const bool is_recoded = row->state != BlockState::kSealed || row->has_log() ||
+                          row->generation != operation.generation;
+  if (!is_stale(StaleWork::kRepairGeneration, is_recoded) &&
+      !is_stale(StaleWork::kRepairPlacement, row->placement_version != operation.placement))
+    return *std::move(row);
   return fail(Code::kPrecondition,
               "block {} has changed since its repair began: it is at generation {}, placement {}",
               operation.block, row->generation, row->placement_version);
@@ -132,7 +133,9 @@ Response apply(Tables& tables, const EntryContext&, const OrderStrays& operation
   StraysOrdered out;
   for (StrayShard shard : operation.shards) {
     const auto until = orphan_until(tables, operation.node, shard);
-    if (is_stale(StaleWork::kOrphanOrder, !until || is_needed_copy(tables, shard))) continue;
+    if (is_stale(StaleWork::kOrphanAdopted, !until) ||
+        is_stale(StaleWork::kOrphanNeeded, is_needed_copy(tables, shard)))
+      continue;
     shard.until = *until;
     out.shards.push_back(shard);
   }

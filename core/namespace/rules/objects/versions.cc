@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/namespace/api/path.h"
-#include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/open_logs.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"

@@ -174,8 +174,8 @@ Response apply(Tables& tables, const EntryContext&, const FinishConversion& oper
     return fail(Code::kInvalid, "there are no slots from {} to {}", operation.first_slot,
                 operation.last_slot);
   auto row = tables.directory(operation.directory);
-  if (is_stale(StaleWork::kConversionEnd,
-               !row || !row->conversion || row->conversion->serial != operation.serial))
+  if (is_stale(StaleWork::kConversionEnded, !row || !row->conversion) ||
+      is_stale(StaleWork::kConversionReplaced, row->conversion->serial != operation.serial))
     return Done{};
   add_converted(row->conversion->done, {static_cast<uint16_t>(operation.first_slot),
                                         static_cast<uint16_t>(operation.last_slot)});

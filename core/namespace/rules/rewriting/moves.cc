@@ -99,9 +99,9 @@ Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const M
   uint32_t needed = target.policy.width();
   if (range.from) {
     const auto source = tables.block(range.from);
-    if (is_stale(StaleWork::kMoveSource, !source || source->state != BlockState::kSealed ||
-                                             source->append ||
-                                             target.policy != source->destined_policy()))
+    if (is_stale(StaleWork::kMoveSourceGone, !source || source->state != BlockState::kSealed) ||
+        is_stale(StaleWork::kMoveSourceRecoded, source->append.has_value()) ||
+        is_stale(StaleWork::kMoveSourcePolicy, target.policy != source->destined_policy()))
       return false;
     needed = shards_to_replace(tables, *source, target.policy);
   }

@@ -28,8 +28,9 @@ Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& 
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
-    if (is_stale(StaleWork::kHeldBlock,
-                 block->held_since == 0 || block->held_since != since || has_referrers(tables, id)))
+    if (is_stale(StaleWork::kHeldBlockFreed,
+                 block->held_since == 0 || block->held_since != since) ||
+        is_stale(StaleWork::kHeldBlockReferred, has_referrers(tables, id)))
       continue;
     block->held_since = 0;
     make_garbage(tables, entry, id, *std::move(block), Waste::kRemoved);

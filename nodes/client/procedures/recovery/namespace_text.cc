@@ -225,6 +225,7 @@ json append_to_json(const AppendRow& append) {
            {"activation", append.activation},
            {"begun", append.begun}};
   if (append.claimed > 0) out["claimed"] = append.claimed;
+  if (append.acknowledged) out["acknowledged"] = *append.acknowledged;
   if (append.next) {
     json nodes = json::array();
     for (const NodeId node : append.next->nodes) nodes.push_back(node.value);
@@ -448,7 +449,8 @@ AppendRow append_of(const json& value) {
                 .begun = value.at("begun").get<bool>(),
                 .claimed = optional_at<uint64_t>(value, "claimed").value_or(0),
                 .next = {},
-                .former = {}};
+                .former = {},
+                .acknowledged = optional_at<uint64_t>(value, "acknowledged")};
   if (value.contains("next")) out.next = next_of(value.at("next"), out.target);
   for (const json& former : value.value("former", json::array()))
     out.former.push_back({.generation = generation_of(former.at("generation")),

@@ -33,13 +33,15 @@ uint64_t holder_of(const Principal& principal) {
 }
 
 // Whether a chunk server may send this operation. It may name only paths of packs, as the
-// compaction of earlier releases does, and may activate only its own appends.
+// compaction of earlier releases does, and may speak only for its own append logs.
 bool is_upkeep(const metadata::Tables& tables, const Principal& principal,
                const metadata::Operation& operation) {
   if (const auto* make = std::get_if<metadata::MakeDirectory>(&operation))
     return make->path == metadata::kPacksDirectory;
   if (const auto* open = std::get_if<metadata::OpenAppend>(&operation))
     return in_packs(tables, open->path);
+  if (const auto* acknowledge = std::get_if<metadata::AcknowledgeAppend>(&operation))
+    return acknowledge->node == principal.node;
   const auto* activate = std::get_if<metadata::ActivateAppend>(&operation);
   return activate == nullptr || activate->node == principal.node;
 }
