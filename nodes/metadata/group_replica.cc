@@ -114,16 +114,18 @@ Task<> GroupReplica::drive(Nursery& children) {
 Task<> GroupReplica::sync_with_root_group() {
   for (;; co_await shared_.env.sleep(kFollowRootEvery)) {
     co_await group.leadership();
+    const auto current = co_await group.catch_up();
+    if (!current) continue;
     const metadata::StateMachine& root = shared_.root.state();
-    if (const metadata::Tables& own = group.state().tables(); own.settings().importing) {
+    if (const metadata::Tables& own = current->tables(); own.settings().importing) {
       if (auto step = metadata::next_import_step(own, root.tables()))
-        (void)co_await group.propose(*std::move(step));
+        (void)co_await current->propose(*std::move(step));
       continue;
     }
-    const MapVersion known = group.state().cluster_map().version();
+    const MapVersion known = current->state().cluster_map().version();
     const Incarnation incarnation = root.settings().incarnation;
     if (root.cluster_map().version() <= known &&
-        incarnation <= group.state().settings().incarnation)
+        incarnation <= current->state().settings().incarnation)
       continue;
     std::vector<const placement::Node*> changed;
     for (const auto& [id, node] : root.cluster_map().nodes())

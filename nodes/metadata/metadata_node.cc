@@ -262,12 +262,11 @@ Task<> MetadataNode::announce() {
   MetadataGroup& group = parts_->group;
   for (;;) {
     co_await group.leadership();
-    // A leader's state is whole only when an entry of its own term has committed.
-    auto whole = co_await group.host().read_barrier();
+    const auto current = co_await group.read_barrier();
     // First the cluster, then who belongs to it.
-    for (int pass = 0; whole && pass < 2; ++pass)
+    for (int pass = 0; current && pass < 2; ++pass)
       for (auto& operation : missing())
-        if (auto done = co_await group.propose(std::move(operation)); !done)
+        if (auto done = co_await current->propose(std::move(operation)); !done)
           env_.log().info("announce: {}", done.error());
     const Term term = group.term();
     while (group.leads(term) && missing().empty()) co_await group.host().role_changed().wait();

@@ -257,7 +257,8 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   }
   const bool registered = known != nullptr && known->store == request.store;
   // Both refusals below cost a report of all shards, so they must not rest on an old map.
-  if ((!registered || known->state == placement::NodeState::kGone) && !parts_.group.is_current())
+  const auto current = parts_.group.current();
+  if ((!registered || known->state == placement::NodeState::kGone) && !current)
     co_return fail(Code::kUnavailable, "the leader is new and does not know all servers yet");
   if (!registered)
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
@@ -267,8 +268,8 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
       parts_.group.state().settings().cluster_version >= metadata::kReturnVersion)
     co_return fail(Code::kPrecondition, "node {} counts as gone, and has to register again", node);
   note(*known, request);
-  if (const auto news = space_news(*known, proto::disk_totals(request)))
-    co_await parts_.group.propose(*news);  // refused or not: the next heartbeat says it again
+  if (const auto news = space_news(*known, proto::disk_totals(request)); news && current)
+    co_await current->propose(*news);  // refused or not: the next heartbeat says it again
   proto::HeartbeatReply reply;
   if (parts_.directions.in_force()) {
     parts_.chunk_work.note(request);

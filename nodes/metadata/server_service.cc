@@ -189,12 +189,13 @@ Result<void> ServerService::check_remove(const StopEffect& effect, bool lost) co
 }
 
 Task<Result<void>> ServerService::set_state(std::set<NodeId> servers, NodeState state) {
+  CO_TRY(current, co_await group_.catch_up());
   for (const NodeId id : servers) {
-    const Node* node = group_.state().cluster_map().find(id);
+    const Node* node = current.state().cluster_map().find(id);
     if (node == nullptr || node->state == state) continue;
     // Only a drain is cancelled here. Liveness decides whether any other server is live.
     if (state == NodeState::kLive && node->state != NodeState::kDraining) continue;
-    CO_TRY_VOID(co_await group_.propose(metadata::SetNodeState{id, state, {}}));
+    CO_TRY_VOID(co_await current.propose(metadata::SetNodeState{id, state, {}}));
   }
   co_return Result<void>();
 }

@@ -15,17 +15,18 @@ constexpr size_t kCandidatesMax = 100'000;  // the most adoptable shards remembe
 }  // namespace
 
 bool Adoption::is_needed() const {
-  const auto& settings = group_.state().settings();
+  const auto& settings = current().state().settings();
   return settings.incarnation > Incarnation(1) &&
          settings.cluster_version >= metadata::kPlacementsVersion &&
-         !group_.state().tables().settings().importing;
+         !current().tables().settings().importing;
 }
 
 Task<> Adoption::begin_term() {
   // Only a cluster that was imported or recovered has shards to adopt.
   while (in_term() && !is_needed()) co_await env_.sleep(4 * pause());
   if (!in_term()) co_return;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes()) reports_.request_report(id);
+  for (const auto& [id, node] : current().state().cluster_map().nodes())
+    reports_.request_report(id);
 }
 
 Task<> Adoption::turn(Term) {
@@ -38,14 +39,14 @@ Task<> Adoption::turn(Term) {
 }
 
 void Adoption::reported(const proto::ShardReportRequest& page) {
-  if (!is_needed()) return;
+  if (!in_term() || !is_needed()) return;
   const NodeId node = page.node;
   auto& waiting = candidates_[node];
   if (!page.after) {  // a new report replaces the previous report
     waiting.clear();
     conversions_.forget(node);
   }
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   for (const auto& shard : page.shards) {
     const metadata::FoundShard found{.block = shard.block,
                                      .index = shard.shard,
@@ -68,7 +69,7 @@ void Adoption::reported(const proto::ShardReportRequest& page) {
 // Checks a bounded number of candidates in rotation, so that each round is short.
 Task<> Adoption::adopt_from(NodeId node) {
   auto& waiting = candidates_[node];
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto budget = group_.budget();
   metadata::AdoptShards due;
   for (size_t left = std::min(waiting.size(), limits::kVerdictsPerEntry); left > 0 && budget.left();
@@ -84,7 +85,7 @@ Task<> Adoption::adopt_from(NodeId node) {
     reports_.request_report(node);
   if (due.shards.empty()) co_return;
   const size_t count = due.shards.size();
-  if (co_await group_.propose(std::move(due)))
+  if (co_await current().propose(std::move(due)))
     env_.log().info("{} moved shards were adopted on node {}", count, node);
   else
     reports_.request_report(node);
@@ -92,11 +93,12 @@ Task<> Adoption::adopt_from(NodeId node) {
 
 // A proposal that fails is made again at the next turn.
 Task<> Adoption::adopt_conversions() {
-  if (group_.state().settings().cluster_version < metadata::kAdoptedConversionsVersion) co_return;
+  if (current().state().settings().cluster_version < metadata::kAdoptedConversionsVersion)
+    co_return;
   auto budget = group_.budget();
-  for (auto& found : conversions_.due(group_.state().tables(), env_.now(), budget)) {
+  for (auto& found : conversions_.due(current().tables(), env_.now(), budget)) {
     const BlockId block = found.shards.front().block;
-    if (!co_await group_.propose(std::move(found))) co_return;
+    if (!co_await current().propose(std::move(found))) co_return;
     env_.log().info("block {} was converted since its row was written: its shards are adopted",
                     block);
   }

@@ -68,9 +68,9 @@ void AppendTasks::rows_replaced() {
 }
 
 Task<> AppendTasks::turn(Term) {
-  if (group_.state().tables().settings().importing) co_return;
+  if (current().tables().settings().importing) co_return;
   const std::vector<metadata::BeginSeal> seals = find_newly_encrypted();
-  const MapVersion map = group_.state().cluster_map().version();
+  const MapVersion map = current().state().cluster_map().version();
   if (!swept_ && std::exchange(map_seen_, map) != map) {
     swept_ = BlockId();
     // A conversion that failed for lack of servers may succeed now, and a writer may wait for it.
@@ -89,7 +89,7 @@ Task<> AppendTasks::turn(Term) {
   if (!budget.left()) continue_soon();
   for (const metadata::BeginSeal& seal : seals) {
     names_changed_ = true;  // the next pass tries again
-    (void)co_await group_.propose(seal);
+    (void)co_await current().propose(seal);
   }
 }
 
@@ -99,7 +99,7 @@ std::vector<metadata::BeginSeal> AppendTasks::find_newly_encrypted() {
   std::vector<metadata::BeginSeal> seals;
   if (!files_swept_ && std::exchange(names_changed_, false)) files_swept_.emplace();
   if (!files_swept_) return seals;
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto& unsealed = tables.local().usage().unsealed();
   auto at = unsealed.upper_bound(*files_swept_);
   for (size_t i = 0; i < kOpenFilesPerTurn && at != unsealed.end(); ++i, ++at) {
@@ -117,7 +117,7 @@ BlockId AppendTasks::next_to_look_at() {
   if (!changed_.empty()) return changed_.take();
   if (const auto due = looks_.take_due(env_.now())) return *due;
   if (swept_) {
-    const std::set<BlockId>& all = group_.state().tables().local().work().appends();
+    const std::set<BlockId>& all = current().tables().local().work().appends();
     if (const auto next = all.upper_bound(*swept_); next != all.end()) return swept_.emplace(*next);
     swept_.reset();
   }
@@ -133,11 +133,11 @@ void AppendTasks::look_at(BlockId id) {
   if (const auto known = watched_.find(id); known != watched_.end())
     release(id, known->second.given_to);
   looks_.erase(id);
-  if (!group_.state().tables().local().work().appends().contains(id)) {
+  if (!current().tables().local().work().appends().contains(id)) {
     watched_.erase(id);
     return;
   }
-  const AppendBlock block = group_.state().append_blocks(BlockId(id.value - 1), 1).at(0);
+  const AppendBlock block = current().state().append_blocks(BlockId(id.value - 1), 1).at(0);
   const auto [known, is_new] = watched_.try_emplace(id);
   Watched& watched = known->second;
   if (is_new || watched.state != block.state) watched = {.state = block.state, .since = env_.now()};
@@ -177,8 +177,8 @@ bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
 // An open block that lost a replica could lose what is acknowledged with the next one.
 bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   if (block.damaged || could_be_wider(block)) return true;
-  if (is_now_encrypted(group_.state().tables(), block.file)) return true;
-  if (group_.state().tables().block(block.block)->converts_to) return true;
+  if (is_now_encrypted(current().tables(), block.file)) return true;
+  if (current().tables().block(block.block)->converts_to) return true;
   NodeState worst = NodeState::kLive;
   for (const auto& shard : block.shards) worst = std::max(worst, state_of(shard.node));
   if (worst > NodeState::kSuspect) return true;
@@ -193,7 +193,7 @@ bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
 
 // It was opened while servers were away, full or slow, and they are back.
 bool AppendTasks::could_be_wider(const AppendBlock& block) const {
-  const auto& state = group_.state();
+  const auto& state = current().state();
   if (block.shards.size() >= limits::kAppendReplicas) return false;
   const auto row = state.tables().block(block.block);
   if (!row || !repair::is_underreplicated_log(*row)) return false;
@@ -218,7 +218,7 @@ bool AppendTasks::could_be_quicker(const AppendBlock& block) const {
   const auto slow = std::ranges::count_if(
       block.shards, [this](const auto& shard) { return is_slow(shard.node); });
   if (slow == 0) return false;
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto next = placement_strategy(tables).choose(
       tables.map(), {.count = static_cast<uint32_t>(block.shards.size()),
                      .exclude = {},
@@ -230,7 +230,7 @@ bool AppendTasks::could_be_quicker(const AppendBlock& block) const {
 }
 
 bool AppendTasks::is_slow(NodeId node) const {
-  const placement::Node* known = group_.state().cluster_map().find(node);
+  const placement::Node* known = current().state().cluster_map().find(node);
   return known != nullptr && known->slow != placement::Slowness::kNone;
 }
 
@@ -275,7 +275,7 @@ NodeId AppendTasks::chosen(const AppendBlock& block, NodeId before) const {
 }
 
 NodeState AppendTasks::state_of(NodeId node) const {
-  const placement::Node* known = group_.state().cluster_map().find(node);
+  const placement::Node* known = current().state().cluster_map().find(node);
   return known == nullptr ? NodeState::kGone : known->state;
 }
 

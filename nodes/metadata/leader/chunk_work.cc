@@ -67,12 +67,16 @@ void ChunkWork::note(const proto::HeartbeatRequest& request) {
 Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply& reply, Work work) {
   const NodeId node = request.node;
   parts_.rollback.heard_heartbeat(node, request.report_due);
-  const auto in_progress = blocks_in_progress(request, parts_.group.state().cluster_map());
+  // The server repeats all that this reply does not confirm.
+  const auto current = parts_.group.current();
+  if (!current) co_return;
+  const auto in_progress = blocks_in_progress(request, current->state().cluster_map());
   parts_.repair.working_on(node, in_progress);
   parts_.append_tasks.working_on(node, in_progress);
   if (!request.repair_trouble.empty()) parts_.repair.failed(node, request.repair_trouble);
   for (const BlockId block : request.unsalvageable) parts_.repair.unsalvageable(block);
-  if (!request.deleted.empty() && co_await record_deleted({node, proto::deleted_shards(request)}))
+  if (!request.deleted.empty() &&
+      co_await record_deleted(*current, {node, proto::deleted_shards(request)}))
     reply.confirmed = request.deleted;
   parts_.repair.hold(!parts_.rollback.trusted());
   if (work == Work::kHandedOut && parts_.rollback.trusted()) {
@@ -81,8 +85,8 @@ Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply&
       reply.rewrite_tasks.push_back(proto::encode_rewrite_task(task));
   }
   if (!request.verdicts.empty())
-    reply.verdicts_recorded =
-        static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request)));
+    reply.verdicts_recorded = static_cast<uint32_t>(
+        co_await record_verdicts(*current, node, proto::shard_verdicts(request)));
 }
 
 bool ChunkWork::wants_heartbeats() const {
@@ -105,12 +109,12 @@ std::optional<proto::LogMark> ChunkWork::confirmed_log_mark() const {
 }
 
 Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReportRequest page) {
-  const metadata::StateMachine& state = parts_.group.state();
+  CO_TRY(current, co_await parts_.group.catch_up());
+  const metadata::StateMachine& state = current.state();
   const metadata::SlotRange slots = state.tables().local().slots();
   if (!slots.contains(slot_of(page.after.next())))
     co_return fail(Code::kUnavailable, "the group has just been split; report again");
   const BlockId cut_at = restrict_to_slots(page, slots);
-  const Term term = parts_.group.term();
   proto::ShardReportReply reply;
   const NodeId node = page.node;
   SeenLogPosition testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
@@ -121,7 +125,7 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
     }
     if (!reply.checked || budgets == kBudgetsPerReportPage || !takes_more_doubts(reply)) break;
     co_await env_.sleep(kRestInReportPage);
-    if (!parts_.group.leads(term) || state.tables().local().slots() != slots) break;
+    if (!current.lasts() || state.tables().local().slots() != slots) break;
   }
   if (!reply.checked) reply.checked = cut_at;
   CO_TRY_VOID(co_await parts_.rollback.hear(std::move(testimony)));
@@ -144,19 +148,20 @@ void ChunkWork::add_orders(NodeId node, proto::HeartbeatReply& reply) const {
     reply.orders.push_back({orphan.block, orphan.index, orphan.generation, orphan.until});
 }
 
-Task<bool> ChunkWork::record_deleted(metadata::AckDeleted deleted) {
+Task<bool> ChunkWork::record_deleted(CurrentState current, metadata::AckDeleted deleted) {
   parts_.orphans.deleted(deleted.node, deleted.shards);
   // Builds from before append blocks know one generation for each block, and would stop at an entry
   // that names a generation.
-  const uint32_t version = parts_.group.state().settings().cluster_version;
+  const uint32_t version = current.state().settings().cluster_version;
   if (version < metadata::kGenerationsDeletedVersion)
     for (auto& shard : deleted.shards) shard.generation = {};
-  const auto done = co_await parts_.group.propose(std::move(deleted));
+  const auto done = co_await current.propose(std::move(deleted));
   co_return done.has_value();
 }
 
 // Most shard checks change nothing, and then cost no log entry and no new scan of the blocks.
-Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts) {
+Task<size_t> ChunkWork::record_verdicts(CurrentState current, NodeId node,
+                                        std::vector<metadata::ShardVerdict> verdicts) {
   const size_t count = verdicts.size();
   // Shard reports omit unreadable shards, so only a shard check reveals a damaged orphan.
   for (const auto& verdict : verdicts)
@@ -169,19 +174,19 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
   if (unconfirmed_verdicts_.erase(node) > 0) parts_.repair.shards_changed();
   // The block may have moved to a new group. The server repeats its shard checks, which are routed
   // there once the split is known.
-  const metadata::SlotRange slots = parts_.group.state().tables().local().slots();
+  const metadata::SlotRange slots = current.tables().local().slots();
   for (const auto& verdict : verdicts)
     if (!slots.contains(slot_of(verdict.block))) co_return 0;
   std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {
-    return !metadata::judged(parts_.group.state().tables(), node, verdict);
+    return !metadata::judged(current.tables(), node, verdict);
   });
   if (verdicts.empty()) co_return count;
   const metadata::JudgeShards entry{node, std::move(verdicts)};
-  const uint32_t version = parts_.group.state().settings().cluster_version;
+  const uint32_t version = current.state().settings().cluster_version;
   // An old build would stop at the entry. The server repeats its shard checks until the upgrade.
   if (!metadata::check_version({.operation = entry}, version)) co_return 0;
   unconfirmed_verdicts_.insert(node);  // set first, since the wait may be cancelled
-  const auto done = co_await parts_.group.propose(entry);
+  const auto done = co_await current.propose(entry);
   parts_.repair.shards_changed();
   if (done) unconfirmed_verdicts_.erase(node);
   co_return done ? count : 0;

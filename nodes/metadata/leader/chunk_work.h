@@ -58,11 +58,12 @@ class ChunkWork {
   std::optional<proto::LogMark> confirmed_log_mark() const;
 
  private:
-  Task<bool> record_deleted(metadata::AckDeleted deleted);
+  Task<bool> record_deleted(CurrentState current, metadata::AckDeleted deleted);
   void add_work(NodeId node, proto::HeartbeatReply& reply);
   void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
   // Commits a chunk server's shard check results. Returns how many it need not send again.
-  Task<size_t> record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts);
+  Task<size_t> record_verdicts(CurrentState current, NodeId node,
+                               std::vector<metadata::ShardVerdict> verdicts);
 
   Env& env_;
   const Parts parts_;

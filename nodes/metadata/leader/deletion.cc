@@ -56,9 +56,7 @@ placement::NodeState state_of_holder(const placement::ClusterMap& map, NodeId no
 
 }  // namespace
 
-bool Deletion::is_active() const {
-  return in_term() && !group_.state().tables().settings().importing;
-}
+bool Deletion::is_active() const { return in_term() && !current().tables().settings().importing; }
 
 void Deletion::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
   clients_wrote_ |= key.tag == metadata::Tag::kSession;
@@ -90,7 +88,7 @@ Task<> Deletion::turn(Term) {
 // `entries`: the size of the operation, unless its answer tells it.
 Task<Result<metadata::Reply>> Deletion::propose(metadata::Operation operation, size_t entries) {
   const Instant begun = env_.now();
-  auto done = co_await group_.propose(std::move(operation));
+  auto done = co_await current().propose(std::move(operation));
   if (!done) env_.log().debug("deletion: {}", done.error());
   if (const auto* step = done ? std::get_if<metadata::StepTaken>(&*done) : nullptr)
     entries = step->entries;
@@ -102,12 +100,12 @@ Task<Result<metadata::Reply>> Deletion::propose(metadata::Operation operation, s
 Task<> Deletion::take_removal_step() {
   if (env_.now() < next_removal_) co_return;
   bool advanced = false;
-  if (group_.state().removal_pending()) {
+  if (current().state().removal_pending()) {
     const auto step = co_await propose(metadata::RemoveStep{options_.step_entries}, 0);
     const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
     advanced = taken != nullptr && taken->entries > 0;
   }
-  if (in_term() && group_.state().old_versions_pending() &&
+  if (in_term() && current().state().old_versions_pending() &&
       co_await propose(metadata::MoveVersions{options_.step_entries}, 0))
     advanced = true;
   // A step that did nothing waits for other groups.
@@ -134,7 +132,7 @@ void Deletion::queue_new_garbage() {
 std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   std::vector<Waiting> all;
   if (!garbage().waiting().contains(block)) return all;
-  const metadata::StateMachine& state = group_.state();
+  const metadata::StateMachine& state = current().state();
   const BlockId before(block.value - 1);
   if (!state.tables().local().work().formers().contains(block)) {
     for (metadata::GarbageBlock& found : state.garbage(before, 1)) {
@@ -173,7 +171,7 @@ void Deletion::queue(const Waiting& waiting, Instant since) {
 
 // What this leader has just seen others may have counted for a while.
 Instant Deletion::known_since(const Waiting& waiting) const {
-  const uint64_t clock = group_.state().trash_clock();
+  const uint64_t clock = current().state().trash_clock();
   const Duration counted =
       std::chrono::seconds(clock - std::min(clock, waiting.clock.value_or(clock)));
   return env_.now() - std::max(Duration(0), counted - kClockError);
@@ -196,7 +194,7 @@ Duration Deletion::grace_in(const QueueName& queue) const {
 
 // Of servers that are not heard nothing is known, and nothing would be freed there now.
 int64_t Deletion::free_percent(NodeId node) const {
-  const placement::Node* known = group_.state().cluster_map().find(node);
+  const placement::Node* known = current().state().cluster_map().find(node);
   const bool heard = known != nullptr && (known->state == placement::NodeState::kLive ||
                                           known->state == placement::NodeState::kDraining);
   if (!heard || known->capacity_bytes < 100) return 100;
@@ -249,10 +247,10 @@ Task<> Deletion::order_what_is_due() {
 // A server that is gone confirms nothing, so the leader does so in its place.
 std::optional<metadata::AckDeleted> Deletion::shards_of_gone_server() const {
   const bool named =
-      group_.state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
+      current().state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
   for (const auto& [node, server] : garbage().servers()) {
     if (server.ordered.empty() ||
-        state_of_holder(group_.state().cluster_map(), node) != placement::NodeState::kGone)
+        state_of_holder(current().state().cluster_map(), node) != placement::NodeState::kGone)
       continue;
     metadata::AckDeleted lost{node, {}};
     for (const Order& order : orders_for(node, limits::kDeletionsPerHeartbeatMax))
@@ -267,7 +265,7 @@ std::optional<metadata::AckDeleted> Deletion::shards_of_gone_server() const {
 // keeps that state. Should the server return, its report shows these shards as orphans. Older
 // builds report no append logs, so those keep their orders. One generation alone holds nothing up.
 std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
-  const metadata::StateMachine& state = group_.state();
+  const metadata::StateMachine& state = current().state();
   if (state.settings().cluster_version < metadata::kGenerationsDeletedVersion) return std::nullopt;
   for (const auto budget = group_.budget(); budget.left();) {
     const BlockId block = garbage().blocked_conversions().next(held_up_seen_);
@@ -284,8 +282,9 @@ std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
 }
 
 proto::FreeingReport Deletion::freeing(NodeId node) const {
+  if (!is_active()) return {};
   const auto server = garbage().servers().find(node);
-  if (server == garbage().servers().end() || !is_active()) return {};
+  if (server == garbage().servers().end()) return {};
   proto::FreeingReport report{.waiting_bytes = server->second.waiting_bytes,
                               .ordered_bytes = server->second.ordered_bytes};
   if (report.waiting_bytes == 0) return report;
@@ -308,7 +307,7 @@ proto::FreeingReport Deletion::freeing(NodeId node) const {
 uint64_t Deletion::releasing_bytes() const {
   const SpacePressure& pressure = group_.space_pressure();
   if (!is_active() || !pressure.has_waiting_writers(env_.now())) return 0;
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto& lingering = tables.local().posix().lingering();
   if (lingering.size() > kLingeringCountedMax) return limits::kFileBytesMax;
   uint64_t bytes = pressure.is_compacting(env_.now()) ? tables.local().rewrites().dead_bytes() : 0;
@@ -325,8 +324,9 @@ bool Deletion::has_orders() const {
 }
 
 bool Deletion::has_orders_for(NodeId node) const {
+  if (!is_active()) return false;
   const auto server = garbage().servers().find(node);
-  return is_active() && server != garbage().servers().end() && !server->second.ordered.empty();
+  return server != garbage().servers().end() && !server->second.ordered.empty();
 }
 
 // No generation that is ordered deleted ever comes back, so its shards go whatever placed them.
@@ -335,7 +335,7 @@ std::vector<Deletion::Order> Deletion::orders_for(NodeId node, size_t limit) con
   if (!has_orders_for(node)) return orders;
   const metadata::BlockSet& blocks = garbage().servers().at(node).ordered;
   for (BlockId block = blocks.next({}); block && orders.size() < limit; block = blocks.next(block))
-    for (const auto& shard : metadata::ordered_shards(*group_.state().tables().block(block)))
+    for (const auto& shard : metadata::ordered_shards(*current().tables().block(block)))
       if (shard.node == node && orders.size() < limit)
         orders.push_back({block, shard.index, shard.generation, kAnyPlacement});
   return orders;

@@ -79,9 +79,7 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   Task<> turn(Term term) override;
   Duration pause() const override { return pause_; }
   bool is_active() const;
-  const metadata::GarbageIndex& garbage() const {
-    return group_.state().tables().local().garbage();
-  }
+  const metadata::GarbageIndex& garbage() const { return current().tables().local().garbage(); }
   Task<Result<metadata::Reply>> propose(metadata::Operation operation, size_t entries);
   Task<> take_removal_step();
   void queue_new_garbage();

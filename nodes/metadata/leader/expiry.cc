@@ -44,8 +44,8 @@ void Expiry::heard(const metadata::Command& command) {
   if (command.client) clients_.note(command.client, now()) = now();
   if (const auto file = upload_of(command.operation)) uploads_.note(*file, now()) = now();
   const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation);
-  if (renewal == nullptr) return;
-  const auto& known = group_.state().tables().local().leases().uploads();
+  if (renewal == nullptr || !in_term()) return;
+  const auto& known = current().tables().local().leases().uploads();
   for (const metadata::FileHandle claim : renewal->claims)
     if (const auto found = known.find(claim);
         found != known.end() && found->second.client == command.client)
@@ -114,12 +114,12 @@ MetadataGroup::Premise Expiry::still_silent(Term term, const Signs<Id>& signs, I
 }
 
 bool Expiry::judges(metadata::FileHandle upload) const {
-  return group_.state().tables().local().owns(upload.file);
+  return current().tables().local().owns(upload.file);
 }
 
 Task<> Expiry::turn(Term term) {
   co_await expire_sessions(term);
-  if (group_.state().tables().settings().importing) co_return;
+  if (current().tables().settings().importing) co_return;
   if (in_term()) co_await expire_leases(term);
   if (in_term()) co_await end_lingering(term);
 }
@@ -127,11 +127,11 @@ Task<> Expiry::turn(Term term) {
 Task<> Expiry::expire_sessions(Term term) {
   const auto allowed = [this](const metadata::SessionRow&) { return options_.session_silence; };
   for (const auto& [client, heard] :
-       find_silent(clients_, group_.state().tables().local().leases().sessions(), allowed)) {
+       find_silent(clients_, current().tables().local().leases().sessions(), allowed)) {
     const auto is_due = still_silent(term, clients_, client, heard);
-    const auto session = group_.state().tables().local().leases().session(client);
+    const auto session = current().tables().local().leases().session(client);
     if (!session || !is_due()) continue;
-    auto done = co_await group_.propose(metadata::ExpireSession{client, session->epoch}, is_due);
+    auto done = co_await current().propose(metadata::ExpireSession{client, session->epoch}, is_due);
     if (!done) env_.log().debug("expire session {}: {}", client, done.error());
   }
 }
@@ -142,7 +142,7 @@ Task<> Expiry::expire_leases(Term term) {
                                                       : options_.lease_silence;
   };
   std::vector<std::pair<metadata::OpenUpload, Instant>> found;
-  const auto& uploads = group_.state().tables().local().leases().uploads();
+  const auto& uploads = current().tables().local().leases().uploads();
   for (const auto& [file, heard] : find_silent(uploads_, uploads, allowed))
     found.emplace_back(uploads.at(file), heard);
   for (const auto& [upload, heard] : found) {
@@ -154,14 +154,15 @@ Task<> Expiry::expire_leases(Term term) {
     env_.log().info("the {} of file {} is silent, its {} ends",
                     upload.kind == metadata::LeaseKind::kClaim ? "mount" : "client",
                     upload.file.file, lease_kind_name(upload.kind));
-    auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch}, is_due);
+    auto done =
+        co_await current().propose(metadata::ExpireLease{upload.file, upload.epoch}, is_due);
     if (!done) env_.log().debug("expire lease: {}", done.error());
   }
 }
 
 // A file lingers for as long as a claim lasts, counted from when this leader first saw it.
 void Expiry::watch_file(metadata::FileHandle file) {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const Instant end = now() + options_.claim_silence;
   tables.local().posix().lingering().contains(file) ? lingering_.ends.add(file, end)
                                                     : lingering_.ends.erase(file);
@@ -172,7 +173,7 @@ void Expiry::watch_file(metadata::FileHandle file) {
 }
 
 Task<> Expiry::end_lingering(Term term) {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   auto budget = group_.budget();
   for (; !changed_files_.empty() && budget.left(); changed_files_.pop_front(), budget.spend())
     watch_file(changed_files_.front());
@@ -202,8 +203,8 @@ Task<> Expiry::end_lingering(Term term) {
   }
   if (!budget.left() || due.size() == limits::kLingeringPerEntry) continue_soon();
   if (due.empty()) co_return;
-  auto done = co_await group_.propose(metadata::EndLingering{std::move(due)},
-                                      [this, term] { return group_.leads(term); });
+  auto done = co_await current().propose(metadata::EndLingering{std::move(due)},
+                                         [this, term] { return group_.leads(term); });
   if (!done) env_.log().debug("end of lingering files: {}", done.error());
 }
 

@@ -6,11 +6,6 @@ namespace dogfs::nodes {
 
 using placement::NodeState;
 
-Task<> Liveness::begin_term() {
-  elected_ = env_.now();
-  co_return;
-}
-
 Task<> Liveness::turn(Term) {
   // A leader that stood still has heard nobody, so it waits for a round of heartbeats first.
   // It may stand still again during that wait.
@@ -21,7 +16,7 @@ Task<> Liveness::turn(Term) {
   }
   last_look_ = env_.now();
   std::vector<NodeId> changed;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes())
+  for (const auto& [id, node] : current().state().cluster_map().nodes())
     if (judge(node)) changed.push_back(id);
   for (const NodeId id : changed)
     if (in_term()) co_await propose_state(id);  // another leader may have heard the others
@@ -40,13 +35,13 @@ Task<bool> Liveness::answers(NodeId node) {
 
 // Judges again: the node may have been heard while the proposals before this one were under way.
 Task<> Liveness::propose_state(NodeId id) {
-  const placement::Node* node = group_.state().cluster_map().find(id);
+  const placement::Node* node = current().state().cluster_map().find(id);
   if (node == nullptr) co_return;
   const auto change = judge(*node);
   if (!change) co_return;
   env_.log().info("{} is {}", node->name, placement::state_name(change->state));
   // A refusal means that the node or the leader changed meanwhile: the next look sees it.
-  if (auto done = co_await group_.propose(*change); !done)
+  if (auto done = co_await current().propose(*change); !done)
     env_.log().debug("state of node {}: {}", id, done.error());
 }
 

@@ -54,7 +54,7 @@ class Liveness final : public LeaderLoopWith<LivenessTerm> {
   static constexpr Duration kHeartbeatWithin = 750ms;
   static constexpr Duration kLookEvery = 250ms;
 
-  Task<> begin_term() override;
+  void note_election() override { elected_ = env_.now(); }
   Task<> turn(Term term) override;
   Duration pause() const override { return kLookEvery; }
   // How much later a heartbeat may come over slow links.

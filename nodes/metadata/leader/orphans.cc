@@ -29,7 +29,7 @@ void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
 }
 
 Task<> Orphans::order(NodeId node) {
-  if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
+  if (current().state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
   metadata::OrderStrays due{.node = node, .shards = {}};
   auto& suspected = suspected_[node];
   while (due.shards.size() < limits::kDeletionsPerEntry) {
@@ -40,10 +40,10 @@ Task<> Orphans::order(NodeId node) {
   }
   if (due.shards.empty()) co_return;
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
-  const auto ordered = co_await group_.propose(due);
+  const auto ordered = co_await current().propose(due);
   // The block may become readable again, and no report would name the copy soon.
   for (const metadata::StrayShard& shard : due.shards)
-    if (in_term() && metadata::is_needed_copy(group_.state().tables(), shard)) suspect(node, shard);
+    if (in_term() && metadata::is_needed_copy(current().tables(), shard)) suspect(node, shard);
   const auto* orphans = ordered ? std::get_if<metadata::StraysOrdered>(&*ordered) : nullptr;
   if (orphans == nullptr) co_return;  // the next shard report names the suspects again
   for (const auto& shard : orphans->shards)

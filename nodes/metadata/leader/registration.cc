@@ -70,26 +70,28 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   if (operation.kind != placement::NodeKind::kChunk)
     co_return fail(Code::kDenied,
                    "a metadata server joins the group; only a chunk server registers");
+  CO_TRY(earlier, co_await group.catch_up());
   // An old build would stop at a log entry with start counts.
-  if (group.state().settings().cluster_version < metadata::kReturnVersion) operation.starts.clear();
+  if (earlier.state().settings().cluster_version < metadata::kReturnVersion)
+    operation.starts.clear();
   CO_TRY_VOID(co_await check_runs_once(group, liveness, operation));
   CO_TRY_VOID(co_await check_name_is_free(group, liveness, operation));
   CO_TRY_VOID(co_await wait_for_name(group, liveness, operation));
   // Nothing waits between this barrier and the proposal, so the checks see the latest state.
-  CO_TRY_VOID(co_await group.host().read_barrier());
+  CO_TRY(current, co_await group.read_barrier());
   if (!request.replace_lost)
     CO_TRY_VOID(
-        metadata::check_blank(group.state().cluster_map(), operation, directories_of(request)));
+        metadata::check_blank(current.state().cluster_map(), operation, directories_of(request)));
   CO_TRY_VOID(
-      metadata::check_owner(group.state().cluster_map(), operation, directories_of(request)));
+      metadata::check_owner(current.state().cluster_map(), operation, directories_of(request)));
   const auto starts = operation.starts;
-  CO_TRY(done, co_await group.propose(std::move(operation)));
+  CO_TRY(done, co_await current.propose(std::move(operation)));
   const auto& registered = std::get<metadata::NodeRegistered>(done);
   liveness.heard(registered.node);
   proto::RegisterReply reply;
   reply.node = registered.node;
   reply.map_version = registered.version;
-  const auto& map = group.state().cluster_map();
+  const auto& map = current.state().cluster_map();
   reply.restored = metadata::restored(map, registered.node, starts);
   co_return reply;
 }

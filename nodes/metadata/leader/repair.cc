@@ -55,16 +55,14 @@ Duration Repair::pause() const {
 }
 
 Task<> Repair::begin_term() {
-  // A new leader may not have applied the last losses that the one before it recorded.
-  while (in_term() && !co_await group_.host().read_barrier())
-    co_await env_.sleep(options_.look_every);
   // Forget the changed blocks, which the first full scan covers. After a restart, that is all of
   // them.
   changed_ = {};
+  co_return;
 }
 
 Task<> Repair::turn(Term) {
-  if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
+  if (current().state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
   check_server_changes();
   review_assignments();
   while (!left_.empty() && env_.now() - left_.front().since >= kLeftCounts) left_.pop_front();
@@ -78,7 +76,7 @@ Task<> Repair::turn(Term) {
   unneeded_.clear();
   for (const auto& [id, since] : dead_)
     if (!found_.on_dead_server.contains(id))
-      unneeded_[id] = group_.state().cluster_map().find(id)->changed;
+      unneeded_[id] = current().state().cluster_map().find(id)->changed;
   if (!unneeded_.empty()) co_await forget_empty();
 }
 
@@ -105,7 +103,7 @@ void Repair::rows_replaced() {
 
 void Repair::check_server_changes() {
   silence_ = {};
-  for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
+  for (const auto& [id, node] : current().state().cluster_map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
     if (node.state == placement::NodeState::kDraining && liveness_.silent(id))
       silence_.suspect.insert(id);
@@ -127,15 +125,15 @@ void Repair::check_server_changes() {
 // A digest that changes whenever a block may have come to need repair.
 uint64_t Repair::change_digest() const {
   Digest digest;
-  digest.add(group_.state().counters().blocks_below_full_width).add(shard_changes_);
+  digest.add(current().state().counters().blocks_below_full_width).add(shard_changes_);
   return digest.add(server_state_digest()).value();
 }
 
 // Covers the placement strategy too, which decides whether shards move between servers.
 uint64_t Repair::server_state_digest() const {
   Digest digest;
-  digest.add(static_cast<uint64_t>(group_.state().settings().strategy));
-  for (const auto& [id, node] : group_.state().cluster_map().nodes())
+  digest.add(static_cast<uint64_t>(current().state().settings().strategy));
+  for (const auto& [id, node] : current().state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kChunk)
       digest.add(uint64_t{id.value})
           .add(static_cast<uint64_t>(node.state))
@@ -155,7 +153,7 @@ bool Repair::scan_is_due() const {
   if (since < std::min(kRestPerBlockScan * scan_took_, kScanRestMax)) return false;
   if (servers_changed_) return true;
   const bool lacks_space = !found_.without_room.empty();
-  if (lacks_space && group_.state().cluster_map().version() != map_seen_) return true;
+  if (lacks_space && current().state().cluster_map().version() != map_seen_) return true;
   if (given_.empty() && repaired_ != repaired_seen_ &&
       (lacks_space || may_move_more_ || balance(options_.apart_percent).is_uneven()))
     return true;
@@ -166,11 +164,11 @@ bool Repair::scan_is_due() const {
 // Rechecks the changed blocks. Balancing is left to full scans, which sum the bytes of all moves.
 void Repair::follow_changes(const metadata::RowBudget& budget) {
   if (changed_.empty()) return;
-  const placement::FailureDomains domains(group_.state().cluster_map());
+  const placement::FailureDomains domains(current().state().cluster_map());
   repair::ShardBalancer zones_only = balance(0);
   while (!changed_.empty() && budget.left()) {
     const BlockId block = changed_.take();
-    if (const auto row = group_.state().tables().block(block)) {
+    if (const auto row = current().tables().block(block)) {
       classify_block(block, *row, domains, zones_only);
     } else {
       found_.forget(block);
@@ -185,12 +183,12 @@ void Repair::begin_scan() {
   may_move_more_ = false;
   repaired_seen_ = repaired_;
   space_digest_seen_ = scan_->balance.usage_digest();
-  map_seen_ = group_.state().cluster_map().version();
+  map_seen_ = current().state().cluster_map().version();
 }
 
 void Repair::continue_scan(const metadata::RowBudget& budget) {
-  const placement::FailureDomains domains(group_.state().cluster_map());
-  scan_->after = repair::visit_blocks(group_.state(), scan_->after, budget,
+  const placement::FailureDomains domains(current().state().cluster_map());
+  scan_->after = repair::visit_blocks(current().state(), scan_->after, budget,
                                       [&](BlockId block, const metadata::BlockRow& row) {
                                         classify_block(block, row, domains, scan_->balance);
                                       });
@@ -206,16 +204,16 @@ void Repair::continue_scan(const metadata::RowBudget& budget) {
 Task<> Repair::forget_empty() {
   if (held_ || !others_do_without_) co_return;
   for (const auto& [id, changed] : std::map(unneeded_)) {
-    const auto& map = group_.state().cluster_map();
+    const auto& map = current().state().cluster_map();
     const auto* node = map.find(id);
     const bool spare = map.registered(placement::NodeKind::kChunk) >
-                       group_.state().settings_in_force().policy.width();
+                       current().state().settings_in_force().policy.width();
     if (silence_.awaited.contains(id) || !spare) continue;
     if (node == nullptr || node->state != placement::NodeState::kDead) continue;
     if (node->changed != changed || !others_do_without_(*node)) continue;
     const metadata::SetNodeState gone{id, placement::NodeState::kGone, node->changed};
     env_.log().info("{} is dead and no block needs it: it counts as gone", node->name);
-    co_await group_.propose(gone);  // refused if the server has come back
+    co_await current().propose(gone);  // refused if the server has come back
   }
 }
 
@@ -226,7 +224,7 @@ repair::ShardBalancer Repair::balance(uint32_t apart_percent) const {
     uint64_t& used = space[left.node].used_bytes;
     used -= std::min(used, left.bytes);
   }
-  return {group_.state().cluster_map(), space, apart_percent};
+  return {current().state().cluster_map(), space, apart_percent};
 }
 
 // Replaces the findings about one block.
@@ -234,7 +232,7 @@ void Repair::classify_block(BlockId block, const metadata::BlockRow& row,
                             const placement::FailureDomains& domains,
                             repair::ShardBalancer& balance) {
   found_.forget(block);
-  if (repair::is_unused_pack(group_.state(), block, row)) return;
+  if (repair::is_unused_pack(current().state(), block, row)) return;
   const repair::RepairNeed need = need_of(block, row);
   // A readable open pack needs no dead server: once that is gone, the other replicas seal it.
   const bool does_without = row.pack && row.unsealed() && need.margin >= 0;
@@ -250,7 +248,7 @@ void Repair::classify_block(BlockId block, const metadata::BlockRow& row,
   may_move_more_ |= !has_moves_left;
   const bool may_move =
       !need.lacks && !need.any() && has_moves_left &&
-      group_.state().settings().strategy == placement::StrategyKind::kWeightedSpread;
+      current().state().settings().strategy == placement::StrategyKind::kWeightedSpread;
   const auto move = may_move ? balance.move_for(row) : std::nullopt;
   if (!move && !needs_work(need)) {
     attempts_.erase(block);
@@ -282,8 +280,9 @@ std::set<BlockId> Repair::unreadable() const {
 
 // Plans no salvage from damaged shards in old clusters, whose workers never report that it failed.
 repair::RepairNeed Repair::need_of(BlockId block, const metadata::BlockRow& row) const {
-  repair::RepairNeed need = repair::need_of(row, group_.state().cluster_map(), silence_);
-  const bool known = group_.state().settings().cluster_version >= metadata::kTrustedStatusVersion;
+  repair::RepairNeed need = repair::need_of(row, current().state().cluster_map(), silence_);
+  const bool known =
+      current().state().settings().cluster_version >= metadata::kTrustedStatusVersion;
   if (!known || unsalvageable_.contains(block)) need.salvage.clear();
   return need;
 }
@@ -304,7 +303,8 @@ void Repair::working_on(NodeId node, const std::set<BlockId>& blocks) {
 }
 
 void Repair::failed(NodeId node, std::string_view trouble) {
-  if (const auto* worker = group_.state().cluster_map().find(node))
+  if (!in_term()) return;
+  if (const auto* worker = current().state().cluster_map().find(node))
     last_failure_ = fmt::format("{}: {}", worker->name, trouble.substr(0, kFailureTextBytesMax));
 }
 
@@ -336,7 +336,7 @@ void Repair::review_assignments() {
   for (auto each = given_.begin(); each != given_.end();) {
     auto& [block, given] = *each;
     bool changed = std::exchange(given.row_changed, false);
-    if (const auto row = changed ? group_.state().tables().block(block) : std::nullopt)
+    if (const auto row = changed ? current().tables().block(block) : std::nullopt)
       changed = row->placement_version != given.task.placement;
     if (!changed && !is_abandoned(block, given)) {
       at_work_[given.task.shards.front().node] += given.weight;
@@ -356,7 +356,7 @@ void Repair::review_assignments() {
         found_.add(found_.failing, block);
       may_move_more_ |= !found_.without_room.empty();  // the task's reserved space is free again
       env_.log().info("{} did not finish the repair of block {}; it is tried again",
-                      group_.state().cluster_map().find(given.task.shards.front().node)->name,
+                      current().state().cluster_map().find(given.task.shards.front().node)->name,
                       block);
     }
     each = given_.erase(each);
@@ -364,7 +364,7 @@ void Repair::review_assignments() {
 }
 
 bool Repair::is_abandoned(BlockId block, const AssignedRepair& given) const {
-  const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
+  const auto* worker = current().state().cluster_map().find(given.task.shards.front().node);
   // A repair onto a worker that is neither live nor suspect could not be committed.
   if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
   if (given.in_progress) return false;  // the worker itself gives up on a stalled transfer
@@ -374,7 +374,7 @@ bool Repair::is_abandoned(BlockId block, const AssignedRepair& given) const {
 
 void Repair::finish(BlockId block, const AssignedRepair& given) {
   attempts_.erase(block);
-  const auto row = group_.state().tables().block(block);
+  const auto row = current().tables().block(block);
   if (!row || row->placement_version != given.task.placement.next()) return;
   ++repaired_;
   for (const auto& [index, node] : given.before) {
@@ -412,8 +412,8 @@ bool Repair::dispatch(size_t looks_max) {
 // Returns false when the block has left this place in the queue: it needs no work any more, it has
 // become less urgent, or no server can take its shards.
 bool Repair::assign_repair(BlockId block, int rank) {
-  const auto row = group_.state().tables().block(block);
-  const auto& map = group_.state().cluster_map();
+  const auto row = current().tables().block(block);
+  const auto& map = current().state().cluster_map();
   if (!row) {
     found_.unqueue(block);
     return false;
@@ -459,10 +459,10 @@ bool Repair::assign_repair(BlockId block, int rank) {
 
 std::vector<repair::RepairTarget> Repair::targets_of(BlockId block, const metadata::BlockRow& row,
                                                      const repair::RepairNeed& need) const {
-  const auto& map = group_.state().cluster_map();
+  const auto& map = current().state().cluster_map();
   if (need.any())
     return repair::targets_for(row, need, map,
-                               placement::strategy_of(group_.state().settings().strategy), block,
+                               placement::strategy_of(current().state().settings().strategy), block,
                                attempts(block), &planned_);
   std::vector<repair::RepairTarget> in_place;
   in_place.reserve(need.salvage.size());
@@ -485,7 +485,7 @@ bool Repair::has_capacity(const repair::RepairNeed& need, NodeId worker) const {
     const auto& served = server.second.served_clients;
     return served && env_.now() - *served < kClientsRecent;
   });
-  const auto& state = group_.state();
+  const auto& state = current().state();
   const size_t live =
       state.cluster_map().count(placement::NodeKind::kChunk, placement::NodeState::kLive);
   const size_t width = std::max(1u, state.settings().policy.width());
@@ -544,7 +544,7 @@ proto::RepairReport Repair::report() const {
 std::vector<proto::AbsenceReport> Repair::absences() const {
   using std::chrono::seconds;
   std::vector<proto::AbsenceReport> all;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
+  for (const auto& [id, node] : current().state().cluster_map().nodes()) {
     const bool away =
         node.state == placement::NodeState::kSuspect || node.state == placement::NodeState::kDead;
     if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone ||

@@ -63,10 +63,13 @@ Task<Result<void>> RollbackGuard::hear(SeenLogPosition testimony) {
 }
 
 Task<> RollbackGuard::record() {
-  const metadata::SettingsRow& row = group_.state().tables().settings();
+  const auto current = group_.current();
+  if (!current) co_return;
+  const metadata::SettingsRow& row = current->tables().settings();
   if (row.settings.cluster_version >= metadata::kTrustedStatusVersion &&
       row.rolled_back_from < proof_->seen && group_.id() == kRootGroup)
-    (void)co_await group_.propose(metadata::RecordRollback{proof_->seen});  // a failure is retried
+    (void)co_await current->propose(
+        metadata::RecordRollback{proof_->seen});  // a failure is retried
 }
 
 std::string RollbackGuard::own_evidence() const {
@@ -184,6 +187,7 @@ Result<void> RollbackGuard::check(const metadata::Operation& operation) const {
 }
 
 Task<Result<void>> RollbackGuard::accept() {
+  CO_TRY(current, co_await group_.catch_up());
   if (!found())
     co_return fail(
         Code::kPrecondition,
@@ -191,8 +195,8 @@ Task<Result<void>> RollbackGuard::accept() {
   const Incarnation seen = proof_ ? proof_->seen : Incarnation();
   // The loop repeats only in a cluster whose log could not record the incarnation that was seen.
   do {
-    CO_TRY_VOID(co_await group_.propose(metadata::RaiseIncarnation{}));
-  } while (group_.state().settings().incarnation <= seen);
+    CO_TRY_VOID(co_await current.propose(metadata::RaiseIncarnation{}));
+  } while (current.state().settings().incarnation <= seen);
   env_.log().warning("an operator accepted the rollback of the metadata");
   co_return Result<void>();
 }

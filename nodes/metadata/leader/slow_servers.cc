@@ -21,7 +21,7 @@ constexpr Duration kTransfersComparedFor = 3s;
 }  // namespace
 
 bool SlowServers::in_force() const {
-  return in_term() && group_.state().settings().cluster_version >= metadata::kSlowServersVersion;
+  return in_term() && current().state().settings().cluster_version >= metadata::kSlowServersVersion;
 }
 
 Task<> SlowServers::turn(Term) {
@@ -54,7 +54,7 @@ void SlowServers::hear(const placement::Node& node, const proto::HeartbeatReques
 
 void SlowServers::update_slow_marks() {
   std::erase_if(servers_, [this](const auto& server) {
-    const placement::Node* node = group_.state().cluster_map().find(server.first);
+    const placement::Node* node = current().state().cluster_map().find(server.first);
     return node == nullptr || node->state == placement::NodeState::kGone;
   });
   // After all round trips have grown, a test on an older connection takes the growth for a queue.
@@ -89,7 +89,7 @@ void SlowServers::find_witnesses() {
     return;
   }
   std::erase_if(witnesses_, [this](NodeId witness) {
-    const placement::Node* node = group_.state().cluster_map().find(witness);
+    const placement::Node* node = current().state().cluster_map().find(witness);
     return node == nullptr || node->state != placement::NodeState::kLive;
   });
   if (++looks_with_suspect_ == kLooksForWitnesses && pulses_ && witnesses_.size() < kWitnessesMin)
@@ -115,7 +115,7 @@ Slowness SlowServers::verdict(NodeId node, const Server& server) const {
 // Marks or unmarks one server as slow per call, so that each change uses the latest reports.
 Task<> SlowServers::propose_marks() {
   for (const auto& [id, server] : servers_) {
-    const placement::Node& node = *group_.state().cluster_map().find(id);
+    const placement::Node& node = *current().state().cluster_map().find(id);
     const Slowness slow = verdict(id, server);
     if (slow == node.slow) continue;
     if (slow == Slowness::kNone)
@@ -125,7 +125,7 @@ Task<> SlowServers::propose_marks() {
     const metadata::SetNodeState mark{
         .node = id, .state = node.state, .seen = node.changed, .slow = slow};
     // A refusal means that the node or the leader changed meanwhile: the next check sees it.
-    (void)co_await group_.propose(mark);
+    (void)co_await current().propose(mark);
     co_return;
   }
 }

@@ -17,12 +17,13 @@ Task<> Trash::begin_term() {
 }
 
 Task<> Trash::turn(Term term) {
-  if (metadata::trash_needs_spreading(group_.state().tables())) {
-    const uint64_t clock = group_.state().trash_clock();
-    (void)co_await group_.propose(metadata::AdvanceTrash{clock, clock});  // tried again in a second
+  if (metadata::trash_needs_spreading(current().tables())) {
+    const uint64_t clock = current().state().trash_clock();
+    (void)co_await current().propose(
+        metadata::AdvanceTrash{clock, clock});  // tried again in a second
     if (!group_.leads(term)) co_return;
   }
-  const bool retains = !group_.state().tables().backlog().retentions.empty();
+  const bool retains = !current().tables().backlog().retentions.empty();
   if (!retains && !needed()) {
     counted_ = env_.now();
     co_return;
@@ -31,8 +32,8 @@ Task<> Trash::turn(Term term) {
   auto passed = std::chrono::duration_cast<std::chrono::seconds>(env_.now() - counted_);
   counted_ += passed;
   for (bool more = true; more && group_.leads(term); passed = {}) {
-    const uint64_t from = group_.state().trash_clock();
-    auto step = co_await group_.propose(
+    const uint64_t from = current().state().trash_clock();
+    auto step = co_await current().propose(
         metadata::AdvanceTrash{from, from + static_cast<uint64_t>(passed.count())});
     if (!step && step.error().is(Code::kTooLarge))
       env_.log().warning("the trash is not emptied: {}", step.error());
@@ -47,10 +48,10 @@ Task<> Trash::turn(Term term) {
 // The clocks of all groups run all the time, and so stay close: one group may stamp what another
 // counts the age of.
 bool Trash::needed() const {
-  if (group_.state().tables().local().partitioned()) return true;
-  if (group_.state().tables().local().snapshots().any()) return true;
-  const bool stamped = group_.state().settings().cluster_version >= metadata::kWasteVersion;
-  return group_.state().trash_pending() || (stamped && deletion_.waiting());
+  if (current().tables().local().partitioned()) return true;
+  if (current().tables().local().snapshots().any()) return true;
+  const bool stamped = current().state().settings().cluster_version >= metadata::kWasteVersion;
+  return current().state().trash_pending() || (stamped && deletion_.waiting());
 }
 
 }  // namespace dogfs::nodes

@@ -22,7 +22,7 @@ constexpr size_t kFileRowsMax = 1000;  // more than kFilesMax: other groups name
 
 Task<> UnreadableFiles::turn(Term term) {
   std::set<BlockId> blocks = repair_.unreadable();
-  const metadata::SlotRange own = group_.state().tables().local().slots();
+  const metadata::SlotRange own = current().tables().local().slots();
   for (const BlockId block : of_all_groups_)
     if (!own.contains(slot_of(block))) blocks.insert(block);
   if (blocks == blocks_ || (!blocks.empty() && env_.now() < next_scan_)) co_return;
@@ -52,7 +52,7 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
   places_.clear();
   if (!files.empty()) co_await find_places(term, EntryKind::kFile, files);
   std::set<InodeId> above;
-  const auto& tables = group_.state().tables();
+  const auto& tables = current().tables();
   for (const auto& [file, place] : places_)
     for (InodeId directory = place.directory; directory && directory != metadata::kRootDirectory;
          directory = tables.parent(directory))
@@ -71,7 +71,7 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
 }
 
 Task<> UnreadableFiles::find_harmed(Term term, DamagePredicate harms, DamagedRows& found) {
-  const InodeId packs = group_.state().tables().local().usage().packs();
+  const InodeId packs = current().tables().local().usage().packs();
   co_await scan(term, [&](const metadata::key::Parsed& key, std::string_view bytes) {
     if (key.tag != Tag::kFile || InodeId(key.id) == packs) return;
     const bool is_span = metadata::peek_file_state(bytes) == metadata::FileState::kSpan;
@@ -90,7 +90,7 @@ Task<> UnreadableFiles::find_harmed(Term term, DamagePredicate harms, DamagedRow
 // Visits all rows, and stops early if this server loses the leadership.
 Task<> UnreadableFiles::scan(Term term, Visit visit) {
   for (std::string next;;) {
-    const auto& rows = group_.state().tables().local().tree();
+    const auto& rows = current().tables().local().tree();
     auto at = rows.seek(next);
     for (const auto budget = group_.budget(); budget.left() && at.valid(); at.next())
       if (const auto key = metadata::key::parse(at.key())) visit(*key, at.value());

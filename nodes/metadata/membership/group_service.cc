@@ -222,16 +222,18 @@ bool GroupService::was_removed(const raft::Member& member) const {
 }
 
 Task<Result<void>> GroupService::note_wanted(raft::Member member, bool wanted) {
-  const placement::Node* known = group_.state().cluster_map().find(member.node);
+  CO_TRY(current, co_await group_.catch_up());
+  const placement::Node* known = current.state().cluster_map().find(member.node);
   if (known == nullptr || known->store != member.store || wanted != was_removed(member))
     co_return Result<void>();
   const auto state = wanted ? placement::NodeState::kLive : placement::NodeState::kDraining;
-  CO_TRY_VOID(co_await group_.propose(metadata::SetNodeState{member.node, state, {}}));
+  CO_TRY_VOID(co_await current.propose(metadata::SetNodeState{member.node, state, {}}));
   co_return Result<void>();
 }
 
 Task<Result<void>> GroupService::record(proto::GroupMember member) {
-  const placement::Node* known = group_.state().cluster_map().find(NodeId(member.node()));
+  CO_TRY(current, co_await group_.catch_up());
+  const placement::Node* known = current.state().cluster_map().find(NodeId(member.node()));
   const bool same_server = known != nullptr && known->store.value == member.store();
   // An operator does not say which build runs there, nor in which zone. A removed server may have
   // got another build meanwhile, and says its build again as a member.
@@ -249,7 +251,7 @@ Task<Result<void>> GroupService::record(proto::GroupMember member) {
   node.address = member.address();
   node.zone = zone;
   node.newest_version = version;
-  CO_TRY_VOID(co_await group_.propose(std::move(node)));
+  CO_TRY_VOID(co_await current.propose(std::move(node)));
   co_return Result<void>();
 }
 
@@ -459,8 +461,8 @@ Task<Result<rpc::Reply>> GroupService::raise_version(rpc::Call call) {
   proto::RaiseVersionRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!group_.leading()) co_return redirect();
-  CO_TRY_VOID(co_await group_.host().read_barrier());
-  const uint32_t now = group_.state().settings().cluster_version;
+  CO_TRY(current, co_await group_.read_barrier());
+  const uint32_t now = current.state().settings().cluster_version;
   const uint32_t wanted = request.version();
   proto::RaiseVersionReply reply;
   if (now >= wanted) {
@@ -471,7 +473,7 @@ Task<Result<rpc::Reply>> GroupService::raise_version(rpc::Call call) {
   reply.add_plan(fmt::format("version {} becomes {}: all servers understand it", now, wanted));
   reply.add_plan("from then on older builds cannot take part any more");
   if (!request.dry_run())
-    CO_TRY_VOID(co_await group_.propose(metadata::SetClusterVersion{.version = wanted}));
+    CO_TRY_VOID(co_await current.propose(metadata::SetClusterVersion{.version = wanted}));
   co_return answer(group_.host().applied(), reply);
 }
 

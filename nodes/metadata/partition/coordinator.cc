@@ -394,15 +394,16 @@ Task<> Coordinator::install_in(TransactionId transaction, metadata::CommittedWri
 }
 
 Task<> Coordinator::forget(TransactionId transaction) {
-  (void)co_await group_.propose(metadata::as_operation(metadata::ForgetDecision{transaction}));
+  if (const auto current = group_.current())
+    (void)co_await current->propose(metadata::as_operation(metadata::ForgetDecision{transaction}));
   installing_.erase(transaction);
 }
 
 // After the barrier, every entry of an earlier term is applied or will never be.
 Task<Result<bool>> Coordinator::may_unlock(DecisionQuestion question) {
   if (running_.contains(question.transaction)) co_return false;
-  CO_TRY_VOID(co_await group_.host().read_barrier());
-  const auto decision = group_.state().tables().local().decision(question.transaction);
+  CO_TRY(current, co_await group_.read_barrier());
+  const auto decision = current.tables().local().decision(question.transaction);
   co_return !decision || std::ranges::count(decision->outcomes, question.participant,
                                             &metadata::CommittedWrites::group) == 0;
 }

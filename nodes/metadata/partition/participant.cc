@@ -69,13 +69,12 @@ Result<void> Participant::check_not_stuck(const metadata::TransactionId& transac
 }
 
 Task<Result<std::optional<metadata::ReadSet>>> Participant::lock(LockRequest request) {
-  // A new leader knows its slots and locks only after it has applied an entry of its own term.
-  if (!group_.is_current()) CO_TRY_VOID(co_await group_.host().read_barrier());
+  CO_TRY(current, co_await group_.catch_up());
   const metadata::Tables* tables = nullptr;
   metadata::LockSet claim;
   metadata::LockSet locked;
   for (const Instant end = group_.end_of_patience();;) {
-    tables = &group_.state().tables();
+    tables = &current.tables();
     locked = claim = metadata::plan_claim(*tables, request.wants, request.reach);
     if (request.reach.whole) locked.shared.add({metadata::all_keys()});
     if (is_free(request.transaction, locked)) break;
@@ -85,24 +84,25 @@ Task<Result<std::optional<metadata::ReadSet>>> Participant::lock(LockRequest req
   }
   if (!claim.exclusive.empty() || !is_locked_whole(*tables, request.transaction)) {
     const metadata::LockRows step{request.transaction, tables->local().slots(), std::move(locked)};
-    CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
+    CO_TRY(reply, co_await current.propose(metadata::as_operation(step)));
     if (!std::holds_alternative<metadata::Done>(reply)) co_return std::nullopt;
   }
-  tables = &group_.state().tables();
+  tables = &current.tables();
   const auto lock = tables->local().groups().locks().find(request.transaction);
   if (lock == tables->local().groups().locks().end()) co_return std::nullopt;
   if (request.export_id != 0) CO_TRY_VOID(exports_.open(request.export_id));
-  co_return metadata::gather_read_sets(*tables, group_.state().applied(), lock->second.since,
+  co_return metadata::gather_read_sets(*tables, current.state().applied(), lock->second.since,
                                        std::move(claim));
 }
 
 Task<Result<void>> Participant::take_step(metadata::GroupStep step) {
+  CO_TRY(current, co_await group_.catch_up());
   const Duration patience = group_.host().stretched(kStepPatience, round_trips::kTransaction);
   for (const Instant end = env_.now() + patience; env_.now() < end;) {
-    CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
+    CO_TRY(reply, co_await current.propose(metadata::as_operation(step)));
     if (!std::holds_alternative<metadata::Unfinished>(reply)) co_return Result<void>();
     const MetadataGroup::Waiter waiter(group_);
-    while (!group_.state().tables().local().groups().locks().empty() && env_.now() < end)
+    while (!current.tables().local().groups().locks().empty() && env_.now() < end)
       co_await group_.stepped().wait_until(end);
   }
   co_return fail(Code::kUnavailable, "transactions keep group {} busy; try again", group_.id());

@@ -21,19 +21,20 @@ constexpr Duration kFeedsExpireEvery = 1h;
 Task<> EventDesk::expire_feeds() {
   for (;;) {
     co_await env_.sleep(kFeedsExpireEvery);
+    const auto current = group_.current();
+    if (!current) continue;
     std::vector<metadata::EventQueueId> feeds;
-    for (const auto& [id, queue] : group_.state().tables().local().events().queues())
+    for (const auto& [id, queue] : current->tables().local().events().queues())
       if (id.feed != 0 && queue.events > 0) feeds.push_back(id);
-    while (!feeds.empty() && group_.leading()) {
+    while (!feeds.empty() && current->lasts()) {
       const auto now = group_.trusted_time();
       if (!now) {
         co_await env_.sleep(waits::kOpinion);
         continue;
       }
       const WallTime limit{now->nanoseconds - (kFeedEventsKept / 1ns)};
-      const auto step =
-          metadata::expiry_of_events(group_.state().tables().local(), feeds.back(), limit);
-      if (step.through == 0 || !co_await group_.propose(step)) feeds.pop_back();
+      const auto step = metadata::expiry_of_events(current->tables().local(), feeds.back(), limit);
+      if (step.through == 0 || !co_await current->propose(step)) feeds.pop_back();
     }
   }
 }

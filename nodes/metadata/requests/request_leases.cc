@@ -89,7 +89,8 @@ Task<Result<void>> RequestService::grant_lease(rpc::Peer peer, metadata::Questio
   // A user's listing of the root hides buckets that a lookup finds.
   if (peer.principal.role == trust::Role::kUser && query.wanted == metadata::kRootDirectory)
     co_return fail(Code::kDenied, "a user may not lease the root directory");
-  const metadata::LocalRows rows = group.state().tables().local();
+  CO_TRY(current, co_await group.catch_up());
+  const metadata::LocalRows rows = current.tables().local();
   if (rows.directory_leases()
           .row(rows.directory_leases().holder_of(query.token), query.wanted)
           .is_leased)
@@ -102,8 +103,8 @@ Task<Result<void>> RequestService::grant_lease(rpc::Peer peer, metadata::Questio
     co_return fail(Code::kNoSpace, "the metadata servers are short of memory");
   metadata::Command command;
   command.operation = grant;
-  CO_TRY_VOID(check_possible(group.state(), command));
-  CO_TRY_VOID(co_await group.propose(grant));
+  CO_TRY_VOID(check_possible(current.state(), command));
+  CO_TRY_VOID(co_await current.propose(grant));
   co_return Result<void>();
 }
 

@@ -36,7 +36,7 @@ std::optional<ReleasePosition> HeldBlocks::releases(const snapshot_call::Release
 
 Task<> HeldBlocks::fetch_releases() {
   for (const auto& [group, since] : std::map(watched_)) {
-    const snapshot_call::ReleasedBlocks wanted{group_.state().tables().local().slots(), since};
+    const snapshot_call::ReleasedBlocks wanted{current().tables().local().slots(), since};
     const auto reply = co_await calls_.ask(group, wanted);
     if (!reply) continue;
     candidates_.insert(reply->blocks.begin(), reply->blocks.end());
@@ -46,7 +46,7 @@ Task<> HeldBlocks::fetch_releases() {
 }
 
 void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const metadata::SnapshotIndex& own = tables.local().snapshots();
   for (auto budget = group_.budget(); budget.left() && batch.size() < metadata::kHeldBlocksPerEntry;
        budget.spend()) {
@@ -69,7 +69,7 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
 
 // Every group knows each complete snapshot, so without any here, no other group needs to be asked.
 Task<Result<void>> HeldBlocks::free_unreferenced(std::vector<metadata::HeldBlock> batch) {
-  if (group_.state().tables().local().snapshots().any()) {
+  if (current().tables().local().snapshots().any()) {
     snapshot_call::NamedBlocks asked;
     for (const metadata::HeldBlock& held : batch) asked.blocks.push_back(held.block);
     CO_TRY(replies, co_await calls_.ask_all(std::move(asked)));
@@ -83,13 +83,13 @@ Task<Result<void>> HeldBlocks::free_unreferenced(std::vector<metadata::HeldBlock
   }
   while (!batch.empty() && env_.buggify(kFreeingHeldUp)) co_await env_.sleep(kHoldUpStep);
   if (!batch.empty() && in_term())
-    CO_TRY_VOID(co_await group_.propose(metadata::FreeHeldBlocks{std::move(batch)}));
+    CO_TRY_VOID(co_await current().propose(metadata::FreeHeldBlocks{std::move(batch)}));
   co_return Result<void>();
 }
 
 Task<> HeldBlocks::turn(Term) {
-  const metadata::Tables& tables = group_.state().tables();
-  if (!group_.is_current() || tables.settings().importing) co_return;
+  const metadata::Tables& tables = current().tables();
+  if (tables.settings().importing) co_return;
   if (tables.local().snapshots().held_blocks.empty()) {
     candidates_.clear();
     watched_.clear();
@@ -99,7 +99,7 @@ Task<> HeldBlocks::turn(Term) {
   if (std::exchange(had_snapshots_, tables.local().snapshots().any()) && !had_snapshots_)
     needs_pass_ = true;
   co_await fetch_releases();
-  const auto digest = settled_snapshots(group_.state().tables(), root_.state().tables());
+  const auto digest = settled_snapshots(current().tables(), root_.state().tables());
   if (std::exchange(snapshots_digest_, digest) != digest)
     candidates_.merge(std::exchange(exported_, {}));
   if (!pass_ && std::exchange(needs_pass_, false)) pass_ = BlockId();

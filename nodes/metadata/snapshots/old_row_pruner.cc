@@ -43,11 +43,11 @@ void OldRowPruner::row_changed(const metadata::key::Parsed& key, std::string_vie
 Task<> OldRowPruner::age_holds() {
   const auto is_held = [](const auto& numbered) { return !numbered.second.holds.empty(); };
   if (group_.id() != kRootGroup ||
-      std::ranges::none_of(group_.state().tables().local().snapshots().records, is_held))
+      std::ranges::none_of(current().tables().local().snapshots().records, is_held))
     co_return holds_aged_at_.reset();
   if (holds_aged_at_ && env_.now() - *holds_aged_at_ < 1min) co_return;
   if (holds_aged_at_)
-    (void)co_await group_.propose(metadata::StepTreeSnapshots{.ages_holds = true});
+    (void)co_await current().propose(metadata::StepTreeSnapshots{.ages_holds = true});
   holds_aged_at_ = env_.now();
 }
 
@@ -55,7 +55,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   const metadata::Tables& root = root_.state().tables();
   const bool is_root = group_.id() == kRootGroup;
   metadata::StepTreeSnapshots step;
-  for (const auto& [number, record] : group_.state().tables().local().snapshots().records) {
+  for (const auto& [number, record] : current().tables().local().snapshots().records) {
     if (is_root ? !record.directory && !taker_.is_busy() : metadata::is_snapshot_gone(root, number))
       if (step.forget.size() < metadata::kTreeSnapshotsMax) step.forget.push_back(number);
     if (is_root && record.origin == metadata::SnapshotOrigin::kExport &&
@@ -63,9 +63,10 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
         metadata::check_unneeded(root, record, metadata::Deleter::kCluster, group_.time()))
       step.remove = number;
   }
-  if (step != metadata::StepTreeSnapshots()) CO_TRY_VOID(co_await group_.propose(std::move(step)));
+  if (step != metadata::StepTreeSnapshots())
+    CO_TRY_VOID(co_await current().propose(std::move(step)));
   std::vector<metadata::SnapshotNumber> now;
-  for (const auto& [number, record] : group_.state().tables().local().snapshots().records)
+  for (const auto& [number, record] : current().tables().local().snapshots().records)
     now.push_back(number);
   if (!std::ranges::includes(now, snapshots_)) needs_pass_ = true;
   snapshots_ = {now.begin(), now.end()};
@@ -75,11 +76,10 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
 // An incomplete snapshot needs every old row, so rows checked now would have to be checked again.
 bool OldRowPruner::are_all_complete() const {
   const auto& complete = root_.state().tables().local().snapshots().records;
-  return std::ranges::all_of(group_.state().tables().local().snapshots().records,
-                             [&](const auto& own) {
-                               const auto known = complete.find(own.first);
-                               return known != complete.end() && known->second.directory;
-                             });
+  return std::ranges::all_of(current().tables().local().snapshots().records, [&](const auto& own) {
+    const auto known = complete.find(own.first);
+    return known != complete.end() && known->second.directory;
+  });
 }
 
 OldRowPruner::Verdicts OldRowPruner::classify_batch(metadata::SnapshotSource& source) {
@@ -107,7 +107,7 @@ Task<Result<void>> OldRowPruner::prune(bool all) {
       step.prune.push_back(std::move(unneeded_.extract(unneeded_.begin()).value()));
       bytes += step.prune.back().size();
     }
-    CO_TRY_VOID(co_await group_.propose(std::move(step)));
+    CO_TRY_VOID(co_await current().propose(std::move(step)));
   }
   co_return Result<void>();
 }
@@ -115,16 +115,16 @@ Task<Result<void>> OldRowPruner::prune(bool all) {
 Task<> OldRowPruner::turn(Term) {
   // After an import, this server's replica of the root group may still have the state before.
   const bool is_behind =
-      root_.state().settings().incarnation < group_.state().settings().incarnation;
-  if (group_.state().tables().settings().importing) needs_pass_ = true;
-  if (!group_.is_current() || is_behind || group_.state().tables().settings().importing) co_return;
+      root_.state().settings().incarnation < current().state().settings().incarnation;
+  if (current().tables().settings().importing) needs_pass_ = true;
+  if (is_behind || current().tables().settings().importing) co_return;
   co_await age_holds();
   if (!in_term() || !co_await end_snapshots() || !in_term()) co_return;
-  const uint32_t version = group_.state().settings().cluster_version;
+  const uint32_t version = current().state().settings().cluster_version;
   if (std::exchange(cluster_version_, version) != version) needs_pass_ = true;
   if (!pass_ && std::exchange(needs_pass_, false)) {
     fresh_.clear();
-    if (group_.state().counters().old_rows > 0) pass_ = metadata::key::all_old_rows().begin;
+    if (current().state().counters().old_rows > 0) pass_ = metadata::key::all_old_rows().begin;
   }
   if (fresh_.empty() && !pass_ && unneeded_.empty()) co_return;
   std::optional<Verdicts> verdicts;

@@ -46,17 +46,18 @@ void SnapshotCensus::row_changed(const metadata::key::Parsed& key, std::string_v
                               ? index.any() && index.counted_blocks.contains(block)
                               : metadata::peek_held(value) || metadata::peek_pack_block(value) ||
                                     metadata::peek_recoding(value);
-  if (is_counted) changed_.try_emplace(block, group_.state().applied());
+  if (is_counted) changed_.try_emplace(block, current().state().applied());
 }
 
 // Guesses from the block's first file whether an export has the block.
 SnapshotAdvice SnapshotCensus::advise(BlockId block, LogIndex since) const {
+  if (!in_term()) return SnapshotAdvice::kWaitForCount;
   if (!redirects_snapshots(tables())) return SnapshotAdvice::kMove;
   const auto is_outdated = [&](const auto& blocks) {
     const auto found = blocks.find(block);
     return found != blocks.end() && found->second <= since;
   };
-  if (!in_term() || !has_passed_ || is_outdated(changed_) || is_outdated(counting_))
+  if (!has_passed_ || is_outdated(changed_) || is_outdated(counting_))
     return SnapshotAdvice::kWaitForCount;
   metadata::BlockRow moved = *tables().block(block);
   metadata::BlockSnapshots& part = moved.snapshots;
@@ -79,7 +80,7 @@ void SnapshotCensus::continue_pass() {
   for (size_t i = 0; pass_ && i < batch_blocks_; ++i) {
     const auto next = all.upper_bound(*pass_);
     pass_ = next != all.end() ? std::optional(*next) : std::nullopt;
-    if (pass_) changed_.try_emplace(*pass_, has_passed_ ? group_.state().applied() : LogIndex());
+    if (pass_) changed_.try_emplace(*pass_, has_passed_ ? current().state().applied() : LogIndex());
   }
   has_passed_ = has_passed_ || !pass_;
 }
@@ -136,14 +137,14 @@ Task<Result<void>> SnapshotCensus::count(Batch batch) {
     if (with_snapshot_use(row, use) != row) record.blocks.push_back(std::move(use));
   }
   if (done > 0 && done < batch.rows.size()) last_taken_ = batch.request.blocks[done - 1].block;
-  if (!record.blocks.empty() && in_term()) CO_TRY_VOID(co_await group_.propose(std::move(record)));
+  if (!record.blocks.empty() && in_term())
+    CO_TRY_VOID(co_await current().propose(std::move(record)));
   for (const BlockId block : counted) counting_.erase(block);
   co_return Result<void>();
 }
 
 Task<> SnapshotCensus::turn(Term) {
-  if (!group_.is_current() || !has_snapshot_references(tables()) || tables().settings().importing)
-    co_return;
+  if (!has_snapshot_references(tables()) || tables().settings().importing) co_return;
   continue_pass();
   if (changed_.empty()) co_return;
   const auto digest = settled_snapshots(tables(), root_.state().tables());

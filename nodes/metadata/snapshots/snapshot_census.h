@@ -44,7 +44,7 @@ class SnapshotCensus final : public LeaderLoopWith<SnapshotCensusState>, private
   Duration pause() const override { return std::chrono::seconds(1); }
   void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
   void rows_replaced() override { needs_pass_ = true; }
-  const metadata::Tables& tables() const { return group_.state().tables(); }
+  const metadata::Tables& tables() const { return current().tables(); }
   void continue_pass();
   Batch take_batch();
   // Erases the blocks whose counts are stored from counting_.

@@ -36,7 +36,8 @@ bool is_directory_below(const metadata::Tables& tables, InodeId directory, std::
 
 // Starts sealing an open append block. A failure is ignored, since the snapshot's taker asks again.
 Task<> begin_seal_for_snapshot(MetadataGroup& group, OpenAppendBlock open) {
-  (void)co_await group.propose(metadata::BeginSeal{open.file, open.block});
+  if (const auto current = group.current())
+    (void)co_await current->propose(metadata::BeginSeal{open.file, open.block});
 }
 
 }  // namespace
@@ -48,8 +49,8 @@ Task<Result<std::string>> SnapshotServer::serve_packed(std::string request) {
 }
 
 Task<Result<SnapshotServer::Reply>> SnapshotServer::serve(snapshot_call::Request request) {
-  if (!parts_.group.is_current()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
-  if (tables().settings().importing)
+  CO_TRY(current, co_await parts_.group.catch_up());
+  if (current.tables().settings().importing)
     co_return fail(Code::kUnavailable, "an import is under way; try again later");
   co_return co_await std::visit([this](auto& call) { return answer(std::move(call)); }, request);
 }
@@ -134,8 +135,9 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Hold c
 
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin call) {
   CO_TRY(record, metadata::decode<metadata::TreeSnapshot>(call.record));
-  if (record.number > tables().local().snapshots().highest)
-    CO_TRY_VOID(co_await parts_.group.propose(metadata::StepTreeSnapshots{.begin = record}));
+  CO_TRY(current, co_await parts_.group.catch_up());
+  if (record.number > current.tables().local().snapshots().highest)
+    CO_TRY_VOID(co_await current.propose(metadata::StepTreeSnapshots{.begin = record}));
   co_return reply();
 }
 

@@ -22,7 +22,11 @@ constexpr int kCutAttemptsMax = 4;
 
 Task<> propose_tree_snapshot(MetadataGroup& group, metadata::CreateTreeSnapshot wanted,
                              Result<metadata::Reply>& outcome) {
-  outcome = co_await group.propose(metadata::StepTreeSnapshots{.create = std::move(wanted)});
+  const auto current = co_await group.catch_up();
+  if (current)
+    outcome = co_await current->propose(metadata::StepTreeSnapshots{.create = std::move(wanted)});
+  else
+    outcome = fail(current.error());
 }
 
 Result<void> check_snapshot_reserve(const metadata::Tables& root, metadata::SnapshotOrigin origin) {
@@ -137,10 +141,11 @@ Task<Result<uint32_t>> SnapshotTaker::seal_appends(std::string path, Duration pa
 // root group has passed without recording it.
 Task<Result<metadata::SnapshotNumber>> SnapshotTaker::try_consistent_cut(
     metadata::TreeSnapshot record, metadata::TransactionId hold, FrozenGroups* frozen) {
+  CO_TRY(current, co_await group_.catch_up());
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Hold{hold}));
-  record.number = metadata::next_snapshot_number(group_.state().tables());
-  CO_TRY_VOID(co_await group_.propose(metadata::StepTreeSnapshots{.begin = record}));
-  const auto& records = group_.state().tables().local().snapshots().records;
+  record.number = metadata::next_snapshot_number(current.tables());
+  CO_TRY_VOID(co_await current.propose(metadata::StepTreeSnapshots{.begin = record}));
+  const auto& records = current.tables().local().snapshots().records;
   // An entry of an earlier attempt may have taken the number.
   if (!records.contains(record.number) || records.at(record.number) != record) co_return 0;
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Begin{metadata::encode(record)}));

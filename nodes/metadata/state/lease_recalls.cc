@@ -122,7 +122,11 @@ Task<> LeaseRecalls::run(Nursery& children) {
   children.spawn(watch_terms());
   for (;;) {
     co_await group_.leadership();
-    const Term term = group_.term();
+    const auto current = co_await group_.catch_up();
+    if (!current) {
+      co_await env_.sleep(kLeaseEndRetry);
+      continue;
+    }
     Instant next_due = kNever;
     const metadata::EndDirectoryLeases ends = due_ends(next_due);
     if (ends.leases.empty() && !index().next_to_erase()) {
@@ -132,8 +136,8 @@ Task<> LeaseRecalls::run(Nursery& children) {
         co_await changed_.wait_until(next_due);
       continue;
     }
-    const auto done = co_await group_.propose(ends);
-    if (!done || !group_.leads(term)) {
+    const auto done = co_await current->propose(ends);
+    if (!done || !current->lasts()) {
       co_await env_.sleep(kLeaseEndRetry);
       continue;
     }

@@ -5,8 +5,6 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
-#include "nodes/metadata/state/cluster_clock.h"
-#include "nodes/metadata/state/memory_gauge.h"
 #include "nodes/transport/held_work.h"
 
 namespace dogfs::nodes {
@@ -78,9 +76,9 @@ bool is_referral(const Committed& committed) {
 }
 
 MetadataGroup::MetadataGroup(Env& env, RaftHost& host, MetadataState& state)
-    : env_(env), host_(host), state_(state), stepped_(env), holds_(env, [&host] {
-        return host.stretched(WriteHolds::kLease, round_trips::kGroupCall);
-      }) {
+    : GroupContext(env, host, state),
+      stepped_(env),
+      holds_(env, [&host] { return host.stretched(WriteHolds::kLease, round_trips::kGroupCall); }) {
   state_.when_stepped([this] { stepped_.notify(); });
 }
 
@@ -110,14 +108,14 @@ void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen the
   host_.propose(Buffer::take(proto::stamped_command(command, time())), std::move(then));
 }
 
-Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation,
+Task<Result<metadata::Reply>> MetadataGroup::propose(Term asked_in, metadata::Operation operation,
                                                      Premise premise) {
+  if (!leads(asked_in)) co_return fail(Code::kNotLeader, "this server leads the group no more");
   if (waits_for_memory(operation) && memory_pressure() == MemoryPressure::kFull)
     co_return fail(Code::kNoSpace, "{} waits, because the memory of a metadata server is full",
                    metadata::operation_name(operation));
   metadata::Command command;
   command.operation = std::move(operation);
-  const Term asked_in = term();
   while (works_on_files(command.operation) && env_.buggify(kProposalHeldUp)) {
     co_await env_.sleep(kHoldUpStep);
     if (!leads(asked_in)) co_return fail(Code::kNotLeader, "this server leads the group no more");
@@ -148,21 +146,20 @@ Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operati
   co_return response;
 }
 
-WallTime MetadataGroup::time() const {
-  return gauges_.clock != nullptr ? gauges_.clock->stamp() : env_.wall_now();
+std::optional<CurrentState> MetadataGroup::current() {
+  if (!leading() || !is_current()) return std::nullopt;
+  return CurrentState(*this);
 }
 
-std::optional<WallTime> MetadataGroup::trusted_time() const {
-  return gauges_.clock != nullptr ? gauges_.clock->trusted() : env_.wall_now();
+Task<Result<CurrentState>> MetadataGroup::catch_up() {
+  if (const auto known = current()) co_return *known;
+  co_return co_await read_barrier();
 }
 
-MemoryPressure MetadataGroup::memory_pressure() const {
-  if (gauges_.memory == nullptr) return MemoryPressure::kNone;
-  return gauges_.memory->pressure(host_.core().configuration());
-}
-
-Task<> MetadataGroup::leadership() {
-  while (!leading()) co_await host_.role_changed().wait();
+Task<Result<CurrentState>> MetadataGroup::read_barrier() {
+  CO_TRY_VOID(co_await host_.read_barrier());
+  if (const auto known = current()) co_return *known;
+  co_return fail(Code::kNotLeader, "this server leads the group no more");
 }
 
 void MetadataGroup::describe(Metrics& metrics) const {

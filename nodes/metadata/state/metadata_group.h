@@ -10,37 +10,28 @@
 #include "core/namespace/api/commands.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
-#include "nodes/metadata/raft/raft_host.h"
+#include "nodes/metadata/state/current_state.h"
+#include "nodes/metadata/state/group_context.h"
 #include "nodes/metadata/state/lease_recalls.h"
-#include "nodes/metadata/state/metadata_state.h"
-#include "nodes/metadata/state/space_pressure.h"
 #include "nodes/metadata/state/write_holds.h"
 
 namespace dogfs::nodes {
 
-class ClusterClock;
-class MemoryGauge;
-
-// Of the member of a group that is nearest to its limit.
-enum class MemoryPressure : uint8_t {
-  kNone,
-  kHigh,  // small files are stored on chunk servers, and inline files are moved there
-  kFull,  // clients can only read and remove
-};
-
-class MetadataGroup {
+class MetadataGroup final : public GroupContext {
  public:
   MetadataGroup(Env& env, RaftHost& host, MetadataState& state);
   ~MetadataGroup();
-  MetadataGroup(const MetadataGroup&) = delete;
-  MetadataGroup& operator=(const MetadataGroup&) = delete;
 
-  GroupId id() const { return host_.core().options().group; }
-  RaftHost& host() { return host_; }
+  // The rows that this server has applied. They may lag by any number of entries, also on a new
+  // leader, and may be empty after a restart. So a leader decides only from a CurrentState.
   const metadata::StateMachine& state() const { return state_.machine(); }
+  // Nothing unless this server leads and is_current().
+  std::optional<CurrentState> current();
+  // The same, but waits until a new leader has caught up. Errors as RaftHost::read_barrier.
+  Task<Result<CurrentState>> catch_up();
+  // Also proves that no other server had taken over when this was called.
+  Task<Result<CurrentState>> read_barrier();
 
-  // For one stretch of background work; take a new budget after each wait.
-  metadata::RowBudget budget() const { return state_.budget(); }
   metadata::RowListeners& listeners() { return state_.listeners(); }
 
   // The state as it is now, for ever.
@@ -55,40 +46,14 @@ class MetadataGroup {
   Task<Result<Committed>> execute(metadata::Command command);
   // The same for the bytes of a command that was checked, without a coroutine: as the host's.
   void execute(std::string_view command, RaftHost::ProposalThen then);
-  // What the leader knew when it chose an operation, and its entry cannot check. A transaction
-  // takes time, so it asks again just before its deciding entry, and gives kPrecondition on false.
-  using Premise = std::function<bool()>;
-  // An operation of the leader itself. The operation's own refusal is an error here, too.
-  // kNoSpace: the operation may add rows, and a member's memory is full.
-  Task<Result<metadata::Reply>> propose(metadata::Operation operation, Premise premise = {});
 
-  bool leading() const { return host_.leading(); }
-  Term term() const { return host_.core().term(); }
-  // Still the leader that it was: what was seen as that leader may be acted on.
-  bool leads(Term term) const { return leading() && this->term() == term; }
   // It has applied an entry of the present term, and so all that earlier leaders acknowledged.
   bool is_current() const { return host_.core().log().term_at(host_.applied()) == term(); }
-  // Waits until this server leads.
-  Task<> leadership();
   void describe(Metrics& metrics) const;
-
-  // --- Time and memory (README.md) ---
-
-  // All groups of a server share these. Null: the machine's own clock counts, or no limit does.
-  struct Gauges {
-    ClusterClock* clock = nullptr;
-    MemoryGauge* memory = nullptr;
-  };
-  Gauges& gauges() { return gauges_; }
-  // The date of a log entry that is proposed now: ClusterTime::stamp.
-  WallTime time() const;
-  // ClusterTime::trusted. Nothing while other servers are being asked.
-  std::optional<WallTime> trusted_time() const;
-  MemoryPressure memory_pressure() const;
-  SpacePressure& space_pressure() { return space_pressure_; }
 
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
+  using Premise = CurrentState::Premise;
   // Goes on with an operation of the leader whose entry was answered Unfinished.
   using Finisher = std::function<Task<Result<Committed>>(metadata::Command, Committed, Premise)>;
   void set_finisher(Finisher finisher) { finisher_ = std::move(finisher); }
@@ -113,16 +78,15 @@ class MetadataGroup {
   LeaseRecalls& leases() { return leases_; }
 
  private:
-  Env& env_;
-  RaftHost& host_;
-  MetadataState& state_;
+  friend class CurrentState;
+  Task<Result<metadata::Reply>> propose(Term asked_in, metadata::Operation operation,
+                                        Premise premise);
+
   Finisher finisher_;
-  Gauges gauges_;
   Event stepped_;
   WriteHolds holds_;
   LeaseRecalls leases_{env_, *this};
   size_t waiters_ = 0;
-  SpacePressure space_pressure_;
 };
 
 // The answer of an entry that did nothing, and is to be tried again.

@@ -15,12 +15,13 @@ Task<> serve_held_group(RaftServer& raft) { (void)co_await raft.run(); }
 
 Task<> propose_under_hold(Env& env, MetadataGroup& group, Duration due_for, int& entries) {
   co_await group.leadership();
-  (void)co_await group.host().read_barrier();
+  const auto current = co_await group.read_barrier();
+  REQUIRE(current.has_value());
   const LogIndex before = group.host().applied();
   const Instant end = env.now() + due_for;
   group.holds().place({}, {});
-  (void)co_await group.propose(metadata::ExpireSession{ClientId(1), Epoch(1)},
-                               [&] { return env.now() < end; });
+  (void)co_await current->propose(metadata::ExpireSession{ClientId(1), Epoch(1)},
+                                  [&] { return env.now() < end; });
   entries = static_cast<int>(group.host().applied().value - before.value);
 }
 

@@ -46,7 +46,7 @@ void LinkCharges::row_changed(const metadata::key::Parsed& key, std::string_view
 }
 
 void LinkCharges::visit_next_name() {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto name = tables.local().first_held_entry(walk_.back().directory, walk_.back().from);
   if (!name) return walk_.pop_back();
   walk_.back().from = name->name + '\0';
@@ -61,7 +61,7 @@ void LinkCharges::visit_next_name() {
 }
 
 void LinkCharges::find_files() {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   if (!fixes_protection(tables) || !tables.settings().serves_mounts ||
       tables.settings().importing) {
     walk_.clear();
@@ -89,7 +89,7 @@ void LinkCharges::find_files() {
 Task<> LinkCharges::turn(Term /*term*/) {
   find_files();
   if (!found_.empty()) {
-    const auto done = co_await group_.propose(metadata::ChargeLiveLinks{found_});
+    const auto done = co_await current().propose(metadata::ChargeLiveLinks{found_});
     if (!done) env_.log().debug("hard links into the trash: {}", done.error());
     if (!done && !done.error().is(Code::kTooLarge)) co_return co_await env_.sleep(1s);
     found_.clear();

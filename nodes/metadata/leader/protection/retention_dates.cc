@@ -26,10 +26,8 @@ void RetentionDates::row_changed(const metadata::key::Parsed& key, std::string_v
 }
 
 Task<> RetentionDates::turn(Term /*term*/) {
-  const metadata::Tables& tables = group_.state().tables();
-  if (!fixes_protection(tables) || tables.settings().importing || !group_.is_current() ||
-      !group_.trusted_time())
-    co_return;
+  const metadata::Tables& tables = current().tables();
+  if (!fixes_protection(tables) || tables.settings().importing || !group_.trusted_time()) co_return;
   watch_clock();
   if (!offset_) {
     offset_ = clock_offset();
@@ -48,7 +46,7 @@ Task<> RetentionDates::turn(Term /*term*/) {
       wrong.files.push_back(visited_->second);
   }
   if (next == running.end()) visited_.reset();
-  if (!wrong.files.empty() && !co_await group_.propose(std::move(wrong)))
+  if (!wrong.files.empty() && !co_await current().propose(std::move(wrong)))
     visited_ = visited_before;
   else if (visited_)
     continue_soon();

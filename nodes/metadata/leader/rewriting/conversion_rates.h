@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "core/namespace/store/schema.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/state/current_state.h"
 
 namespace dogfs::nodes {
 
@@ -19,18 +19,15 @@ using ReadAcrossGroups =
 
 class ConversionRates {
  public:
-  explicit ConversionRates(MetadataGroup& group) : group_(group) {}
-
   // The bytes a second at which this group recodes the blocks of a conversion; nothing: no limit.
   // It is 0 if the conversion has ended, or its record has not been read yet.
-  std::optional<uint64_t> rate_of(InodeId conversion) const;
+  std::optional<uint64_t> rate_of(const CurrentState& current, InodeId conversion) const;
   // Reads the records in other groups, and withdraws some marks. Returns whether it withdrew any.
-  Task<bool> refresh(ReadAcrossGroups read);
+  Task<bool> refresh(CurrentState current, ReadAcrossGroups read);
 
  private:
-  Task<bool> withdraw_marks(InodeId conversion);
+  Task<bool> withdraw_marks(CurrentState current, InodeId conversion);
 
-  MetadataGroup& group_;
   std::map<InodeId, metadata::TreeConversion> elsewhere_;
   Term read_in_;  // the term in which elsewhere_ was filled
 };

@@ -26,19 +26,19 @@ bool is_live_chunk_server(const placement::Node* node) {
 
 // Polls often while there is work, or while a conversion is about to mark its next blocks.
 Duration Rewrites::pause() const {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const bool expects_marks = !tables.local().rewrites().conversions().empty() &&
                              tables.local().counters().converting_blocks == 0;
   return has_work() || expects_marks ? kRewritesBusyPause : kRewritesIdlePause;
 }
 
 Task<> Rewrites::turn(Term) {
-  if (group_.state().settings().cluster_version < metadata::kAgingVersion ||
-      group_.state().tables().settings().importing)
+  if (current().state().settings().cluster_version < metadata::kAgingVersion ||
+      current().tables().settings().importing)
     co_return;
   for (auto at = running_.begin(); at != running_.end();)
     if (const NodeId node = (at++)->first;
-        !is_live_chunk_server(group_.state().cluster_map().find(node)))
+        !is_live_chunk_server(current().state().cluster_map().find(node)))
       end_tasks(node, {});
   add_credit();
   std::vector<metadata::Operation> operations;
@@ -59,13 +59,13 @@ Task<> Rewrites::turn(Term) {
   if (!budget.left()) continue_soon();
   for (metadata::Operation& operation : operations) {
     if (!in_term()) co_return;
-    if (co_await group_.propose(std::move(operation))) continue_soon();
+    if (co_await current().propose(std::move(operation))) continue_soon();
   }
 }
 
 RewritePlanner::PlanningContext Rewrites::moment() {
   const Instant now = env_.now();
-  const LogIndex applied = group_.state().applied();
+  const LogIndex applied = current().state().applied();
   if (applied_.empty() || now - applied_.back().first >= kRewritesIdlePause)
     applied_.emplace_back(now, applied);
   while (applied_.size() > 1 &&
@@ -74,14 +74,14 @@ RewritePlanner::PlanningContext Rewrites::moment() {
   bool scarce = false;
   uint64_t hurried = 0;
   servers_ = 0;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
+  for (const auto& [id, node] : current().state().cluster_map().nodes()) {
     if (!is_live_chunk_server(&node)) continue;
     ++servers_;
     scarce = scarce || node.free_bytes() < node.capacity_bytes / 5;
     hurried = std::max(hurried, hurried_below_percent(node));
   }
   const bool pressed = group_.memory_pressure() != MemoryPressure::kNone;
-  return {.tables = group_.state().tables(),
+  return {.tables = current().tables(),
           .now = now,
           .settled = applied_before(options_.sparse_for),
           .cold = pressed ? applied : applied_before(options_.inline_for),
@@ -95,7 +95,7 @@ RewritePlanner::PlanningContext Rewrites::moment() {
 // and garbage counts as free space. Other groups are assumed to have as much garbage as this group.
 uint64_t Rewrites::hurried_below_percent(const placement::Node& server) const {
   constexpr uint64_t kFirstHurriedPercent = 25;
-  const auto& rows = group_.state().tables().local();
+  const auto& rows = current().tables().local();
   uint64_t free = server.free_bytes();
   if (const auto found = rows.garbage().servers().find(server.id);
       found != rows.garbage().servers().end())
@@ -136,11 +136,11 @@ void Rewrites::add_credit() {
   constexpr int64_t kSavedMs = 2000;
   const auto passed_ms = std::min<int64_t>(to_ms(env_.now() - credited_at_), kSavedMs);
   credited_at_ = env_.now();
-  const metadata::RewriteIndex& index = group_.state().tables().local().rewrites();
+  const metadata::RewriteIndex& index = current().tables().local().rewrites();
   std::erase_if(lanes_, [&](const auto& lane) { return !index.marked().contains(lane.first); });
   for (const InodeId owner : index.marked() | std::views::keys) {
     Lane& lane = lanes_[owner];
-    lane.rate = rates_.rate_of(owner);
+    lane.rate = rates_.rate_of(current(), owner);
     const auto rate = static_cast<int64_t>(lane.rate.value_or(0));
     const int64_t earned = (rate * passed_ms + 999) / 1000;
     lane.credit_bytes =
@@ -154,9 +154,9 @@ void Rewrites::end_tasks(NodeId node, std::span<const uint64_t> unfinished) {
   std::erase_if(found->second, [&](const PlannedRewrite& rewrite) {
     if (std::ranges::count(unfinished, rewrite.task.id) > 0) return false;
     if (rewrite.reason != metadata::RewriteReason::kMarked)
-      planner_.ended(rewrite, group_.state().tables(), env_.now());
+      planner_.ended(rewrite, current().tables(), env_.now());
     else if (const auto lane = lanes_.find(rewrite.conversion); lane != lanes_.end())
-      lane->second.planner.ended(rewrite, group_.state().tables(), env_.now());
+      lane->second.planner.ended(rewrite, current().tables(), env_.now());
     return true;
   });
   if (found->second.empty()) running_.erase(found);
@@ -194,7 +194,7 @@ bool Rewrites::has_room_to_grow(const PlannedRewrite& rewrite) const {
   for (const PlannedRewrite& other : running_ | std::views::values | std::views::join)
     in_flight += other.grown_bytes;
   return in_flight == 0 || in_flight + rewrite.grown_bytes <=
-                               placement::growth_room(group_.state().cluster_map()) / 2;
+                               placement::growth_room(current().state().cluster_map()) / 2;
 }
 
 bool Rewrites::may_start(const PlannedRewrite& rewrite) const {
@@ -226,7 +226,7 @@ std::vector<metadata::RewriteTask> Rewrites::take(NodeId node,
   std::vector<metadata::RewriteTask> out;
   if (!in_term()) return out;
   end_tasks(node, unfinished);
-  const placement::Node* server = group_.state().cluster_map().find(node);
+  const placement::Node* server = current().state().cluster_map().find(node);
   if (!is_live_chunk_server(server) || server->slow != placement::Slowness::kNone) return out;
   for (size_t i = 0; i < ready_.size(); ++i) {
     const auto reason = static_cast<metadata::RewriteReason>(i);

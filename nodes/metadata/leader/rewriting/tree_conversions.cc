@@ -55,23 +55,23 @@ bool writes_few_own_rows(const metadata::Tables& tables, const metadata::MarkedR
 }  // namespace
 
 Task<> TreeConversions::turn(Term) {
-  if (group_.state().tables().settings().importing) co_return;
-  if (env_.now() >= next_refresh_ && !group_.state().tables().local().rewrites().marked().empty()) {
-    if (co_await rates_.refresh(read_))
+  if (current().tables().settings().importing) co_return;
+  if (env_.now() >= next_refresh_ && !current().tables().local().rewrites().marked().empty()) {
+    if (co_await rates_.refresh(current(), read_))
       continue_soon();
     else
       next_refresh_ = env_.now() + kRatesRefreshedEvery;
   }
-  const std::set<InodeId> tops = group_.state().tables().local().rewrites().conversions();
+  const std::set<InodeId> tops = current().tables().local().rewrites().conversions();
   std::erase_if(jobs_, [&](const auto& job) { return !tops.contains(job.first); });
   for (const InodeId top : tops) {
-    const metadata::Tables& tables = group_.state().tables();
+    const metadata::Tables& tables = current().tables();
     if (!in_term()) co_return;
     if (!metadata::has_local_conversion(tables, top)) continue;
     const uint64_t serial = tables.directory(top)->conversion->serial;
     if (metadata::is_removed_tree(tables, top)) {
-      std::ignore =
-          co_await group_.propose(metadata::FinishConversion{top, serial, 0, metadata::kSlots - 1});
+      std::ignore = co_await current().propose(
+          metadata::FinishConversion{top, serial, 0, metadata::kSlots - 1});
       continue;
     }
     Job& job = jobs_[top];
@@ -99,7 +99,7 @@ Task<> TreeConversions::advance(InodeId top, Job& job) {
 // one block. Passes over both would recode that block for ever. So the later passes finish the
 // files first, and then only strengthen blocks for snapshots.
 bool TreeConversions::begin_pass(InodeId top, Job& job, metadata::RowBudget& budget) {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   for (; job.uploads_after; budget.spend()) {
     if (!budget.left()) return false;
     const auto at = tables.local().leases().uploads().upper_bound(*job.uploads_after);
@@ -129,10 +129,10 @@ std::optional<TreeConversions::Step> TreeConversions::next_step(InodeId top, Job
     job.resumed.pop_back();
     return step;
   }
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   const auto complete = [&](auto& work) {
     work.shared_too = job.passes == kPassOfSharedBlocks;
-    if (group_.state().settings().cluster_version >= metadata::kSpacePressureVersion)
+    if (current().state().settings().cluster_version >= metadata::kSpacePressureVersion)
       work.conversion = top;
   };
   Step step{job.walk->next(tables)};
@@ -154,7 +154,7 @@ std::optional<TreeConversions::Step> TreeConversions::next_step(InodeId top, Job
 
 TreeConversions::Batch TreeConversions::gather(InodeId top, Job& job,
                                                metadata::RowBudget& budget) const {
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   Batch batch;
   const auto has_room = [&batch] {
     return batch.written_rows < kMarkedRowsPerEntry && batch.single.empty() &&
@@ -199,7 +199,7 @@ void TreeConversions::follow(Job& job, Step step, const metadata::MarkedRows& ro
   batch.written_rows += rows.size();
   if (writes && file == nullptr)
     batch.single.emplace_back(std::get<metadata::ConvertBlocks>(step.work));
-  else if (writes && writes_few_own_rows(group_.state().tables(), rows))
+  else if (writes && writes_few_own_rows(current().tables(), rows))
     batch.files.steps.push_back(*file);
   else if (writes)
     batch.single.emplace_back(metadata::ConvertFiles{{*file}});
@@ -220,7 +220,7 @@ Task<> TreeConversions::propose(Job& job, Batch batch) {
     batch.single.emplace(batch.single.begin(), std::move(batch.files));
   for (metadata::Operation& operation : batch.single) {
     if (!in_term()) co_return;
-    const auto reply = co_await group_.propose(std::move(operation));
+    const auto reply = co_await current().propose(std::move(operation));
     if (!reply) env_.log().info("a step of a conversion has failed: {}", reply.error());
     job.failed = job.failed || !reply || !std::holds_alternative<metadata::FileProgress>(*reply);
   }
@@ -230,7 +230,7 @@ Task<> TreeConversions::propose(Job& job, Batch batch) {
 // re-encoded.
 Task<> TreeConversions::end_pass(InodeId top, Job& job) {
   using enum UnconvertedSet::Next;
-  const metadata::Tables& tables = group_.state().tables();
+  const metadata::Tables& tables = current().tables();
   job.walk.reset();
   if (!job.failed) ++job.passes;
   UnconvertedSet::Next next = !job.failed && job.passes <= kPassOfSharedBlocks ? kPassNow : kWait;
@@ -250,7 +250,8 @@ Task<> TreeConversions::end_pass(InodeId top, Job& job) {
   job.next_pass = next == kPassNow ? Instant() : env_.now() + pause;
   if (next != kEnd || tables.local().rewrites().marked().contains(top)) co_return;
   const metadata::SlotRange slots = tables.local().slots();
-  if (co_await group_.propose(metadata::FinishConversion{top, job.serial, slots.first, slots.last}))
+  if (co_await current().propose(
+          metadata::FinishConversion{top, job.serial, slots.first, slots.last}))
     env_.log().info("this group's files below directory {} are converted", top);
 }
 

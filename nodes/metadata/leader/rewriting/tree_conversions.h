@@ -47,7 +47,7 @@ class TreeConversionsTerm {
 class TreeConversions final : public LeaderLoopWith<TreeConversionsTerm> {
  public:
   TreeConversions(Env& env, MetadataGroup& group, ReadAcrossGroups read)
-      : LeaderLoopWith(env, group), read_(std::move(read)), rates_(group) {}
+      : LeaderLoopWith(env, group), read_(std::move(read)) {}
 
   const ConversionRates& rates() const { return rates_; }
 

@@ -5,20 +5,11 @@
 #include "core/namespace/rules/cluster/trust_rows.h"
 #include "core/proto/cluster_messages.h"
 #include "core/trust/changes.h"
+#include "core/trust/whole_state.h"
 #include "nodes/metadata/leader/liveness.h"
 
 namespace dogfs::nodes {
 namespace {
-
-std::vector<metadata::TrustRow> rows_between(const trust::Rows& before, const trust::Rows& after) {
-  std::vector<metadata::TrustRow> rows;
-  for (const auto& [name, value] : before)
-    if (!after.contains(name)) rows.push_back({.name = name, .value = ""});
-  for (const auto& [name, value] : after)
-    if (const auto old = before.find(name); old == before.end() || old->second != value)
-      rows.push_back({.name = name, .value = value});
-  return rows;
-}
 
 Result<void> check_said_node(const rpc::Peer& peer, NodeId node) {
   if (peer.identity.node == node || !peer.identity.node) return {};
@@ -28,12 +19,6 @@ Result<void> check_said_node(const rpc::Peer& peer, NodeId node) {
 
 bool is_held_to_its_key(const trust::Principal& server) {
   return server.role == trust::Role::kChunk;
-}
-
-// A server that has no certificate yet is sent the copy for chunk servers. A change that began from
-// that copy would erase the authority's key and the join tokens from the log.
-bool is_whole(const trust::State& state) {
-  return state.authorities.empty() || !state.authorities.back().wrapped_seed.empty();
 }
 
 }  // namespace
@@ -53,16 +38,18 @@ TrustStore::~TrustStore() {
   log_.when_trust_changes({});
 }
 
-// Adopts the log's trust state, but no older one, as during a replay or just after joining.
+// Adopts the log's trust state, but no older one, as during a replay or just after joining. An
+// equal version proves nothing: the server's state may be the copy for chunk servers.
 void TrustStore::follow_log(bool is_newest) {
   const metadata::Tables& tables = log_.machine().tables();
   const uint64_t version = metadata::trust_version(tables);
-  if (version == 0 || (version == state().version && is_whole(state())) ||
+  if (version == 0 || (version == state().version && env_.trust()->generation() == followed_) ||
       (version < state().version && !is_newest))
     return;
   auto read = trust::State::from_rows(version, metadata::trust_rows(tables));
   CHECK(read.has_value(), "{}", read.error().message);
-  own_.adopt(std::move(*read));
+  if (*read != state()) own_.adopt(std::move(*read));
+  followed_ = env_.trust()->generation();
 }
 
 Task<Result<void>> TrustStore::barrier() {
@@ -71,23 +58,23 @@ Task<Result<void>> TrustStore::barrier() {
   co_return Result<void>();
 }
 
-// The state of a server that has just created the cluster is in no log yet, so the first change
-// writes all of it.
 Task<Result<void>> TrustStore::change(Change change) {
   for (;;) {
-    CO_TRY_VOID(co_await barrier());
-    const metadata::Tables& tables = log_.machine().tables();
-    const uint64_t version = metadata::trust_version(tables);
-    trust::State next = state();
+    CO_TRY(current, co_await group_.read_barrier());
+    follow_log(true);
+    const uint64_t version = metadata::trust_version(current.tables());
+    const trust::Rows logged = metadata::trust_rows(current.tables());
+    CO_TRY(next, trust::WholeState::of_log(version, logged, state()));
     CO_TRY_VOID(change(next));
-    metadata::ChangeTrust entry{.version = version,
-                                .rows = rows_between(metadata::trust_rows(tables), next.rows())};
+    metadata::ChangeTrust entry{.version = version, .rows = {}};
+    for (const auto& [name, value] : next.changes_to(logged))
+      entry.rows.push_back({.name = name, .value = value});
     if (entry.rows.empty()) co_return Result<void>();
-    if (!log_.machine().settings().cluster)
+    if (!current.state().settings().cluster)
       co_return fail(Code::kUnavailable, "the cluster is still being created; try again");
-    auto done = co_await group_.propose(std::move(entry));
+    auto done = co_await current.propose(std::move(entry));
     if (done) co_return Result<void>();
-    const bool overtaken = metadata::trust_version(log_.machine().tables()) != version;
+    const bool overtaken = metadata::trust_version(current.tables()) != version;
     if (!done.error().is(Code::kPrecondition) || !overtaken)
       co_return fail(std::move(done).error());
   }

@@ -3,6 +3,7 @@
 // step with the log, and proposes changes on the leader. Owned by the metadata node; one thread.
 
 #include <functional>
+#include <optional>
 
 #include "core/proto/messages.h"
 #include "core/rpc/types.h"
@@ -50,6 +51,7 @@ class TrustStore {
   MetadataGroup& group_;
   MetadataState& log_;
   ServerTrust& own_;
+  std::optional<uint64_t> followed_;  // Trust::generation() when the state last came from the log
 };
 
 }  // namespace dogfs::nodes

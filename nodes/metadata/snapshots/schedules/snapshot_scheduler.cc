@@ -37,7 +37,7 @@ void SnapshotScheduler::row_changed(const metadata::key::Parsed& key, std::strin
 
 void SnapshotScheduler::read_schedules() {
   if (!std::exchange(outdated_, false)) return;
-  schedules_ = metadata::stored_schedules(group_.state().tables());
+  schedules_ = metadata::stored_schedules(current().tables());
   std::erase_if(schedules_, [](const metadata::Schedule& schedule) {
     return schedule.kind != metadata::ScheduleKind::kSnapshots;
   });
@@ -45,7 +45,7 @@ void SnapshotScheduler::read_schedules() {
 }
 
 Task<> SnapshotScheduler::turn(Term /*term*/) {
-  if (group_.state().tables().settings().importing) co_return;
+  if (current().tables().settings().importing) co_return;
   // A server that has just started knows only its own clock, which may be wrong.
   const ClusterClock* clock = group_.gauges().clock;
   if (clock != nullptr && !clock->is_checked()) co_return;
@@ -72,7 +72,7 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
 Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
   metadata::RecordSnapshotRun run{.directory = schedule.name};
   // The last leader may have taken the snapshot, and died before recording that in the schedule.
-  const auto dates = metadata::scheduled_series(group_.state().tables())[schedule.name].dates;
+  const auto dates = metadata::scheduled_series(current().tables())[schedule.name].dates;
   if (!dates.empty()) run.taken = dates.back();
   if (is_snapshot_due(schedule, run.taken, group_.time())) {
     const auto made = co_await taker_.create({.path = schedule.name,
@@ -91,19 +91,19 @@ Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
     env_.log().warning("the scheduled snapshot of {} has failed: {}",
                        metadata::shown(schedule.name), run.failure);
   }
-  (void)co_await group_.propose(std::move(run));  // if this fails, the schedule stays due
+  (void)co_await current().propose(std::move(run));  // if this fails, the schedule stays due
 }
 
 // The entry asks again. Asking here only keeps a snapshot that stays for long out of the log.
 Task<Result<void>> SnapshotScheduler::delete_unneeded(metadata::SnapshotNumber number,
                                                       WallTime trusted) {
-  const metadata::Tables& root = group_.state().tables();
+  const metadata::Tables& root = current().tables();
   CO_TRY(record, metadata::complete_snapshot(root, number));
   CO_TRY_VOID(metadata::check_unneeded(root, record, metadata::Deleter::kCluster, group_.time()));
   metadata::StepTreeSnapshots step{.remove = number};
   if (root.settings().settings.cluster_version >= metadata::kNeededDataVersion)
     step.surplus_at = trusted;
-  CO_TRY_VOID(co_await group_.propose(std::move(step)));
+  CO_TRY_VOID(co_await current().propose(std::move(step)));
   co_return Result<void>();
 }
 
@@ -111,7 +111,7 @@ Task<> SnapshotScheduler::delete_surplus() {
   const auto trusted = group_.trusted_time();
   if (!trusted) co_return;
   may_have_surplus_ = false;
-  auto by_path = metadata::scheduled_series(group_.state().tables());
+  auto by_path = metadata::scheduled_series(current().tables());
   for (const metadata::Schedule& schedule : schedules_) {
     const metadata::ScheduledSeries& series = by_path[schedule.name];
     if (!series.dates.empty() && series.dates.back() > *trusted) may_have_surplus_ = true;

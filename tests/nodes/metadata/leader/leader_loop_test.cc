@@ -1,6 +1,7 @@
 // The driver of a leader's loops.
 #include "nodes/metadata/leader/leader_loop.h"
 
+#include <type_traits>
 #include <vector>
 
 #include "tests/nodes/metadata/leader/lone_leader.h"
@@ -19,7 +20,7 @@ class ServerCountingLoop final : public LeaderLoop {
  private:
   void renew_state() override {}
   Task<> turn(Term) override {
-    counts_.push_back(group_.state().cluster_map().nodes().size());
+    counts_.push_back(current().state().cluster_map().nodes().size());
     co_return;
   }
   Duration pause() const override { return 1s; }
@@ -41,6 +42,17 @@ Task<> count_servers_after_restart(Env& env, std::vector<size_t>& counts) {
     children.spawn(serve_raft(**raft));
     return loop.run();
   });
+}
+
+template <class Group>
+concept ShowsRows = requires(Group& group) { group.state(); };
+template <class Group>
+concept Proposes = requires(Group& group) { group.propose(metadata::Operation()); };
+
+TEST_CASE("a loop has no rows, and nobody proposes, without the proof of a current state") {
+  CHECK((ShowsRows<CurrentState> && Proposes<CurrentState>));
+  CHECK_FALSE((ShowsRows<GroupContext> || Proposes<GroupContext> || Proposes<MetadataGroup>));
+  CHECK_FALSE((std::is_constructible_v<CurrentState, MetadataGroup&>));
 }
 
 TEST_CASE("a restarted leader applies its whole log before the first turn of a loop") {

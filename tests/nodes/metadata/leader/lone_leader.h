@@ -54,7 +54,7 @@ class Leader {
     expiry.emplace(env, ExpiryOptions{.session_silence = 20s, .lease_silence = lease}, *group);
     deletion.emplace(env, DeletionOptions{.grace = 10s}, *group);
     append_tasks.emplace(env, *group);
-    rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group, rates.emplace(*group));
+    rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group, rates.emplace());
     co_await nursery(env, [&](Nursery& children) { return drive(children, script); });
   }
 
