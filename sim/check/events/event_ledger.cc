@@ -7,6 +7,25 @@
 #include <fmt/ranges.h>
 
 namespace dogfs::sim {
+namespace {
+
+std::map<KeyChange, uint64_t> counts_of_events(const ReceivedEvents& received) {
+  std::map<KeyChange, uint64_t> counts;
+  for (const auto& [sequencer, change] : received.by_sequencer) ++counts[change];
+  return counts;
+}
+
+std::string miscounted_event(const KeyChange& change, uint64_t count, uint64_t least,
+                             uint64_t most) {
+  return fmt::format("{} of {} with {} bytes came {} times; the answers promise {} to {}",
+                     change.name, change.key, change.size, count, least, most);
+}
+
+}  // namespace
+
+bool KeyChange::concerns(std::string_view prefix) const {
+  return key.starts_with(prefix) || (name == "dogfs:Tree" && prefix.starts_with(key));
+}
 
 void ReceivedEvents::add(std::string sequencer, KeyChange change) {
   if (change.name == "dogfs:Gap")
@@ -31,24 +50,40 @@ void EventLedger::interrupted(const std::string& key) {
   unsure_.push_back(key);
 }
 
-std::string EventLedger::flaw_in(const ReceivedEvents& received,
-                                 std::map<std::string, uint64_t> sizes) const {
-  std::map<KeyChange, uint64_t> counts;
-  std::map<std::string, uint64_t> replayed;
-  auto promised = promised_;
-  for (const auto& [sequencer, change] : received.by_sequencer) {
-    ++counts[change];
-    promised.try_emplace(change);
-    if (change.name.starts_with("s3:ObjectCreated:")) replayed[change.key] = change.size;
-    if (change.name.starts_with("s3:ObjectRemoved:")) replayed.erase(change.key);
-  }
-  for (const auto& [change, bounds] : promised) {
-    const uint64_t count = counts[change];
+EventLedger EventLedger::for_prefix(const std::string& prefix) const {
+  EventLedger part = *this;
+  std::erase_if(part.promised_, [&](const auto& each) { return !each.first.concerns(prefix); });
+  std::erase_if(part.interrupted_,
+                [&](const std::string& key) { return !key.starts_with(prefix); });
+  return part;
+}
+
+std::string EventLedger::missing_in(const ReceivedEvents& received) const {
+  auto counts = counts_of_events(received);
+  for (const auto& [change, bounds] : promised_)
+    if (counts[change] < bounds.least && !received.has_gap)
+      return miscounted_event(change, counts[change], bounds.least, bounds.most);
+  return {};
+}
+
+std::string EventLedger::flaw_in_counts(const ReceivedEvents& received) const {
+  for (const auto& [change, count] : counts_of_events(received)) {
+    const Bounds bounds = promised_.contains(change) ? promised_.at(change) : Bounds();
     const bool is_unbounded =
         interrupted_.contains(change.key) && change.name == "s3:ObjectCreated:Put";
-    if ((count > bounds.most && !is_unbounded) || (count < bounds.least && !received.has_gap))
-      return fmt::format("{} of {} with {} bytes came {} times; the answers promise {} to {}",
-                         change.name, change.key, change.size, count, bounds.least, bounds.most);
+    if (count > bounds.most && !is_unbounded)
+      return miscounted_event(change, count, bounds.least, bounds.most);
+  }
+  return missing_in(received);
+}
+
+std::string EventLedger::flaw_in(const ReceivedEvents& received,
+                                 std::map<std::string, uint64_t> sizes) const {
+  if (std::string flaw = flaw_in_counts(received); !flaw.empty()) return flaw;
+  std::map<std::string, uint64_t> replayed;
+  for (const auto& [sequencer, change] : received.by_sequencer) {
+    if (change.name.starts_with("s3:ObjectCreated:")) replayed[change.key] = change.size;
+    if (change.name.starts_with("s3:ObjectRemoved:")) replayed.erase(change.key);
   }
   const auto is_unsure = [this](const auto& object) {
     return std::ranges::any_of(

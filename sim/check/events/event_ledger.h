@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace dogfs::sim {
@@ -16,6 +17,8 @@ struct KeyChange {
   std::string name;  // of the event
   std::string key;
   uint64_t size = 0;
+  // Whether the change may touch a key with this prefix.
+  bool concerns(std::string_view prefix) const;
   auto operator<=>(const KeyChange&) const = default;
 };
 
@@ -37,6 +40,12 @@ class EventLedger {
 
   // Describes the first broken promise; empty if there is none. `sizes`: of the bucket's keys.
   std::string flaw_in(const ReceivedEvents& received, std::map<std::string, uint64_t> sizes) const;
+  // The same without the replay, for a receiver that gets only some events.
+  std::string flaw_in_counts(const ReceivedEvents& received) const;
+  // Names the first acknowledged change that lacks its event; empty if there is none.
+  std::string missing_in(const ReceivedEvents& received) const;
+  // The promises to a reader of the keys with this prefix.
+  EventLedger for_prefix(const std::string& prefix) const;
 
  private:
   struct Bounds {

@@ -15,7 +15,11 @@ Instant days_after(const AccountFacts& site, Instant when, uint32_t days) {
 Instant is_due_by(const AccountFacts& site, const Rule& rule, const std::vector<Version>& versions,
                   size_t place) {
   const Version& version = versions[place];
-  if (!rule.tag.empty() && rule.tag != version.tag) return kNever;
+  if (rule.needs_second_tag || (!rule.tag.empty() && rule.tag != version.tag)) return kNever;
+  const uint64_t size = version.bytes.length();
+  if ((rule.larger_than && size <= *rule.larger_than) ||
+      (rule.smaller_than && size >= *rule.smaller_than))
+    return kNever;
   if (place > 0) {
     const bool applies = rule.noncurrent_days > 0 && place > rule.newer_versions_kept;
     return applies ? days_after(site, version.noncurrent_since, rule.noncurrent_days) : kNever;
@@ -33,7 +37,7 @@ std::vector<Expiration> expirations(const AccountFacts& site, const BucketState&
   std::vector<Expiration> all;
   for (const Rule& rule : bucket.lifecycle)
     for (const auto& [key, state] : bucket.keys) {
-      if (!key.starts_with(rule.prefix)) continue;
+      if (rule.disabled || !key.starts_with(rule.prefix)) continue;
       for (size_t place = 0; place < state.versions.size(); ++place) {
         const Version& version = state.versions[place];
         const Kind kind = place == 0 && !version.marker ? Kind::kCurrent : Kind::kVersion;

@@ -45,16 +45,25 @@ void add_settings(const Request& request, Line& line) {
   line.flag("enables", request.enables);
   for (const Statement& statement : request.policy) {
     line.flag(statement.deny ? "| deny" : "| allow", true);
-    line.flag(statement.principal ? name_of(*statement.principal) : "*", true);
+    line.flag("not", statement.not_principals).flag("*", statement.principals.empty());
+    for (const Requester who : statement.principals) line.flag(name_of(who), true);
+    line.flag("not", statement.not_actions);
     line.flag(fmt::format("{}", fmt::join(statement.actions, ",")), true);
-    line.text("prefix", statement.prefix).number("condition", statement.condition);
-    line.flag("not", statement.negated).text("value", statement.value);
+    line.flag("not", statement.not_prefixes);
+    line.flag(fmt::format("{}*", fmt::join(statement.prefixes, "*,")), true);
+    for (const Condition& condition : statement.conditions)
+      line.flag(fmt::format("if {} {} {}", name_of(condition.key), condition.operator_name(),
+                            fmt::join(condition.values, ",")),
+                true);
   }
   for (const Rule& rule : request.lifecycle) {
     line.flag("| rule", true).text("prefix", rule.prefix).text("tag", rule.tag);
     line.number("days", rule.days).number("noncurrent_days", rule.noncurrent_days);
     line.number("kept", rule.newer_versions_kept).number("upload_days", rule.upload_days);
-    line.flag("lone_markers", rule.lone_markers);
+    line.flag("lone_markers", rule.lone_markers).flag("disabled", rule.disabled);
+    line.flag("second_tag", rule.needs_second_tag);
+    line.flag(fmt::format(">{}", rule.larger_than.value_or(0)), rule.larger_than.has_value());
+    line.flag(fmt::format("<{}", rule.smaller_than.value_or(0)), rule.smaller_than.has_value());
   }
 }
 

@@ -1,6 +1,7 @@
 #include "sim/check/s3/rights.h"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <utility>
 
@@ -11,33 +12,40 @@ bool is_one_of(std::string_view action, std::initializer_list<std::string_view> 
   return has_item(actions, action);
 }
 
-// Returns the value of the condition key, or nothing if the request lacks that key.
-std::optional<std::string_view> condition_value(ConditionKey key, const RightsQuestion& question) {
+// The request's values of the condition key.
+std::vector<std::string> facts_of(ConditionKey key, const RightsQuestion& question) {
   const auto unless_empty = [](std::string_view text) {
-    return text.empty() ? std::nullopt : std::optional(text);
+    return std::vector<std::string>(text.empty() ? 0 : 1, std::string(text));
   };
+  if (const auto given = question.facts.find(key); given != question.facts.end())
+    return given->second;
   switch (key) {
     case ConditionKey::kExistingTag:
-      return question.object != nullptr ? unless_empty(question.object->tag) : std::nullopt;
+      return unless_empty(question.object != nullptr ? question.object->tag : "");
     case ConditionKey::kRequestTag: return unless_empty(question.request_tag);
-    case ConditionKey::kListPrefix: return question.list_prefix;
+    case ConditionKey::kListPrefix: return unless_empty(question.list_prefix.value_or(""));
     case ConditionKey::kUserName:
       return unless_empty(question.who == Requester::kAnonymous ? "" : name_of(question.who));
-    case ConditionKey::kNone: break;
+    default: return {};
   }
-  return std::nullopt;
 }
 
 bool applies(const Statement& statement, const RightsQuestion& question) {
-  const auto names = [&](std::string_view action) {
-    if (!action.ends_with('*')) return action == question.action;
-    return question.action.starts_with(action.substr(0, action.size() - 1));
+  const auto names_action = [&](std::string_view action) {
+    return fits_wildcards(action, question.action);
   };
-  if (statement.principal && statement.principal != question.who) return false;
-  if (!std::ranges::any_of(statement.actions, names)) return false;
-  if (!question.key.empty() && !question.key.starts_with(statement.prefix)) return false;
-  if (statement.condition == ConditionKey::kNone) return true;
-  return (condition_value(statement.condition, question) == statement.value) != statement.negated;
+  const auto names_key = [&](const std::string& prefix) {
+    return fits_wildcards(prefix + '*', question.key);
+  };
+  const auto holds = [&](const Condition& condition) {
+    return condition.holds(facts_of(condition.key, question));
+  };
+  return (statement.principals.empty() ||
+          has_item(statement.principals, question.who) != statement.not_principals) &&
+         std::ranges::any_of(statement.actions, names_action) != statement.not_actions &&
+         (question.key.empty() ||
+          std::ranges::any_of(statement.prefixes, names_key) != statement.not_prefixes) &&
+         std::ranges::all_of(statement.conditions, holds);
 }
 
 bool grants_read(Acl acl, Requester who) {
@@ -75,18 +83,24 @@ RightsVerdict right_by_ownership(const BucketState& bucket, const RightsQuestion
 
 }  // namespace
 
+RightsVerdict ruling_of(const Policy& policy, const RightsQuestion& question) {
+  RightsVerdict ruling = RightsVerdict::kUnspecified;
+  for (const Statement& statement : policy) {
+    if (!applies(statement, question)) continue;
+    if (statement.deny) return RightsVerdict::kNo;
+    ruling = RightsVerdict::kYes;
+  }
+  return ruling;
+}
+
 RightsVerdict right_to(const AccountFacts& site, const BucketState& bucket,
                        const RightsQuestion& question) {
   if (question.who == Requester::kRoot) return RightsVerdict::kYes;
-  bool allowed = false;
-  for (const Policy* policy :
-       {&site.user_policies[std::to_underlying(question.who)], &bucket.policy})
-    for (const Statement& statement : *policy) {
-      if (!applies(statement, question)) continue;
-      if (statement.deny) return RightsVerdict::kNo;
-      allowed = true;
-    }
-  if (allowed) return RightsVerdict::kYes;
+  const std::array rulings{
+      ruling_of(site.user_policies[std::to_underlying(question.who)], question),
+      ruling_of(bucket.policy, question)};
+  if (has_item(rulings, RightsVerdict::kNo)) return RightsVerdict::kNo;
+  if (has_item(rulings, RightsVerdict::kYes)) return RightsVerdict::kYes;
   return question.action == "s3:CreateBucket" ? RightsVerdict::kNo
                                               : right_by_ownership(bucket, question);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "sim/check/s3/conditions.h"
 
 namespace dogfs::sim::model {
 
@@ -49,23 +50,16 @@ inline constexpr Instant kDefaultRetentionEnds{std::chrono::hours(24)};
 // Objects have one tag at most, with this name. An empty value stands for no tag.
 inline constexpr std::string_view kTagName = "colour";
 
-enum class ConditionKey : uint8_t {
-  kNone,
-  kExistingTag,  // the condition key s3:ExistingObjectTag
-  kRequestTag,   // the condition key s3:RequestObjectTag
-  kListPrefix,   // the condition key s3:prefix
-  kUserName,     // the condition key aws:username
-};
-
-// A statement of an access policy. Its resources are the bucket, and the keys with the prefix.
+// A statement of an access policy. Its resources are the bucket, and the keys with the prefixes.
 struct Statement {
   bool deny = false;
-  std::optional<Requester> principal = {};  // if absent: everybody, or the user who has this policy
-  std::vector<std::string> actions;         // a star at the end stands for any text
-  std::string prefix = {};
-  ConditionKey condition = ConditionKey::kNone;
-  bool negated = false;  // StringNotEquals instead of StringEquals
-  std::string value = {};
+  std::vector<Requester> principals = {};  // none: everybody, or the user who has this policy
+  std::vector<std::string> actions;        // with wildcards
+  std::vector<std::string> prefixes = {""};
+  std::vector<Condition> conditions = {};  // all must hold
+  bool not_principals = false;             // NotPrincipal instead of Principal
+  bool not_actions = false;                // NotAction instead of Action
+  bool not_prefixes = false;               // NotResource, which then names only the keys
 };
 using Policy = std::vector<Statement>;
 
@@ -78,6 +72,10 @@ struct Rule {
   uint32_t newer_versions_kept = 0;
   uint32_t upload_days = 0;
   bool lone_markers = false;  // S3's lifecycle action ExpiredObjectDeleteMarker
+  std::optional<uint64_t> larger_than = {};
+  std::optional<uint64_t> smaller_than = {};
+  bool needs_second_tag = false;  // which no object has
+  bool disabled = false;
 };
 using Lifecycle = std::vector<Rule>;
 

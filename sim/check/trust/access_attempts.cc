@@ -23,6 +23,7 @@ uint64_t Confirmations::held(const std::string& server, Instant from, Instant un
 }
 
 bool TrustHistory::must_be_refused(const AccessAttempt& access_attempt) const {
+  if (access_attempt.in_any_mode) return true;
   return !access_attempt.entitled && required_since > 0 &&
          confirmations.held(access_attempt.server, access_attempt.began, access_attempt.ended) >=
              std::max(required_since, access_attempt.since);

@@ -28,6 +28,7 @@ struct AccessAttempt {
   // The trust state version that revoked the right. 0: the first that requires credentials.
   uint64_t since = 0;
   bool entitled = false;
+  bool in_any_mode = false;  // it is forbidden also where credentials are not required
   Instant began{};
   Instant ended{};
   AttemptOutcome reaction = AttemptOutcome::kOther;

@@ -81,7 +81,7 @@ uint32_t UsabilityWatch::running_machine() const {
 bool UsabilityWatch::can_read_all_without(const std::vector<uint32_t>& servers) {
   const StoredShards holdings = census_.holdings();
   std::set<NodeId> lost{NodeId()};
-  for (const auto& [id, node] : census_.state().cluster_map().nodes())
+  for (const auto& [id, node] : census_.cluster_map().nodes())
     if (std::ranges::count(servers, record_.id_of(node.name)) > 0) lost.insert(id);
   return std::ranges::all_of(holdings, [&lost](const auto& entry) {
     const StoredBlockShards& block = entry.second;

@@ -1,5 +1,6 @@
 #include "sim/run/cluster/users.h"
 
+#include <array>
 #include <utility>
 
 #include "core/env/env.h"
@@ -29,6 +30,29 @@ Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name,
   CO_TRY_VOID(co_await users.add_policy(name, std::move(policy), true));
   CO_TRY_VOID(
       co_await users.change_user(name, [name](nodes::User& user) { user.policies = {name}; }));
+  co_return Result<void>();
+}
+
+Task<Result<void>> spread_policies(Env& env, nodes::Client& root, std::string name,
+                                   std::vector<std::string> policies) {
+  nodes::Users users(env, root, Keyring::root().secret, Keyring::root().access_key);
+  std::array<std::vector<std::string>, 3> holders;
+  for (size_t i = 0; i < policies.size(); ++i) {
+    const std::string policy = fmt::format("{}-{}", name, i);
+    CO_TRY_VOID(co_await users.add_policy(policy, policies[i], true));
+    holders.at(i % holders.size()).push_back(policy);
+  }
+  std::vector<std::string> groups;
+  for (size_t i = 1; i < holders.size() && !holders.at(i).empty(); ++i) {
+    groups.push_back(fmt::format("{}-team-{}", name, i));
+    CO_TRY_VOID(made_by_now(co_await users.add_group(groups.back())));
+    CO_TRY_VOID(co_await users.change_group(
+        groups.back(), [&](nodes::UserGroup& group) { group.policies = holders.at(i); }));
+  }
+  CO_TRY_VOID(co_await users.change_user(name, [&](nodes::User& user) {
+    user.policies = holders.front();
+    user.groups = groups;
+  }));
   co_return Result<void>();
 }
 

@@ -1,11 +1,15 @@
 #include "sim/run/runner/gaps.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <type_traits>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/visit_kind.h"
@@ -22,34 +26,70 @@ constexpr std::pair<std::string_view, std::string_view> kGapExcuses[] = {
     {"committed.hold_file.opening", "the leader checks and strips it before it logs the request"},
 };
 
-// Takes from a message's describe() its flags, and whether each optional member is present.
-struct OptionalMembers {
-  void operator()(uint32_t, std::string_view name, const auto& member, auto...) {
-    add(name, member);
+// Walks a message by its describe(), and reports each flag, each optional member and each list.
+class MemberWalk {
+ public:
+  using Path = std::vector<std::string_view>;
+  using Report = std::function<void(const Path& path, bool value)>;
+
+  // With `declares`, it also enters absent members and empty lists, as if they had a default.
+  static void walk(metadata::Operation& operation, bool declares, Report report) {
+    MemberWalk members(declares, std::move(report));
+    members.path_ = {operation_name(operation)};
+    metadata::visit_kind([&](auto& request) { request.describe(members); }, operation);
   }
+
+  void operator()(uint32_t, std::string_view name, auto&& member, auto...) { add(name, member); }
   template <class Member>
-  void if_set(uint32_t, std::string_view name, const Member& member) {
-    found.emplace_back(name, member != Member());
+  void if_set(uint32_t, std::string_view name, Member& member) {
+    path_.push_back(name);
+    report_(path_, member != Member());
+    if constexpr (!std::is_same_v<Member, bool>) enter(member);
+    path_.pop_back();
   }
   void always(const auto&...) {}
   void any_value(const auto&...) {}
-  void fixed(uint32_t, std::string_view name, const auto& member) { add(name, member); }
+  void fixed(uint32_t, std::string_view name, auto&& member, auto...) { add(name, member); }
 
-  void add(std::string_view, const auto&) {}
-  void add(std::string_view name, bool flag) { found.emplace_back(name, flag); }
+ private:
+  MemberWalk(bool declares, Report report) : declares_(declares), report_(std::move(report)) {}
+
+  void add(std::string_view name, auto& member) {
+    path_.push_back(name);
+    enter(member);
+    path_.pop_back();
+  }
+  void enter(bool& flag) { report_(path_, flag); }
   template <class Value>
-  void add(std::string_view name, const std::optional<Value>& member) {
-    found.emplace_back(name, member.has_value());
+  void enter(std::optional<Value>& member) {
+    report_(path_, member.has_value());
+    if (member) enter_message(*member);
+    if (!member) declare<Value>();
+  }
+  template <class Value>
+  void enter(std::vector<Value>& list) {
+    path_.emplace_back("several");
+    report_(path_, list.size() > 1);
+    path_.pop_back();
+    for (auto&& element : list) enter_message(element);
+    if (list.empty()) declare<Value>();
+  }
+  void enter(auto& member) { enter_message(member); }
+  void enter_message(auto& member) {
+    if constexpr (requires { member.describe(*this); }) member.describe(*this);
+  }
+  template <class Value>
+  void declare() {
+    if constexpr (std::is_default_constructible_v<Value>) {
+      Value blank{};
+      if (declares_) enter_message(blank);
+    }
   }
 
-  std::vector<std::pair<std::string_view, bool>> found;
+  const bool declares_;
+  const Report report_;
+  Path path_;
 };
-
-auto optional_members_of(metadata::Operation operation) {
-  OptionalMembers members;
-  metadata::visit_kind([&](auto& request) { request.describe(members); }, operation);
-  return std::move(members.found);
-}
 
 // In the order of Operation::index().
 const std::vector<metadata::Operation>& default_operations() {
@@ -60,28 +100,39 @@ const std::vector<metadata::Operation>& default_operations() {
   return kDefaults;
 }
 
-std::string request_figure(std::string_view operation, std::string_view member = {}) {
-  return fmt::format("committed.{}{}{}", operation, member.empty() ? "" : ".", member);
+// The value that each member has by default.
+const std::map<MemberWalk::Path, bool>& default_members() {
+  static const auto kMembers = [] {
+    std::map<MemberWalk::Path, bool> members;
+    for (metadata::Operation operation : default_operations())
+      MemberWalk::walk(operation, true,
+                       [&](const auto& path, bool value) { members.emplace(path, value); });
+    return members;
+  }();
+  return kMembers;
+}
+
+std::string request_figure(const MemberWalk::Path& path) {
+  return fmt::format("committed.{}", fmt::join(path, "."));
 }
 
 }  // namespace
 
 void count_committed_requests(const RaftWatch& watch, Tally& tally) {
-  std::map<std::pair<std::string_view, std::string_view>, uint64_t> counts;
-  const auto count = [&](metadata::Operation operation) {
-    const std::string_view name = operation_name(operation);
-    const auto usual = optional_members_of(default_operations()[operation.index()]);
-    ++counts[{name, ""}];
-    for (const auto& member : optional_members_of(std::move(operation)))
-      if (std::ranges::count(usual, member) == 0) ++counts[{name, member.first}];
+  std::map<MemberWalk::Path, uint64_t> counts;
+  const auto count = [&](const MemberWalk::Path& path, bool value) {
+    const auto usual = default_members().find(path);
+    if (usual != default_members().end() && usual->second != value) ++counts[path];
   };
   for (const auto& [id, group] : watch.groups())
     for (const auto& entry : group.safety.ledger()) {
       if (!entry || entry->kind != raft::EntryKind::kNormal) continue;
-      if (auto command = proto::decode_command(entry->payload.text()))
-        count(std::move(command->operation));
+      auto command = proto::decode_command(entry->payload.text());
+      if (!command) continue;
+      ++counts[{operation_name(command->operation)}];
+      MemberWalk::walk(command->operation, false, count);
     }
-  for (const auto& [part, times] : counts) tally[request_figure(part.first, part.second)] += times;
+  for (const auto& [path, times] : counts) tally[request_figure(path)] += times;
 }
 
 void take_stale_work(Tally& tally) {
@@ -99,10 +150,15 @@ std::vector<CoverageGap> find_gaps(const Tally& figures) {
       if (excused == figure) gaps.back().excuse = reason;
     return false;
   };
-  for (const metadata::Operation& operation : default_operations()) {
-    if (!demand(request_figure(operation_name(operation)))) continue;
-    for (const auto& [member, usual] : optional_members_of(operation))
-      demand(request_figure(operation_name(operation), member));
+  // The members below a gap are no gaps of their own.
+  std::set<MemberWalk::Path> paths;
+  for (const auto& operation : default_operations()) paths.insert({operation_name(operation)});
+  for (const auto& [path, usual] : default_members()) paths.insert(path);
+  MemberWalk::Path missed;
+  for (const MemberWalk::Path& path : paths) {
+    const bool is_below =
+        !missed.empty() && std::ranges::mismatch(missed, path).in1 == missed.end();
+    if (!is_below && !demand(request_figure(path))) missed = path;
   }
   for (const std::string_view work : metadata::kStaleWorkNames)
     demand(fmt::format("stale.{}", work));

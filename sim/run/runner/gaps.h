@@ -1,8 +1,9 @@
 #pragma once
 // Gaps: the parts of the metadata state machine that a range of seeds has never reached. Each part
 // is a figure of a run. "committed.copy" counts an operation of table.def, "committed.copy.steps"
-// an optional member or flag that differs from its default, and "stale.repair" a check that found
-// its subject changed (core/namespace/rules/stale_work.h). A run omits the figures that are 0.
+// an optional member or flag that differs from its default, and "stale.repair.placement" a check
+// that found its subject changed (core/namespace/rules/stale_work.h). A run omits the figures that
+// are 0.
 
 #include <cstdint>
 #include <string>

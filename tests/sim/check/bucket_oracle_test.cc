@@ -203,7 +203,7 @@ TEST_CASE("a Deny wins at once, and versions have actions of their own") {
   CHECK(!bucket.allows({.who = Requester::kBob, .key = "a", .id = "1"}, ForgedBucket::bytes("x")));
   CHECK(!bucket.allows({.who = Requester::kBob, .key = "missing"}, Status::kNoSuchKey));
   policy.push_back(
-      {.deny = true, .principal = Requester::kBob, .actions = {"s3:Get*"}, .prefix = "a"});
+      {.deny = true, .principals = {Requester::kBob}, .actions = {"s3:Get*"}, .prefixes = {"a"}});
   bucket.done({.verb = Verb::kSetPolicy, .policy = policy});
   CHECK(!bucket.allows(get, ForgedBucket::bytes("x")));
   CHECK(bucket.allows({.who = Requester::kAnonymous, .key = "a"}, ForgedBucket::bytes("x")));

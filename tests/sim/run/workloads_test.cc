@@ -78,7 +78,8 @@ TEST_CASE("a kill at a disk operation lasts its whole time, and the run names it
   CHECK(result.service.misses.empty());
   std::set<std::string> gaps;
   for (const CoverageGap& gap : find_gaps(result.tally)) gaps.insert(gap.figure);
-  for (const char* never : {"committed.lock_file", "committed.publish.key", "stale.repair"})
+  for (const char* never :
+       {"committed.lock_file", "committed.publish.key", "stale.repair.placement"})
     CHECK(gaps.contains(never));
   for (const char* met : {"committed.publish", "committed.make_directory.parents"})
     CHECK_FALSE(gaps.contains(met));

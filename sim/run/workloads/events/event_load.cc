@@ -1,8 +1,10 @@
-// The workload of events. A writer changes two watched buckets. A reader follows the first bucket
-// by cursors, and a receiver that often fails gets that bucket's events by webhook. The second
-// bucket keeps few events, and is read only at the end. EventLedger judges all three.
+// The workload of events. Writers change three buckets, and move files and trees between them. A
+// reader follows the first bucket by cursors. The second bucket keeps few events, and is read only
+// at the end. The third is not watched. Drawn rules, which change meanwhile, send events of the
+// first two to two webhooks, whose receiver often fails. BucketPromises judges them all.
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -13,7 +15,6 @@
 #include "core/env/event.h"
 #include "core/env/nursery.h"
 #include "core/http/percent.h"
-#include "core/s3/events/notification.h"
 #include "nodes/client/events/event_feed.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/gateway/http/http_server.h"
@@ -22,6 +23,7 @@
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/operator_clients.h"
+#include "sim/run/workloads/events/random_rules.h"
 #include "sim/run/workloads/events/watched_writer.h"
 #include "sim/run/workloads/pause.h"
 #include "sim/run/workloads/workload.h"
@@ -55,12 +57,19 @@ class EventLoad final : public WorkloadRun {
     WatchedWriter followed{clients.client, run_.errors, Random(random_.next()), "watched-followed",
                            random_.chance(1, 3)};
     WatchedWriter bounded{clients.client, run_.errors, Random(random_.next()), "watched-bounded"};
+    WatchedWriter outside{clients.client, run_.errors, Random(random_.next()), "watched-never"};
+    followed.neighbour = &bounded;
+    bounded.neighbour = &outside;
+    outside.neighbour = &followed;
+    writers_ = {&followed, &bounded, &outside};
     followed.mounts_after_keys = random_.chance(1, 2) ? 0 : kKeysBeforeLateMounts;
     followed.may_seem_abandoned = [this](Instant opened) {
       const auto& skips = run_.simulation->cluster.skips();
       return skips.lower_bound(opened) != skips.end() ||
              run_.errors.now() - opened > run_.scenario.cluster.claim_silence / 2;
     };
+    for (WatchedWriter* writer : {&followed, &bounded})
+      first_rules_.push_back(generate_webhook_rules(random_, writer->bucket));
     bool is_ready = false;
     while (!stopping_ && !is_ready) {
       // A webhook's record is refused if the late request of an earlier attempt changes it.
@@ -82,24 +91,58 @@ class EventLoad final : public WorkloadRun {
                                     WatchedWriter& bounded) {
     nodes::SecretStore secrets(clients.env, clients.client, {});
     nodes::Webhooks webhooks(clients.client, secrets);
-    CO_TRY_VOID(co_await webhooks.put(
-        {kEventHost, fmt::format("http://{}:{}/", kEventHost, kEventReceiverPort)}, true));
-    auto labels = s3::notification_labels(
-        {{.arn = s3::webhook_arn(kEventHost), .webhook = kEventHost, .events = {"s3:*"}}});
+    for (size_t i = 0; i < kJudgedWebhooks; ++i)
+      CO_TRY_VOID(
+          co_await webhooks.put({watched_webhook_name(i),
+                                 fmt::format("http://{}:{}/{}", kEventHost, kEventReceiverPort, i)},
+                                true));
+    for (const WatchedWriter* writer : writers_)
+      CO_TRY_VOID(
+          co_await clients.client.change_objects(metadata::CreateBucket{writer->bucket, {}}));
     if (followed.keeps_versions)
-      labels.push_back(
-          {metadata::LabelKind::kXattr, std::string(metadata::kVersioningLabel), "Enabled"});
-    CO_TRY_VOID(
-        co_await clients.client.change_objects(metadata::CreateBucket{followed.bucket, {}}));
-    CO_TRY_VOID(co_await clients.client.change_objects(metadata::CreateBucket{bounded.bucket, {}}));
-    CO_TRY_VOID(
-        co_await clients.client.change_objects(metadata::ChangeBucket{{followed.bucket}, labels}));
+      CO_TRY_VOID(co_await clients.client.change_objects(metadata::ChangeBucket{
+          {followed.bucket},
+          {{metadata::LabelKind::kXattr, std::string(metadata::kVersioningLabel), "Enabled"}}}));
+    CO_TRY_VOID(co_await store_rules(followed, first_rules_.front()));
+    CO_TRY_VOID(co_await store_rules(bounded, first_rules_.back()));
     CO_TRY_VOID(co_await nodes::change_feed(
         clients.client, {.path = '/' + bounded.bucket, .events_max = kFewEventsKept}));
     nodes::EventFeed feed(clients.client, followed.bucket, "");
     CO_TRY_VOID(co_await feed.open(""));
-    cursor_ = feed.cursor();
+    first_cursor_ = prompt_cursor_ = cursor_ = feed.cursor();
+    followed.ledger.set_rules(first_rules_.front());
+    bounded.ledger.set_rules(first_rules_.back());
     co_return Result<void>();
+  }
+
+  // After an error no other rules are stored, because the request may still take effect.
+  Task<Result<void>> store_rules(WatchedWriter& writer, std::vector<WebhookRule> rules) {
+    CO_TRY(labels, labels_of_rules(rules));
+    const auto stored =
+        co_await writer.client.change_objects(metadata::ChangeBucket{{writer.bucket}, labels});
+    may_change_rules_ &= stored.has_value();
+    co_return stored ? Result<void>() : fail(stored.error());
+  }
+
+  Task<> change_rules(Env& env, WatchedWriter& writer) {
+    const auto rules =
+        generate_webhook_rules(random_, std::to_string(figures_["event_rule_changes"]));
+    while (!co_await run_.errors.watch("changing rules of events", store_rules(writer, rules))) {
+      co_await env.sleep(1s);
+    }
+    writer.ledger.set_rules(rules);
+    ++figures_["event_rule_changes"];
+  }
+
+  // An event is due when its change is acknowledged.
+  Task<> look_for_due_events(WatchedWriter& writer) {
+    nodes::EventFeed feed(writer.client, writer.bucket, "");
+    if (!co_await run_.errors.watch("reading due events", read_all(feed, prompt_cursor_, prompt_)))
+      co_return;
+    prompt_cursor_ = feed.cursor();
+    ++figures_["event_looks"];
+    if (run_.scenario.expect.durable)
+      report(writer, "feed, just after the answer,", writer.ledger.feed().missing_in(prompt_));
   }
 
   Task<> write_and_follow(OperatorClients clients, WatchedWriter& followed,
@@ -130,8 +173,12 @@ class EventLoad final : public WorkloadRun {
 
   Task<> write(Env& env, WatchedWriter& followed, WatchedWriter& bounded) {
     const auto is_over = [this] { return stopping_; };
-    for (; !is_over(); co_await pause_unless(env, run_.scenario.event_every, is_over))
-      co_await (random_.chance(1, 4) ? bounded : followed).change();
+    for (; !is_over(); co_await pause_unless(env, run_.scenario.event_every, is_over)) {
+      co_await (random_.chance(2, 3) ? &followed : writers_.at(random_.between(1, 2)))->change();
+      if (random_.chance(1, 6)) co_await look_for_due_events(followed);
+      if (may_change_rules_ && random_.chance(1, 30))
+        co_await change_rules(env, random_.chance(2, 3) ? followed : bounded);
+    }
   }
 
   // Now and then the reader forgets the rest of a page, and continues from its last cursor.
@@ -200,11 +247,16 @@ class EventLoad final : public WorkloadRun {
     }
     if (!verifying_ && random_.chance(1, 10)) co_return;
     const auto message = nlohmann::json::parse(body);
-    const nlohmann::json& object = message["Records"][0]["s3"]["object"];
-    posted_.add(object.value("sequencer", ""),
-                {message.value("EventName", ""),
-                 http::percent_decode(object.value("key", ""), true).value_or(""),
-                 object.value("size", uint64_t{0})});
+    const nlohmann::json& subject = message["Records"][0]["s3"];
+    const nlohmann::json& object = subject["object"];
+    const size_t webhook = exchange.request().path.back() - '0';
+    const KeyChange change{message.value("EventName", ""),
+                           http::percent_decode(object.value("key", ""), true).value_or(""),
+                           object.value("size", uint64_t{0})};
+    const std::string bucket = subject["bucket"].value("name", "");
+    posted_[{bucket, webhook}].add(object.value("sequencer", ""), change);
+    has_posted_gap_ |= change.name == "dogfs:Gap";
+    senders_.emplace(bucket, subject.value("configurationId", ""), webhook, change);
     std::ignore = co_await exchange.answer({}, "");
   }
 
@@ -219,27 +271,55 @@ class EventLoad final : public WorkloadRun {
       return judge_feed(bounded, std::string(nodes::kStartCursor), few);
     });
     co_await run_.errors.insist(clients.env, "ending a feed", [&] { return end_feed(bounded); });
-    co_await run_.errors.insist(clients.env, "awaiting the webhook",
-                                [&] { return judge_webhook(clients.env, followed); });
+    co_await run_.errors.insist(clients.env, "reading events of a prefix",
+                                [&] { return judge_prefix(followed); });
+    for (size_t i = 0; i < kJudgedWebhooks; ++i)
+      co_await run_.errors.insist(clients.env, "awaiting a webhook",
+                                  [&] { return await_webhook(clients, i); });
+    judge_webhooks();
     // Only the events of a feed expire.
-    if (posted_.has_gap || (read_.has_gap && run_.simulation->cluster.skips().empty()))
+    if (has_posted_gap_ || (read_.has_gap && run_.simulation->cluster.skips().empty()))
       run_.violations.add(Oracle::kEvents, "{} has a gap, though no queue was full",
                           followed.bucket);
     figures_["events_read"] = read_.by_sequencer.size();
-    figures_["events_posted"] = posted_.by_sequencer.size();
+    figures_["events_posted"] = senders_.size();
     figures_["event_gaps"] = few.has_gap ? 1 : 0;
     figures_["watched_rewrites"] = followed.rewrites;
     figures_.insert(followed.figures.begin(), followed.figures.end());
   }
 
-  Task<Result<void>> judge_feed(WatchedWriter& writer, std::string from, ReceivedEvents& received) {
-    nodes::EventFeed feed(writer.client, writer.bucket, "");
+  static Task<Result<void>> read_all(nodes::EventFeed& feed, std::string from,
+                                     ReceivedEvents& received) {
     CO_TRY_VOID(feed.seek(from));
     while (!feed.is_caught_up()) {
       CO_TRY(events, co_await feed.read(false));
       take(events, received);
     }
-    co_return co_await judge(writer, "feed", received);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> judge_feed(WatchedWriter& writer, std::string from, ReceivedEvents& received) {
+    nodes::EventFeed feed(writer.client, writer.bucket, "");
+    CO_TRY_VOID(co_await read_all(feed, std::move(from), received));
+    std::map<std::string, uint64_t> sizes;
+    for (metadata::ObjectsQuery query{.bucket = {writer.bucket}};;) {
+      CO_TRY(page, co_await writer.client.ask_objects<metadata::KeyListing>(query));
+      for (const metadata::ObjectVersion& object : page.objects) sizes[object.key] = object.length;
+      if (!page.more) break;
+      query.range.after = page.last;
+    }
+    report(writer, "feed", writer.ledger.feed().flaw_in(received, std::move(sizes)));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> judge_prefix(WatchedWriter& writer) {
+    const std::string prefix = random_.chance(1, 2) ? "img" : "img 1";
+    nodes::EventFeed feed(writer.client, writer.bucket, prefix);
+    ReceivedEvents received;
+    CO_TRY_VOID(co_await read_all(feed, first_cursor_, received));
+    report(writer, "feed for a prefix",
+           writer.ledger.feed().for_prefix(prefix).flaw_in_counts(received));
+    co_return Result<void>();
   }
 
   Task<Result<void>> end_feed(WatchedWriter& writer) {
@@ -251,37 +331,51 @@ class EventLoad final : public WorkloadRun {
     co_return opened || opened.error().is(Code::kPrecondition) ? Result<void>() : opened;
   }
 
-  Task<Result<void>> judge_webhook(Env& env, WatchedWriter& writer) {
-    for (metadata::EventsQuery query{.webhook = kEventHost, .limit = 1};
+  static Task<Result<void>> await_webhook(OperatorClients clients, size_t webhook) {
+    for (metadata::EventsQuery query{.webhook = watched_webhook_name(webhook), .limit = 1};
          query.group < metadata::kSlots;) {
       CO_TRY(page,
-             co_await writer.client.put_parts().session.query_for<metadata::EventPage>(query));
+             co_await clients.client.put_parts().session.query_for<metadata::EventPage>(query));
       if (page.value.events.empty())
         query.group = page.value.next_group;
       else
-        co_await env.sleep(500ms);
+        co_await clients.env.sleep(500ms);
     }
-    co_return co_await judge(writer, "webhook", posted_);
+    co_return Result<void>();
   }
 
-  Task<Result<void>> judge(WatchedWriter& writer, const char* reader, ReceivedEvents& received) {
-    std::map<std::string, uint64_t> sizes;
-    for (metadata::ObjectsQuery query{.bucket = {writer.bucket}};;) {
-      CO_TRY(page, co_await writer.client.ask_objects<metadata::KeyListing>(query));
-      for (const metadata::ObjectVersion& object : page.objects) sizes[object.key] = object.length;
-      if (!page.more) break;
-      query.range.after = page.last;
+  void judge_webhooks() {
+    for (const WatchedWriter* writer : writers_) {
+      for (size_t i = 0; i < kJudgedWebhooks; ++i)
+        report(*writer, "webhook",
+               writer->ledger.webhook(i).flaw_in_counts(posted_[{writer->bucket, i}]));
+      for (const auto& [bucket, rule, webhook, change] : senders_)
+        if (bucket == writer->bucket && !writer->ledger.is_sent_by(rule, webhook, change))
+          return report(*writer, "webhook",
+                        fmt::format("the rule {} does not send {} of {} to webhook {}", rule,
+                                    change.name, change.key, webhook));
     }
-    if (const std::string flaw = writer.ledger.flaw_in(received, std::move(sizes)); !flaw.empty())
+  }
+
+  void report(const WatchedWriter& writer, const char* reader, const std::string& flaw) {
+    if (!flaw.empty())
       run_.violations.add(Oracle::kEvents, "the {} of {}: {}", reader, writer.bucket, flaw);
-    co_return Result<void>();
   }
 
   const RunContext& run_;
   Random random_;
   std::string cursor_;  // of the reader, behind the events in read_
   ReceivedEvents read_;
-  ReceivedEvents posted_;
+  std::string first_cursor_;
+  std::string prompt_cursor_;  // behind the events in prompt_
+  ReceivedEvents prompt_;      // which the writer has read between its changes
+  std::vector<WatchedWriter*> writers_;
+  std::vector<std::vector<WebhookRule>> first_rules_;
+  bool may_change_rules_ = true;
+  std::map<std::pair<std::string, size_t>, ReceivedEvents> posted_;  // by bucket and webhook
+  // The bucket, the rule and the webhook of each posted event.
+  std::set<std::tuple<std::string, std::string, size_t, KeyChange>> senders_;
+  bool has_posted_gap_ = false;
   Tally figures_;
   bool stopping_ = false;
   bool ended_ = false;
@@ -304,6 +398,9 @@ WorkloadKind events_workload() {
           .floors = {{"events_read", 92, 10},
                      {"events_posted", 92, 10},
                      {"event_gaps", 89},
+                     {"event_looks", 89},
+                     {"event_rule_changes", 40},
+                     {"watched_border_crossings", 60},
                      {"watched_rewrites", 74},
                      {"watched_mount_writes", 25},
                      {"watched_appends", 15}}};

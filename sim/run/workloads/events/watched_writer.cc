@@ -13,6 +13,7 @@
 #include "nodes/transport/appender.h"
 #include "nodes/transport/session.h"
 #include "sim/check/groups/merged_log.h"
+#include "sim/run/workloads/events/random_rules.h"
 
 namespace dogfs::sim {
 namespace {
@@ -24,7 +25,7 @@ constexpr const char* kAppendedKeySuffix = ".log";
 
 }  // namespace
 
-std::string WatchedWriter::new_key() { return fmt::format("key {}+", ++keys_made); }
+std::string WatchedWriter::new_key() { return generate_watched_key(random, ++keys_made); }
 
 KeyChange WatchedWriter::removal_of(std::string key) const {
   return {keeps_versions ? "s3:ObjectRemoved:DeleteMarkerCreated" : "s3:ObjectRemoved:Delete",
@@ -36,11 +37,28 @@ Task<bool> WatchedWriter::send(metadata::Operation operation, std::vector<KeyCha
   const auto done =
       co_await errors.watch("a change of a watched bucket",
                             client.put_parts().session.execute(std::move(operation)), expected);
-  for (const KeyChange& event : promised) {
-    if (done) ledger.acknowledged(event);
-    if (!done && done.error().is(Code::kUnknown)) ledger.unknown(event);
-  }
+  for (const KeyChange& event : promised) note_outcome(event, done ? nullptr : &done.error());
   co_return done.has_value();
+}
+
+Task<bool> WatchedWriter::send(metadata::Operation operation, std::vector<KeyChange> promised,
+                               WatchedWriter& other, KeyChange promised_there) {
+  const auto done = co_await errors.watch("a move or a copy in watched buckets",
+                                          client.put_parts().session.execute(std::move(operation)));
+  const Error* error = done ? nullptr : &done.error();
+  for (const KeyChange& event : promised) note_outcome(event, error);
+  other.note_outcome(promised_there, error);
+  if (done && &other != this) ++figures["watched_border_crossings"];
+  co_return done.has_value();
+}
+
+void WatchedWriter::note_outcome(const KeyChange& event, const Error* error) {
+  if (error == nullptr) ledger.acknowledged(event);
+  if (error != nullptr && error->is(Code::kUnknown)) ledger.unknown(event);
+}
+
+WatchedWriter& WatchedWriter::pick_target() {
+  return neighbour != nullptr && random.chance(1, 3) ? *neighbour : *this;
 }
 
 Task<> WatchedWriter::put(std::string key) {
@@ -52,43 +70,53 @@ Task<> WatchedWriter::put(std::string key) {
 }
 
 Task<> WatchedWriter::move_or_copy(std::string key, uint64_t size) {
-  const std::string to = !sizes.empty() && random.chance(1, 3) ? sizes.begin()->first : new_key();
-  sizes.erase(to);
-  metadata::Operation operation = metadata::Rename{path_of(key), path_of(to)};
-  std::vector<KeyChange> promised{{kPutEventName, to, size}, removal_of(key)};
+  WatchedWriter& target = pick_target();
+  const bool replaces = !target.sizes.empty() && random.chance(1, 3);
+  const std::string to = replaces ? target.sizes.begin()->first : target.new_key();
+  target.sizes.erase(to);
+  metadata::Operation operation = metadata::Rename{path_of(key), target.path_of(to)};
+  std::vector<KeyChange> promised{removal_of(key)};
+  KeyChange created{kPutEventName, to, size};
   if (random.chance(1, 2)) {
     const bool moves = random.chance(1, 2);
     operation = metadata::CopyObject{
         .from = {{bucket}, key},
-        .to = {{.bucket = {bucket}, .key = to, .cause = metadata::ChangeCause::kCopy}},
+        .to = {{.bucket = {target.bucket}, .key = to, .cause = metadata::ChangeCause::kCopy}},
         .labels = {},
         .move = moves};
-    promised.front().name = "s3:ObjectCreated:Copy";
-    if (!moves) promised.pop_back();
+    created.name = "s3:ObjectCreated:Copy";
+    if (!moves) promised.clear();
   }
-  if (!co_await send(std::move(operation), std::move(promised))) co_return;
+  if (!co_await send(std::move(operation), std::move(promised), target, created)) co_return;
   // A moved file may have rows in two groups. Then the first attempt to remove it is undone.
   if (random.chance(2, 3))
-    co_await send(metadata::Remove{.path = path_of(to), .forever = true}, {removal_of(to)});
+    co_await target.send(metadata::Remove{.path = target.path_of(to), .forever = true},
+                         {target.removal_of(to)});
   else
-    sizes[to] = size;
+    target.sizes[to] = size;
 }
 
 Task<> WatchedWriter::change_tree() {
   const std::string from = new_key();
-  const std::string to = new_key();
+  // Into or out of a bucket with versions, a client moves a tree file by file.
+  WatchedWriter& drawn = pick_target();
+  WatchedWriter& target = keeps_versions || drawn.keeps_versions ? *this : drawn;
+  const std::string to = target.new_key();
   const metadata::MakeDirectory make{.path = path_of(from) + "/below", .parents = true};
   if (!co_await send(make, {{kPutEventName, from + '/'}, {kPutEventName, from + "/below/"}}))
     co_return;
-  if (!co_await send(metadata::Rename{path_of(from), path_of(to)},
-                     {{kTreeEventName, from + '/'}, {kTreeEventName, to + '/'}}))
-    co_return;
+  if (co_await send(metadata::Rename{path_of(from), target.path_of(to)},
+                    {{kTreeEventName, from + '/'}}, target, {kTreeEventName, to + '/'}))
+    co_await target.remove_tree(to);
+}
+
+Task<> WatchedWriter::remove_tree(std::string top) {
   if (keeps_versions || random.chance(1, 2))
-    co_await send(metadata::Remove{.path = path_of(to) + "/below", .forever = true},
-                  {removal_of(to + "/below/")});
+    co_await send(metadata::Remove{.path = path_of(top) + "/below", .forever = true},
+                  {removal_of(top + "/below/")});
   else
-    co_await send(metadata::Remove{.path = path_of(to), .recursive = true, .forever = true},
-                  {{kTreeEventName, to + '/'}});
+    co_await send(metadata::Remove{.path = path_of(top), .recursive = true, .forever = true},
+                  {{kTreeEventName, top + '/'}});
 }
 
 // Whatever its outcome, a rewrite promises no event.
@@ -171,7 +199,7 @@ Task<Result<void>> WatchedWriter::settle_abandoned(const MergedLog* log) {
     const bool is_unfinished = std::ranges::any_of(log->tables(), [&](const auto* group) {
       return group->local().usage().unfinished().contains({found.home, found.id});
     });
-    is_unfinished ? ledger.unknown(event) : ledger.acknowledged(event);
+    is_unfinished ? ledger.unknown(event) : ledger.happened(event);
     if (!is_unfinished)
       ++figures[event.key.ends_with(kAppendedKeySuffix) ? "abandoned_appends"
                                                         : "abandoned_mount_writes"];

@@ -12,7 +12,7 @@
 
 #include "core/base/random.h"
 #include "nodes/client/client.h"
-#include "sim/check/events/event_ledger.h"
+#include "sim/check/events/bucket_promises.h"
 #include "sim/run/workloads/error_judge.h"
 
 namespace dogfs::sim {
@@ -30,7 +30,10 @@ struct WatchedWriter {
   // Whether the leader may have given up on a file that was opened at that time.
   std::function<bool(Instant)> may_seem_abandoned = {};
 
-  EventLedger ledger = {};
+  // The writer of the bucket to which files and trees move; null: they stay.
+  WatchedWriter* neighbour = nullptr;
+
+  BucketPromises ledger = {};
   uint64_t rewrites = 0;
   std::map<std::string, uint64_t> sizes = {};  // of the keys that may be changed
   uint64_t keys_made = 0;
@@ -47,9 +50,15 @@ struct WatchedWriter {
   // Sends the operation, and returns whether it was done.
   Task<bool> send(metadata::Operation operation, std::vector<KeyChange> promised,
                   ExpectedCodes expected = {});
+  // The same for an operation that also changes the bucket of `other`, which may be this one.
+  Task<bool> send(metadata::Operation operation, std::vector<KeyChange> promised,
+                  WatchedWriter& other, KeyChange promised_there);
+  void note_outcome(const KeyChange& event, const Error* error);
+  WatchedWriter& pick_target();
   Task<> put(std::string key);
   Task<> move_or_copy(std::string key, uint64_t size);
   Task<> change_tree();
+  Task<> remove_tree(std::string top);
   Task<> rewrite(std::string key, uint64_t size);
   Task<> write_in_steps();
   Task<bool> write_as_mount(std::string key, uint64_t size, bool closes);

@@ -101,6 +101,7 @@ Task<const JournalStep*> Actor::perform(JournalStep planned) {
     workspaces_.errors.judge(text, step.began, *step.failure, kModelledRefusals,
                              {.gateway = sample_kind(step).starts_with("s3_")});
   in_outage_ = step.ending >= StepOutcome::kFailed;
+  if (in_outage_ && step.changes()) failed_paths_.emplace_back(workspace_, step.path);
   env_.log().info("{}, in {} ms", describe(step), to_ms(step.ended - step.began));
   co_return &step;
 }
@@ -287,6 +288,15 @@ Task<> Actor::use_held_file() {
 
 Task<> Actor::close_files() {
   for (const HeldFile& file : std::exchange(held_, {})) co_await interface_->close(file.opening);
+}
+
+Task<> Actor::look_after_errors() {
+  for (const auto& [workspace, path] : std::exchange(failed_paths_, {})) {
+    workspace_ = workspace;
+    co_await look(Action::kRead, path);
+    if (in_outage_) co_return;
+    ++workspaces_.tally["mixed_looks_after_errors"];
+  }
 }
 
 Task<> Actor::insist(JournalStep step) {

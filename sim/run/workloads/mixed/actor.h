@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/env/env.h"
@@ -21,6 +22,8 @@ class Actor {
   // Performs a few random operations in one workspace (a set of shared paths).
   Task<> take_turn();
   Task<> close_files();
+  // Reads each path on which one of its steps has failed, so that stale caches would show.
+  Task<> look_after_errors();
   // Through S3, reads every path and version, and tries to delete the versions under retention.
   Task<> audit(Workspace& workspace);
 
@@ -56,6 +59,7 @@ class Actor {
   Random random_;
   Workspace* workspace_ = nullptr;  // the workspace of the current take_turn()
   std::vector<HeldFile> held_;
+  std::vector<std::pair<Workspace*, std::string>> failed_paths_;
   bool in_outage_ = false;  // the last step failed
 };
 

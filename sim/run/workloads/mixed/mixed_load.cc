@@ -146,6 +146,7 @@ Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::ClientKind via,
   for (; !is_over(); co_await pause_for_about(env, load_.think, [this] { return is_over(); }))
     co_await actor.take_turn();
   co_await actor.close_files();
+  co_await actor.look_after_errors();
 }
 
 Task<> MixedLoad::run_operator(OperatorClients clients) {

@@ -14,6 +14,7 @@
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/mounts/cache_watcher.h"
+#include "sim/run/workloads/mounts/fresh_view.h"
 #include "sim/run/workloads/mounts/generated_programs.h"
 #include "sim/run/workloads/mounts/lease_race.h"
 #include "sim/run/workloads/mounts/lock_fault_case.h"
@@ -104,6 +105,14 @@ Task<> attach_shared(Env& env, nodes::Client& client, mount::MountOptions option
     record.violations.add(Oracle::kRights, "a user without admin:SharedMount has a shared mount");
   else if (attached.error().is(Code::kDenied))
     ++record.tally["denied.shared_mount"];
+}
+
+Task<> work_and_compare(Task<> work, posix::FreshViewParts fresh, posix::Kernel& kernel) {
+  co_await std::move(work);
+  std::vector<std::string> buckets;
+  for (const auto name : {posix::kPlainBucket, posix::kEncryptedBucket, posix::kVersionedBucket})
+    buckets.emplace_back(name);
+  co_await posix::compare_with_fresh_mount(std::move(fresh), kernel, std::move(buckets));
 }
 
 }  // namespace
@@ -330,7 +339,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, nodes::ClientOpt
     kernel.report_to(run_.operations, machines_, hosts_[number]);
     posix::GeneratedPrograms generated(
         env, client, *record_, {of_client, options, &scenario_, [this] { return is_over(); }});
-    const auto served = co_await kernel.serve([&] {
+    const auto work = [&] {
       return nursery(env, [&](Nursery& children) {
         const posix::ProcessTraits traits = traits_of_new_mount(env, number);
         children.spawn(run_processes(env, kernel, traits));
@@ -342,7 +351,10 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, nodes::ClientOpt
             posix::run_cache_watcher(env, client, options, *record_, [this] { return is_over(); }));
         return children.join();
       });
-    });
+    };
+    const posix::FreshViewParts fresh{env, client, options, record_->violations, record_->tally};
+    const auto served =
+        co_await kernel.serve([&] { return work_and_compare(work(), fresh, kernel); });
     if (served) co_return;
     env.log().info("not mounted: {}", served.error());
     co_await env.sleep(kMountPause);
@@ -566,6 +578,7 @@ constexpr Floor kMountFloors[] = {
     {"mount_removed_files_read", 119},
     {"mount_attributes_set", 115},
     {"mount_seeds_judged", 123, 10},
+    {"fresh_views_agreed", 100, 10},
     {"mount_files_audited", 123, 9},
     {"denied.user_of_mount", 46},
     {"denied.shared_mount", 16},

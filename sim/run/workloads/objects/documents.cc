@@ -2,41 +2,39 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include "core/s3/xml.h"
 
 namespace dogfs::sim {
 namespace {
 
-std::string condition_key(model::ConditionKey key) {
-  switch (key) {
-    case model::ConditionKey::kExistingTag:
-      return fmt::format("s3:ExistingObjectTag/{}", model::kTagName);
-    case model::ConditionKey::kRequestTag:
-      return fmt::format("s3:RequestObjectTag/{}", model::kTagName);
-    case model::ConditionKey::kListPrefix: return "s3:prefix";
-    case model::ConditionKey::kUserName: return "aws:username";
-    case model::ConditionKey::kNone: break;
-  }
-  return {};
+// A list of one text is written as that text.
+nlohmann::json policy_list(const std::vector<std::string>& texts) {
+  return texts.size() == 1 ? nlohmann::json(texts.front()) : nlohmann::json(texts);
 }
 
-std::string statement_text(const model::Statement& statement, std::string_view bucket,
-                           bool of_user) {
-  std::string text = fmt::format(R"({{"Effect":"{0}","Action":["{1}"],)"
-                                 R"("Resource":["arn:aws:s3:::{2}","arn:aws:s3:::{2}/{3}*"])",
-                                 statement.deny ? "Deny" : "Allow",
-                                 fmt::join(statement.actions, R"(",")"), bucket, statement.prefix);
-  if (statement.principal)
-    text += fmt::format(R"(,"Principal":{{"AWS":"arn:aws:iam:::user/{}"}})",
-                        name_of(*statement.principal));
+nlohmann::json statement_json(const model::Statement& statement, std::string_view bucket,
+                              bool of_user) {
+  std::vector<std::string> resources;
+  if (!statement.not_prefixes) resources.push_back(fmt::format("arn:aws:s3:::{}", bucket));
+  for (const std::string& prefix : statement.prefixes)
+    resources.push_back(fmt::format("arn:aws:s3:::{}/{}*", bucket, prefix));
+  std::vector<std::string> users;
+  users.reserve(statement.principals.size());
+  for (const model::Requester who : statement.principals)
+    users.push_back(fmt::format("arn:aws:iam:::user/{}", name_of(who)));
+  nlohmann::json json{{"Effect", statement.deny ? "Deny" : "Allow"}};
+  json[statement.not_actions ? "NotAction" : "Action"] = policy_list(statement.actions);
+  json[statement.not_prefixes ? "NotResource" : "Resource"] = policy_list(resources);
+  if (!users.empty())
+    json[statement.not_principals ? "NotPrincipal" : "Principal"]["AWS"] = policy_list(users);
   else if (!of_user)
-    text += R"(,"Principal":"*")";
-  if (statement.condition != model::ConditionKey::kNone)
-    text += fmt::format(R"(,"Condition":{{"String{}Equals":{{"{}":"{}"}}}})",
-                        statement.negated ? "Not" : "", condition_key(statement.condition),
-                        statement.value);
-  return text + '}';
+    json["Principal"] = "*";
+  for (const model::Condition& condition : statement.conditions)
+    json["Condition"][condition.operator_name()][name_of(condition.key)] =
+        policy_list(condition.values);
+  return json;
 }
 
 // Returns an XML element that holds `count`, or "" if the count is 0.
@@ -44,12 +42,25 @@ std::string count_element(std::string_view name, uint32_t count) {
   return count == 0 ? "" : xml_element(name, std::to_string(count));
 }
 
+std::string filter_text(const model::Rule& rule) {
+  const auto tag = [](std::string_view name, std::string_view value) {
+    return xml_element("Tag", xml_element("Key", name) + xml_element("Value", value));
+  };
+  std::vector<std::string> parts;
+  if (!rule.prefix.empty()) parts.push_back(xml_element("Prefix", rule.prefix));
+  if (!rule.tag.empty()) parts.push_back(tag(model::kTagName, rule.tag));
+  if (rule.needs_second_tag) parts.push_back(tag("shape", "round"));
+  if (rule.larger_than)
+    parts.push_back(xml_element("ObjectSizeGreaterThan", std::to_string(*rule.larger_than)));
+  if (rule.smaller_than)
+    parts.push_back(xml_element("ObjectSizeLessThan", std::to_string(*rule.smaller_than)));
+  const std::string all = fmt::format("{}", fmt::join(parts, ""));
+  return xml_element("Filter", parts.size() > 1 ? xml_element("And", all) : all);
+}
+
 std::string rule_text(const model::Rule& rule) {
-  std::string filter = xml_element("Prefix", rule.prefix);
-  if (!rule.tag.empty())
-    filter = xml_element("And", filter + xml_element("Tag", xml_element("Key", model::kTagName) +
-                                                                xml_element("Value", rule.tag)));
-  std::string text = xml_element("Filter", filter) + xml_element("Status", "Enabled");
+  std::string text =
+      filter_text(rule) + xml_element("Status", rule.disabled ? "Disabled" : "Enabled");
   if (rule.days > 0) text += xml_element("Expiration", count_element("Days", rule.days));
   if (rule.lone_markers)
     text += xml_element("Expiration", xml_element("ExpiredObjectDeleteMarker", "true"));
@@ -70,10 +81,10 @@ std::string xml_element(std::string_view name, std::string_view text) {
 }
 
 std::string policy_document(const model::Policy& policy, std::string_view bucket, bool of_user) {
-  std::vector<std::string> statements;
+  nlohmann::json json{{"Version", "2012-10-17"}};
   for (const model::Statement& statement : policy)
-    statements.push_back(statement_text(statement, bucket, of_user));
-  return fmt::format(R"({{"Version":"2012-10-17","Statement":[{}]}})", fmt::join(statements, ","));
+    json["Statement"].push_back(statement_json(statement, bucket, of_user));
+  return json.dump();
 }
 
 std::string lifecycle_document(const model::Lifecycle& lifecycle) {

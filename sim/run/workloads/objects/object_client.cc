@@ -55,8 +55,14 @@ Task<> set_up_site(Env& env, nodes::Client& client, model::AccountFacts site) {
   for (const model::Requester who :
        {model::Requester::kAlice, model::Requester::kBob, model::Requester::kCarol}) {
     const model::Policy& policy = site.user_policies[std::to_underlying(who)];
-    co_await create_user_with_retries(env, client, std::string(name_of(who)),
-                                      policy.empty() ? "" : policy_document(policy, buckets, true));
+    std::vector<std::string> documents;
+    documents.reserve(policy.size());
+    for (const model::Statement& statement : policy)
+      documents.push_back(policy_document({statement}, buckets, true));
+    const std::string name(name_of(who));
+    co_await create_user_with_retries(env, client, name, "");
+    while (!co_await spread_policies(env, client, name, documents))
+      co_await env.sleep(kObjectPause);
   }
   while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
 }

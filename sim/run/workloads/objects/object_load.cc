@@ -13,6 +13,7 @@
 #include "sim/run/faults/random_faults.h"
 #include "sim/run/workloads/objects/object_client.h"
 #include "sim/run/workloads/objects/random_settings.h"
+#include "sim/run/workloads/objects/settings_trials.h"
 #include "sim/run/workloads/objects/sign_on_load.h"
 #include "sim/run/workloads/objects/sweeper_test_case.h"
 #include "sim/run/workloads/pause.h"
@@ -283,6 +284,8 @@ void ObjectLoad::find_violations(const RunEvidence&) {
   if (!run_.scenario.expect.durable && !run_.scenario.expect.linearizable) return;
   Violations& violations = run_.violations;
   if (sign_ons_) sign_ons_->find_violations(violations);
+  try_access_settings(machines_.random("access trials", 0), violations, judged_);
+  try_lifecycle_settings(machines_.random("lifecycle trials", 0), violations, judged_);
   for (const auto& bucket : buckets_) {
     const model::BucketVerdict found =
         check_bucket_history(site_, bucket->history, model::kBucketStepsMax, groups_upgraded_);
@@ -365,6 +368,9 @@ constexpr Floor kObjectFloors[] = {
     {"objects.unknown", 81},
     {"objects_encrypted", 115, 4},
     {"objects_expired", 85},
+    {"settings.allowed", 170, 100},
+    {"settings.denied", 170, 100},
+    {"settings.expirations", 170, 100},
     {"sign_on.admitted", 96, 10},
     {"sign_on.refused", 96, 10},
     {"object_upgrades", 3},

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "sim/check/s3/bucket_state.h"
+#include "sim/run/workloads/objects/random_policies.h"
 
 namespace dogfs::sim {
 namespace {
@@ -39,37 +40,6 @@ std::vector<std::string> hostile_keys() {
           deep + "b"};
 }
 
-model::Statement generate_statement(Random& random) {
-  using model::ConditionKey;
-  // clang-format off
-  constexpr std::string_view kActions[] = {
-      "s3:*", "s3:Get*", "s3:Delete*", "s3:GetObject", "s3:GetObject", "s3:GetObjectVersion",
-      "s3:PutObject", "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion", "s3:ListBucket",
-      "s3:ListBucketVersions", "s3:PutObjectTagging", "s3:PutObjectVersionTagging",
-      "s3:GetObjectTagging", "s3:PutObjectAcl", "s3:PutObjectRetention", "s3:PutObjectLegalHold",
-      "s3:BypassGovernanceRetention", "s3:AbortMultipartUpload", "s3:PutBucketVersioning"};
-  // clang-format on
-  model::Statement statement{.deny = random.chance(1, 2), .actions = {}};
-  statement.prefix = generate_prefix(random);
-  if (random.chance(1, 2)) statement.condition = static_cast<ConditionKey>(random.between(1, 4));
-  statement.negated = random.chance(1, 3);
-  statement.value = generate_tag(random);
-  // A condition key goes only with the actions that have it.
-  if (statement.condition == ConditionKey::kExistingTag) {
-    statement.actions = {"s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging"};
-  } else if (statement.condition == ConditionKey::kRequestTag) {
-    statement.actions = {"s3:PutObject"};
-  } else if (statement.condition == ConditionKey::kListPrefix) {
-    statement.actions = {"s3:ListBucket", "s3:ListBucketVersions"};
-    statement.value = "a";
-  } else {
-    statement.value = "bob";
-    for (uint64_t i = random.between(1, 3); i > 0; --i)
-      statement.actions.emplace_back(pick_from(random, kActions));
-  }
-  return statement;
-}
-
 }  // namespace
 
 std::vector<std::string> generate_keys(Random& random, size_t count) {
@@ -97,28 +67,22 @@ std::string generate_prefix(Random& random) {
 
 std::string generate_tag(Random& random) { return random.chance(1, 2) ? "red" : "blue"; }
 
-model::Policy generate_bucket_policy(Random& random) {
-  model::Policy policy;
-  if (random.chance(1, 2)) policy.push_back({.actions = {"s3:*"}});
-  for (uint64_t i = random.between(1, 4); i > 0; --i) policy.push_back(generate_statement(random));
-  for (model::Statement& statement : policy)
-    if (random.chance(1, 2))
-      statement.principal = static_cast<model::Requester>(random.between(1, 3));
-  return policy;
-}
-
 model::Lifecycle generate_lifecycle(Random& random) {
   const auto days = [&random](uint64_t of_4) {
     return random.chance(of_4, 4) ? static_cast<uint32_t>(random.between(1, 2)) : 0;
   };
   model::Lifecycle rules;
-  for (uint64_t i = random.between(1, 2); i > 0; --i) {
+  for (uint64_t i = random.between(1, 3); i > 0; --i) {
     model::Rule rule{.prefix = generate_prefix(random), .days = days(2)};
     rule.noncurrent_days = days(rule.days > 0 ? 2 : 4);
     rule.newer_versions_kept = days(1);
-    // S3 allows no tag in a rule for uploads or delete markers.
-    if (random.chance(1, 4)) {
-      rule.tag = generate_tag(random);
+    rule.disabled = random.chance(1, 8);
+    // S3 allows neither a tag nor a size in a rule for uploads or delete markers.
+    if (random.chance(1, 3)) {
+      if (random.chance(2, 3)) rule.tag = generate_tag(random);
+      rule.needs_second_tag = random.chance(1, 8);
+      if (random.chance(1, 3)) rule.larger_than = random.below(2) * kLifecycleSizeStep;
+      if (random.chance(1, 3)) rule.smaller_than = random.between(2, 3) * kLifecycleSizeStep;
     } else {
       rule.upload_days = days(2);
       rule.lone_markers = rule.days == 0 && random.chance(1, 2);
@@ -134,7 +98,8 @@ model::AccountFacts generate_site(Random random) {
       {.actions = {"s3:CreateBucket"}}};
   model::Policy& carols = site.user_policies[std::to_underlying(model::Requester::kCarol)];
   carols.push_back({.actions = {random.chance(1, 2) ? "s3:*" : "s3:Get*", "s3:List*"}});
-  for (uint64_t i = random.below(3); i > 0; --i) carols.push_back(generate_statement(random));
+  for (uint64_t i = random.below(4); i > 0; --i)
+    carols.push_back(generate_statement(random, PolicyRange::kOfBuckets));
   site.trash = random.chance(2, 3);
   site.day = 2s;
   return site;

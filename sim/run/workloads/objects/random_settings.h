@@ -1,5 +1,5 @@
 #pragma once
-// Generates the keys, access policies and lifecycles of randomised runs. They come from few values,
+// Generates the keys, users and lifecycles of randomised runs. They come from few values,
 // so that a rule or a statement often matches a key. Pure.
 
 #include <string>
@@ -22,7 +22,8 @@ bool is_plain_key(std::string_view key);
 
 std::string generate_prefix(Random& random);
 std::string generate_tag(Random& random);
-model::Policy generate_bucket_policy(Random& random);
+// The sizes in the filters of lifecycles are multiples of this.
+inline constexpr uint64_t kLifecycleSizeStep = 500;
 model::Lifecycle generate_lifecycle(Random& random);
 // Generates the users: Alice may create buckets, Bob has no policy, and Carol a random policy.
 model::AccountFacts generate_site(Random random);

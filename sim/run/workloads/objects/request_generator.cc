@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/s3/checksums/digest.h"
+#include "sim/run/workloads/objects/random_policies.h"
 #include "sim/run/workloads/objects/random_settings.h"
 #include "sim/run/workloads/objects/request_source.h"
 
@@ -111,6 +112,8 @@ class RequestSource::RequestGenerator {
   }
   uint64_t size() {
     const uint64_t most = source_.options_.size_max;
+    if (source_.lifecycle_ && one_in(6))
+      return std::min(most, random_.between(1, 3) * kLifecycleSizeStep);
     return one_in(12) ? 0 : random_.between(1, one_in(4) ? most : std::min<uint64_t>(most, 2000));
   }
   void maybe_pause() {

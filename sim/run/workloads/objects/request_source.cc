@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "sim/run/workloads/objects/random_policies.h"
 #include "sim/run/workloads/objects/random_settings.h"
 
 namespace dogfs::sim {

@@ -35,7 +35,7 @@ SlowWatch::SlowWatch(const RunContext& run) : run_(run), cluster_(run.simulation
 }
 
 bool SlowWatch::verified() {
-  const std::string server = still_slow(run_.simulation->census.state().cluster_map());
+  const std::string server = still_slow(run_.simulation->census.cluster_map());
   if (server.empty()) return true;
   if (cluster_.now() < deadline_) return false;
   run_.violations.add({.oracle = Oracle::kSlowServers, .limit = limit_text(kReleasedWithin)},
@@ -85,7 +85,7 @@ void SlowWatch::find_violations(const RunEvidence& evidence) {
     if (mark == nullptr || !mark->slow || !committed.response) continue;
     const bool slow = *mark->slow != Slowness::kNone;
     ++counts_[slow ? "servers_called_slow" : "slow_servers_released"];
-    const placement::Node* node = log.state().cluster_map().find(mark->node);
+    const placement::Node* node = log.shadow(kRootGroup).state().cluster_map().find(mark->node);
     const Host* host = node == nullptr ? nullptr : host_of(*node);
     const Instant when = log.committed_at(committed.position);
     if (slow && host != nullptr && !may_be_slow(*host, when))

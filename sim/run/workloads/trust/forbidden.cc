@@ -14,6 +14,7 @@ const std::vector<CallRight>& call_rights() {
   using enum trust::Role;
   using enum rpc::Method;
   constexpr trust::Roles kKeys = kMetadata | kChunk | kGateway | kUser | kStranger;
+  constexpr trust::Roles kWriters = kChunk | kGateway | kUser | kStranger;
   static const std::vector<CallRight> kRights = {
       {{kMetadata, kRaftSnapshotPiece}, kMetadata},
       {{kMetadata, kRaftProbe}, kMetadata},
@@ -41,7 +42,30 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kCertifyGateway}, kGateway},
       {{kMetadata, kChangeRootKey}, kMetadata | kGateway | kStranger},
       {{kMetadata, kLogs}, kGateway},
-      {{kChunk, kShardBegin}, kChunk | kGateway | kUser | kStranger},
+      {{kMetadata, kFindLeader}, kKeys},
+      {{kMetadata, kRelay}, kKeys},
+      {{kMetadata, kRelayed}, kMetadata},
+      {{kMetadata, kRenewCapability}, kKeys},
+      {{kMetadata, kHttpsAuthorities}, kMetadata | kChunk | kGateway | kUser},
+      {{kMetadata, kClusterTime}, kMetadata | kChunk | kGateway | kUser},
+      {{kMetadata, kKeyUses}, kMetadata | kGateway},
+      {{kMetadata, kKeepLogs}, kGateway},
+      {{kMetadata, kEcho}, kKeys},
+      {{kMetadata, kReadClock}, kMetadata},
+      {{kChunk, kKeepLogs}, kGateway},
+      {{kChunk, kEcho}, kKeys},
+      {{kChunk, kReadClock}, kMetadata},
+      {{kChunk, kShardBegin}, kWriters},
+      {{kChunk, kShardWrite}, kWriters},
+      {{kChunk, kShardFinish}, kWriters},
+      {{kChunk, kShardAbort}, kWriters},
+      {{kChunk, kShardLate}, kWriters},
+      {{kChunk, kAppendRecord}, kWriters},
+      {{kChunk, kAppendLength}, kWriters},
+      {{kChunk, kAppendClose}, kUser | kStranger},
+      {{kChunk, kBlockRebuild}, kUser | kStranger},
+      {{kChunk, kAppendCatchUp}, kChunk | kGateway},
+      {{kChunk, kAppendRequests}, kChunk},
       {{kChunk, kShardRead}, kKeys},
       {{kChunk, kShardStat}, kChunk | kGateway},
       {{kChunk, kShardDelete}, {}},
@@ -66,6 +90,13 @@ ForbiddenCall generate_call(Random& random, Fits fits) {
 }
 
 }  // namespace
+
+std::vector<ForbiddenCall> forbidden_calls(trust::Role caller) {
+  std::vector<ForbiddenCall> calls;
+  for (const CallRight& right : call_rights())
+    if (!right.callers.has(caller)) calls.push_back(right.call);
+  return calls;
+}
 
 ForbiddenCall generate_forbidden_call(Random& random, trust::Role caller) {
   return generate_call(random, [caller](trust::Roles callers) { return !callers.has(caller); });

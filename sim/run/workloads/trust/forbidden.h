@@ -2,6 +2,8 @@
 // The calls that each kind of caller must be refused. Written from the manual, and on purpose not
 // derived from the product's table of methods.
 
+#include <vector>
+
 #include "core/base/random.h"
 #include "core/rpc/method.h"
 
@@ -11,7 +13,8 @@ struct ForbiddenCall {
   trust::Role server;
   rpc::Method method;
 };
-// Picks a call forbidden to `caller`: kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
+// `caller` is kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
+std::vector<ForbiddenCall> forbidden_calls(trust::Role caller);
 ForbiddenCall generate_forbidden_call(Random& random, trust::Role caller);
 // A call that a genuine server of this role may make, and an unknown peer may not.
 ForbiddenCall generate_privileged_call(Random& random, trust::Role server);

@@ -24,8 +24,9 @@ Task<Result<void>> reach_handler(rpc::Client& rpc, Address server, rpc::Method m
 
 std::vector<Intrusion> intrusions() {
   std::vector<Intrusion> all;
-  for (const auto& kind : {certificate_attempts(), impostor_attempts(), token_attempts(),
-                           user_attempts(), relay_attempts(), capability_attempts()})
+  for (const auto& kind :
+       {certificate_attempts(), guard_attempts(), impostor_attempts(), token_attempts(),
+        user_attempts(), relay_attempts(), capability_attempts()})
     all.insert(all.end(), kind.begin(), kind.end());
   return all;
 }
@@ -53,8 +54,11 @@ Task<> Intruder::make_attempts(std::vector<Intrusion> kinds, Duration pause, con
   for (const Intrusion& kind : kinds) attempts.insert(attempts.end(), kind.weight, kind);
   const auto is_over = [stop] { return *stop; };
   for (; !is_over(); co_await pause_unless(env_, pause * random().below(201) / 100, is_over)) {
-    if (scene_.cluster.keyring().history().required_since == 0) continue;
-    const Intrusion& attempt = attempts[random().below(attempts.size())];
+    const bool is_required = scene_.cluster.keyring().history().required_since > 0;
+    const auto early = std::ranges::find(attempts, true, &Intrusion::in_any_mode);
+    if (!is_required && (early == attempts.end() || scene_.security.state().authorities.empty()))
+      continue;
+    const Intrusion& attempt = is_required ? attempts[random().below(attempts.size())] : *early;
     co_await nursery(env_, [&](Nursery& children) {
       children_ = &children;
       return attempt.make(*this);

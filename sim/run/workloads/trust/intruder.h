@@ -1,7 +1,8 @@
 #pragma once
 // Intruder: a process that sends forbidden requests, and writes each request into the TrustHistory
-// (sim/check/trust/access_attempts.h). It makes one attempt after the other, once credentials are
-// required. An attempt is a script; the identities and connections that it makes end with it.
+// (sim/check/trust/access_attempts.h). It makes one attempt after the other, once the cluster has a
+// certificate authority. An attempt is a script; the identities and connections that it makes end
+// with it.
 //
 // The process itself has the root key, so an attempt can do its setup as an admin. Faults may fail
 // any step; the attempt then simply ends. It cleans up anything that would burden the cluster.
@@ -23,9 +24,11 @@ class Intruder;
 struct Intrusion {
   Task<> (*make)(Intruder& intruder);
   uint32_t weight = 1;
+  bool in_any_mode = false;  // also before credentials are required
 };
 // Each list of attempts is defined in the source file of the same name.
 std::vector<Intrusion> certificate_attempts();
+std::vector<Intrusion> guard_attempts();
 std::vector<Intrusion> impostor_attempts();
 std::vector<Intrusion> token_attempts();
 std::vector<Intrusion> user_attempts();

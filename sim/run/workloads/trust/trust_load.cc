@@ -156,6 +156,8 @@ constexpr Floor kTrustFloors[] = {
     {"denied.kept_connection", 71},
     {"denied.server_beyond_its_role", 50},
     {"denied.gateway_beyond_its_role", 37},
+    {"denied.every_forbidden_call", 60, 10},
+    {"denied.change_of_security", 60, 4},
     {"denied.user_beyond_its_role", 67},
     {"denied.relayed_beyond_its_role", 22},
     {"denied.false_voucher", 57},
