@@ -14,6 +14,7 @@ option(DOGFS_GATEWAY "build the gateway (S3, REST, console) into dogfs" ON)
 option(DOGFS_MOUNT "build the mount into dogfs" ON)
 option(DOGFS_INCREMENTAL "make the build after an edit fast, not the first build (preset dev)" OFF)
 set(DOGFS_BATCH 200 CACHE STRING "most files compiled at a time: fewer need less memory and more time")
+set(DOGFS_PROFILE "" CACHE STRING "count: make a profile of branches; a file: optimise by that profile")
 set(DOGFS_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize takes them")
 
 include(tools/cmake/toolchain.cmake)

@@ -41,6 +41,22 @@ if(DOGFS_OPTIMISE_ALL)
   set(DOGFS_COLD_OPTIONS "")
 endif()
 
+# tools/campaign/build optimises by a profile, and across libraries. Counters are placed before most of
+# the optimiser runs, so the counting build may skip that work. Private functions are known by the name of
+# their unit without its folder, which differs between the two builds.
+if(DOGFS_PROFILE)
+  add_compile_options(-mllvm=-static-func-full-module-prefix=false)
+endif()
+if(DOGFS_PROFILE STREQUAL "count")
+  add_compile_options(-fprofile-generate -mllvm=-inline-threshold=10 -mllvm=-inlinehint-threshold=10
+                      -mllvm=-fast-isel)
+  add_link_options(-fprofile-generate)
+elseif(DOGFS_PROFILE)
+  add_compile_options(-fprofile-use=${DOGFS_PROFILE} -Wno-backend-plugin -flto=thin)
+  add_link_options(-flto=thin LINKER:--thinlto-jobs=all,--thinlto-cache-dir=${PROJECT_BINARY_DIR}/lto
+                   LINKER:-z,keep-text-section-prefix)
+endif()
+
 function(dogfs_optimise target level)
   if(NOT DEFINED DOGFS_LEVEL_${level})
     message(FATAL_ERROR "${target} has the unknown level ${level}; see tools/cmake/optimisation.cmake")

@@ -16,6 +16,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+// Of clang's runtime for profiles, which only the preset `counting` links.
+extern "C" [[gnu::weak]] int write_branch_counts() __asm__("__llvm_profile_write_file");
+extern "C" [[gnu::weak]] void reset_branch_counts() __asm__("__llvm_profile_reset_counters");
+
 namespace dogfs::tool {
 namespace {
 
@@ -40,7 +44,12 @@ bool write_all(int descriptor, std::string_view text) {
     const ssize_t size = ::read(descriptor, &number, sizeof number);
     if (size < 0 && errno == EINTR) continue;
     if (size != sizeof number) ::_exit(0);
-    if (!write_all(descriptor, kAnswer + job(number) + "\n")) ::_exit(0);
+    const std::string answer = job(number);
+    if (write_branch_counts != nullptr) {  // a worker is killed, and so writes nothing at its exit
+      write_branch_counts();
+      reset_branch_counts();
+    }
+    if (!write_all(descriptor, kAnswer + answer + "\n")) ::_exit(0);
   }
 }
 
