@@ -21,6 +21,7 @@
 #include "sim/check/content.h"
 #include "sim/run/cluster/operator_clients.h"
 #include "sim/run/faults/random_faults.h"
+#include "sim/run/workloads/conversions/ended_conversions.h"
 #include "sim/run/workloads/pause.h"
 #include "sim/run/workloads/workload.h"
 #include "sim/world/host.h"
@@ -51,6 +52,7 @@ class ConversionLoad final : public WorkloadRun {
   bool verified() override { return verified_; }
 
   void find_violations(const RunEvidence& evidence) override {
+    check_ended_conversions(*evidence.log, run_.simulation->watch, run_.violations);
     for (const CommittedCommand& committed : evidence.log->commands()) {
       if (!committed.response) continue;
       const metadata::Operation& operation = committed.command.operation;
