@@ -1,4 +1,6 @@
 // Tokens, enrolment and renewal, and the encodings of states, tokens and bootstrap secrets.
+#include "core/trust/whole_state.h"
+
 #include "tests/secure_cluster.h"
 
 #include "tests/doctest.h"
@@ -23,6 +25,20 @@ TEST_CASE("trust: a token lets one key in, as often as that key asks") {
   CHECK(enrol(state, asked).has_value());
   CHECK(state == after);
   CHECK_FALSE(enrol(state, {.key = key_of(3), .token = kDigest}).has_value());
+}
+
+TEST_CASE("trust: a change begins from the log's state, never from a chunk server's copy") {
+  const State state = with_token().state;
+  const State copy = state.for_chunk_servers();
+  auto next = WholeState::of_log(3, state.rows(), copy);
+  REQUIRE(next.has_value());
+  CHECK(next->changes_to(state.rows()).empty());
+  next->tokens.clear();
+  const Rows changes = next->changes_to(state.rows());
+  REQUIRE_EQ(changes.size(), 1U);
+  CHECK(changes.begin()->second.empty());
+  CHECK(WholeState::of_log(0, {}, state).has_value());
+  CHECK_FALSE(WholeState::of_log(0, {}, copy).has_value());
 }
 
 TEST_CASE("trust: a token that is late, unknown or for another role is refused") {

@@ -1,7 +1,10 @@
 // The simulated operator who hands out join tokens, in a cluster whose clocks skip days.
+#include <algorithm>
+
 #include "core/trust/trust.h"
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/runner/drills/drill_fixture.h"
+#include "sim/run/workloads/trust/forbidden.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 
@@ -32,6 +35,16 @@ TEST_CASE("only a server whose join token expired unused gets another token") {
   CHECK((token_of(late) != unused));
   CHECK((token_of(*cluster.chunk().back()) == used));
   CHECK(cluster.unexplained_ends().empty());
+}
+
+TEST_CASE("the intruder's table has each method that needs a key") {
+  const auto calls = forbidden_calls(trust::Role::kNobody);
+  for (const rpc::MethodRule& rule : rpc::method_rules()) {
+    // Raft's messages get no reply. impostor_attempts.cc sends them.
+    if (rule.callers.has(trust::Role::kNobody) || rule.method == rpc::Method::kRaftMessages)
+      continue;
+    CHECK_MESSAGE(std::ranges::count(calls, rule.method, &ForbiddenCall::method) > 0, rule.name);
+  }
 }
 
 }  // namespace
