@@ -132,9 +132,10 @@ struct AppendSealer::Round {
   std::optional<uint64_t> end_on_both() const {
     if (begun.block.shards.size() != 2 || begun.quorum > 0 || !damaged.empty() || !without.empty())
       return std::nullopt;
-    const auto second = lengths.find(1);
-    if (second == lengths.end()) return commit_mark;
-    return lengths.contains(0) ? std::min(lengths.at(0), second->second) : second->second;
+    if (!lengths.contains(0)) return lengths.at(1);
+    // A replica that is shorter than the mark has lost its end to damage.
+    const bool has_mark = !lengths.contains(1) || lengths.at(1) >= commit_mark;
+    return has_mark ? commit_mark : std::nullopt;
   }
   // The servers that did not say that they have all of it.
   std::string lacking() const {
@@ -160,7 +161,7 @@ struct AppendSealer::Round {
   std::map<uint32_t, uint64_t> lengths;  // of those that answered, by index
   std::map<uint32_t, uint64_t> damaged;  // likewise, of logs that may not be read to their end
   // Likewise, of logs that were judged damaged in an earlier life of their server: if it was their
-  // end, opening them has cut it off.
+  // end, opening them has cut it off. A log that is shorter than its commit mark was cut, too.
   std::map<uint32_t, uint64_t> cut;
   std::set<uint32_t> without;  // whose servers have lost the log
   std::set<NodeId> gone;       // servers that have left the cluster, if too few replicas answered
@@ -263,18 +264,18 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                    block, left, round->begun.block.shards.size(), round->quorum(),
                    round->lacking());
   }
-  metadata::FixAppend fix{
-      .file = file, .block = block, .epoch = round->begun.epoch, .length = 0, .holders = {0, 1}};
-  if (const auto end = round->end_on_both()) {
-    fix.length = *end;
-  } else {
-    round->length = round->lengths.at(round->longest().index);
+  round->length = round->lengths.at(round->longest().index);
+  co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
+  if (round->pass_over_longest())
     co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });
-    if (round->pass_over_longest())
-      co_await nursery(parts_.env,
-                       [&](Nursery& children) { return catch_up_all(children, round); });
-    fix.length = round->length;
-    fix.holders = round->holders();
+  metadata::FixAppend fix{.file = file,
+                          .block = block,
+                          .epoch = round->begun.epoch,
+                          .length = round->length,
+                          .holders = round->holders()};
+  if (const auto end = round->end_on_both(); end && fix.holders.size() == 1) {
+    fix.length = *end;
+    fix.holders = {0, 1};
   }
   if (fix.holders.size() < round->quorum()) co_return fail(round->too_few());
   CO_TRY_VOID(co_await execute_openly(parts_.calls, std::move(fix), limit));
@@ -313,7 +314,8 @@ Task<> AppendSealer::ask(std::shared_ptr<Round> round, metadata::PlacedShard rep
   if (answer) {
     const bool lost =
         std::ranges::find(round->begun.lost, replica.index) != round->begun.lost.end();
-    auto& others = lost ? round->cut : round->lengths;
+    const bool is_cut = lost || answer->message.length() < answer->message.acknowledged();
+    auto& others = is_cut ? round->cut : round->lengths;
     auto& lengths = answer->message.damaged() ? round->damaged : others;
     lengths[replica.index] = answer->message.length();
     if (answer->message.has_acknowledged()) round->commit_mark = answer->message.acknowledged();
