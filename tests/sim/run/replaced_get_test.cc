@@ -1,11 +1,13 @@
-// Tests a get whose file is replaced while the only chunk server is silent.
+// Tests a get whose file is replaced or changed while a chunk server is silent.
 #include <string>
 #include <utility>
 
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/open_file.h"
 #include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/host.h"
 #include "sim/world/process.h"
+#include "sim/world/world.h"
 
 #include "tests/doctest.h"
 
@@ -47,6 +49,36 @@ TEST_CASE("a get that has delivered no byte reads the file that has replaced its
   REQUIRE(outcome.empty());
   fixture.world().run_for(60s);
   CHECK_EQ(outcome, "inline");
+}
+
+Task<> read_after_move_and_truncation(OperatorClients clients, DrillFixture& fixture) {
+  co_await put_replaced_file(clients, std::string(100'000, 'x'));
+  const auto file = co_await clients.client.open("/file");
+  REQUIRE(file.has_value());
+  const auto shards = fixture.state().locate("/file", {})->blocks.front().shards;
+  Host& emptied = fixture.world().host(shards[0].name);
+  Host& dead = fixture.world().host(shards[1].name);
+  fixture.world().after(1ms, [&emptied] {
+    emptied.power_off();
+    emptied.lose_disk();
+    emptied.boot();
+  });
+  fixture.world().after(7s, [&dead] { dead.power_off(); });
+  co_await clients.env.sleep(8s);
+  CHECK(co_await clients.client.truncate("/file", 0));
+  const Instant began = clients.env.now();
+  const auto read = co_await (*file)->read(0, 100'000);
+  CHECK((!read && read.error().is(ErrorReason::kChangedMeanwhile)));
+  CHECK((clients.env.now() - began < 4s));
+}
+
+TEST_CASE("the read of a changed file whose shard has moved waits for no dead server") {
+  const RunOptions options;
+  DrillFixture fixture(1, {.chunk = 5, .policy = "rs-2-1"}, options);
+  REQUIRE(fixture.start(5s));
+  CHECK(fixture.perform("reads", [&](OperatorClients clients) {
+    return read_after_move_and_truncation(clients, fixture);
+  }));
 }
 
 }  // namespace
