@@ -12,7 +12,7 @@ using placement::ClusterMap;
 using placement::NodeKind;
 using placement::NodeState;
 
-// An open append log needs a majority of its replicas. need_of() handles sealed blocks.
+// An open append log needs the replicas that can seal it. need_of() handles sealed blocks.
 int margin_of(const BlockRow& row, const ClusterMap& map, const UnresponsiveServers& silence) {
   if (!row.unsealed()) return need_of(row, map, silence).margin;
   int there = 0;
@@ -20,7 +20,7 @@ int margin_of(const BlockRow& row, const ClusterMap& map, const UnresponsiveServ
     const NodeState state = state_of(map, shard.node, silence);
     there += !shard.lost && (state == NodeState::kLive || state == NodeState::kDraining);
   }
-  return there - static_cast<int>(row.shards.size() / 2 + 1);
+  return there - static_cast<int>(metadata::append_seal_quorum(row.shards.size()));
 }
 
 }  // namespace

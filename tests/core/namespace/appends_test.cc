@@ -261,6 +261,7 @@ TEST_CASE("after a recovery the replicas of a log of two say its length, and eit
   REQUIRE_EQ(outcome(fs.lead(RaiseIncarnation{})), "ok");
   REQUIRE(std::holds_alternative<SealBegun>(*fs.seal(block)));
   CHECK_EQ(outcome(fs.fix(block, 10, {})), "precondition");
+  CHECK_EQ(outcome(fs.fix(block, 4, {0, 1})), "precondition");
   REQUIRE_EQ(outcome(fs.fix(block, 10, {1})), "ok");
   CHECK_EQ(fs.last_block("/log").length, 10);
   fs.check_sound();

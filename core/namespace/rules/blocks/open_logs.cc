@@ -61,9 +61,10 @@ Result<> check_primary(BlockId id, const BlockRow& block, NodeId node, uint64_t 
 }
 
 // A sealed log that has fewer copies than an acknowledgement needs, and may end with a record that
-// was never acknowledged. Only a log of two replicas whose row does not own its length can be such.
+// was never acknowledged. Only a log of two replicas that its row has not sealed can be such.
 bool may_end_with_lone_record(const BlockRow& log) {
-  return !log.append->acknowledged && log.shards.size() == 2 && log.durable_shards() == 1;
+  return log.length > log.append->acknowledged.value_or(0) && log.shards.size() == 2 &&
+         log.durable_shards() == 1;
 }
 
 // The logs from which a primary learns the records of the block before. Without them the retry of
@@ -122,6 +123,12 @@ Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend&
   if (operation.length < block.append->claimed) {
     return fail(Code::kPrecondition, "block {} cannot end after {} bytes: files use it up to {}",
                 operation.block, operation.length, block.append->claimed);
+  }
+  if (const uint64_t least = block.append->acknowledged.value_or(0); operation.length < least) {
+    return fail(Code::kPrecondition,
+                "block {} cannot end after {} bytes, because {} were acknowledged; start the chunk "
+                "server of its other replica",
+                operation.block, operation.length, least);
   }
   return check_holders(tables, block, operation);
 }
@@ -259,26 +266,27 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& opera
     leave_empty(tables, entry, operation.file, std::move(found.row));
     return Done{};
   }
-  if (const auto length = append.acknowledged) {
-    if (incarnation_of(operation.block) == tables.settings().settings.incarnation) {
-      const auto holders = placed_replicas(found.block);
-      return fix_length(tables, entry, operation.block, std::move(found), *length, holders);
-    }
-    // A recovery or an import may have lost the entries that raised the length.
-    append.acknowledged.reset();
-    tables.put(operation.block, found.block);
+  // A recovery or an import may have lost entries that raised the length.
+  if (const auto length = append.acknowledged;
+      length && incarnation_of(operation.block) == tables.settings().settings.incarnation) {
+    const auto holders = placed_replicas(found.block);
+    return fix_length(tables, entry, operation.block, std::move(found), *length, holders);
   }
   if (found.block.state == BlockState::kAppending) {
     found.block.state = BlockState::kSealing;
     append.epoch = append.epoch.next();
     tables.put(operation.block, found.block);
   }
+  // A stated quorum also tells the sealer that these replicas have no commit mark.
+  const uint32_t quorum = append.acknowledged
+                              ? static_cast<uint32_t>(append_seal_quorum(found.block.shards.size()))
+                              : smaller_seal_quorum(tables, found.block);
   return SealBegun{.epoch = append.epoch,
                    .block = placed(operation.block, found.block, found.row.length()),
                    .ordinal = append.ordinal,
                    .capacity = append.capacity,
                    .lost = lost_replicas(found.block),
-                   .quorum = smaller_seal_quorum(tables, found.block)};
+                   .quorum = quorum};
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const FixAppend& operation) {

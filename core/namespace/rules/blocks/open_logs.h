@@ -6,7 +6,7 @@
 // majority that seals shares a replica with every majority that has acknowledged, and is as large.
 // An even number has no such majority once half of them are away, so there the block's row owns the
 // length. The primary raises it before it answers, and a seal asks no replica. After a
-// recovery or an import the row may be outdated, and the replicas are asked again.
+// recovery or an import the row gives only a least length, and the replicas are asked again.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
