@@ -10,7 +10,7 @@ namespace dogfs::sim {
 void check_ended_conversions(const MergedLog& log, const RaftWatch& watch, Violations& violations) {
   if (log.partitioned()) return;
   std::map<LogIndex, Term> terms;
-  for (const auto& entry : watch.group(kRootGroup).safety.ledger())
+  for (const auto& entry : watch.groups().at(kRootGroup).safety.ledger())
     if (entry) terms[entry->index] = entry->term;
   std::map<std::string, uint64_t> running;  // the serial number of each path's conversion
   Term term;
