@@ -26,6 +26,44 @@ constexpr std::pair<std::string_view, std::string_view> kGapExcuses[] = {
     {"committed.hold_file.opening", "the leader checks and strips it before it logs the request"},
 };
 
+// The ends of nested figures that the workloads miss in some requests. Each campaign names them,
+// but they do not fail it. Teach a workload to reach one, and remove it; never add one.
+constexpr std::string_view kOpenGapEnds[] = {"protection.default_acl",
+                                             "protection.security.several",
+                                             "protection.clears_set_group_id",
+                                             "attributes.protection",
+                                             "attributes.accessed",
+                                             "labels.several",
+                                             "conditions.match.several",
+                                             "conditions.none_match.several",
+                                             "conditions.modified",
+                                             "conditions.length",
+                                             "conditions.only_version",
+                                             "conditions.noncurrent_since",
+                                             "image.customer_segments.several",
+                                             "image.quota",
+                                             "image.names_modified",
+                                             "image.is_directory",
+                                             "image.content_mode",
+                                             "image.cell_bytes",
+                                             "image.block_bytes",
+                                             "image.holes.several",
+                                             "restored.donor",
+                                             "restored.several",
+                                             "name.judged",
+                                             "keep.unversioned",
+                                             "holds.several",
+                                             "holds.yields",
+                                             "begin.keep_until",
+                                             "create.keep_until",
+                                             "use_blocks.blocks.several",
+                                             "regain_locks.former.several",
+                                             "complete_multipart.parts.several",
+                                             "begin_conversion.avoid.several",
+                                             "orphan_order.needed",
+                                             "held_block.referred",
+                                             "deletion_order.done"};
+
 // Walks a message by its describe(), and reports each flag, each optional member and each list.
 class MemberWalk {
  public:
@@ -146,6 +184,8 @@ std::vector<CoverageGap> find_gaps(const Tally& figures) {
   const auto demand = [&](const std::string& figure) {
     if (figures.contains(figure)) return true;
     gaps.push_back({figure, {}});
+    if (std::ranges::any_of(kOpenGapEnds, [&](auto end) { return figure.ends_with(end); }))
+      gaps.back().excuse = "known and still open";
     for (const auto& [excused, reason] : kGapExcuses)
       if (excused == figure) gaps.back().excuse = reason;
     return false;

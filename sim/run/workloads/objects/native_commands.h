@@ -17,8 +17,10 @@ class NativeCommands {
  public:
   NativeCommands(nodes::Client& client, ErrorJudge* errors) : client_(client), errors_(errors) {}
 
-  // Fails only with kUnavailable, which guarantees that nothing changed.
-  Task<Result<model::Answer>> perform(std::string bucket, model::Request request, Buffer bytes);
+  // Fails only with kUnavailable, which guarantees that nothing changed. `history` is that of
+  // the bucket, and outlives the call.
+  Task<Result<model::Answer>> perform(std::string bucket, model::Request request, Buffer bytes,
+                                      const model::BucketHistory& history);
 
  private:
   Task<Result<void>> call(std::string root, model::Request request, Buffer bytes,

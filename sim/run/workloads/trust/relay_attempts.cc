@@ -38,7 +38,7 @@ Task<> probe_by_relay(Intruder& intruder, AccessAttempt access_attempt,
   (void)co_await intruder.record_attempt(
       std::move(access_attempt),
       send_by_relay(intruder.rpc_as(std::move(caller)), cluster.address_of(relay),
-                    {.method = method, .target = cluster.address_of(target)}));
+                    {.method = method, .target = cluster.advertised_address(target)}));
 }
 
 // A user sends, through a relay, a call that the relaying server may make but the user may not.
