@@ -398,9 +398,9 @@ WorkloadKind events_workload() {
           .floors = {{"events_read", 92, 10},
                      {"events_posted", 92, 10},
                      {"event_gaps", 89},
-                     {"event_looks", 89},
-                     {"event_rule_changes", 40},
-                     {"watched_border_crossings", 60},
+                     {"event_looks", 119, 2},
+                     {"event_rule_changes", 102},
+                     {"watched_border_crossings", 110},
                      {"watched_rewrites", 74},
                      {"watched_mount_writes", 25},
                      {"watched_appends", 15}}};

@@ -578,7 +578,7 @@ constexpr Floor kMountFloors[] = {
     {"mount_removed_files_read", 119},
     {"mount_attributes_set", 115},
     {"mount_seeds_judged", 123, 10},
-    {"fresh_views_agreed", 100, 10},
+    {"fresh_views_agreed", 152, 30},
     {"mount_files_audited", 123, 9},
     {"denied.user_of_mount", 46},
     {"denied.shared_mount", 16},
