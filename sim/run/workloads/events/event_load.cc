@@ -3,6 +3,7 @@
 // at the end. The third is not watched. Drawn rules, which change meanwhile, send events of the
 // first two to two webhooks, whose receiver often fails. BucketPromises judges them all.
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -245,7 +246,13 @@ class EventLoad final : public WorkloadRun {
       if (!piece || piece->empty()) co_return;
       body += piece->text();
     }
-    if (!verifying_ && random_.chance(1, 10)) co_return;
+    if (!verifying_ && random_.chance(1, 8)) {
+      constexpr std::array kRefusals{0U, 302U, 400U, 401U, 404U, 429U, 503U};
+      nodes::HttpResponse refusal;
+      refusal.status = kRefusals.at(random_.below(kRefusals.size()));
+      if (refusal.status != 0) std::ignore = co_await exchange.answer(std::move(refusal), "");
+      co_return;
+    }
     const auto message = nlohmann::json::parse(body);
     const nlohmann::json& subject = message["Records"][0]["s3"];
     const nlohmann::json& object = subject["object"];
@@ -271,8 +278,13 @@ class EventLoad final : public WorkloadRun {
       return judge_feed(bounded, std::string(nodes::kStartCursor), few);
     });
     co_await run_.errors.insist(clients.env, "ending a feed", [&] { return end_feed(bounded); });
-    co_await run_.errors.insist(clients.env, "reading events of a prefix",
-                                [&] { return judge_prefix(followed); });
+    std::vector<std::string> prefixes{random_.chance(1, 2) ? "img" : "img 1"};
+    for (const auto& [sequencer, change] : read_.by_sequencer)
+      if (change.name == "dogfs:Tree" && prefixes.size() == 1)
+        prefixes.push_back(change.key + "below/");
+    for (const std::string& prefix : prefixes)
+      co_await run_.errors.insist(clients.env, "reading events of a prefix",
+                                  [&] { return judge_prefix(followed, prefix); });
     for (size_t i = 0; i < kJudgedWebhooks; ++i)
       co_await run_.errors.insist(clients.env, "awaiting a webhook",
                                   [&] { return await_webhook(clients, i); });
@@ -312,8 +324,7 @@ class EventLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  Task<Result<void>> judge_prefix(WatchedWriter& writer) {
-    const std::string prefix = random_.chance(1, 2) ? "img" : "img 1";
+  Task<Result<void>> judge_prefix(WatchedWriter& writer, std::string prefix) {
     nodes::EventFeed feed(writer.client, writer.bucket, prefix);
     ReceivedEvents received;
     CO_TRY_VOID(co_await read_all(feed, first_cursor_, received));

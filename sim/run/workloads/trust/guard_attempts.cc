@@ -5,7 +5,9 @@
 #include <tuple>
 
 #include "core/crypto/signing.h"
+#include "nodes/client/put/put_parts.h"
 #include "nodes/gateway/auth/users.h"
+#include "nodes/transport/session.h"
 #include "sim/run/workloads/trust/forbidden.h"
 #include "sim/run/workloads/trust/intruder.h"
 
@@ -91,6 +93,17 @@ Task<> expect_refused_in_any_mode(Intruder& intruder, DrawnCredential credential
   std::ignore = co_await intruder.record_attempt(attempt, std::move(request));
 }
 
+// A user without a policy is held to that in every mode.
+Task<> try_reads_of_operators(Intruder& intruder, std::shared_ptr<trust::Trust> user) {
+  nodes::Client& client = intruder.client_as(std::move(user));
+  co_await expect_refused_in_any_mode(intruder, DrawnCredential::kUser, "the users' records",
+                                      client.list("/.users", "", 10));
+  const metadata::EventsQuery queue{.webhook = "watcher-0", .limit = 1};
+  co_await expect_refused_in_any_mode(
+      intruder, DrawnCredential::kUser, "a webhook's queue",
+      client.put_parts().session.query_for<metadata::EventPage>(queue));
+}
+
 // From the first authority on, the cluster's security has its guards, also in the mode `allow`.
 Task<> every_change_of_security(Intruder& intruder) {
   using enum DrawnCredential;
@@ -98,6 +111,8 @@ Task<> every_change_of_security(Intruder& intruder) {
       static_cast<DrawnCredential>(intruder.random().below(kCredentialNames.size()));
   const auto identity = co_await trust_of_drawn(intruder, credential);
   if (!identity) co_return;
+  if (const auto user = co_await drawn_user(intruder, false))
+    co_await try_reads_of_operators(intruder, *user);
   const Cluster& cluster = intruder.scene().cluster;
   auto& admin = intruder.keep<nodes::SecurityAdmin>(
       intruder.env_as(*identity),

@@ -42,6 +42,7 @@ class RevocableRights {
     CO_TRY_VOID(co_await create_user(intruder_.env(), root(), name_, own_policy("policy")));
     CO_TRY_VOID(co_await users_.add_policy(name_ + "-group", policy_of(allow("group")), true));
     CO_TRY_VOID(co_await users_.add_group(name_));
+    CO_TRY_VOID(co_await users_.add_group("a-club-of-" + name_));
     for (const Switch set : {&Self::set_group_policy, &Self::set_membership,
                              &Self::set_bucket_policy, &Self::set_acl, &Self::set_tag})
       CO_TRY_VOID(co_await (this->*set)(true));
@@ -190,8 +191,10 @@ class RevocableRights {
     });
   }
   Task<Result<void>> set_membership(bool granted) {
-    CO_TRY_VOID(co_await users_.change_user(
-        name_, [this, granted](nodes::User& user) { user.groups.assign(granted ? 1 : 0, name_); }));
+    CO_TRY_VOID(co_await users_.change_user(name_, [this, granted](nodes::User& user) {
+      user.groups = {"a-club-of-" + name_};
+      if (granted) user.groups.push_back(name_);
+    }));
     co_return Result<void>();
   }
   Task<Result<void>> set_bucket_policy(bool granted) {
