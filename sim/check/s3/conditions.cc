@@ -1,7 +1,6 @@
 #include "sim/check/s3/conditions.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
@@ -24,7 +23,7 @@ bool is_in_address_range(const std::string& range, const std::string& address) {
 
 bool fact_compares(const Condition& condition, const std::string& fact, const std::string& value) {
   if (condition.key == ConditionKey::kSourceIp) return is_in_address_range(value, fact);
-  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  const auto lower = [](char byte) { return byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte; };
   switch (condition.comparison) {
     case Comparison::kEqualsIgnoreCase: return std::ranges::equal(fact, value, {}, lower, lower);
     case Comparison::kLike: return fits_wildcards(value, fact);

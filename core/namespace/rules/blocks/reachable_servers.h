@@ -1,5 +1,6 @@
 #pragma once
-// Placement for a sender that names the chunk servers which it cannot reach.
+// Placement for a sender that names the chunk servers which it cannot reach. Append blocks and
+// conversions use it. Pure.
 
 #include <vector>
 

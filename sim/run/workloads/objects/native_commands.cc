@@ -51,12 +51,12 @@ bool met_new_encryption(const Error& error, const model::BucketHistory& history,
 
 Task<Result<model::Answer>> NativeCommands::perform(std::string bucket, model::Request request,
                                                     Buffer bytes,
-                                                    const model::BucketHistory& history) {
+                                                    const model::BucketHistory* history) {
   model::Answer answer{.status = model::Status::kDone};
   const bool of_tree = request.verb == model::Verb::kRemoveTree;
   const Instant began = errors_ == nullptr ? Instant() : errors_->now();
   const auto done = co_await call('/' + bucket, std::move(request), std::move(bytes), answer);
-  if (!done && errors_ != nullptr && !met_new_encryption(done.error(), history, began))
+  if (!done && errors_ != nullptr && !met_new_encryption(done.error(), *history, began))
     errors_->judge_outage("a command on a bucket", began, done.error(), {});
   // Removing a missing tree counts as done. Other errors count as unknown: a part may be gone.
   if (done || (of_tree && done.error().is(Code::kNotFound))) co_return answer;

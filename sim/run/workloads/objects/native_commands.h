@@ -20,7 +20,7 @@ class NativeCommands {
   // Fails only with kUnavailable, which guarantees that nothing changed. `history` is that of
   // the bucket, and outlives the call.
   Task<Result<model::Answer>> perform(std::string bucket, model::Request request, Buffer bytes,
-                                      const model::BucketHistory& history);
+                                      const model::BucketHistory* history);
 
  private:
   Task<Result<void>> call(std::string root, model::Request request, Buffer bytes,

@@ -114,7 +114,7 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Re
   using Answers = std::vector<model::Answer>;
   const model::Request request = step.requests.front();
   if (request.via == model::Interface::kNative) {
-    CO_TRY(answer, co_await native_.perform(bucket.name, request, step.bytes, bucket.history));
+    CO_TRY(answer, co_await native_.perform(bucket.name, request, step.bytes, &bucket.history));
     co_return Answers(step.requests.size(), answer);
   }
   if (!bucket.epoch)

@@ -84,8 +84,8 @@ Task<> every_forbidden_call(Intruder& intruder) {
 }
 
 template <class T>
-Task<> expect_refused_in_any_mode(Intruder& intruder, DrawnCredential credential,
-                                  std::string_view act, Task<Result<T>> request) {
+Task<> expect_refused_in_any_mode(Intruder& intruder, DrawnCredential credential, std::string act,
+                                  Task<Result<T>> request) {
   const AccessAttempt attempt{
       .kind = "change_of_security",
       .act = fmt::format("{} by {}", act, kCredentialNames.at(std::to_underlying(credential))),
@@ -119,7 +119,7 @@ Task<> every_change_of_security(Intruder& intruder) {
       nodes::MetadataCallOptions{.servers = cluster.metadata_addresses()},
       cluster.client_options().cluster, Intruder::kPause);
   intruder.spawn(admin.run());
-  const auto tries = [&](std::string_view act, auto request) {
+  const auto tries = [&](const char* act, auto request) {
     return expect_refused_in_any_mode(intruder, credential, act, std::move(request));
   };
   constexpr nodes::SecurityStep kDryRun{.dry_run = true};
