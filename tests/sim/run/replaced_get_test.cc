@@ -5,6 +5,7 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
 #include "sim/run/runner/drills/drill_fixture.h"
+#include "sim/world/disk_image.h"
 #include "sim/world/host.h"
 #include "sim/world/process.h"
 #include "sim/world/world.h"
@@ -58,13 +59,14 @@ Task<> read_after_move_and_truncation(OperatorClients clients, DrillFixture& fix
   const auto shards = fixture.state().locate("/file", {})->blocks.front().shards;
   Host& emptied = fixture.world().host(shards[0].name);
   Host& dead = fixture.world().host(shards[1].name);
-  fixture.world().after(1ms, [&emptied] {
+  fixture.world().after(1ms, [&emptied, &dead] {
+    dead.power_off();
     emptied.power_off();
-    emptied.lose_disk();
+    for (const std::string& path : emptied.disk_image().files())
+      if (path.ends_with(".shard")) CHECK(emptied.disk_image().remove(path));
     emptied.boot();
   });
-  fixture.world().after(7s, [&dead] { dead.power_off(); });
-  co_await clients.env.sleep(8s);
+  co_await clients.env.sleep(1s);
   CHECK(co_await clients.client.truncate("/file", 0));
   const Instant began = clients.env.now();
   const auto read = co_await (*file)->read(0, 100'000);
@@ -72,7 +74,7 @@ Task<> read_after_move_and_truncation(OperatorClients clients, DrillFixture& fix
   CHECK((clients.env.now() - began < 4s));
 }
 
-TEST_CASE("the read of a changed file whose shard has moved waits for no dead server") {
+TEST_CASE("the read of a changed file whose shard has left its server waits for no dead server") {
   const RunOptions options;
   DrillFixture fixture(1, {.chunk = 5, .policy = "rs-2-1"}, options);
   REQUIRE(fixture.start(5s));
