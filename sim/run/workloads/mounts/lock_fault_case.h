@@ -4,6 +4,7 @@
 // outcome of each later call is known, and is checked at once. Call run() only once.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,8 @@ class LockFaultCase {
     nodes::ClientOptions client;
     mount::MountOptions mount;
     Duration claim_silence;
+    // The number of elections so far. Each new leader counts the silence of a claim anew.
+    std::function<uint64_t()> elections = [] { return uint64_t{0}; };
   };
   LockFaultCase(Env& env, nodes::Client& administrator, MountRecord& record,
                 const Setting& setting);

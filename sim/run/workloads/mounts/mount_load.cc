@@ -214,9 +214,16 @@ Task<> MountLoad::run_lock_fault_case(Env& env, nodes::Client& client) {
       metadata::StatusQuery{});
   if (!status || status->value.settings.cluster_version < metadata::kRegainedLocksVersion)
     co_return;
-  posix::LockFaultCase injected_fault(env, client, *record_,
-                                      {kind, client_of_mount(scenario_, machines_.client_options()),
-                                       shared_mount(scenario_), scenario_.cluster.claim_silence});
+  const auto elections = [this] {
+    uint64_t count = 0;
+    for (const auto& [id, group] : run_.simulation->watch.groups())
+      count += group.safety.elections();
+    return count;
+  };
+  posix::LockFaultCase injected_fault(
+      env, client, *record_,
+      {kind, client_of_mount(scenario_, machines_.client_options()), shared_mount(scenario_),
+       scenario_.cluster.claim_silence, elections});
   co_await injected_fault.run();
 }
 
