@@ -247,7 +247,7 @@ class EventLoad final : public WorkloadRun {
       body += piece->text();
     }
     if (!verifying_ && random_.chance(1, 8)) {
-      constexpr std::array kRefusals{0U, 302U, 400U, 401U, 404U, 429U, 503U};
+      constexpr std::array kRefusals{0, 302, 400, 401, 404, 429, 503};
       nodes::HttpResponse refusal;
       refusal.status = kRefusals.at(random_.below(kRefusals.size()));
       if (refusal.status != 0) std::ignore = co_await exchange.answer(std::move(refusal), "");
