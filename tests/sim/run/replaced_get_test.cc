@@ -71,7 +71,7 @@ Task<> read_after_move_and_truncation(OperatorClients clients, DrillFixture& fix
   const Instant began = clients.env.now();
   const auto read = co_await (*file)->read(0, 100'000);
   CHECK((!read && read.error().is(ErrorReason::kChangedMeanwhile)));
-  CHECK((clients.env.now() - began < 4s));
+  CHECK_LT(to_ms(clients.env.now() - began), 8000);  // promise P8
 }
 
 TEST_CASE("the read of a changed file whose shard has left its server waits for no dead server") {
