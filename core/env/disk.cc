@@ -16,9 +16,10 @@ Task<Result<void>> File::write_durably(uint64_t offset, Buffer bytes) {
 Task<Result<void>> File::extend(uint64_t from, uint64_t to) {
   constexpr uint64_t kAtOnce = limits::kMiB;
   CO_TRY_VOID(check_disk_range(from, to - from));
+  const Buffer zeros = Buffer::take(std::string(std::min(kAtOnce, to - from), '\0'));
   while (from < to) {
     const uint64_t length = std::min(kAtOnce, to - from);
-    CO_TRY_VOID(co_await write(from, Buffer::take(std::string(length, '\0'))));
+    CO_TRY_VOID(co_await write(from, zeros.slice(0, length)));
     from += length;
   }
   co_return Result<void>();

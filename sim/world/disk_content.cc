@@ -9,6 +9,8 @@
 namespace dogfs::sim {
 namespace {
 
+constexpr size_t kLongRunBytes = 64 << 10;
+
 // The part of [offset, offset + length) that lies in [begin, end).
 struct Overlap {
   uint64_t begin;
@@ -18,7 +20,17 @@ struct Overlap {
   bool empty() const { return begin >= end; }
 };
 
+bool is_long_run_of_zeros(ByteView bytes) {
+  return bytes.size() >= kLongRunBytes && bytes.front() == 0 &&
+         std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0;
+}
+
 }  // namespace
+
+const std::string& DiskContent::durable() const {
+  durable_.resize(durable_size_);
+  return durable_;
+}
 
 Result<Buffer> DiskContent::read(uint64_t offset, size_t length, DiskFaultCounts& counts) const {
   if (offset >= size_) return Buffer();
@@ -61,13 +73,21 @@ bool DiskContent::masked(uint64_t sector) const {
 }
 
 void DiskContent::write(uint64_t offset, Buffer bytes) {
+  // Behind the end, a lost write of zeros cannot be told from a durable write.
+  if (offset < size_ || !is_long_run_of_zeros(bytes.view()))
+    return write_bytes(offset, std::move(bytes));
+  size_ = offset + bytes.size();
+  changes_.push_back(Change{.kind = Kind::kGrow, .offset = size_, .bytes = {}});
+}
+
+void DiskContent::write_bytes(uint64_t offset, Buffer bytes) {
   size_ = std::max(size_, offset + bytes.size());
   changes_.push_back(Change{.kind = Kind::kWrite, .offset = offset, .bytes = std::move(bytes)});
 }
 
 void DiskContent::write_misdirected(uint64_t offset, Buffer bytes,
                                     std::weak_ptr<DiskContent> target, uint64_t target_offset) {
-  write(offset, std::move(bytes));
+  write_bytes(offset, std::move(bytes));
   changes_.back().misdirected = true;
   changes_.back().target = std::move(target);
   changes_.back().target_offset = target_offset;
@@ -114,15 +134,15 @@ void DiskContent::make_durable(const Change& change, DiskFaultCounts& counts) {
   if (change.kind == Kind::kTruncate) return resize_durable(change.offset);
   if (change.kind == Kind::kGrow || change.dropped) {
     if (change.dropped) counts.take_effect(DiskFault::kDroppedPages);
-    return resize_durable(std::max<uint64_t>(durable_.size(), change.end()));
+    return resize_durable(std::max(durable_size_, change.end()));
   }
   if (change.misdirected) {
-    resize_durable(std::max<uint64_t>(durable_.size(), change.end()));
+    resize_durable(std::max(durable_size_, change.end()));
     note_misdirected(change.offset, change.bytes.size());
     counts.take_effect(DiskFault::kMisdirectedWrite);
     const auto target = change.target.lock();
-    if (!target || target->durable_.size() <= change.target_offset) return;
-    const size_t room = target->durable_.size() - change.target_offset;
+    if (!target || target->durable_size_ <= change.target_offset) return;
+    const size_t room = target->durable_size_ - change.target_offset;
     const size_t landed = std::min(change.bytes.size(), room);
     target->put_durable(change.target_offset, change.bytes.view().first(landed));
     target->note_misdirected(change.target_offset, landed);
@@ -135,6 +155,7 @@ void DiskContent::put_durable(uint64_t offset, ByteView bytes) {
   const uint64_t end = offset + bytes.size();
   if (offset > durable_.size()) durable_.resize(offset);
   durable_.replace(offset, bytes.size(), as_text(bytes));
+  durable_size_ = std::max(durable_size_, end);
   rotten_.erase(rotten_.lower_bound(offset), rotten_.lower_bound(end));
   misdirected_.erase(misdirected_.lower_bound(offset), misdirected_.lower_bound(end));
   // A sector written only in part is read first, so it stays unreadable.
@@ -145,7 +166,8 @@ void DiskContent::put_durable(uint64_t offset, ByteView bytes) {
 }
 
 void DiskContent::resize_durable(uint64_t size) {
-  durable_.resize(size);
+  if (size < durable_.size()) durable_.resize(size);
+  durable_size_ = size;
   rotten_.erase(rotten_.lower_bound(size), rotten_.end());
   misdirected_.erase(misdirected_.lower_bound(size), misdirected_.end());
   unreadable_.erase(unreadable_.lower_bound((size + kSectorBytes - 1) / kSectorBytes),
@@ -157,7 +179,8 @@ void DiskContent::note_misdirected(uint64_t offset, uint64_t length) {
 }
 
 void DiskContent::rot(uint64_t offset, uint32_t bit) {
-  CHECK(offset < durable_.size());
+  CHECK(offset < durable_size_);
+  if (offset >= durable_.size()) durable_.resize(offset + 1);
   durable_[offset] = static_cast<char>(durable_[offset] ^ (1 << (bit % 8)));
   rotten_.insert(offset);
 }
@@ -219,7 +242,7 @@ std::string DiskContent::replay_sector(uint64_t sector, size_t writes_kept,
 }
 
 uint64_t DiskContent::replay_size(size_t lengths_kept) const {
-  uint64_t size = durable_.size();
+  uint64_t size = durable_size_;
   for (size_t i = 0; i < lengths_kept; ++i) {
     const Change& change = changes_[i];
     size = change.kind == Kind::kTruncate ? change.offset : std::max(size, change.end());
@@ -237,7 +260,7 @@ void DiskContent::power_loss(Random& random, DiskFaultCounts& counts) {
       sectors[sector] = replay_sector(sector, kept, outcome.lengths_kept);
     // Truncates first: what they cut off must not come back with a length that grew again.
     for (size_t i = 0; i < outcome.lengths_kept; ++i)
-      if (changes_[i].kind == Kind::kTruncate && changes_[i].offset < durable_.size())
+      if (changes_[i].kind == Kind::kTruncate && changes_[i].offset < durable_size_)
         resize_durable(changes_[i].offset);
     const uint64_t size = replay_size(outcome.lengths_kept);
     resize_durable(size);
@@ -245,13 +268,14 @@ void DiskContent::power_loss(Random& random, DiskFaultCounts& counts) {
       const uint64_t begin = sector * kSectorBytes;
       if (begin >= size || outcome.writes_kept.at(sector) == 0) continue;
       const std::string_view part = std::string_view(bytes).substr(0, size - begin);
+      if (durable_.size() < begin + part.size()) durable_.resize(begin + part.size());
       if (part != std::string_view(durable_).substr(begin, kSectorBytes))
         put_durable(begin, as_bytes(part));
     }
     first_change_ += changes_.size();
     changes_.clear();
   }
-  size_ = durable_.size();
+  size_ = durable_size_;
 }
 
 void DiskContent::count_losses(const Outcome& outcome, DiskFaultCounts& counts) const {

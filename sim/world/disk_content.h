@@ -54,7 +54,9 @@ class DiskContent {
   void add_latent_error(uint64_t offset) { unreadable_.insert(offset / kSectorBytes); }
   // The offset must lie within the durable bytes.
   void rot(uint64_t offset, uint32_t bit);
-  const std::string& durable() const { return durable_; }
+  uint64_t durable_size() const { return durable_size_; }
+  // Makes the zeros at the end take memory, too.
+  const std::string& durable() const;
   bool unreadable() const { return !unreadable_.empty(); }  // some sector of it
   // Some of it is not what was synced, by a fault that nothing has mended.
   bool spoiled() const { return !unreadable_.empty() || !rotten_.empty() || !misdirected_.empty(); }
@@ -74,6 +76,7 @@ class DiskContent {
   };
   struct Outcome;  // of a power loss
 
+  void write_bytes(uint64_t offset, Buffer bytes);
   void make_durable(const Change& change, DiskFaultCounts& counts);
   void put_durable(uint64_t offset, ByteView bytes);
   void resize_durable(uint64_t size);
@@ -84,7 +87,9 @@ class DiskContent {
   std::string replay_sector(uint64_t sector, size_t writes_kept, size_t lengths_kept) const;
   uint64_t replay_size(size_t lengths_kept) const;
 
-  std::string durable_;
+  // Zeros follow up to durable_size_. A server's reserve is megabytes of them.
+  mutable std::string durable_;
+  uint64_t durable_size_ = 0;
   std::vector<Change> changes_;
   uint64_t first_change_ = 0;  // the number of changes_[0]
   uint64_t size_ = 0;          // as readers see it

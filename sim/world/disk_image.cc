@@ -105,7 +105,7 @@ Result<void> DiskImage::write_misdirected(const Content& file, uint64_t offset, 
   if (targets.empty() || bytes.empty()) return write(file, offset, std::move(bytes));
   TRY_VOID(charge(file, std::max(file->size(), offset + bytes.size())));
   Content target = targets[random.below(targets.size())];
-  const uint64_t sectors = target->durable().size() / DiskContent::kSectorBytes + 1;
+  const uint64_t sectors = target->durable_size() / DiskContent::kSectorBytes + 1;
   const uint64_t within = offset % DiskContent::kSectorBytes;
   counts_.inject(DiskFault::kMisdirectedWrite);
   file->write_misdirected(offset, std::move(bytes), target,
@@ -284,7 +284,7 @@ void DiskImage::wipe() {
 
 bool DiskImage::add_latent_error(const std::string& path, uint64_t offset) {
   const Entry* entry = find(path);
-  if (!entry || !entry->file || entry->file->durable().size() <= offset) return false;
+  if (!entry || !entry->file || entry->file->durable_size() <= offset) return false;
   entry->file->add_latent_error(offset);
   counts_.inject(DiskFault::kLatentError);
   return true;
@@ -292,7 +292,7 @@ bool DiskImage::add_latent_error(const std::string& path, uint64_t offset) {
 
 bool DiskImage::rot(const std::string& path, uint64_t offset, uint32_t bit) {
   const Entry* entry = find(path);
-  if (!entry || !entry->file || entry->file->durable().size() <= offset) return false;
+  if (!entry || !entry->file || entry->file->durable_size() <= offset) return false;
   entry->file->rot(offset, bit);
   counts_.inject(DiskFault::kBitRot);
   return true;
@@ -302,7 +302,7 @@ bool DiskImage::add_random_latent_error(Random& random) {
   std::vector<Content> targets = durable_files();
   if (targets.empty()) return false;
   const Content& file = targets[random.below(targets.size())];
-  file->add_latent_error(random.below(file->durable().size()));
+  file->add_latent_error(random.below(file->durable_size()));
   counts_.inject(DiskFault::kLatentError);
   return true;
 }
@@ -311,7 +311,7 @@ bool DiskImage::rot_random(Random& random) {
   std::vector<Content> targets = durable_files();
   if (targets.empty()) return false;
   const Content& file = targets[random.below(targets.size())];
-  const uint64_t offset = random.below(file->durable().size());
+  const uint64_t offset = random.below(file->durable_size());
   file->rot(offset, static_cast<uint32_t>(random.below(8)));
   counts_.inject(DiskFault::kBitRot);
   return true;
@@ -319,10 +319,10 @@ bool DiskImage::rot_random(Random& random) {
 
 bool DiskImage::rot_early(std::string_view directory, Random& random) {
   std::vector<Content> targets = durable_files(directory);
-  std::erase_if(targets, [](const Content& file) { return file->durable().size() < 2; });
+  std::erase_if(targets, [](const Content& file) { return file->durable_size() < 2; });
   if (targets.empty()) return false;
   const Content& file = targets[random.below(targets.size())];
-  file->rot(random.below(file->durable().size() / 2), static_cast<uint32_t>(random.below(8)));
+  file->rot(random.below(file->durable_size() / 2), static_cast<uint32_t>(random.below(8)));
   counts_.inject(DiskFault::kBitRot);
   return true;
 }
@@ -331,7 +331,7 @@ bool DiskImage::rot_early(std::string_view directory, Random& random) {
 std::vector<DiskImage::Content> DiskImage::durable_files(std::string_view prefix) const {
   std::vector<Content> files;
   for_each_file(*root_, "", [&](const std::string& path, const Content& file) {
-    if (!file->durable().empty() && path.starts_with(prefix)) files.push_back(file);
+    if (file->durable_size() > 0 && path.starts_with(prefix)) files.push_back(file);
   });
   return files;
 }
@@ -342,6 +342,13 @@ std::vector<std::string> DiskImage::files() const {
                 [&](const std::string& path, const Content&) { paths.push_back(path); });
   std::ranges::sort(paths);
   return paths;
+}
+
+bool DiskImage::was_damaged() const {
+  constexpr DiskFault kDamage[] = {DiskFault::kLostDisk, DiskFault::kDeadDisk, DiskFault::kBitRot,
+                                   DiskFault::kLatentError, DiskFault::kMisdirectedWrite};
+  return std::ranges::any_of(kDamage,
+                             [this](DiskFault fault) { return counts_[fault].injected > 0; });
 }
 
 const std::string* DiskImage::durable_bytes(const std::string& path) const {

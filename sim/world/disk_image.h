@@ -90,6 +90,8 @@ class DiskImage {
   // For oracles and tests: the paths of all files now, sorted; a file's durable bytes (null when
   // there is no such file).
   std::vector<std::string> files() const;
+  // Whether a fault has ever destroyed or changed durable bytes.
+  bool was_damaged() const;
   const std::string* durable_bytes(const std::string& path) const;
   // The durable view: what is left if power is lost now and nothing volatile survives. The paths of
   // its files, and one of them (null when it has no such name).

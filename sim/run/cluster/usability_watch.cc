@@ -25,13 +25,6 @@ constexpr Duration kSkipIsCountedWithin = 2s;
 constexpr uint64_t kRoomInBlocks = 4;
 constexpr uint64_t kRoomShare = 10;
 
-bool was_damaged(Host& host) {
-  constexpr DiskFault kDamage[] = {DiskFault::kLostDisk, DiskFault::kDeadDisk, DiskFault::kBitRot,
-                                   DiskFault::kLatentError, DiskFault::kMisdirectedWrite};
-  return std::ranges::any_of(
-      kDamage, [&host](DiskFault fault) { return host.disk_image().counts()[fault].injected > 0; });
-}
-
 }  // namespace
 
 UsabilityWatch::UsabilityWatch(Cluster& cluster, const RaftWatch& raft, CensusTaker& census)
@@ -178,7 +171,7 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
 Hindrances UsabilityWatch::hindrances_of_server(Host& host) const {
   Hindrances found;
   found.add(Hindrance::kDisk, host.disk_model().is_troubled(cluster_.now()) || !host.mounted());
-  found.add(Hindrance::kDamage, cluster_.is_given_up(host) || was_damaged(host));
+  found.add(Hindrance::kDamage, cluster_.is_given_up(host) || host.disk_image().was_damaged());
   const Space space = host.disk_image().space();
   const uint64_t room =
       std::max(kRoomInBlocks * cluster_.shape().block_bytes, space.total_bytes / kRoomShare);
