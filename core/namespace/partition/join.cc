@@ -90,6 +90,12 @@ void put_decided_row(const Tables& group, const RowWrite& write, BTree& rows) {
   for (const auto& [old, value] : sharing->rewrites(rows)) rows.put(old, value);
 }
 
+// As rows_after_decisions(), but seldom a copy. Valid until the group changes.
+BTreeView settled_rows(const Tables& group, const std::vector<const Tables*>& groups) {
+  if (group.local().groups().locks().empty()) return group.local().tree();
+  return rows_after_decisions(group, groups).freeze();
+}
+
 }  // namespace
 
 BTree rows_after_decisions(const Tables& group, const std::vector<const Tables*>& groups) {
@@ -123,7 +129,7 @@ Tables join_groups(const std::vector<const Tables*>& groups) {
   Tables joined;
   for (const Tables* group : groups) {
     const SlotRange slots = group->local().slots();
-    const BTree rows = rows_after_decisions(*group, groups);
+    const BTreeView rows = settled_rows(*group, groups);
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
       if (key.tag == Tag::kShared || key.tag == Tag::kGroup || key.tag == Tag::kLock ||
@@ -140,11 +146,11 @@ Tables join_groups(const std::vector<const Tables*>& groups) {
 }
 
 Result<> check_groups(const std::vector<const Tables*>& groups) {
-  std::map<uint32_t, std::pair<SlotRange, BTree>> all;
+  std::map<uint32_t, std::pair<SlotRange, BTreeView>> all;
   for (const Tables* group : groups) {
     TRY_VOID(check_derived(*group));
     all.try_emplace(group->local().slots().first, group->local().slots(),
-                    rows_after_decisions(*group, groups));
+                    settled_rows(*group, groups));
   }
   uint32_t next = 0;
   for (const auto& [first, group] : all) {

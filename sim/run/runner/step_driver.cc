@@ -58,6 +58,7 @@ void StepDriver::await_point(size_t index) {
     if (seen.point != scenario_.steps[index].fault.point) return;
     world_.look_at(world_.now(), [this, index] {
       if (awaiting_.erase(index) > 0) strike(index);
+      if (awaiting_.empty() && !listener_) points_.reset();  // it decodes every message
     });
   });
 }

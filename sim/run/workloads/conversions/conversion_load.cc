@@ -213,7 +213,9 @@ class ConversionLoad final : public WorkloadRun {
   }
 
   metadata::FileRow row_of(const File& file) const {
-    return tables().file({file.attributes.home, file.attributes.id}).value_or(metadata::FileRow());
+    const MergedLog& log = run_.simulation->census.log();
+    const metadata::Tables& rows = log.state_of_slot(slot_of(file.attributes.id)).tables();
+    return rows.file({file.attributes.home, file.attributes.id}).value_or(metadata::FileRow());
   }
   const metadata::Tables& tables() const { return run_.simulation->census.state().tables(); }
 
