@@ -25,6 +25,8 @@ class DurableDisk {
   virtual const std::string& name() const = 0;
   // The disk was replaced by a blank one at some time.
   virtual bool was_lost() const = 0;
+  // Some durable bytes of the machine were destroyed or changed, at some time.
+  virtual bool was_damaged() const { return was_lost(); }
   // One of several disks of the machine was not used for a while, or at all: what was deleted
   // meanwhile lies there still, and is an orphan when it comes back.
   virtual bool was_away() const { return false; }

@@ -272,6 +272,27 @@ void ShardCensus::check_packed(BlockId id, const BlockRow& row, uint64_t end) {
                   held, id, replicas, needed);
 }
 
+// A seal may call a replica lost that has merely missed the record, so that mark excuses nothing.
+void ShardCensus::check_appended(BlockId id, const BlockRow& row, uint64_t end) {
+  size_t held = 0;
+  for (uint32_t i = 0; i < row.shards.size(); ++i) {
+    const NodeId node = row.shards[i].node;
+    const DurableDisk* disk = disk_of(node);
+    const auto log = look_at_log({id, i, row.generation}, node);
+    if (disk == nullptr || disk->was_damaged() || !log || (*log && (*log)->bytes.size() >= end))
+      ++held;
+  }
+  const size_t replicas = row.shards.size();
+  // Before cluster version 20, two of four replicas could seal a record that was then repeated.
+  const bool was_sealed_by_half = replicas > 2 && !row.unsealed() && !row.append->acknowledged;
+  const size_t needed = was_sealed_by_half ? metadata::append_seal_quorum(replicas)
+                                           : metadata::append_quorum(replicas);
+  if (held >= needed) return;
+  violations_.add(Oracle::kDurability,
+                  "a record was acknowledged with {} durable logs of block {} of {}, {} needed",
+                  held, id, replicas, needed);
+}
+
 // The replicas of an append block are identical up to the length that was fixed.
 uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
   uint32_t excused = 0;

@@ -62,6 +62,9 @@ class ShardCensus {
   // An extent of a file, at the moment that its writer is told it is done: as check_blocks(),
   // and at least min_shards must have become durable (P2). Reads only the state's settings and map.
   void check_acknowledged(const metadata::Extent& extent, const metadata::BlockRow& block);
+  // A record that ends at `end` of this block, at the moment that its writer is told it is done:
+  // a majority of the logs has it, or has been damaged (kDurability).
+  void check_appended(BlockId id, const metadata::BlockRow& row, uint64_t end);
   // Files were just given bytes of this block, so its shards must be durable.
   void check_moved(BlockId id);
   // An append block, at the moment that its length is fixed: its holders have its bytes and the

@@ -93,6 +93,23 @@ void CensusTaker::acknowledged(const Operation& operation) {
   }
 }
 
+void CensusTaker::appended(metadata::FileHandle file, uint64_t end) {
+  follow();
+  const auto row = shadow_.state_of_slot(slot_of(file.file)).tables().file(file);
+  // The offsets of encrypted bytes are not those of their blocks.
+  if (!row || !row->pieces.empty() || !row->segments.empty()) return;
+  for (const metadata::Extent& extent : row->extents) {
+    // The extent of an open block has no length yet.
+    if (extent.length > 0 && end > extent.file_offset + extent.length) continue;
+    if (end <= extent.file_offset) return;
+    const auto block = shadow_.state_of_slot(slot_of(extent.block)).tables().block(extent.block);
+    if (!block || block->is_garbage() || !block->has_log()) return;
+    ++records_;
+    return ShardCensus(shadow_.state_of_slot(Slot(0)), disks_, counts_puts_, violations_)
+        .check_appended(extent.block, *block, extent.block_offset + end - extent.file_offset);
+  }
+}
+
 void CensusTaker::look(Instant now) {
   follow();
   check_invariants();
@@ -205,6 +222,7 @@ void CensusTaker::count(Tally& tally) const {
   count_space(tally);
   shadow_.count(tally);
   tally["census_puts"] = puts_;
+  tally["census_records"] = records_;
   tally["invariants_checked"] = looks_;
   tally["inline_puts"] = inline_puts_;
   tally["packed_puts"] = packed_puts_;

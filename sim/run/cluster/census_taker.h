@@ -31,6 +31,8 @@ class CensusTaker {
 
   // A client was told, just now, that this operation is done.
   void acknowledged(const Operation& operation);
+  // Likewise of a record that ends at this offset of the file.
+  void appended(metadata::FileHandle file, uint64_t end);
   // Applies what was committed since, and looks at append blocks that were sealed with it, and at
   // those that bytes of packs were moved to.
   void follow();
@@ -82,8 +84,9 @@ class CensusTaker {
   SpaceCounts space_;
   CompactionWatch compaction_;
   ReplacementWatch replacements_;
-  size_t seen_ = 0;    // commands
-  uint64_t puts_ = 0;  // that made shards
+  size_t seen_ = 0;       // commands
+  uint64_t puts_ = 0;     // that made shards
+  uint64_t records_ = 0;  // whose logs were looked at
   uint64_t inline_puts_ = 0;
   uint64_t packed_puts_ = 0;
   uint64_t moves_ = 0;           // of bytes in packs

@@ -32,6 +32,7 @@ class ImageDisk final : public DurableDisk {
 
   const std::string& name() const override { return name_; }
   bool was_lost() const override { return image_.counts()[DiskFault::kLostDisk].took_effect > 0; }
+  bool was_damaged() const override { return image_.was_damaged(); }
   bool was_away() const override;
   bool gave_trouble(const std::string& path) const override;
   std::optional<File> find(const std::string& path) const override;

@@ -52,7 +52,8 @@ Task<Result<uint64_t>> JudgedAppends::append(nodes::Appender& appender, Caller c
     told.outcome = Outcome::kDone;
     told.offset = *offset;
     run_.operations.end(logged, Sample::End::kDone, fmt::format("at offset {}", *offset));
-    if (run_.simulation != nullptr) run_.simulation->census.follow();
+    if (run_.simulation != nullptr)
+      run_.simulation->census.appended(appender.file(), *offset + size);
   } else {
     run_.errors.judge("an append", told.began, offset.error());
     const bool unknown = offset.error().is(Code::kUnknown);
